@@ -3,7 +3,9 @@
 const MOST_BUDGETS: usize = 4;
 
 /// What is left of up to four budgets. They share one number, to keep states small.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, serde::Serialize, serde::Deserialize,
+)]
 pub struct Budgets(u32);
 
 impl Budgets {

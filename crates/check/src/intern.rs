@@ -44,6 +44,10 @@ impl<T: Hash + Eq, D: Default> Interner<T, D> {
         id
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.values.count()
+    }
+
     /// All values, in the order of their numbers.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
         self.values.iter().map(|(_, (value, _))| value)
@@ -134,11 +138,13 @@ pub(crate) struct Numbers(Places<Row>);
 
 impl Numbers {
     /// Looks up the number for this one, or computes it.
+    #[inline]
     pub(crate) fn of(&self, number: u32, compute: impl FnOnce() -> u32) -> u32 {
         self.row(number as usize / ROW).of(number, compute)
     }
 
     /// 64 entries at once.
+    #[inline]
     pub(crate) fn row(&self, row: usize) -> &Row {
         self.0.at(row)
     }
@@ -149,6 +155,7 @@ pub(crate) struct Row([OnceLock<u32>; ROW]);
 
 impl Row {
     /// Looks up the number for this one, or computes it.
+    #[inline]
     pub(crate) fn of(&self, number: u32, compute: impl FnOnce() -> u32) -> u32 {
         *self.0[number as usize % ROW].get_or_init(compute)
     }

@@ -98,6 +98,7 @@
 //! | declare what can happen and what must hold | [`Cluster`], [`Recovery`], [`Liveness`] |
 //! | write a property | [`View`](property::View), [`Step`](althing::observe::Step), [`History`](althing::observe::History) |
 //! | explore every state | [`Cluster::check`], [`Limits`], [`Report`] |
+//! | explore more states than memory holds, and resume after a crash | [`Space::check_on_disk`] |
 //! | step through single states yourself | [`Cluster::world`], [`World`] |
 //! | test clusters that are too large to explore | [`walk`] |
 //! | save, draw and replay a counterexample | [`trace`] |
@@ -145,6 +146,7 @@ pub use goal::{Goal, How, Liveness};
 pub use limits::Limits;
 pub use model::Model;
 pub use recover::Recovery;
+pub use search::{Spill, SpillError};
 pub use settings::{Faults, MAX_NODES, Network};
 pub use space::Space;
 pub use space::state::{Action, State};

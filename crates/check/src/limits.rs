@@ -1,6 +1,8 @@
 //! Limits on a search, and its progress.
 
 use std::fmt;
+use std::fs::read_to_string;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -54,7 +56,7 @@ impl Limits {
 }
 
 /// How far a search has come.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Progress {
     /// States generated so far. A state counts each time it is reached.
     pub states: usize,
@@ -68,6 +70,9 @@ pub struct Progress {
     pub elapsed: Duration,
     /// The most memory that the process was seen to use, in bytes. `None` if the system does not say.
     pub memory: Option<u64>,
+    /// A guess at how many distinct states there are in all, from the sizes of the levels so far. Early guesses can be
+    /// off by a factor of ten.
+    pub estimate: Option<usize>,
 }
 
 /// Why a search ended early.
@@ -106,17 +111,66 @@ impl fmt::Display for Cut {
 
 /// How many bytes of memory this process uses. `None` except on Linux.
 pub fn memory_held() -> Option<u64> {
-    memory_line("/proc/self/status", "VmRSS:")
+    Some(number_after(Path::new("/proc/self/status"), "VmRSS:")? * 1024)
 }
 
-/// How many bytes of memory are still available. `None` except on Linux.
+/// How many bytes of memory are still available, on the machine and in the container that this process runs in. `None`
+/// except on Linux.
 pub fn memory_available() -> Option<u64> {
-    memory_line("/proc/meminfo", "MemAvailable:")
+    let machine = number_after(Path::new("/proc/meminfo"), "MemAvailable:")? * 1024;
+    let groups = read_to_string("/proc/self/cgroup").unwrap_or_default();
+    Some(left_in_groups(Path::new("/sys/fs/cgroup"), &groups).map_or(machine, |left| left.min(machine)))
 }
 
-fn memory_line(file: &str, key: &str) -> Option<u64> {
-    let text = std::fs::read_to_string(file).ok()?;
-    let line = text.lines().find(|line| line.starts_with(key))?;
-    let kibibytes: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
-    Some(kibibytes * 1024)
+/// The least memory that these control groups and their parents have left. Cached files do not count as used.
+fn left_in_groups(root: &Path, groups: &str) -> Option<u64> {
+    let left = |line: &str| {
+        let (controller, group) = line.split_once(':')?.1.split_once(":/")?;
+        let (limit, used) = match controller {
+            "" => ("memory.max", ["anon ", "shmem "]),
+            "memory" => ("memory.limit_in_bytes", ["total_rss ", "total_shmem "]),
+            _ => return None,
+        };
+        let left = Path::new(group).ancestors().filter_map(|group| {
+            let folder = root.join(controller).join(group);
+            let used = used.iter().filter_map(|key| number_after(&folder.join("memory.stat"), key));
+            Some(number_after(&folder.join(limit), "")?.saturating_sub(used.sum()))
+        });
+        left.min()
+    };
+    groups.lines().filter_map(left).min()
+}
+
+/// The number in the first line that begins with this key.
+fn number_after(file: &Path, key: &str) -> Option<u64> {
+    let text = read_to_string(file).ok()?;
+    text.lines().find_map(|line| line.strip_prefix(key))?.split_whitespace().next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn the_tightest_control_group_limits_the_memory() {
+        let root = tempfile::tempdir().expect("a folder");
+        for (file, text) in [
+            ("pod/memory.max", "1000\n"),
+            ("pod/memory.stat", "anon_thp 7\nanon 300\nfile 600\nshmem 50\n"),
+            ("pod/job/memory.max", "max\n"),
+            ("memory/memory.limit_in_bytes", "500\n"),
+            ("memory/memory.stat", "rss 1\ntotal_rss 100\n"),
+        ] {
+            let path = root.path().join(file);
+            fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
+            fs::write(path, text).expect("a file");
+        }
+        let left = |groups| left_in_groups(root.path(), groups);
+        assert_eq!(left("0::/pod/job\n"), Some(650));
+        // With the first version of control groups, a container sees its own group as the root.
+        assert_eq!(left("5:cpu:/pod\n4:memory:/docker/1f\n0::/\n"), Some(400));
+        assert_eq!(left("0::/\n"), None);
+    }
 }

@@ -32,7 +32,9 @@ pub enum Network {
 }
 
 /// How often each fault may still happen. [`Faults::ENDLESS`] means any number of times.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, serde::Serialize, serde::Deserialize,
+)]
 pub struct Faults {
     /// Crashes, of any node. Each is followed by a restart from the disk.
     pub crashes: u8,

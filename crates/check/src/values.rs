@@ -1,11 +1,16 @@
 //! What the numbers in a [`Space`](crate::Space) stand for.
 
+use std::array::from_fn;
+use std::hash::BuildHasher;
+
 use althing::machine::Machine;
 use althing::observe::{Cause, History, Step};
 use althing::outbox::Op;
+use foldhash::quality::FixedState;
 
 use crate::cell::{Cell, Stimulus};
 use crate::intern::Interner;
+use crate::settings::MAX_NODES;
 use crate::space::messages::BITS;
 
 /// Every distinct value so far. Equal values have equal numbers.
@@ -46,6 +51,12 @@ impl<M: Machine, H: History<M>> Values<M, H> {
 
     pub(crate) fn nodes(&self) -> usize {
         self.stimuli.of_node.len()
+    }
+
+    /// A hash of how many values of each sort there are.
+    pub(crate) fn census(&self) -> u64 {
+        let stimuli: [_; MAX_NODES] = from_fn(|node| self.stimuli.of_node.get(node).map_or(0, Interner::len));
+        FixedState::default().hash_one((self.cells.len(), self.histories.len(), self.deeds.count(), stimuli))
     }
 
     pub(crate) fn deed(&self, number: u32) -> &Deed<M> {

@@ -3,6 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
+use althing_check::SpillError;
 use althing_check::bounds::BoundsError;
 use bytesize::ByteSize;
 
@@ -22,7 +23,8 @@ pub enum CommandError {
     Profile { model: &'static str, name: String, known: Vec<&'static str> },
     #[error(
         "{model} with {bounds} has about {states:.0e} states, which take {needed} of memory, but the limit is \
-         {limit}. {advice}. With --force the check starts anyway and stops at the limit"
+         {limit}. {advice}. With --spill DIR the states go to disk; with --force the check starts anyway and \
+         stops at the limit"
     )]
     TooLarge {
         model: &'static str,
@@ -32,6 +34,10 @@ pub enum CommandError {
         limit: ByteSize,
         advice: String,
     },
+    #[error("--spill works only with --engine althing")]
+    SpillEngine,
+    #[error(transparent)]
+    Spill(#[from] SpillError),
     #[error("cannot listen on {address}: {reason}")]
     Listen { address: SocketAddr, reason: io::Error },
     #[error("{path}: {reason}")]

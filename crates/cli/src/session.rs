@@ -1,7 +1,8 @@
 //! The limits of a command that explores states, and its progress line.
 
+use std::io::{Write, stderr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use althing_check::Limits;
@@ -77,10 +78,12 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Explores within the remaining time, and shows the progress under this title.
+    /// Explores within the remaining time, and shows the progress under this title. Without a terminal, that is one
+    /// line a minute.
     pub fn explore<T>(&self, title: &str, explore: impl FnOnce(&Limits) -> T) -> T {
         let bar = progress_bar();
         let (shown, title) = (bar.clone(), title.to_owned());
+        let (start, logged) = (Instant::now(), AtomicU64::new(0));
         let outcome = explore(&Limits {
             threads: self.args.threads.into(),
             time: self.args.time_limit.map(|limit| limit.saturating_sub(self.start.elapsed())),
@@ -88,7 +91,13 @@ impl<'a> Session<'a> {
             interrupt: Some(Arc::clone(&self.interrupt)),
             until: None,
             watch: Some(Arc::new(move |progress| {
-                shown.set_message(format!("{title}: {}", describe(progress)));
+                let (line, minutes) =
+                    (format!("{title}: {}", describe(progress)), start.elapsed().as_secs() / 60);
+                if shown.is_hidden() && logged.swap(minutes, Ordering::Relaxed) < minutes {
+                    // A log that cannot be written is no reason to give up the search.
+                    let _ = writeln!(stderr(), "{line}");
+                }
+                shown.set_message(line);
                 shown.tick();
             })),
         });
@@ -108,11 +117,24 @@ fn describe(progress: &Progress) -> String {
     let rate = progress.unique_states as f64 / progress.elapsed.as_secs_f64().max(1e-3);
     let memory =
         progress.memory.map_or_else(String::new, |held| format!(", {}", ByteSize(held).display().iec()));
+    let outlook = outlook(progress).unwrap_or_default();
     format!(
-        "{} states, {} k/s, depth {}, queue {}{memory}",
+        "{} states, {} k/s, depth {}, queue {}{memory}{outlook}",
         grouped(progress.unique_states),
         grouped((rate / 1e3) as usize),
         progress.depth,
         grouped(progress.queue),
     )
+}
+
+/// The estimated number of states, and the time for the rest of them.
+fn outlook(progress: &Progress) -> Option<String> {
+    let all = progress.estimate? as f64;
+    let expanded = progress.unique_states.saturating_sub(progress.queue).max(1) as f64;
+    let left = match progress.elapsed.as_secs_f64() * (all / expanded - 1.0) {
+        seconds @ ..100.0 => format!("{seconds:.0} s"),
+        seconds @ ..6000.0 => format!("{:.0} min", seconds / 60.0),
+        seconds => format!("{:.0} h", seconds / 3600.0),
+    };
+    Some(format!("; perhaps {all:.1e} in all, {left} left"))
 }

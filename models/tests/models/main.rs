@@ -13,6 +13,7 @@ mod pairs;
 mod raft_single_server;
 mod reductions;
 mod searches;
+mod spill;
 mod task_market;
 #[allow(dead_code, reason = "shared with the benches")]
 mod twins;

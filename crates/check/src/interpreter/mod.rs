@@ -83,6 +83,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         Arc::new(Self::new(self.cluster.clone()))
     }
 
+    fn census(&self) -> u64 {
+        self.values.census()
+    }
+
     fn start(&self) -> (Nodes, Messages) {
         let (mut cells, mut sent) = (Vec::new(), Vec::new());
         for (number, config) in (0..).zip(&self.cluster.configs) {

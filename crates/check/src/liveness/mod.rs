@@ -24,7 +24,7 @@ use crate::check::Status;
 use crate::claim::Claim;
 use crate::goal::How;
 use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
-use crate::search::{Graph, search};
+use crate::search::{Graph, Successors, search};
 use crate::settings::MAX_NODES;
 use crate::space::Space;
 use crate::space::state::{Action, State};
@@ -169,7 +169,8 @@ impl Space {
                 looked = Instant::now();
                 let (elapsed, memory) = (start.elapsed(), memory_held());
                 let (states, unique_states) = (expanded, expanded);
-                cut = limits.look(&Progress { states, unique_states, queue: 0, depth: 0, elapsed, memory });
+                cut =
+                    limits.look(&Progress { states, unique_states, elapsed, memory, ..Progress::default() });
             }
             cut.is_none()
         };
@@ -287,8 +288,12 @@ impl Graph for Towards<'_> {
         asked & u64::from(self.space.cells_represented(cells) == self.cells)
     }
 
-    fn expand(&self, states: &[State], visit: &mut impl FnMut(usize, u32, State)) {
-        self.space.expand(states, visit);
+    fn fingerprint(&self, state: &State) -> u64 {
+        self.space.fingerprint(state)
+    }
+
+    fn expand(&self, states: &[State], successors: &mut impl Successors<State>) {
+        self.space.expand(states, successors);
     }
 }
 

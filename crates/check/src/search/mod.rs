@@ -10,26 +10,37 @@
 //!
 //! You can search anything that implements [`Graph`]. Clusters do. The feature `stateright` adds every
 //! `stateright::Model`, and lets stateright's checkers search a `Graph`.
+//!
+//! A cluster can also be searched [on disk](crate::Space::check_on_disk).
 
 mod level;
+mod parts;
+mod spill;
 mod table;
+mod tally;
 mod ways;
 
+use std::convert::Infallible;
 use std::fmt::Debug;
-use std::hash::Hash;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::thread;
-use std::time::Instant;
+use std::hash::{BuildHasher, Hash};
+use std::mem::replace;
+
+use foldhash::quality::FixedState;
+use parking_lot::Mutex;
 
 use crate::claim::Claim;
-use crate::limits::{Cut, LOOK, Limits, Progress};
-use level::Level;
+use crate::limits::{Cut, Limits, Progress};
+use level::{Chunk, Level};
+pub use spill::{Spill, SpillError};
 use table::{Fingerprint, Table};
-use ways::{Place, Ways};
+use tally::Tally;
+use ways::{Reached, way};
 
 /// The most properties that one search can check.
 pub const MAX_PROPERTIES: usize = u64::BITS as usize;
+
+/// It pays to look up this many successors at once: the processor then waits for many reads from memory at the same time.
+pub(crate) const BATCH: usize = 2048;
 
 /// The result of a search.
 #[derive(Clone, Debug)]
@@ -75,20 +86,45 @@ pub trait Graph: Sync {
         None
     }
 
-    /// Computes the successors of several states. Implement it if your graph is faster with many states
-    /// at once. Call `visit` for each successor with the index of the state that it comes from, the
-    /// index of the action, and the successor.
-    fn expand(&self, states: &[Self::State], visit: &mut impl FnMut(usize, u32, Self::State)) {
-        let mut actions = Vec::new();
+    /// Any number. The search tries to pass states with the same one to [`Self::expand`] together.
+    fn kind(&self, _: &Self::State) -> u32 {
+        0
+    }
+
+    /// 64 bits that stand for a state that represents itself. States with the same bits count as one, so all bits must look
+    /// random.
+    fn fingerprint(&self, state: &Self::State) -> u64 {
+        FixedState::default().hash_one(state)
+    }
+
+    /// Offers the successors of several states. Implement it if your graph is faster with many states at once, or knows the
+    /// fingerprint of a successor without building it.
+    fn expand(&self, states: &[Self::State], successors: &mut impl Successors<Self::State>) {
+        let (mut actions, mut fingerprints, mut batch) = (Vec::new(), Vec::new(), Vec::new());
         for (from, state) in states.iter().enumerate() {
             self.actions(state, &mut actions);
-            for (number, action) in (0..).zip(actions.drain(..)) {
-                if let Some(next) = self.next(state, &action) {
-                    visit(from, number, next);
-                }
+            for (by, action) in (0..).zip(actions.drain(..)) {
+                let Some(next) = self.next(state, &action) else { continue };
+                let next = self.represent(&next).unwrap_or(next);
+                fingerprints.push(self.fingerprint(&next));
+                batch.push(Some((from, by, next)));
+            }
+            // These states may be large, and should still be in the cache when they are dropped.
+            if batch.len() >= BATCH / 16 || from + 1 == states.len() {
+                successors.offer(&fingerprints, |i| batch[i].take().expect("a successor is built only once"));
+                fingerprints.clear();
+                batch.clear();
             }
         }
     }
+}
+
+/// Takes the successors that [`Graph::expand`] finds.
+pub trait Successors<T> {
+    /// Offers successors by the [fingerprints](Graph::fingerprint) of their representatives. For each that is new, `build` is
+    /// called with its index. It returns the index of the state that the successor comes from, the index of the action, and
+    /// the representative.
+    fn offer(&mut self, fingerprints: &[u64], build: impl FnMut(usize) -> (usize, u32, T));
 }
 
 /// Explores everything, or until it reaches a limit, or until the property that [`Limits::until`] names
@@ -98,85 +134,57 @@ pub trait Graph: Sync {
 /// # Panics
 /// If the graph panics, or does something else when it is asked again.
 pub fn search<G: Graph>(graph: &G, limits: &Limits) -> Exploration<G::Action> {
-    let start = Instant::now();
-    let (table, mut ways) = (Table::new(), Ways::default());
-    let level = &Level::new(graph, &table, limits.threads());
-    let (found, limit) = thread::scope(|scope| {
-        // Dropping the sender at the end of the search wakes the watcher at once.
-        let (searching, ended) = channel::<()>();
-        let watcher = scope.spawn(move || {
-            while ended.recv_timeout(LOOK) == Err(RecvTimeoutError::Timeout) {
-                // The `watch` function may panic. Then stop the search, because nobody would notice its
-                // limits.
-                let look = AssertUnwindSafe(|| limits.look(&level.progress(start)));
-                let seen = catch_unwind(look).unwrap_or_else(|panic| {
-                    level.stop();
-                    resume_unwind(panic)
-                });
-                if let Some(cut) = seen {
-                    level.stop();
-                    return Some(cut);
-                }
-            }
-            None
+    let level = Level::new(graph, limits, Tally::new(graph.claims().len()));
+    let (ways, limit) = level.watch(|| levels(&level));
+    let (progress, cut) = (level.progress(), level.cut(limit));
+    let way = |place| {
+        let Ok(way) = way(graph, place, |level, number| {
+            Ok::<_, Infallible>(
+                *ways[level].iter().flatten().nth(number).expect("every stored state was reached"),
+            )
         });
-        let found = levels(level, &mut ways, &graph.claims(), limits.until);
-        drop(searching);
-        (found, watcher.join().unwrap_or_else(|panic| resume_unwind(panic)))
-    });
-    let progress = level.progress(start);
-    let cut = match limit {
-        _ if found => Some(Cut::Found),
-        // A limit does not count if everything had been explored when it was reached.
-        _ if progress.queue == 0 => None,
-        limit => limit,
+        way
     };
-    let tell = |place: Option<Place>| place.map(|place| way(graph, &ways, place));
     Exploration {
         progress,
         cut,
-        found: level.found().into_iter().map(tell).collect(),
-        table_bytes: (table.bytes() + ways.bytes()) as u64,
+        found: level.tally.into_inner().found.into_iter().map(|place| place.map(way)).collect(),
+        table_bytes: (level.table.bytes() + progress.unique_states * size_of::<Reached>()) as u64,
     }
 }
 
-/// Explores one level after another. Returns whether it found what it was looking for.
-fn levels<G: Graph>(
-    level: &Level<'_, G>,
-    ways: &mut Ways,
-    claims: &[Claim],
-    until: Option<&'static str>,
-) -> bool {
-    let is_enough = |found: &[Option<Place>]| {
-        let mut found = claims.iter().zip(found).filter(|(_, place)| place.is_some());
-        found.any(|(claim, _)| until.map_or(!claim.is_witness(), |name| name == claim.name))
-    };
-    let mut frontier = level.first(ways);
+/// Explores one level after another. Returns how the states of each level were reached, in parts.
+fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Box<[Reached]>>> {
+    let (mut ways, mut parts) = (Vec::new(), level.first());
     loop {
-        if is_enough(&level.found()) {
-            return true;
+        let (states, reached): (Vec<_>, _) =
+            parts.into_iter().map(|part| (part.states, part.reached.into_boxed_slice())).unzip();
+        let count = states.iter().map(Vec::len).sum();
+        ways.push(reached);
+        level.tally.lock().add(count);
+        if level.is_stopped() {
+            return ways;
         }
-        if frontier.is_empty() || level.is_stopped() {
-            return false;
+        level.tally.lock().end_level();
+        if count == 0 || level.has_found() {
+            return ways;
         }
-        frontier = level.next(&frontier, ways);
+        // Small enough to keep all threads busy until the end.
+        let chunks = Mutex::new(chunks(states, (count / (4 * level.threads)).max(1)).into_iter());
+        parts = level.next(count, &|| chunks.lock().next());
     }
 }
 
-/// The actions that lead to a state. The ways are followed back to the initial state, and the actions
-/// are then read off forwards.
-fn way<G: Graph>(graph: &G, ways: &Ways, place: Place) -> Vec<G::Action> {
-    let (first, numbers) = ways.to(place);
-    let represent = |state: G::State| graph.represent(&state).unwrap_or(state);
-    let steady = "the model gives the same answers every time";
-    let mut state = represent(graph.initial().into_iter().nth(first as usize).expect(steady));
-    let mut way = Vec::new();
-    for number in numbers {
-        let mut actions = Vec::new();
-        graph.actions(&state, &mut actions);
-        let action = actions.into_iter().nth(number as usize).expect(steady);
-        state = represent(graph.next(&state, &action).expect(steady));
-        way.push(action);
+/// Splits the parts of a level into chunks of at most `most` states.
+fn chunks<T>(parts: Vec<Vec<T>>, most: usize) -> Vec<Chunk<T>> {
+    let (mut chunks, mut start) = (Vec::new(), 0);
+    for mut part in parts {
+        while !part.is_empty() {
+            let length = most.min(part.len());
+            let rest = part.split_off(length);
+            chunks.push((start, replace(&mut part, rest)));
+            start += length;
+        }
     }
-    way
+    chunks
 }

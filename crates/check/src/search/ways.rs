@@ -1,14 +1,18 @@
-//! Remembers how each state was first reached.
+//! Remembers how each state was first reached, and finds the way to it.
 
-/// The position of a state: its level, and its number in the level.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+use serde::{Deserialize, Serialize};
+
+use super::Graph;
+
+/// Where a state was found.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Place {
-    pub(super) level: u32,
-    pub(super) number: u32,
+    pub(super) level: usize,
+    pub(super) reached: Reached,
 }
 
 /// The step that led to a state, in 8 bytes.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Reached {
     /// The number of the previous state, in the level before. 0 in the first level.
     pub(super) from: u32,
@@ -16,35 +20,28 @@ pub(super) struct Reached {
     pub(super) by: u32,
 }
 
-/// The steps that led to the states of each level, in the order of their numbers.
-#[derive(Default)]
-pub(super) struct Ways {
-    /// Each level has one part for each thread.
-    levels: Vec<Vec<Vec<Reached>>>,
-}
-
-impl Ways {
-    pub(super) fn push(&mut self, mut level: Vec<Vec<Reached>>) {
-        level.iter_mut().for_each(Vec::shrink_to_fit);
-        self.levels.push(level);
+/// The actions that lead to a state. Its steps are followed back to the initial state, and the actions are then read off
+/// forwards. `step` gets a level and the number of a state in it, and says how that state was reached.
+pub(super) fn way<G: Graph, E>(
+    graph: &G,
+    place: Place,
+    step: impl Fn(usize, usize) -> Result<Reached, E>,
+) -> Result<Vec<G::Action>, E> {
+    let (mut reached, mut numbers) = (place.reached, Vec::new());
+    for level in (0..place.level).rev() {
+        numbers.push(reached.by);
+        reached = step(level, reached.from as usize)?;
     }
-
-    /// The way to a state: the index of the initial state, and then the index of each action.
-    pub(super) fn to(&self, place: Place) -> (u32, Vec<u32>) {
-        let (mut numbers, mut number) = (Vec::new(), place.number);
-        for level in self.levels[..=place.level as usize].iter().rev() {
-            let Reached { from, by } =
-                *level.iter().flatten().nth(number as usize).expect("every stored state was reached");
-            numbers.push(by);
-            number = from;
-        }
-        let first = numbers.pop().unwrap_or_default();
-        numbers.reverse();
-        (first, numbers)
+    let represent = |state: G::State| graph.represent(&state).unwrap_or(state);
+    let steady = "the model gives the same answers every time";
+    let mut state = represent(graph.initial().into_iter().nth(reached.by as usize).expect(steady));
+    let mut way = Vec::new();
+    for number in numbers.into_iter().rev() {
+        let mut actions = Vec::new();
+        graph.actions(&state, &mut actions);
+        let action = actions.into_iter().nth(number as usize).expect(steady);
+        state = represent(graph.next(&state, &action).expect(steady));
+        way.push(action);
     }
-
-    pub(super) fn bytes(&self) -> usize {
-        let part = |part: &Vec<Reached>| size_of_val(part) + size_of_val(&part[..]);
-        self.levels.iter().flatten().map(part).sum()
-    }
+    Ok(way)
 }

@@ -16,7 +16,7 @@ const INLINE: usize = 6;
 pub(crate) const BITS: u32 = u64::BITS;
 
 /// A set of messages, by number. Its last word is never 0.
-#[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Messages(SmallVec<[u64; INLINE]>);
 
 impl Clone for Messages {
@@ -70,6 +70,25 @@ impl Messages {
         mapped
     }
 
+    /// Calls `see` for each word, with the messages that only one of the two sets has.
+    #[inline(always)]
+    pub(crate) fn compare(&self, other: &Self, mut see: impl FnMut(usize, u64)) {
+        let (a, b) = (self.as_words(), other.as_words());
+        for word in 0..a.len().max(b.len()) {
+            see(word, a.get(word).unwrap_or(&0) ^ b.get(word).unwrap_or(&0));
+        }
+    }
+
+    #[inline]
+    pub(crate) fn as_words(&self) -> &[u64] {
+        &self.0
+    }
+
+    /// The memory that it has allocated.
+    pub(crate) fn heap_bytes(&self) -> usize {
+        if self.0.spilled() { self.0.capacity() * size_of::<u64>() } else { 0 }
+    }
+
     fn trim(&mut self) {
         while self.0.last() == Some(&0) {
             self.0.pop();
@@ -84,11 +103,10 @@ impl Messages {
         if len > INLINE {
             return self.after_in_heap(change);
         }
-        let mut words = [0; INLINE];
-        words[..old.len()].copy_from_slice(old);
-        for (word, (removed, added)) in words.iter_mut().zip(change) {
-            *word = *word & !removed | added;
-        }
+        let words: [u64; INLINE] = std::array::from_fn(|word| {
+            let (removed, added) = change.get(word).unwrap_or(&(0, 0));
+            old.get(word).unwrap_or(&0) & !removed | added
+        });
         let len = words[..len].iter().rposition(|word| *word != 0).map_or(0, |last| last + 1);
         Self(SmallVec::from_buf_and_len(words, len))
     }
@@ -141,14 +159,25 @@ impl Change {
         }
     }
 
-    /// Whether this changes the set.
+    /// The messages that the set has either before or after this change, but not both.
     #[inline]
-    pub(crate) fn changes(&self, messages: &Messages) -> bool {
-        let mut words = self.0.iter().enumerate();
-        words.any(|(word, (removed, added))| {
+    pub(crate) fn flips(&self, messages: &Messages) -> impl Iterator<Item = u32> {
+        self.0.iter().enumerate().flat_map(|(word, (removed, added))| {
             let present = messages.word(word);
-            (present & !removed | added) != present
+            numbers(word, (present & !removed | added) ^ present)
         })
+    }
+
+    /// Whether this adds or removes any of these messages.
+    pub(crate) fn touches(&self, messages: &Messages) -> bool {
+        self.0.iter().zip(&messages.0).any(|((removed, added), bits)| (removed | added) & bits != 0)
+    }
+
+    /// Whether this adds or removes the message.
+    #[inline]
+    pub(crate) fn decides(&self, message: u32) -> bool {
+        let (word, bit) = split(message);
+        self.0.get(word).is_some_and(|(removed, added)| (removed | added) & bit != 0)
     }
 
     fn at(&mut self, word: usize) -> &mut (u64, u64) {

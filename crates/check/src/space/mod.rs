@@ -6,7 +6,9 @@
 
 pub(crate) mod behaviour;
 mod expand;
+mod fingerprints;
 pub(crate) mod messages;
+pub(crate) mod numbering;
 pub(crate) mod state;
 mod symmetry;
 pub(crate) mod tables;
@@ -15,10 +17,12 @@ mod transition;
 use std::sync::Arc;
 
 use althing::node::NodeSet;
+use parking_lot::Mutex;
 
 use crate::claim::{About, Claim};
 use crate::settings::Settings;
 use behaviour::Behaviour;
+use numbering::Unsaved;
 use state::State;
 use symmetry::Symmetry;
 use tables::Tables;
@@ -37,6 +41,8 @@ pub struct Space {
     witnesses: u64,
     /// Bit `i`: property `i` is checked.
     asked: u64,
+    /// `None` unless the space records its [`numbering`].
+    unsaved: Option<Mutex<Unsaved>>,
 }
 
 impl Space {
@@ -44,7 +50,15 @@ impl Space {
         let symmetry = settings.is_symmetric.then(|| Symmetry::new(settings.nodes));
         let bits = settings.claims.iter().enumerate().map(|(i, claim)| u64::from(claim.is_witness()) << i);
         let witnesses = bits.fold(0, |all, bit| all | bit);
-        Self { settings, behaviour, tables: Tables::new(), symmetry, witnesses, asked: u64::MAX }
+        Self {
+            settings,
+            behaviour,
+            tables: Tables::new(),
+            symmetry,
+            witnesses,
+            asked: u64::MAX,
+            unsaved: None,
+        }
     }
 
     /// The same space with nothing computed yet. States and actions of one mean nothing to the other.

@@ -5,7 +5,7 @@ use crate::settings::{Faults, MAX_NODES};
 use crate::space::messages::Messages;
 
 /// The nodes of a state, and what the observer remembers, by number.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Nodes {
     /// The cells, in the order of the nodes. Unused places are 0.
     pub(crate) cells: [u32; MAX_NODES],
@@ -13,8 +13,8 @@ pub(crate) struct Nodes {
 }
 
 /// A state of a cluster: one number for all its nodes, and bits for its messages.
-/// [`World::view`](crate::World::view) shows what they stand for.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+/// [`World::view`](crate::World::view) shows what they stand for. They mean nothing to another space.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize)]
 pub struct State {
     /// The [`Nodes`], by number.
     pub(crate) nodes: u32,
@@ -36,6 +36,11 @@ impl State {
     /// What is left of the [budgets](crate::Cluster::budgets).
     pub fn budgets_left(&self) -> Budgets {
         self.budgets
+    }
+
+    /// How much memory it takes.
+    pub(crate) fn bytes(&self) -> usize {
+        size_of::<Self>() + self.network.heap_bytes()
     }
 
     /// The same state with an empty network.

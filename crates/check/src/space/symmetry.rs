@@ -13,6 +13,7 @@ use crate::intern::Numbers;
 use crate::settings::MAX_NODES;
 use crate::space::Space;
 use crate::space::messages::Messages;
+use crate::space::numbering::Question;
 use crate::space::state::{Action, Nodes, State};
 
 /// The number of the renaming that changes nothing.
@@ -26,7 +27,7 @@ pub(crate) struct Symmetry {
     /// For each cell, a key that does not depend on the names of the nodes.
     keys: Numbers,
     /// See [`Self::sorting`].
-    sorting: Vec<OnceLock<Vec<usize>>>,
+    sorting: Vec<OnceLock<Vec<u16>>>,
 }
 
 #[derive(Default)]
@@ -49,7 +50,7 @@ impl Symmetry {
 
     /// The renamings that sort the nodes by their keys. They depend only on how many keys are less than
     /// each key.
-    fn sorting(&self, keys: &[u32]) -> &[usize] {
+    fn sorting(&self, keys: &[u32]) -> &[u16] {
         let less = |key| keys.iter().filter(|other| *other < key).count();
         let place = keys.iter().fold(0, |place, key| place * keys.len() + less(key));
         self.sorting[place].get_or_init(|| {
@@ -80,17 +81,22 @@ impl Space {
     pub(crate) fn representative(&self, state: &State) -> (State, Option<&Renaming>) {
         let Some(symmetry) = &self.symmetry else { return (state.clone(), None) };
         let (nodes, renamings) = self.represented(symmetry, state.nodes);
-        let network = |r: &u16| (self.relabelled_network(symmetry, &state.network, usize::from(*r)), *r);
+        let network = |r: &u16| (self.renamed_network(&state.network, *r), *r);
         let (network, r) = renamings.iter().map(network).min().expect("some renaming leads there");
         (State { nodes: *nodes, network, ..*state }, Some(&symmetry.renamings[usize::from(r)]))
     }
 
     /// Whether this state represents itself, and only the identity leads there.
     pub(crate) fn is_representative(&self, state: &State) -> bool {
-        self.symmetry.as_ref().is_none_or(|symmetry| {
-            let (nodes, renamings) = self.represented(symmetry, state.nodes);
-            *nodes == state.nodes && renamings[..] == [IDENTITY]
-        })
+        matches!(self.nodes_represented(state.nodes), (_, [IDENTITY]))
+    }
+
+    /// Like [`Self::represented`], also without symmetry.
+    #[inline]
+    pub(super) fn nodes_represented(&self, nodes: u32) -> (u32, &[u16]) {
+        let Some(symmetry) = &self.symmetry else { return (nodes, &[IDENTITY]) };
+        let (nodes, renamings) = self.represented(symmetry, nodes);
+        (*nodes, renamings)
     }
 
     /// The cells that represent these.
@@ -108,18 +114,18 @@ impl Space {
             let Nodes { cells, history } = self.tables.nodes.get(nodes);
             let mut keys = [0; MAX_NODES];
             for ((key, cell), node) in keys.iter_mut().zip(cells).zip(self.nodes()) {
-                *key = self.key(symmetry, node, *cell);
+                *key = self.cell_key(symmetry, node, *cell);
             }
-            let renamed = |r: usize| {
+            let renamed = |r: u16| {
                 let mut renamed = [0; MAX_NODES];
                 for (node, cell) in self.nodes().iter().zip(cells) {
-                    let place = symmetry.renamings[r].apply(node).index();
-                    renamed[place] = self.relabelled_cell(symmetry, *cell, r);
+                    let place = symmetry.renamings[usize::from(r)].apply(node).index();
+                    renamed[place] = self.renamed_cell(*cell, r);
                 }
-                Nodes { cells: renamed, history: self.relabelled_history(symmetry, *history, r) }
+                Nodes { cells: renamed, history: self.renamed_history(*history, r) }
             };
             let sorting = symmetry.sorting(&keys[..self.settings.nodes]);
-            let all: Vec<_> = sorting.iter().map(|r| (renamed(*r), *r as u16)).collect();
+            let all: Vec<_> = sorting.iter().map(|r| (renamed(*r), *r)).collect();
             let least = all.iter().map(|(nodes, _)| *nodes).min().expect("some renaming sorts the keys");
             let renamings = all.into_iter().filter(|(nodes, _)| *nodes == least).map(|(_, r)| r);
             (self.tables.nodes.intern(least), renamings.collect())
@@ -142,30 +148,53 @@ impl Space {
 
     /// A key for a node that does not depend on names: the least of its cells over all renamings that
     /// make it node 0.
-    fn key(&self, symmetry: &Symmetry, node: NodeId, cell: u32) -> u32 {
+    fn cell_key(&self, symmetry: &Symmetry, node: NodeId, cell: u32) -> u32 {
         symmetry.keys.of(cell, || {
             let first = (0..).zip(&symmetry.renamings).filter(|(_, r)| r.apply(node).get() == 0);
-            let names = first.map(|(r, _)| self.relabelled_cell(symmetry, cell, r));
+            let names = first.map(|(r, _)| self.renamed_cell(cell, r));
             names.min().expect("some renaming makes it node 0")
         })
     }
 
-    fn relabelled_cell(&self, symmetry: &Symmetry, cell: u32, r: usize) -> u32 {
-        let rename = || self.behaviour.rename_cell(cell, &symmetry.renamings[r]);
-        symmetry.renamed[r].cells.of(cell, rename)
+    pub(super) fn renamed_cell(&self, cell: u32, renaming: u16) -> u32 {
+        let (names, renamed) = self.renaming(renaming);
+        let rename = || self.behaviour.rename_cell(cell, names);
+        renamed.cells.of(cell, || self.ask(Question::RenameCell { cell, renaming }, rename))
     }
 
-    fn relabelled_network(&self, symmetry: &Symmetry, network: &Messages, r: usize) -> Messages {
-        let rename = |message| self.behaviour.rename_stimulus(message, &symmetry.renamings[r]);
+    #[inline]
+    pub(super) fn renamed_stimulus(&self, stimulus: u32, renaming: u16) -> u32 {
+        if renaming == IDENTITY {
+            return stimulus;
+        }
+        self.renaming(renaming).1.stimuli.of(stimulus, || self.rename_stimulus(stimulus, renaming))
+    }
+
+    fn rename_stimulus(&self, stimulus: u32, renaming: u16) -> u32 {
+        let rename = || self.behaviour.rename_stimulus(stimulus, self.renaming(renaming).0);
+        self.ask(Question::RenameStimulus { stimulus, renaming }, rename)
+    }
+
+    pub(super) fn renamed_history(&self, history: u32, renaming: u16) -> u32 {
+        let (names, renamed) = self.renaming(renaming);
+        let rename = || self.behaviour.rename_history(history, names);
+        renamed.histories.of(history, || self.ask(Question::RenameHistory { history, renaming }, rename))
+    }
+
+    #[inline]
+    fn renamed_network(&self, network: &Messages, renaming: u16) -> Messages {
+        if renaming == IDENTITY {
+            return network.clone();
+        }
         network.map(|word| {
-            let row = symmetry.renamed[r].stimuli.row(word);
-            move |message| row.of(message, || rename(message))
+            let row = self.renaming(renaming).1.stimuli.row(word);
+            move |message| row.of(message, || self.rename_stimulus(message, renaming))
         })
     }
 
-    fn relabelled_history(&self, symmetry: &Symmetry, history: u32, r: usize) -> u32 {
-        let rename = || self.behaviour.rename_history(history, &symmetry.renamings[r]);
-        symmetry.renamed[r].histories.of(history, rename)
+    fn renaming(&self, number: u16) -> (&Renaming, &Renamed) {
+        let symmetry = self.symmetry.as_ref().expect("only symmetric clusters are renamed");
+        (&symmetry.renamings[usize::from(number)], &symmetry.renamed[usize::from(number)])
     }
 }
 

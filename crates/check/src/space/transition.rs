@@ -8,6 +8,7 @@ use crate::settings::{Faults, MAX_NODES, Network};
 use crate::space::Space;
 use crate::space::behaviour::{Offers, Outcome};
 use crate::space::messages::{Change, numbers, split};
+use crate::space::numbering::Question;
 use crate::space::state::{Action, State};
 use crate::space::tables::Known;
 
@@ -17,12 +18,12 @@ const LONGEST_PROLOGUE: usize = 10_000;
 /// What an action changes. It does not depend on the other messages in the network.
 pub(crate) struct Effect {
     /// The state afterwards, without its network.
-    after: State,
-    network: Change,
+    pub(super) after: State,
+    pub(super) network: Change,
 }
 
 impl Effect {
-    fn but_network(after: State) -> Self {
+    pub(super) fn but_network(after: State) -> Self {
         Self { after, network: Change::default() }
     }
 
@@ -33,9 +34,8 @@ impl Effect {
     }
 
     /// Whether it changes this state.
-    #[inline]
     pub(crate) fn changes(&self, state: &State) -> bool {
-        !self.after.is_like(state) || self.network.changes(&state.network)
+        !self.after.is_like(state) || self.network.flips(&state.network).next().is_some()
     }
 
     /// Applies it to a state.
@@ -294,13 +294,15 @@ impl Space {
     }
 
     /// The history after a deed. Most deeds do not change most histories.
-    fn observed(&self, history: u32, deed: u32) -> u32 {
+    pub(super) fn observed(&self, history: u32, deed: u32) -> u32 {
+        let observe =
+            || self.ask(Question::Observe { history, deed }, || self.behaviour.observe(history, deed));
         let (word, bit) = split(deed);
         let indifferent = self.tables.histories.at(history).at(word);
-        if indifferent.yes(word, bit, |_| self.behaviour.observe(history, deed) == history) == bit {
+        if indifferent.yes(word, bit, |_| observe() == history) == bit {
             return history;
         }
-        self.tables.observed.answer((history, deed), |_| self.behaviour.observe(history, deed))
+        self.tables.observed.answer((history, deed), |_| observe())
     }
 
     /// The outcome of a stimulus in a state.
@@ -313,21 +315,27 @@ impl Space {
     pub(crate) fn step_of(&self, cell: u32, stimulus: u32) -> &Outcome {
         let (word, _) = split(stimulus);
         let known = self.tables.cells.at(cell).known.at(word / self.settings.nodes);
-        let compute = || self.tables.add_outcome(self.behaviour.step(cell, stimulus).asked(self.asked));
+        let step = || self.ask(Question::Step { cell, stimulus }, || self.behaviour.step(cell, stimulus));
+        let compute = || self.tables.add_outcome(step().asked(self.asked));
         self.tables.outcome(known.steps.of(stimulus, compute))
     }
 
     /// The outcomes if a node crashes in the middle of this step.
     pub(crate) fn crashes(&self, state: &State, stimulus: u32) -> &[Outcome] {
-        let step = self.step(state, stimulus);
-        step.crashes.get_or_init(|| self.covered(self.behaviour.crashes(step.before, stimulus)))
+        self.crashes_of(self.cell(state, self.node_of(stimulus)), stimulus)
+    }
+
+    pub(super) fn crashes_of(&self, cell: u32, stimulus: u32) -> &[Outcome] {
+        let crashes =
+            || self.ask(Question::Crashes { cell, stimulus }, || self.behaviour.crashes(cell, stimulus));
+        self.step_of(cell, stimulus).crashes.get_or_init(|| self.covered(crashes()))
     }
 
     /// The outcomes of a crash between two steps, one for each number of writes behind that can
     /// survive.
     pub(crate) fn restarts(&self, cell: u32) -> &[Outcome] {
-        let restarts = &self.tables.cells.at(cell).restarts;
-        restarts.get_or_init(|| self.covered(self.behaviour.restarts(cell)))
+        let restarts = || self.ask(Question::Restarts { cell }, || self.behaviour.restarts(cell));
+        self.tables.cells.at(cell).restarts.get_or_init(|| self.covered(restarts()))
     }
 
     /// Remembers which transitions these outcomes took.
@@ -393,7 +401,8 @@ impl Space {
 
     /// What can happen to a cell besides messages.
     pub(crate) fn offers(&self, cell: u32) -> &Offers {
-        self.tables.cells.at(cell).offers.get_or_init(|| self.behaviour.offers(cell))
+        let offers = || self.ask(Question::Offers { cell }, || self.behaviour.offers(cell));
+        self.tables.cells.at(cell).offers.get_or_init(offers)
     }
 
     /// Whether this action is the host's acknowledgement of a write.
@@ -421,8 +430,14 @@ impl Space {
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
         for cell in &mut nodes.cells[..self.settings.nodes] {
-            *cell = *self.tables.cells.at(*cell).ticked.get_or_init(|| self.behaviour.tick(*cell));
+            *cell = self.ticked(*cell);
         }
         Some(self.tables.nodes.intern(nodes))
+    }
+
+    /// A cell one tick later.
+    pub(super) fn ticked(&self, cell: u32) -> u32 {
+        let tick = || self.ask(Question::Tick { cell }, || self.behaviour.tick(cell));
+        *self.tables.cells.at(cell).ticked.get_or_init(tick)
     }
 }

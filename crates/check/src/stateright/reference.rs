@@ -73,5 +73,6 @@ fn progress(checker: &impl Checker<Checked<Space>>, start: Instant) -> Progress 
         depth: checker.max_depth(),
         elapsed: start.elapsed(),
         memory: memory_held(),
+        estimate: None,
     }
 }

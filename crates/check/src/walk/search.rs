@@ -48,5 +48,5 @@ impl Space {
 /// How far the walks have come. Each step counts as a state, although many are the same.
 fn progress(taken: usize, depth: usize, start: Instant) -> Progress {
     let (elapsed, memory) = (start.elapsed(), memory_held());
-    Progress { states: taken, unique_states: taken, queue: 0, depth, elapsed, memory }
+    Progress { states: taken, unique_states: taken, queue: 0, depth, elapsed, memory, estimate: None }
 }

@@ -217,7 +217,7 @@ mod tests {
         let (name, bounds) = &model.liveness[0];
         let goals = vec![GoalReport { name: "LeaderEmerges", status, missing: 1, trace: None }];
         let (states, elapsed) = (1, Duration::ZERO);
-        let explored = Progress { states, unique_states: states, queue: 0, depth: 0, elapsed, memory: None };
+        let explored = Progress { states, unique_states: states, elapsed, ..Progress::default() };
         let report = LivenessReport { explored, ends: 1, states, steps: 1, cut, elapsed, goals };
         Case { model: &model, name, bounds, mutant }.verdict(&report)
     }

@@ -8,5 +8,6 @@ mod docs;
 mod fit;
 mod liveness;
 mod plan;
+mod spill;
 mod traces;
 mod walk;

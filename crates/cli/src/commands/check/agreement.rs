@@ -85,6 +85,7 @@ mod tests {
                 depth: 3,
                 elapsed: Duration::ZERO,
                 memory: None,
+                estimate: None,
             },
             cut,
             symmetry: false,

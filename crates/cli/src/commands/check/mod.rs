@@ -4,8 +4,10 @@ mod agreement;
 mod list;
 mod print;
 
+use std::path::{Path, PathBuf};
+
 use althing_check::check::Status;
-use althing_check::{Limits, Report, Space};
+use althing_check::{Limits, Report, Space, Spill};
 use bytesize::ByteSize;
 use clap::{Args, ValueEnum};
 
@@ -34,6 +36,7 @@ Examples:
   althing check --bounds figure-8                          one profile by name
   althing check raft-election --bounds nodes=3,terms=3     your own bounds; the others keep their defaults
   althing check --bounds full --time-limit 10m             the large profiles, for at most ten minutes
+  althing check --bounds four-terms --spill states         on disk; the same command resumes after Ctrl-C
   althing check contract-net-timed --bounds claims=1,drift=0,short=1
                                                            a lease that is too short: two agents do one task";
 
@@ -61,6 +64,14 @@ pub struct CheckArgs {
     /// At the memory limit, the check stops, shows what it has found so far, and exits with 3.
     #[arg(long, verbatim_doc_comment)]
     force: bool,
+    /// Keep the states in this folder, and resume if it has a checkpoint
+    ///
+    /// For searches that outgrow memory, or that take so long that a crash would hurt. After Ctrl-C,
+    /// a limit, a crash or a full disk, run the same command again. You may change the limits and
+    /// threads, but not the build of althing. Plan for 30 bytes of disk per state, and delete the
+    /// folder when you have the result.
+    #[arg(long, value_name = "DIR", verbatim_doc_comment)]
+    spill: Option<PathBuf>,
     #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
@@ -154,14 +165,17 @@ pub fn run(args: &CheckArgs) -> Result<Verdict, CommandError> {
         return list::print(&models, args.output.json).map(|()| Verdict::Good);
     }
     let selected = selection::select(&models, !args.models.is_empty(), &args.bounds)?;
-    if !args.force {
+    if args.spill.is_some() && !matches!(args.engine, EngineArg::Althing) {
+        return Err(CommandError::SpillEngine);
+    }
+    if !args.force && args.spill.is_none() {
         selected.iter().try_for_each(|selected| refuse_too_large(selected, args))?;
     }
     args.output.prepare()?;
     let session = Session::start(&args.limits);
     let (mut all, planned) = (Vec::new(), selected.len());
     for selected in selected {
-        let explored = Explored::new(selected, args.engine, &session)?;
+        let explored = Explored::new(selected, args, &session)?;
         explored.publish(&args.output)?;
         all.push(explored);
         if session.is_interrupted() {
@@ -170,6 +184,7 @@ pub fn run(args: &CheckArgs) -> Result<Verdict, CommandError> {
     }
     if !args.output.json {
         print::report(&all, planned, &args.output)?;
+        print::how_to_go_on(&all, args.spill.as_deref())?;
     }
     // Profiles that were never started make the result incomplete.
     let least = if all.len() < planned { Verdict::Incomplete } else { Verdict::Good };
@@ -196,16 +211,27 @@ fn refuse_too_large(selected: &Selected, args: &CheckArgs) -> Result<(), Command
     })
 }
 
+/// Each search gets a folder of its own, named after its model and bounds.
+fn spill(folder: &Path, selected: &Selected) -> Spill {
+    let Selected { model, bounds, .. } = selected;
+    let folder = folder.join(model.name).join(selection::brief(model, bounds));
+    Spill { folder, name: format!("{} {bounds}", model.name), buffer: None }
+}
+
 impl<'a> Explored<'a> {
-    fn new(selected: Selected<'a>, engine: EngineArg, session: &Session) -> Result<Self, CommandError> {
+    fn new(selected: Selected<'a>, args: &CheckArgs, session: &Session) -> Result<Self, CommandError> {
         let Selected { model, profile, bounds } = &selected;
         let mut runs = Vec::new();
-        for &engine in engine.engines() {
+        for &engine in args.engine.engines() {
             let space = model.space(bounds);
             let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
             let name = if profile == "custom" { model.name } else { profile };
             let title = format!("{name} ({})", engine.name());
-            runs.push((engine, session.explore(&title, |limits| engine.check(&space, limits))));
+            let report = session.explore(&title, |limits| match &args.spill {
+                Some(folder) => space.check_on_disk(limits, &spill(folder, &selected)),
+                None => Ok(engine.check(&space, limits)),
+            });
+            runs.push((engine, report?));
         }
         let agreement = match &runs[..] {
             [(_, althing), (_, stateright)] => Some(compare(althing, stateright)),

@@ -1,9 +1,11 @@
 //! Prints the results of `althing check` as JSON or as a table, and saves counterexamples.
 
 use std::io::{Write, stdout};
+use std::path::Path;
 
 use althing_check::Report;
 use althing_check::check::{PropertyReport, Status};
+use althing_check::limits::Cut;
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Cell, Table};
 use serde_json::{Value, json};
@@ -60,6 +62,7 @@ impl Explored<'_> {
             "engine": engine.name(),
             "states": report.progress.states,
             "unique_states": report.progress.unique_states,
+            "estimated_states": report.progress.estimate,
             "max_depth": report.progress.depth,
             "seconds": report.progress.elapsed.as_secs_f64(),
             "memory": report.progress.memory,
@@ -111,6 +114,22 @@ pub fn report(all: &[Explored], planned: usize, output: &OutputArgs) -> Result<(
         writeln!(out, "The engines agree on {agree} of {planned}.")?;
     }
     Ok(())
+}
+
+/// Says how to finish the searches that a limit or Ctrl-C has ended.
+pub fn how_to_go_on(all: &[Explored], spill: Option<&Path>) -> std::io::Result<()> {
+    let any = |cut| all.iter().flat_map(|explored| &explored.runs).any(|(_, report)| report.cut == Some(cut));
+    let advice = match spill.map(Path::display) {
+        None if any(Cut::Memory) => "With --spill DIR, the states go to disk.".to_owned(),
+        Some(folder) if any(Cut::Memory) => {
+            format!("Saved in {folder}. The states of the nodes must stay in memory: resume with more of it.")
+        }
+        Some(folder) if any(Cut::Time) || any(Cut::Interrupt) => {
+            format!("Saved in {folder}. Run the same command again to resume.")
+        }
+        None | Some(_) => return Ok(()),
+    };
+    writeln!(stdout(), "{advice}")
 }
 
 fn row(report: &Report) -> [Cell; 6] {

@@ -1,0 +1,123 @@
+//! A search that keeps its states on disk, and resumes where it stopped.
+//!
+//! It follows Stern and Dill, "Using magnetic disk instead of main memory in the Murφ verifier" (CAV 1998), and goes
+//! through each level in rounds:
+//!
+//! 1. Expand states until the buffer is full of *candidates*: successors that are not in the table.
+//! 2. If the table has become too small for all fingerprints, it has only those of the candidates. Read the others from
+//!    the disk, and strike them out. They are in sorted runs and the table is nearly sorted too, so both are read from
+//!    front to back.
+//! 3. Write the remaining candidates to the next level and their fingerprints to a new run. Then write a checkpoint.
+//!
+//! Properties are checked in step 1. That is right for a candidate that turns out to be old, too: it cannot decide a
+//! property that is still open.
+
+mod blocks;
+mod folder;
+mod rounds;
+
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use super::Exploration;
+use super::level::Level;
+use super::table::Fingerprint;
+use super::tally::Tally;
+use super::ways::way;
+use crate::check::Report;
+use crate::limits::Limits;
+use crate::space::Space;
+use blocks::failed;
+use folder::Folder;
+use rounds::Rounds;
+
+/// Where [`Space::check_on_disk`] keeps its states.
+#[derive(Clone, Debug)]
+pub struct Spill {
+    /// A folder for this search alone. It is created if it does not exist. Delete it when you have the result.
+    pub folder: PathBuf,
+    /// Tells this search from all others that your program can run: for example, the model and its bounds. A folder is
+    /// refused if it was written under another name, or by another build of the program.
+    pub name: String,
+    /// Bytes of memory for states and fingerprints. By default, half of what [`Limits::memory`] leaves, or 1 GiB without
+    /// such a limit.
+    pub buffer: Option<u64>,
+}
+
+/// Why a search on disk failed. Its last checkpoint remains.
+#[derive(Debug, thiserror::Error)]
+pub enum SpillError {
+    /// A file could not be read or written, for example because the disk is full.
+    #[error("{}: {error}", .path.display())]
+    Io {
+        /// The file or folder.
+        path: PathBuf,
+        /// What the system said.
+        error: io::Error,
+    },
+    /// The folder has files that no search has written.
+    #[error("{} has other files; choose an empty folder", .0.display())]
+    NotEmpty(PathBuf),
+    /// Another search is running in the folder.
+    #[error("another search is running in {}", .0.display())]
+    InUse(PathBuf),
+    /// The states in the folder were checked for something else, or by other code.
+    #[error("{} belongs to another search or another build of this program; delete it, or choose another folder", .0.display())]
+    Foreign(PathBuf),
+    /// A file is too short, or a checksum is wrong.
+    #[error("{} is damaged; delete its folder to start again", .0.display())]
+    Damaged(PathBuf),
+}
+
+impl Space {
+    /// Like [`check`](Self::check), but keeps the states on disk. If a limit or a crash ends the search, call it again
+    /// to resume. The limits and the number of threads may differ then, and the time limit begins anew.
+    ///
+    /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
+    /// search stops. Counterexamples are as short as possible, but may differ from run to run.
+    ///
+    /// # Errors
+    /// [`SpillError`] if the folder cannot be used.
+    ///
+    /// # Panics
+    /// If a property or the environment panics, or a level has 2³² states.
+    pub fn check_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Report, SpillError> {
+        let space = self.recording();
+        let (mut folder, tally) = Folder::open(&spill.folder, &owner(&space, &spill.name)?)?;
+        let tally = tally.unwrap_or_else(|| Tally::new(space.claims().len()));
+        let limits =
+            Limits { time: limits.time.map(|time| time.saturating_add(tally.earlier)), ..limits.clone() };
+        let level = Level::new(&space, &limits, tally);
+        let (has_run, limit) =
+            level.watch(|| match Rounds::resume(&space, &level, &mut folder, &limits, spill)? {
+                Some(rounds) => rounds.run().map(|()| true),
+                None => Ok(false),
+            });
+        let mut exploration = Exploration {
+            progress: level.progress(),
+            cut: limit,
+            found: vec![None; space.claims().len()],
+            table_bytes: folder.seen.len() + folder.ways.len(),
+        };
+        // Otherwise the space cannot tell yet what the states on the disk mean.
+        if has_run? {
+            exploration.cut = level.cut(limit);
+            let way = |place| way(&space, place, |level, number| folder.reached(level, number));
+            let found = level.tally.into_inner().found.into_iter();
+            exploration.found = found.map(|place| place.map(way).transpose()).collect::<Result<_, _>>()?;
+        }
+        Ok(space.report(exploration, |_, actions| actions))
+    }
+}
+
+/// Names the search and the program. Any change of the code could change a verdict on the states that were explored.
+fn owner(space: &Space, name: &str) -> Result<String, SpillError> {
+    // On Linux this is the running program even if its file has been replaced.
+    let program = fs::read("/proc/self/exe").or_else(|_| fs::read(env::current_exe()?));
+    let program = program.map_err(failed(Path::new("this program")))?;
+    let claims = space.claims().iter().enumerate().map(|(index, claim)| (claim.name, space.asks(index)));
+    let settings = &space.settings;
+    let shape = (settings.nodes, settings.network as u8, settings.is_symmetric, settings.is_timed);
+    let mark = Fingerprint::of(&(program, claims.collect::<Vec<_>>(), shape, space.initial()));
+    Ok(format!("{name}\n{:016x}\n", u64::from_le_bytes(mark.to_bytes())))
+}

@@ -1,0 +1,115 @@
+//! Lets another process give the same numbers to the same values.
+//!
+//! A state consists of numbers, and values get their numbers in the order in which they turn up. Machines need not be
+//! serialisable, so the values cannot be saved. Instead, the space records every question that made its
+//! [`Behaviour`](super::behaviour::Behaviour) number something. The same questions in the same order lead to the same
+//! numbers.
+
+use std::mem::take;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+use crate::space::Space;
+use crate::space::state::Nodes;
+
+/// The most entries in a record.
+const RECORD: usize = 4096;
+
+/// A call of a method of the behaviour that may number new values.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) enum Question {
+    Step { cell: u32, stimulus: u32 },
+    Crashes { cell: u32, stimulus: u32 },
+    Restarts { cell: u32 },
+    Offers { cell: u32 },
+    Tick { cell: u32 },
+    Observe { history: u32, deed: u32 },
+    RenameCell { cell: u32, renaming: u16 },
+    RenameStimulus { stimulus: u32, renaming: u16 },
+    RenameHistory { history: u32, renaming: u16 },
+}
+
+/// A piece of the numbering, to be saved.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Record {
+    /// Each comes with the census of the behaviour after it.
+    Questions(Vec<(Question, u64)>),
+    /// The next combinations of nodes, in the order of their numbers.
+    Nodes(Vec<Nodes>),
+}
+
+/// What has not been saved yet.
+#[derive(Default)]
+pub(crate) struct Unsaved {
+    questions: Vec<(Question, u64)>,
+    /// The first number of a combination of nodes that has not been saved.
+    nodes: usize,
+}
+
+impl Space {
+    /// The same space with only its initial state computed, which gets the same numbers every time. From then on it records.
+    pub(crate) fn recording(&self) -> Self {
+        let space = self.anew();
+        space.initial();
+        Self { unsaved: Some(Mutex::default()), ..space }
+    }
+
+    /// Asks the behaviour a question. A space that records asks one at a time.
+    pub(crate) fn ask<T>(&self, question: Question, answer: impl FnOnce() -> T) -> T {
+        let before = self.unsaved.as_ref().map(|unsaved| (unsaved.lock(), self.behaviour.census()));
+        let answer = answer();
+        if let Some((mut unsaved, before)) = before {
+            let after = self.behaviour.census();
+            unsaved.questions.extend((after != before).then_some((question, after)));
+        }
+        answer
+    }
+
+    /// Passes everything that has not been saved yet to `save`. No other thread may use the space meanwhile.
+    pub(crate) fn take_records<E>(&self, mut save: impl FnMut(&Record) -> Result<(), E>) -> Result<(), E> {
+        let Some(mut unsaved) = self.unsaved.as_ref().map(Mutex::lock) else { return Ok(()) };
+        for questions in take(&mut unsaved.questions).chunks(RECORD) {
+            save(&Record::Questions(questions.to_vec()))?;
+        }
+        let all = &self.tables.nodes;
+        while unsaved.nodes < all.len() {
+            let numbers = unsaved.nodes..all.len().min(unsaved.nodes + RECORD);
+            unsaved.nodes = numbers.end;
+            save(&Record::Nodes(numbers.map(|number| *all.get(number as u32)).collect()))?;
+        }
+        Ok(())
+    }
+
+    /// Repeats the next record of another space. Returns whether as many values turned up as there.
+    pub(crate) fn repeat(&self, record: &Record) -> bool {
+        let Some(unsaved) = &self.unsaved else { return false };
+        match record {
+            Record::Questions(questions) => questions.iter().all(|(question, census)| {
+                self.repeat_question(*question);
+                unsaved.lock().questions.clear();
+                self.behaviour.census() == *census
+            }),
+            Record::Nodes(nodes) => nodes.iter().all(|nodes| {
+                let mut unsaved = unsaved.lock();
+                unsaved.nodes += 1;
+                self.tables.nodes.intern(*nodes) as usize + 1 == unsaved.nodes
+            }),
+        }
+    }
+
+    /// The answer is kept, so a step is not computed again later, and its transition counts as taken.
+    fn repeat_question(&self, question: Question) {
+        match question {
+            Question::Step { cell, stimulus } => _ = self.step_of(cell, stimulus),
+            Question::Crashes { cell, stimulus } => _ = self.crashes_of(cell, stimulus),
+            Question::Restarts { cell } => _ = self.restarts(cell),
+            Question::Offers { cell } => _ = self.offers(cell),
+            Question::Tick { cell } => _ = self.ticked(cell),
+            Question::Observe { history, deed } => _ = self.observed(history, deed),
+            Question::RenameCell { cell, renaming } => _ = self.renamed_cell(cell, renaming),
+            Question::RenameStimulus { stimulus, renaming } => _ = self.renamed_stimulus(stimulus, renaming),
+            Question::RenameHistory { history, renaming } => _ = self.renamed_history(history, renaming),
+        }
+    }
+}

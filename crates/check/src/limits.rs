@@ -19,7 +19,8 @@ pub struct Limits {
     pub threads: usize,
     /// End the search after this time.
     pub time: Option<Duration>,
-    /// End the search when the process uses this many bytes of memory.
+    /// End the search when the process uses this many bytes of memory. If it is set, a search also ends when the
+    /// system has nearly none left.
     pub memory: Option<u64>,
     /// End the search when this flag is set, for example by Ctrl-C.
     pub interrupt: Option<Arc<AtomicBool>>,

@@ -136,5 +136,5 @@ fn outlook(progress: &Progress) -> Option<String> {
         seconds @ ..6000.0 => format!("{:.0} min", seconds / 60.0),
         seconds => format!("{:.0} h", seconds / 3600.0),
     };
-    Some(format!("; perhaps {all:.1e} in all, {left} left"))
+    Some(format!("; estimated: {all:.1e} states, {left} left"))
 }

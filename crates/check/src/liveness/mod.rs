@@ -288,6 +288,10 @@ impl Graph for Towards<'_> {
         asked & u64::from(self.space.cells_represented(cells) == self.cells)
     }
 
+    fn kind(&self, state: &State) -> u32 {
+        Graph::kind(self.space, state)
+    }
+
     fn fingerprint(&self, state: &State) -> u64 {
         self.space.fingerprint(state)
     }

@@ -13,7 +13,7 @@ use super::table::Recent;
 use super::tally::Tally;
 use super::ways::Reached;
 use super::{Fingerprint, Graph, Successors, Table};
-use crate::limits::{Cut, LOOK, Limits, Progress};
+use crate::limits::{Cut, LOOK, Limits, Progress, memory_available};
 
 /// Fewer states than this are not worth another thread.
 const WORTH_A_THREAD: usize = 64;
@@ -24,7 +24,7 @@ pub(super) type Chunk<T> = (usize, Vec<T>);
 /// What all threads share.
 pub(super) struct Level<'a, G: Graph> {
     graph: &'a G,
-    limits: &'a Limits,
+    pub(super) limits: &'a Limits,
     pub(super) threads: usize,
     pub(super) table: Table,
     pub(super) tally: Mutex<Tally>,
@@ -63,7 +63,7 @@ impl<'a, G: Graph> Level<'a, G> {
                 while ended.recv_timeout(LOOK) == Err(RecvTimeoutError::Timeout) {
                     // The `watch` function may panic. Then stop the search, because nobody would notice its
                     // limits.
-                    let seen = catch_unwind(AssertUnwindSafe(|| self.limits.look(&self.progress())));
+                    let seen = catch_unwind(AssertUnwindSafe(|| self.look()));
                     if !matches!(seen, Ok(None)) {
                         self.stop.store(true, Ordering::Relaxed);
                         return seen.unwrap_or_else(|panic| resume_unwind(panic));
@@ -75,6 +75,17 @@ impl<'a, G: Graph> Level<'a, G> {
             drop(searching);
             (result, watcher.join().unwrap_or_else(|panic| resume_unwind(panic)))
         })
+    }
+
+    /// Reports the progress, and returns the limit that is reached. Other programs may have taken the memory that the limit
+    /// allows.
+    fn look(&self) -> Option<Cut> {
+        let progress = self.progress();
+        let is_scarce =
+            || memory_available().zip(progress.memory).is_some_and(|(free, held)| free < held / 16);
+        self.limits
+            .look(&progress)
+            .or_else(|| (self.limits.memory.is_some() && is_scarce()).then_some(Cut::Memory))
     }
 
     /// The initial states.
@@ -92,9 +103,10 @@ impl<'a, G: Graph> Level<'a, G> {
     pub(super) fn next(
         &self,
         states: usize,
+        threads: usize,
         take: &(dyn Fn() -> Option<Chunk<G::State>> + Sync),
     ) -> Vec<Part<G::State>> {
-        let threads = self.threads.min(states.div_ceil(WORTH_A_THREAD)).max(1);
+        let threads = threads.min(states.div_ceil(WORTH_A_THREAD)).max(1);
         let shares = on_threads(threads, || {
             let mut share = Share::new(self, states / threads);
             while !self.is_stopped()

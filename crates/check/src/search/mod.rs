@@ -23,7 +23,6 @@ mod ways;
 use std::convert::Infallible;
 use std::fmt::Debug;
 use std::hash::{BuildHasher, Hash};
-use std::mem::replace;
 
 use foldhash::quality::FixedState;
 use parking_lot::Mutex;
@@ -86,7 +85,7 @@ pub trait Graph: Sync {
         None
     }
 
-    /// Any number. The search tries to pass states with the same one to [`Self::expand`] together.
+    /// A key for grouping states. The search tries to pass states with the same one to [`Self::expand`] together.
     fn kind(&self, _: &Self::State) -> u32 {
         0
     }
@@ -171,7 +170,7 @@ fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Box<[Reached]>>> {
         }
         // Small enough to keep all threads busy until the end.
         let chunks = Mutex::new(chunks(states, (count / (4 * level.threads)).max(1)).into_iter());
-        parts = level.next(count, &|| chunks.lock().next());
+        parts = level.next(count, level.threads, &|| chunks.lock().next());
     }
 }
 
@@ -179,12 +178,13 @@ fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Box<[Reached]>>> {
 fn chunks<T>(parts: Vec<Vec<T>>, most: usize) -> Vec<Chunk<T>> {
     let (mut chunks, mut start) = (Vec::new(), 0);
     for mut part in parts {
-        while !part.is_empty() {
-            let length = most.min(part.len());
-            let rest = part.split_off(length);
-            chunks.push((start, replace(&mut part, rest)));
-            start += length;
+        let (first, length) = (chunks.len(), part.len());
+        for at in (most..length).step_by(most).rev() {
+            chunks.push((start + at, part.split_off(at)));
         }
+        chunks.push((start, part));
+        chunks[first..].reverse();
+        start += length;
     }
     chunks
 }

@@ -92,7 +92,7 @@ struct Expansion {
     sums: Sums,
     /// The effects of the current group, and of earlier ones.
     effects: Vec<Effect>,
-    /// The first `waiting` successors have not been offered yet. The others are only room.
+    /// The first `waiting` successors have not been offered yet. The rest is spare capacity.
     origins: Vec<Origin>,
     fingerprints: Vec<u64>,
     waiting: usize,

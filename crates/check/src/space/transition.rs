@@ -268,9 +268,12 @@ impl Space {
             return Effect::but_network(after);
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
-        nodes.cells[outcome.node.index()] = outcome.after;
-        nodes.history = self.observed(nodes.history, outcome.deed);
-        after.nodes = self.tables.nodes.intern(nodes);
+        let history = self.observed(nodes.history, outcome.deed);
+        // Many steps only answer a message.
+        if (outcome.after, history) != (outcome.before, nodes.history) {
+            (nodes.cells[outcome.node.index()], nodes.history) = (outcome.after, history);
+            after.nodes = self.tables.nodes.intern(nodes);
+        }
         let mut network = Change::default();
         for (word, sent) in outcome.sends.words() {
             let (dead, undead) = self.deaths(&after, word, sent);

@@ -37,7 +37,7 @@ pub(super) struct Folder {
     ends: Vec<u64>,
 }
 
-/// The beginning of a level.
+/// How much of a level has been expanded.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct Taken {
     pub(super) bytes: u64,
@@ -57,6 +57,8 @@ impl Folder {
     /// Opens or creates the folder of a search. Also returns how far the search had come, if it has a checkpoint.
     pub(super) fn open(path: &Path, owner: &str) -> Result<(Self, Option<Tally>), SpillError> {
         let lock = claim(path, owner)?;
+        // Files are about to be cut to fit the checkpoint, so an older one must not come back after a power cut.
+        sync_folder(path)?;
         let Checkpoint { lengths, taken, ends, tally } = read_checkpoint(path.join("checkpoint"))?;
         let [current, next, seen, ways, numbers] = lengths;
         let open = |name, length| Blocks::open(path.join(name), length);

@@ -16,8 +16,10 @@ mod blocks;
 mod folder;
 mod rounds;
 
+use std::env;
+use std::fs::File;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::{env, fs, io};
 
 use super::Exploration;
 use super::level::Level;
@@ -35,13 +37,17 @@ use rounds::Rounds;
 #[derive(Clone, Debug)]
 pub struct Spill {
     /// A folder for this search alone. It is created if it does not exist. Delete it when you have the result.
+    /// It must be on a real disk: files in a tmpfs take memory.
     pub folder: PathBuf,
     /// Tells this search from all others that your program can run: for example, the model and its bounds. A folder is
     /// refused if it was written under another name, or by another build of the program.
+    ///
+    /// The name must include every option that changes the cluster or its properties. If it doesn't, you may get the result
+    /// of the earlier search.
     pub name: String,
     /// Bytes of memory for states and fingerprints. By default, half of what [`Limits::memory`] leaves, or 1 GiB without
-    /// such a limit.
-    pub buffer: Option<u64>,
+    /// such a limit. The buffer shrinks if the process comes close to that limit.
+    pub buffer: Option<usize>,
 }
 
 /// Why a search on disk failed. Its last checkpoint remains.
@@ -67,11 +73,14 @@ pub enum SpillError {
     /// A file is too short, or a checksum is wrong.
     #[error("{} is damaged; delete its folder to start again", .0.display())]
     Damaged(PathBuf),
+    /// The states of a level cannot be numbered.
+    #[error("more than four billion states have the same depth; choose smaller bounds")]
+    TooWide,
 }
 
 impl Space {
     /// Like [`check`](Self::check), but keeps the states on disk. If a limit or a crash ends the search, call it again
-    /// to resume. The limits and the number of threads may differ then, and the time limit begins anew.
+    /// to resume. The limits and the number of threads may differ then, and the time limit restarts.
     ///
     /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
     /// search stops. Counterexamples are as short as possible, but may differ from run to run.
@@ -80,7 +89,7 @@ impl Space {
     /// [`SpillError`] if the folder cannot be used.
     ///
     /// # Panics
-    /// If a property or the environment panics, or a level has 2³² states.
+    /// If a property or the environment panics.
     pub fn check_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Report, SpillError> {
         let space = self.recording();
         let (mut folder, tally) = Folder::open(&spill.folder, &owner(&space, &spill.name)?)?;
@@ -88,8 +97,8 @@ impl Space {
         let limits =
             Limits { time: limits.time.map(|time| time.saturating_add(tally.earlier)), ..limits.clone() };
         let level = Level::new(&space, &limits, tally);
-        let (has_run, limit) =
-            level.watch(|| match Rounds::resume(&space, &level, &mut folder, &limits, spill)? {
+        let (has_resumed, limit) =
+            level.watch(|| match Rounds::resume(&space, &level, &mut folder, spill)? {
                 Some(rounds) => rounds.run().map(|()| true),
                 None => Ok(false),
             });
@@ -99,12 +108,17 @@ impl Space {
             found: vec![None; space.claims().len()],
             table_bytes: folder.seen.len() + folder.ways.len(),
         };
-        // Otherwise the space cannot tell yet what the states on the disk mean.
-        if has_run? {
+        // A space that was stopped while it learnt the numbers cannot tell any way.
+        if has_resumed? {
             exploration.cut = level.cut(limit);
-            let way = |place| way(&space, place, |level, number| folder.reached(level, number));
-            let found = level.tally.into_inner().found.into_iter();
-            exploration.found = found.map(|place| place.map(way).transpose()).collect::<Result<_, _>>()?;
+            for (index, place) in level.tally.into_inner().found.into_iter().enumerate() {
+                let Some(place) = place else { continue };
+                // A report does not tell the way to a witness, and it takes long to read.
+                exploration.found[index] = Some(match space.claims()[index].is_witness() {
+                    true => Vec::new(),
+                    false => way(&space, place, |level, number| folder.reached(level, number))?,
+                });
+            }
         }
         Ok(space.report(exploration, |_, actions| actions))
     }
@@ -113,11 +127,20 @@ impl Space {
 /// Names the search and the program. Any change of the code could change a verdict on the states that were explored.
 fn owner(space: &Space, name: &str) -> Result<String, SpillError> {
     // On Linux this is the running program even if its file has been replaced.
-    let program = fs::read("/proc/self/exe").or_else(|_| fs::read(env::current_exe()?));
-    let program = program.map_err(failed(Path::new("this program")))?;
+    let program = File::open("/proc/self/exe").or_else(|_| File::open(env::current_exe()?));
+    let program = program.and_then(digest).map_err(failed(Path::new("this program")))?;
     let claims = space.claims().iter().enumerate().map(|(index, claim)| (claim.name, space.asks(index)));
     let settings = &space.settings;
     let shape = (settings.nodes, settings.network as u8, settings.is_symmetric, settings.is_timed);
     let mark = Fingerprint::of(&(program, claims.collect::<Vec<_>>(), shape, space.initial()));
     Ok(format!("{name}\n{:016x}\n", u64::from_le_bytes(mark.to_bytes())))
+}
+
+fn digest(file: File) -> io::Result<[u8; 8]> {
+    let (mut digest, mut piece) = ([0; 8], Vec::new());
+    while (&file).take(1 << 16).read_to_end(&mut piece)? > 0 {
+        digest = Fingerprint::of(&(digest, &piece)).to_bytes();
+        piece.clear();
+    }
+    Ok(digest)
 }

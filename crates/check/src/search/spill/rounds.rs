@@ -16,7 +16,10 @@ use crate::space::Space;
 use crate::space::state::State;
 
 /// The buffer if there is no limit on memory.
-const BUFFER: u64 = 1 << 30;
+const BUFFER: usize = 1 << 30;
+
+/// A thread finishes its block even if the buffer is full. So each needs about this many bytes of it.
+const THREAD: usize = 32 << 20;
 
 /// A round expands states for at most this long, so that a crash loses little.
 const ROUND: Duration = Duration::from_secs(60);
@@ -46,7 +49,6 @@ impl<'a> Rounds<'a> {
         space: &'a Space,
         level: &'a Level<'a, Space>,
         folder: &'a mut Folder,
-        limits: &Limits,
         spill: &Spill,
     ) -> Result<Option<Self>, SpillError> {
         let mut position = 0;
@@ -58,8 +60,7 @@ impl<'a> Rounds<'a> {
                 return Err(SpillError::Foreign(spill.folder.clone()));
             }
         }
-        let half = limits.memory.map(|limit| limit.saturating_sub(memory_held().unwrap_or(0)) / 2);
-        let buffer = usize::try_from(spill.buffer.or(half).unwrap_or(BUFFER)).unwrap_or(usize::MAX);
+        let buffer = spill.buffer.or(unused(level.limits).map(|bytes| bytes / 2)).unwrap_or(BUFFER);
         Ok(Some(Self { space, level, folder, buffer, reading: Duration::ZERO }))
     }
 
@@ -67,24 +68,22 @@ impl<'a> Rounds<'a> {
     pub(super) fn run(mut self) -> Result<(), SpillError> {
         if self.level.tally.lock().levels.is_empty() {
             self.save(self.level.first())?;
-        } else if !self.is_over() && !self.is_spilled() {
-            self.level.table.reset(self.level.progress().unique_states);
-            self.read_seen(|seen| {
-                // No round follows if the search is stopped, so the table is not needed then.
-                if !self.level.is_stopped() {
-                    self.level.table.insert(seen);
-                }
-            })?;
+        } else if !self.is_over() && self.all_fit() {
+            let table = &self.level.table;
+            table.reset(self.level.progress().unique_states);
+            // No round follows if the search is stopped, so the table need not be complete then.
+            self.read_seen(|seen| _ = table.insert(seen), || self.level.is_stopped())?;
         }
         while !self.is_over() {
-            if self.is_spilled() {
+            // The buffer never grows, so this stays true once it is.
+            if !self.all_fit() {
                 self.level.table.reset(0);
                 self.level.tally.lock().is_spilled = true;
             }
             let candidates = self.expand()?;
-            if self.is_spilled() {
+            if self.is_spilled() && !candidates.is_empty() {
                 let start = Instant::now();
-                self.read_seen(|seen| self.level.table.strike(seen))?;
+                self.read_seen(|seen| self.level.table.strike(seen), || false)?;
                 self.reading = start.elapsed();
             }
             self.save(candidates)?;
@@ -92,28 +91,34 @@ impl<'a> Rounds<'a> {
         Ok(())
     }
 
-    /// As in memory, the level in which something is found is explored to its end.
     fn is_over(&self) -> bool {
-        let is_found = self.folder.taken.states == 0 && self.level.has_found();
-        is_found || self.folder.is_exhausted() || self.level.is_stopped()
+        self.level.has_found() || self.folder.is_exhausted() || self.level.is_stopped()
     }
 
-    /// Whether the fingerprints on the disk are too many for the table.
+    /// Whether the table has room for all fingerprints on the disk.
+    fn all_fit(&self) -> bool {
+        self.level.tally.lock().states() <= self.buffer / 4 * 3 / Table::BYTES_EACH
+    }
+
     fn is_spilled(&self) -> bool {
-        self.level.tally.lock().states() > self.buffer / 4 * 3 / Table::BYTES_EACH
+        self.level.tally.lock().is_spilled
     }
 
     /// Expands some states of the current level, and returns the candidates.
     fn expand(&mut self) -> Result<Vec<Part<State>>, SpillError> {
-        let room = if self.is_spilled() { self.buffer } else { self.buffer / 4 };
-        let end = Instant::now() + ROUND.max(self.reading * PATIENCE);
-        let left = self.level.tally.lock().levels.last().map_or(0, |all| all - self.folder.taken.states);
+        let all = self.level.tally.lock().levels.last().copied().unwrap_or(0);
+        u32::try_from(all).map_err(|_| SpillError::TooWide)?;
+        let share = if self.is_spilled() { 1 } else { 4 };
+        let (room, end) = (self.buffer / share, Instant::now() + ROUND.max(self.reading * PATIENCE));
         let (start, failure) = (self.folder.taken.states, Mutex::new(Ok(())));
-        // Candidates are about as large as the states that they come from.
-        let shared = Mutex::new((&mut self.folder.taken, 0));
+        let shared = Mutex::new((&mut self.folder.taken, &mut self.buffer, 0));
         let take = || {
-            let (taken, size) = &mut *shared.lock();
-            let is_full = self.level.tally.lock().candidates * (*size + OVERHEAD) >= room;
+            let (taken, buffer, size) = &mut *shared.lock();
+            // The tables of the space grow, too. Near the limit, the buffer makes way for them.
+            **buffer =
+                unused(self.level.limits).map_or(**buffer, |bytes| bytes.saturating_mul(2).min(**buffer));
+            // Candidates are about as large as the states that they come from.
+            let is_full = self.level.tally.lock().candidates * (*size + OVERHEAD) >= **buffer / share;
             if taken.states > start && (is_full || Instant::now() >= end) {
                 return None;
             }
@@ -124,16 +129,23 @@ impl<'a> Rounds<'a> {
             Some((taken.states - states.len(), states))
         };
         // Parts that are not full waste memory, so there must not be too many of them.
-        let candidates = self.level.next(left.min(room / 4 / size_of::<State>()), &take);
+        let states = (all - start).min(room / 4 / size_of::<State>());
+        let candidates = self.level.next(states, self.level.threads.min(2 + room / THREAD), &take);
         failure.into_inner().map(|()| candidates)
     }
 
-    /// Shows all fingerprints on the disk to `see`, a block at a time.
-    fn read_seen(&self, see: impl Fn(&[Fingerprint]) + Sync) -> Result<(), SpillError> {
+    /// Shows all fingerprints on the disk to `see`, a block at a time, unless `is_needless` ends it early.
+    fn read_seen(
+        &self,
+        see: impl Fn(&[Fingerprint]) + Sync,
+        is_needless: impl Fn() -> bool + Sync,
+    ) -> Result<(), SpillError> {
         let position = Mutex::new(0);
         let next = || self.folder.seen.read(&mut position.lock());
         let results = on_threads(self.level.threads, || {
-            while let Some(block) = next()? {
+            while !is_needless()
+                && let Some(block) = next()?
+            {
                 see(&block.as_chunks().0.iter().copied().map(Fingerprint::from_bytes).collect::<Vec<_>>());
             }
             Ok(())
@@ -184,6 +196,11 @@ impl<'a> Rounds<'a> {
         }
         Ok(run.len())
     }
+}
+
+/// How many more bytes the process may use, if there is a limit.
+fn unused(limits: &Limits) -> Option<usize> {
+    usize::try_from(limits.memory?.saturating_sub(memory_held().unwrap_or(0))).ok()
 }
 
 fn keep<T>(values: &mut Vec<T>, which: &[bool]) {

@@ -120,9 +120,11 @@ pub fn report(all: &[Explored], planned: usize, output: &OutputArgs) -> Result<(
 pub fn how_to_go_on(all: &[Explored], spill: Option<&Path>) -> std::io::Result<()> {
     let any = |cut| all.iter().flat_map(|explored| &explored.runs).any(|(_, report)| report.cut == Some(cut));
     let advice = match spill.map(Path::display) {
-        None if any(Cut::Memory) => "With --spill DIR, the states go to disk.".to_owned(),
+        None if any(Cut::Memory) => "With --spill DIR, althing's search keeps the states on disk.".to_owned(),
         Some(folder) if any(Cut::Memory) => {
-            format!("Saved in {folder}. The states of the nodes must stay in memory: resume with more of it.")
+            format!(
+                "Saved in {folder}. The states of the nodes must stay in memory: resume with a higher --memory-limit."
+            )
         }
         Some(folder) if any(Cut::Time) || any(Cut::Interrupt) => {
             format!("Saved in {folder}. Run the same command again to resume.")
@@ -200,6 +202,14 @@ fn explain(explored: &Explored, output: &OutputArgs) -> Result<(), CommandError>
             if let Some(trace) = &property.trace {
                 output.tell(&title, trace)?;
             }
+        }
+        if report.is_complete() && report.collision_bound() >= 0.001 {
+            let percent = (100.0 * report.collision_bound()).min(100.0);
+            writeln!(
+                out,
+                "{title}: with so many states, there is a chance of up to {percent:.1} % that two of them had the same \
+                 fingerprint, and one was skipped"
+            )?;
         }
         if report.is_complete() && !report.transitions_uncovered.is_empty() {
             writeln!(

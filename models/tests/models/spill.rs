@@ -1,0 +1,171 @@
+//! A search on disk finds what a search in memory finds, however often it is stopped.
+
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use althing_check::limits::Cut;
+use althing_check::{Limits, Report, Space, Spill, SpillError};
+use althing_models::election;
+use tempfile::tempdir;
+
+/// Room for some 500 fingerprints, so that nearly all states are compared with those on the disk.
+const TINY: usize = 10_000;
+const AMPLE: usize = 100_000_000;
+
+fn spill(folder: &Path, buffer: usize) -> Spill {
+    Spill { folder: folder.to_owned(), name: "test".into(), buffer: Some(buffer) }
+}
+
+fn election(bounds: &str) -> Space {
+    election::model().space(bounds).expect("valid bounds")
+}
+
+fn until(name: &'static str) -> Limits {
+    Limits { until: Some(name), ..Limits::default() }
+}
+
+#[track_caller]
+fn assert_same(on_disk: &Report, in_memory: &Report) {
+    let figures = |report: &Report| {
+        let Report { progress, cut, properties, transitions_uncovered, .. } = report.clone();
+        let verdicts: Vec<_> = properties.into_iter().map(|it| it.status).collect();
+        (progress.states, progress.unique_states, progress.depth, cut, verdicts, transitions_uncovered)
+    };
+    assert_eq!(figures(on_disk), figures(in_memory));
+}
+
+/// Together, these ask every question that numbers a value. Each call begins with a space that knows nothing.
+#[test]
+fn a_search_can_resume_after_each_witness_with_other_threads_and_another_buffer() {
+    for (name, profile) in [
+        ("raft-election", "faults-check-quorum"),
+        ("raft", "counted-faults"),
+        ("raft", "one-server-behind"),
+        ("replicated", "snapshot-crash"),
+        ("contract-net-timed", "exact-clocks"),
+    ] {
+        let model =
+            althing_models::all().into_iter().find(|model| model.name == name).expect("the model exists");
+        let (_, bounds) = model.quick.iter().find(|(name, _)| *name == profile).expect("the profile exists");
+        let (space, folder) = (model.space(bounds).expect("valid bounds"), tempdir().expect("a folder"));
+        let check =
+            |limits, buffer| space.check_on_disk(&limits, &spill(folder.path(), buffer)).expect("no error");
+        let witnesses = space.claims().iter().filter(|claim| claim.is_witness()).enumerate();
+        let stops = witnesses.map(|(i, claim)| {
+            check(Limits { threads: 1 + i % 3, ..until(claim.name) }, [AMPLE, TINY][i % 2])
+        });
+        assert!(stops.filter(|report| report.progress.queue > 0).count() > 1, "{profile} was not stopped");
+        let in_memory = space.check(&Limits::default());
+        assert!(in_memory.is_ok(), "{in_memory}");
+        assert_same(&check(Limits::default(), TINY), &in_memory);
+        // A search that is over gives its result again.
+        assert_same(&check(Limits::default(), AMPLE), &in_memory);
+    }
+}
+
+#[test]
+fn a_search_that_a_limit_ends_anywhere_is_incomplete_and_goes_on() {
+    let (space, folder) = (election("terms=3"), tempdir().expect("a folder"));
+    for stops in 0.. {
+        let limits = Limits { time: Some(Duration::from_millis(30 * stops)), ..Limits::default() };
+        let buffer = [TINY, AMPLE][stops as usize % 2];
+        let report = space.check_on_disk(&limits, &spill(folder.path(), buffer)).expect("no error");
+        if report.cut != Some(Cut::Time) {
+            assert!(stops > 0);
+            return assert_same(&report, &space.check(&Limits::default()));
+        }
+    }
+}
+
+#[test]
+fn a_counterexample_from_the_disk_is_as_short_as_one_from_memory() {
+    let model = election::model();
+    let mutant = model.mutant("vote-after-reply").expect("the mutant exists");
+    for symmetry in 0..=1 {
+        let space =
+            mutant.space_within(&format!("{},symmetry={symmetry}", mutant.bounds)).expect("valid bounds");
+        let folder = tempdir().expect("a folder");
+        let check = |name| space.check_on_disk(&until(name), &spill(folder.path(), 0)).expect("no error");
+        let trace =
+            |report: Report| report.properties.into_iter().find(|it| it.name == mutant.expected)?.trace;
+        assert!(trace(check("a leader")).is_none());
+        let reports = [check(mutant.expected), space.check(&until(mutant.expected))];
+        let [on_disk, in_memory] = reports.map(|report| trace(report).expect("a counterexample"));
+        assert_eq!(on_disk.lines.len(), in_memory.lines.len());
+        let actions = space.actions_of(&on_disk.lines).expect("the machine does what the trace says");
+        let last = actions.into_iter().try_fold(space.initial(), |state, action| space.apply(&state, action));
+        assert!(space.violates(&last.expect("each step is possible"), mutant.expected));
+    }
+}
+
+/// Stops a search early, changes one of its files, and resumes it.
+fn resume_after(space: &Space, file: &str, change: fn(&mut Vec<u8>)) -> Result<Report, SpillError> {
+    let folder = tempdir().expect("a folder");
+    let spill = spill(folder.path(), TINY);
+    space.check_on_disk(&until("leaders in two terms"), &spill).expect("no error");
+    let mut paths = file.split(' ').map(|file| folder.path().join(file));
+    let path = paths.find(|path| fs::metadata(path).is_ok_and(|it| it.len() > 0)).expect("a file has data");
+    let mut bytes = fs::read(&path).expect("the file can be read");
+    change(&mut bytes);
+    fs::write(path, bytes).expect("the file can be written");
+    space.check_on_disk(&Limits::default(), &spill)
+}
+
+#[test]
+fn damage_is_noticed_and_what_follows_the_checkpoint_is_dropped() {
+    let space = election("terms=2");
+    let in_memory = space.check(&Limits::default());
+    for file in ["even odd", "seen", "numbers", "checkpoint"] {
+        let damages: [fn(&mut Vec<u8>); 3] = [
+            |bytes| bytes.fill(0xff),
+            |bytes| *bytes.last_mut().expect("a byte") ^= 1,
+            |bytes| _ = bytes.pop(),
+        ];
+        for damage in damages {
+            let result = resume_after(&space, file, damage);
+            assert!(matches!(result, Err(SpillError::Damaged(_))), "{file}: {result:?}");
+        }
+        let report = resume_after(&space, file, |bytes| bytes.extend_from_within(..));
+        assert_same(&report.expect("no error"), &in_memory);
+    }
+}
+
+#[test]
+fn the_folder_of_another_search_is_refused() {
+    let (space, folder, limits) = (election("terms=1"), tempdir().expect("a folder"), Limits::default());
+    let ours = spill(&folder.path().join("ours"), TINY);
+    space.check_on_disk(&limits, &ours).expect("no error");
+    let renamed = Spill { name: "other".into(), ..ours.clone() };
+    assert!(matches!(space.check_on_disk(&limits, &renamed), Err(SpillError::Foreign(_))));
+    assert!(matches!(
+        election("terms=1,crashes=1").check_on_disk(&limits, &ours),
+        Err(SpillError::Foreign(_))
+    ));
+    // Only the steps tell that this is another machine.
+    let mutant = election::model()
+        .mutant("second-vote")
+        .expect("it exists")
+        .space_within("terms=1")
+        .expect("valid bounds");
+    assert!(matches!(mutant.check_on_disk(&limits, &ours), Err(SpillError::Foreign(_))));
+    assert!(matches!(
+        space.check_on_disk(&limits, &spill(folder.path(), TINY)),
+        Err(SpillError::NotEmpty(_))
+    ));
+    assert!(space.check_on_disk(&limits, &ours).expect("no error").is_ok());
+}
+
+#[test]
+fn a_folder_has_one_search_at_a_time() {
+    let folder = tempdir().expect("a folder");
+    let ours = spill(folder.path(), TINY);
+    let check = move |watch| {
+        election("terms=9")
+            .check_on_disk(&Limits { time: Some(Duration::ZERO), watch, ..Limits::default() }, &ours)
+    };
+    let second = check.clone();
+    let report = check(Some(Arc::new(move |_| assert!(matches!(second(None), Err(SpillError::InUse(_)))))));
+    assert_eq!(report.expect("no error").cut, Some(Cut::Time));
+}

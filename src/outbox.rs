@@ -12,6 +12,7 @@
 
 use alloc::vec::{self, Vec};
 use core::ops::Deref;
+use core::{iter, mem};
 
 use crate::machine::{Durable, Machine, WriteOf};
 use crate::node::NodeId;
@@ -55,33 +56,12 @@ pub enum Op<M: Machine> {
 /// effects allocates nothing.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Outbox<M: Machine> {
-    writes: Vec<WriteOf<M>>,
-    /// Later effects have to wait for the first `awaited` writes: `awaited <= writes.len()`.
-    awaited: usize,
-    /// The timers and messages, in order.
-    effects: Vec<(Place, Entry<M::Timer>)>,
-    /// What the messages say. They are kept apart because they are large, and most effects are timers.
-    messages: Vec<M::Message>,
-    /// The outputs in order, each with the number of writes that must be durable before it.
-    outputs: Vec<(usize, M::Output)>,
-}
-
-/// The place of an effect among the others.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-struct Place {
-    /// The number of writes that must be durable before it.
-    writes: usize,
-    /// The number of outputs that come before it.
-    outputs: usize,
-}
-
-/// A message or a change of a timer.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-enum Entry<T> {
-    /// Sends the next message to this node.
-    Send(NodeId),
-    Arm(T),
-    Disarm(T),
+    /// The operations, as the host gets them. Every run of writes ends with a `Sync`, and there is no other `Sync`.
+    ops: Vec<Op<M>>,
+    /// The writes that nothing waits for yet. They are later than those in `ops`.
+    behind: Vec<WriteOf<M>>,
+    /// Whether all writes stay in `behind`. Only a replica sets this, because it makes the effects wait itself.
+    keeps_writes_apart: bool,
 }
 
 impl<M: Machine> Default for Outbox<M> {
@@ -93,44 +73,38 @@ impl<M: Machine> Default for Outbox<M> {
 impl<M: Machine> Outbox<M> {
     /// An empty outbox. Allocates nothing.
     pub const fn new() -> Self {
-        Self {
-            writes: Vec::new(),
-            awaited: 0,
-            effects: Vec::new(),
-            messages: Vec::new(),
-            outputs: Vec::new(),
-        }
+        Self { ops: Vec::new(), behind: Vec::new(), keeps_writes_apart: false }
     }
 
     /// Asks the host to send a message.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: M::Message) {
-        self.effects.push((self.place(), Entry::Send(to)));
-        self.messages.push(message);
+        self.add(|| Op::Send { to, message });
     }
 
     /// Asks the host to start a timer, or to restart it if it is running.
     #[inline]
     pub fn arm(&mut self, timer: M::Timer) {
-        self.effects.push((self.place(), Entry::Arm(timer)));
+        self.add(|| Op::Arm(timer));
     }
 
     /// Asks the host to stop a timer.
     #[inline]
     pub fn disarm(&mut self, timer: M::Timer) {
-        self.effects.push((self.place(), Entry::Disarm(timer)));
+        self.add(|| Op::Disarm(timer));
     }
 
     /// Reports something to the application.
     #[inline]
     pub fn output(&mut self, output: M::Output) {
-        self.outputs.push((self.awaited, output));
+        self.add(|| Op::Output(output));
     }
 
-    /// The place of an effect that is emitted now.
+    /// Makes room first, so that the operation is built in its place. `Vec::push` would build it on the stack and
+    /// copy it, and even a timer is as large as the largest message.
     #[inline]
-    fn place(&self) -> Place {
-        Place { writes: self.awaited, outputs: self.outputs.len() }
+    fn add(&mut self, op: impl FnOnce() -> Op<M>) {
+        self.ops.extend(iter::once_with(op));
     }
 
     /// Adds an operation from the outbox of another machine, to pass on its effects. Pass on each `Sync`, too:
@@ -153,18 +127,54 @@ impl<M: Machine> Outbox<M> {
     /// Adds a write that later effects need not wait for.
     #[inline]
     fn push_write(&mut self, write: WriteOf<M>) {
-        self.writes.push(write);
+        self.behind.push(write);
+    }
+
+    /// Adds a write that later effects wait for.
+    #[inline(never)]
+    fn add_awaited(&mut self, write: WriteOf<M>) {
+        self.flush(true);
+        self.take_sync();
+        self.add(|| Op::Write(write));
+        self.add(|| Op::Sync);
     }
 
     /// Makes all later effects wait for every write so far, including those made with
     /// [`Persistent::record_behind`].
+    #[inline]
     pub fn barrier(&mut self) {
-        self.awaited = self.writes.len();
+        if !self.keeps_writes_apart {
+            self.flush(true);
+        }
+    }
+
+    /// Moves the writes from `behind` to `ops`. If `ops` ends with a `Sync`, they share it.
+    #[inline]
+    fn flush(&mut self, are_awaited: bool) {
+        if !self.behind.is_empty() {
+            self.add_writes(are_awaited);
+        }
+    }
+
+    // Most steps have no such writes, so this stays out of the host's loop.
+    #[inline(never)]
+    fn add_writes(&mut self, are_awaited: bool) {
+        let had_sync = self.take_sync();
+        self.ops.extend(self.behind.drain(..).map(Op::Write));
+        if are_awaited || had_sync {
+            self.add(|| Op::Sync);
+        }
+    }
+
+    /// Removes the last operation if it is a `Sync`, and returns whether it was.
+    #[inline]
+    fn take_sync(&mut self) -> bool {
+        self.ops.pop_if(|op| matches!(op, Op::Sync)).is_some()
     }
 
     /// Whether there are no effects.
     pub fn is_empty(&self) -> bool {
-        self.writes.is_empty() && self.effects.is_empty() && self.outputs.is_empty()
+        self.ops.is_empty() && self.behind.is_empty()
     }
 
     /// Empties the outbox and returns its operations, in the order in which they were emitted.
@@ -172,18 +182,10 @@ impl<M: Machine> Outbox<M> {
     /// There is an [`Op::Sync`] before the first effect after a write, and one at the end if writes are left
     /// that must be waited for. A write made with [`Persistent::record_behind`] may come later than effects
     /// that were emitted after it.
+    #[inline]
     pub fn drain(&mut self) -> Drain<'_, M> {
-        Drain {
-            total: self.writes.len(),
-            writes: self.writes.drain(..),
-            awaited: core::mem::take(&mut self.awaited),
-            written: 0,
-            synced: 0,
-            ahead: self.effects.first().map_or(self.outputs.len(), |(place, _)| place.outputs),
-            effects: self.effects.drain(..),
-            messages: self.messages.drain(..),
-            outputs: self.outputs.drain(..),
-        }
+        self.flush(false);
+        Drain(self.ops.drain(..))
     }
 
     /// Like [`Outbox::drain`], but returns all writes first and then a single [`Op::Sync`] (group commit).
@@ -191,121 +193,99 @@ impl<M: Machine> Outbox<M> {
     /// This saves waiting for the disk if several steps shared the outbox. It is safe, because the other
     /// effects are only delayed. The `Sync` also covers writes made with [`Persistent::record_behind`].
     pub fn drain_grouped(&mut self) -> Drain<'_, M> {
-        self.wait_for(self.writes.len());
-        self.drain()
+        let room = self.gather_writes();
+        if self.behind.is_empty() {
+            return self.drain();
+        }
+        // The last `Sync` stays, the writes go before it, and the rest of the room is skipped.
+        let unused = room - 1 - self.behind.len();
+        for (place, write) in self.ops[unused..].iter_mut().zip(self.behind.drain(..).rev()) {
+            *place = Op::Write(write);
+        }
+        let mut ops = self.ops.drain(..);
+        ops.by_ref().take(unused).for_each(drop);
+        Drain(ops)
     }
 
-    /// Makes all effects wait for the first `count` writes.
-    fn wait_for(&mut self, count: usize) {
-        self.awaited = count;
-        self.effects.iter_mut().for_each(|(place, _)| place.writes = count);
-        self.outputs.iter_mut().for_each(|(writes, _)| *writes = count);
+    /// Moves all writes to `behind`, the latest first, and the other effects to the end of `ops`. Returns the number
+    /// of places before them, each of which now has a `Sync`.
+    fn gather_writes(&mut self) -> usize {
+        self.flush(true);
+        let ops = self.ops.as_mut_slice();
+        let mut room = ops.iter().rposition(|op| matches!(op, Op::Sync)).map_or(0, |last| last + 1);
+        for at in (0..room).rev() {
+            match mem::replace(&mut ops[at], Op::Sync) {
+                Op::Sync => {}
+                Op::Write(write) => self.behind.push(write),
+                effect @ (Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) | Op::Output(_)) => {
+                    room -= 1;
+                    ops[room] = effect;
+                }
+            }
+        }
+        room
     }
 }
 
 /// For a machine that contains another one, and lets its messages and outputs wait.
 #[cfg(feature = "replicated")]
 impl<M: Machine> Outbox<M> {
-    /// The number of messages, outputs and changes of timers.
-    pub(crate) fn effect_count(&self) -> usize {
-        self.effects.len() + self.outputs.len()
+    /// An outbox for the inner machine. Empty it with [`Outbox::split`].
+    pub(crate) const fn inner() -> Self {
+        Self { ops: Vec::new(), behind: Vec::new(), keeps_writes_apart: true }
     }
 
-    /// Moves the changes of timers to another outbox, where the timers have other names.
-    pub(crate) fn move_timers<W: Machine>(
+    /// Moves the changes of timers to another outbox, where the timers have other names. Returns two lists for the
+    /// caller to empty: the writes, and the messages and outputs.
+    pub(crate) fn split<W: Machine>(
         &mut self,
         to: &mut Outbox<W>,
         name: impl Fn(M::Timer) -> W::Timer,
-    ) {
-        self.effects.retain(|(_, entry)| {
-            match *entry {
-                Entry::Send(_) => return true,
-                Entry::Arm(timer) => to.arm(name(timer)),
-                Entry::Disarm(timer) => to.disarm(name(timer)),
+    ) -> (&mut Vec<WriteOf<M>>, &mut Vec<Op<M>>) {
+        if !self.keeps_writes_apart {
+            // The machine has replaced its outbox.
+            self.gather_writes();
+            self.behind.reverse();
+        }
+        self.ops.retain(|op| {
+            match *op {
+                Op::Arm(timer) => to.arm(name(timer)),
+                Op::Disarm(timer) => to.disarm(name(timer)),
+                Op::Sync => {}
+                Op::Write(_) | Op::Send { .. } | Op::Output(_) => return true,
             }
             false
         });
+        (&mut self.behind, &mut self.ops)
     }
 
-    /// Takes the writes. The other effects no longer wait for them.
-    pub(crate) fn take_writes(&mut self) -> vec::Drain<'_, WriteOf<M>> {
-        self.wait_for(0);
-        self.writes.drain(..)
-    }
-
-    /// Adds the messages and outputs of another outbox.
+    /// Adds the messages and outputs that [`Outbox::split`] has returned.
     pub(crate) fn append<P: Machine>(
         &mut self,
-        part: &mut Outbox<P>,
-        message: impl Fn(P::Message) -> M::Message,
-        output: impl Fn(P::Output) -> M::Output,
+        effects: &mut Vec<Op<P>>,
+        wrap_message: impl Fn(P::Message) -> M::Message,
+        wrap_output: impl Fn(P::Output) -> M::Output,
     ) {
-        let Place { writes, outputs } = self.place();
-        self.effects.extend(part.effects.drain(..).filter_map(|(place, entry)| match entry {
-            Entry::Send(to) => Some((Place { writes, outputs: outputs + place.outputs }, Entry::Send(to))),
-            Entry::Arm(_) | Entry::Disarm(_) => None,
+        self.ops.extend(effects.drain(..).map(|op| match op {
+            Op::Send { to, message } => Op::Send { to, message: wrap_message(message) },
+            Op::Output(output) => Op::Output(wrap_output(output)),
+            Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) => {
+                unreachable!("only messages and outputs wait")
+            }
         }));
-        self.messages.extend(part.messages.drain(..).map(message));
-        self.outputs.extend(part.outputs.drain(..).map(|(_, report)| (writes, output(report))));
     }
 }
 
 /// The operations of an emptied [`Outbox`]. Those that you do not take are lost.
 #[derive(Debug)]
-pub struct Drain<'a, M: Machine> {
-    writes: vec::Drain<'a, WriteOf<M>>,
-    /// The number of writes at the beginning.
-    total: usize,
-    /// The first `awaited` writes must be followed by a `Sync`.
-    awaited: usize,
-    /// The number of writes returned so far, and how many of them have been synced:
-    /// `synced <= written <= total`.
-    written: usize,
-    synced: usize,
-    /// The number of outputs that come before the next message or timer.
-    ahead: usize,
-    effects: vec::Drain<'a, (Place, Entry<M::Timer>)>,
-    messages: vec::Drain<'a, M::Message>,
-    outputs: vec::Drain<'a, (usize, M::Output)>,
-}
+pub struct Drain<'a, M: Machine>(vec::Drain<'a, Op<M>>);
 
 impl<M: Machine> Iterator for Drain<'_, M> {
     type Item = Op<M>;
 
-    // Inlined into the host's loop, where each operation can then go straight to its branch.
-    #[inline(always)]
+    #[inline]
     fn next(&mut self) -> Option<Op<M>> {
-        // Once every write is returned and synced, only other effects remain.
-        if self.synced < self.total {
-            let due = if self.ahead > 0 {
-                self.outputs.as_slice().first().map(|(writes, _)| *writes)
-            } else {
-                self.effects.as_slice().first().map(|(place, _)| place.writes)
-            };
-            if due.is_none_or(|due| self.written < due)
-                && let Some(write) = self.writes.next()
-            {
-                self.written += 1;
-                return Some(Op::Write(write));
-            }
-            // The next effect waits for all writes before it; the end waits only for the awaited ones.
-            if self.synced < due.unwrap_or(self.awaited).min(self.written) {
-                self.synced = self.written;
-                return Some(Op::Sync);
-            }
-        }
-        if self.ahead > 0 {
-            self.ahead -= 1;
-            return self.outputs.next().map(|(_, output)| Op::Output(output));
-        }
-        let (place, entry) = self.effects.next()?;
-        let next = self.effects.as_slice().first();
-        self.ahead = next.map_or(self.outputs.len(), |(next, _)| next.outputs - place.outputs);
-        match entry {
-            Entry::Send(to) => self.messages.next().map(|message| Op::Send { to, message }),
-            Entry::Arm(timer) => Some(Op::Arm(timer)),
-            Entry::Disarm(timer) => Some(Op::Disarm(timer)),
-        }
+        self.0.next()
     }
 }
 
@@ -355,9 +335,13 @@ pub trait Writes<W> {
 }
 
 impl<M: Machine, W: Into<WriteOf<M>>> Writes<W> for Outbox<M> {
+    #[inline]
     fn write(&mut self, write: W) {
-        self.push_write(write.into());
-        Outbox::barrier(self);
+        if self.keeps_writes_apart {
+            self.push_write(write.into());
+        } else {
+            self.add_awaited(write.into());
+        }
     }
 
     fn write_behind(&mut self, write: W) {
@@ -414,5 +398,31 @@ impl<D> Deref for Persistent<D> {
 
     fn deref(&self) -> &D {
         &self.0
+    }
+}
+
+#[cfg(all(test, feature = "replicated"))]
+mod tests {
+    use super::*;
+    use crate::raft::{Ballot, Index, Output, Raft, Term, Timer, Write};
+
+    /// A machine may replace the outbox that its replica hands to it.
+    #[test]
+    fn an_ordinary_outbox_is_split_like_an_inner_one() {
+        let writes = [1, 2, 3].map(|term| Write::Ballot(Ballot { term: Term::new(term), vote: None }));
+        let outputs = [1, 2].map(|index| Output::Committed(Index::new(index)));
+        for mut out in [Outbox::<Raft<u8>>::inner(), Outbox::new()] {
+            out.write(writes[0].clone());
+            out.output(outputs[0]);
+            out.arm(Timer::Lease);
+            out.write(writes[1].clone());
+            out.output(outputs[1]);
+            out.write_behind(writes[2].clone());
+            let mut timers = Outbox::<Raft<u8>>::new();
+            let (written, effects) = out.split(&mut timers, |timer| timer);
+            assert_eq!(*written, writes);
+            assert_eq!(*effects, outputs.map(Op::Output));
+            assert!(timers.drain().eq([Op::Arm(Timer::Lease)]));
+        }
     }
 }

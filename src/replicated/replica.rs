@@ -1,12 +1,11 @@
 //! A replica: a server of the log, and perhaps the machine.
 
-use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
 
 use crate::machine::{Durable, Event, Machine, WriteOf};
 use crate::node::{NodeId, NodeMap};
-use crate::outbox::{Effects, Outbox, Writes};
+use crate::outbox::{Effects, Op, Outbox, Writes};
 use crate::raft::{self, Command, Index, LogWrite, Raft, Request};
 use crate::replicated::config::Config;
 use crate::replicated::disk::{Disk, Saved, Write};
@@ -166,6 +165,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
     }
 
     /// Hands an event to the server.
+    #[inline]
     pub(super) fn replicate(&mut self, event: Event<Server<M>>, out: &mut Out<M, R>) {
         let mut for_server = ForServer { out, installs: false, offers: Vec::new() };
         self.raft.handle(event, &mut for_server);
@@ -192,8 +192,8 @@ struct ForServer<'a, M: Replicable, R: Rules> {
 
 impl<M: Replicable, R: Rules> Writes<raft::Write<WriteOf<M>>> for ForServer<'_, M, R> {
     fn write(&mut self, write: raft::Write<WriteOf<M>>) {
-        self.write_behind(write);
-        self.barrier();
+        self.installs |= matches!(write, raft::Write::Log(LogWrite::Install(_)));
+        self.out.write(Write::Raft(write));
     }
 
     fn write_behind(&mut self, write: raft::Write<WriteOf<M>>) {
@@ -207,6 +207,7 @@ impl<M: Replicable, R: Rules> Writes<raft::Write<WriteOf<M>>> for ForServer<'_, 
 }
 
 impl<M: Replicable, R: Rules> Effects<Server<M>> for ForServer<'_, M, R> {
+    #[inline]
     fn send(&mut self, to: NodeId, message: raft::Message<WriteOf<M>>) {
         if let raft::Message::Snapshot { term, snapshot, round } = message {
             self.offers.push((to, Offer { term, snapshot, round }));
@@ -223,6 +224,7 @@ impl<M: Replicable, R: Rules> Effects<Server<M>> for ForServer<'_, M, R> {
         self.out.disarm(Timer::Raft(timer));
     }
 
+    #[inline]
     fn output(&mut self, output: raft::Output) {
         match output {
             raft::Output::Leader(changed) => self.out.output(Output::Leader(changed)),
@@ -234,30 +236,29 @@ impl<M: Replicable, R: Rules> Effects<Server<M>> for ForServer<'_, M, R> {
     }
 }
 
-/// Outboxes that are used again and again, so that a step allocates nothing. They are empty between steps, and no part
+/// Buffers that are used again and again, so that a step allocates nothing. They are empty between steps, and no part
 /// of the state.
 #[derive(Debug)]
 pub(super) struct Buffers<M: Replicable> {
     /// For the next step of the machine.
-    pub(super) machine: Box<Outbox<M>>,
+    pub(super) machine: Outbox<M>,
     /// For later steps, while the effects of earlier ones wait.
-    #[expect(clippy::vec_box, reason = "they are moved often, and a box is small")]
-    pub(super) spare: Vec<Box<Outbox<M>>>,
+    pub(super) spare: Vec<Vec<Op<M>>>,
 }
 
 impl<M: Replicable> Buffers<M> {
-    /// Keeps an empty outbox. A few are enough, because a busy machine handles many events in a step.
-    pub(super) fn keep(&mut self, outbox: Box<Outbox<M>>) {
+    /// Keeps an empty list. A few are enough, because a busy machine handles many events in a step.
+    pub(super) fn keep(&mut self, list: Vec<Op<M>>) {
         const ENOUGH: usize = 1_000;
         if self.spare.len() < ENOUGH {
-            self.spare.push(outbox);
+            self.spare.push(list);
         }
     }
 }
 
 impl<M: Replicable> Default for Buffers<M> {
     fn default() -> Self {
-        Self { machine: Box::default(), spare: Vec::new() }
+        Self { machine: Outbox::inner(), spare: Vec::new() }
     }
 }
 

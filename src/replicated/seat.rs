@@ -1,13 +1,12 @@
 //! The place of the machine: only a leader has it.
 
-use alloc::boxed::Box;
 use alloc::collections::VecDeque;
-use core::convert::identity;
+use alloc::vec::Vec;
 use core::mem;
 
 use crate::machine::{Event, Machine, WriteOf};
 use crate::node::NodeId;
-use crate::outbox::Outbox;
+use crate::outbox::Op;
 use crate::raft::{self, Command, Commands, Index, Request};
 use crate::replicated::message::{Incarnation, Input, Inputs, Message, Output, Timer};
 use crate::replicated::refusal::Refusal;
@@ -31,7 +30,7 @@ pub(super) struct Seat<M: Machine> {
 struct Waiting<M: Machine> {
     until: Index,
     round: u64,
-    effects: Box<Outbox<M>>,
+    effects: Vec<Op<M>>,
 }
 
 impl<M: Replicable, R: Rules> Replicated<M, R> {
@@ -80,10 +79,12 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
 
     /// Handles the effects of a step: proposes the writes together, and keeps what must wait for them.
     fn conclude(&mut self, out: &mut Out<M, R>) {
-        let (Some(seat), ops) = (&mut self.seat, &mut self.buffers.machine) else { return };
-        ops.move_timers(out, |timer| Timer::Machine(seat.incarnation, timer));
-        let commands: Commands<_> = ops.take_writes().collect();
-        if ops.effect_count() > 0 {
+        let Some(seat) = &mut self.seat else { return };
+        let (writes, ops) = self.buffers.machine.split(out, |timer| Timer::Machine(seat.incarnation, timer));
+        // Several writes are copied in one piece, and a single one needs no allocation.
+        let commands: Commands<_> =
+            if writes.len() > 1 { writes.split_off(0).into() } else { writes.pop().into_iter().collect() };
+        if !ops.is_empty() {
             let (last, writes) = (self.raft.log().last().index, commands.len() as u64);
             let until = self.config.rules.effects_wait_for(last, writes);
             let round = if self.config.rules.must_ask(writes) {
@@ -91,7 +92,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             } else {
                 seat.waiting.back().map_or(0, |before| before.round)
             };
-            seat.count += ops.effect_count();
+            seat.count += ops.len();
             if seat.waiting.back().is_none_or(|last| (last.until, last.round) != (until, round)) {
                 let effects = self.buffers.spare.pop().unwrap_or_default();
                 seat.waiting.push_back(Waiting { until, round, effects });
@@ -99,7 +100,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             // A swap spares copying the effects.
             match seat.waiting.back_mut() {
                 Some(last) if last.effects.is_empty() => mem::swap(&mut last.effects, ops),
-                Some(last) => last.effects.append(ops, identity, identity),
+                Some(last) => last.effects.append(ops),
                 None => {}
             }
         }
@@ -148,7 +149,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         let Some(seat) = &mut self.seat else { return };
         let may_leave = |it: &mut Waiting<M>| it.until <= commit && it.round <= answered;
         while let Some(Waiting { mut effects, .. }) = seat.waiting.pop_front_if(may_leave) {
-            seat.count -= effects.effect_count();
+            seat.count -= effects.len();
             out.append(&mut effects, Message::Machine, Output::Machine);
             self.buffers.keep(effects);
         }
@@ -165,6 +166,8 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
     pub(super) fn ask(&mut self, inputs: Inputs<M::Input>, out: &mut Out<M, R>) {
         match self.reason_against_step() {
             Some(why) => out.output(Output::Returned(inputs, why)),
+            // The iterator of a `Vec` is faster.
+            None if inputs.spilled() => self.run(inputs.into_vec().into_iter().map(Event::Input), out),
             None => self.run(inputs.into_iter().map(Event::Input), out),
         }
     }

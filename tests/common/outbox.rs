@@ -101,6 +101,23 @@ fn naive_drain(ops: &[Op<Puppet>]) -> Vec<Op<Puppet>> {
     drained
 }
 
+/// The rule if only a `Sync` makes effects wait: each write comes as late as possible.
+fn naive_drain_behind(ops: &[Op<Puppet>]) -> Vec<Op<Puppet>> {
+    let (mut drained, mut writes, mut awaited) = (Vec::new(), Vec::new(), 0);
+    for op in ops {
+        match op {
+            Op::Write(_) => writes.push(op.clone()),
+            Op::Sync => awaited = writes.len(),
+            Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {
+                drained.extend(writes.drain(..awaited).chain((awaited > 0).then_some(Op::Sync)));
+                drained.push(op.clone());
+                awaited = 0;
+            }
+        }
+    }
+    drained.into_iter().chain(writes).chain((awaited > 0).then_some(Op::Sync)).collect()
+}
+
 fn naive_drain_grouped(ops: &[Op<Puppet>]) -> Vec<Op<Puppet>> {
     let (writes, others): (Vec<_>, Vec<_>) =
         ops.iter().filter(|op| **op != Op::Sync).cloned().partition(is_write);
@@ -152,6 +169,22 @@ proptest! {
         prop_assert_eq!(out.is_empty(), naive_drain(&ops).is_empty());
         prop_assert_eq!(out.drain().collect::<Vec<_>>(), naive_drain(&ops));
         prop_assert!(out.is_empty());
+    }
+
+    #[test]
+    fn writes_behind_agree_with_a_naive_implementation(ops in vec((any_op(), any::<bool>()), 0..24)) {
+        let (mut out, mut pushed) = (Outbox::new(), Vec::new());
+        for (op, is_awaited) in ops {
+            pushed.push(op.clone());
+            if is_write(&op) && is_awaited {
+                add(&mut out, &op);
+                pushed.push(Op::Sync);
+            } else {
+                out.push(op);
+            }
+        }
+        prop_assert_eq!(out.clone().drain_grouped().collect::<Vec<_>>(), naive_drain_grouped(&pushed));
+        prop_assert_eq!(out.drain().collect::<Vec<_>>(), naive_drain_behind(&pushed));
     }
 
     #[test]

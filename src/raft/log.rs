@@ -7,10 +7,11 @@
 //! that point. The host stores the application's state.
 
 use alloc::collections::VecDeque;
+use alloc::vec::Vec;
 
 use crate::machine::Durable;
 use crate::raft::ballot::{Ballot, Term};
-use crate::raft::entry::{Batch, Command};
+use crate::raft::entry::{Batch, Command, Commands};
 use crate::raft::membership::Membership;
 use crate::raft::position::{Index, Position};
 use crate::relabel::Relabel;
@@ -217,10 +218,16 @@ impl<T: Command> Log<T> {
                 let offset = run.commands + from.beyond(run.first) as usize;
                 let count = self.end_of(at).next().beyond(from).min(entries.max(1)) as usize;
                 let end = self.fitting(offset, count, bytes);
-                Batch::Commands(self.commands.range(offset..end).cloned().collect())
+                Batch::Commands(self.copy(offset, end))
             }
         };
         Some((run.term, batch))
+    }
+
+    /// The commands in `offset..end`. A `Vec` is filled faster, but a single command needs no allocation.
+    fn copy(&self, offset: usize, end: usize) -> Commands<T> {
+        let commands = self.commands.range(offset..end).cloned();
+        if commands.len() > 1 { Vec::from_iter(commands).into() } else { commands.collect() }
     }
 
     /// Returns where to stop so that the commands from `offset` on have at most `bytes` bytes, but at least

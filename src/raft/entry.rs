@@ -7,7 +7,8 @@ use crate::raft::membership::Membership;
 use crate::relabel::Relabel;
 
 /// A command of the application. Commands are cloned often, so use a type that is cheap to clone, such as
-/// `Arc<[u8]>`. If the host stores the commands itself, by their index, use `()`.
+/// [`Payload`](crate::raft::Payload) or `Arc<[u8]>`. If the host stores the commands itself,
+/// by their index, use `()`.
 pub trait Command: Value {
     /// The size in bytes, which counts towards the [`Limits`](crate::raft::Limits). Include what the command
     /// keeps on the heap.

@@ -33,7 +33,7 @@
 //! | paper, Figure 2 | the server, with its election and its log | [`server`] |
 //! | paper 5.3, 5.4; thesis 10.2 | replication and commitment | [`replication`] |
 //! | paper 5.3, Figure 2 (volatile state on leaders) | what a leader remembers | [`progress`] |
-//! | paper 5.3, Figure 2 (persistent state) | the log, in memory and on disk | [`entry`], [`log`], [`disk`], [`ballot`], [`position`] |
+//! | paper 5.3, Figure 2 (persistent state) | the log, in memory and on disk | [`entry`], [`payload`], [`log`], [`disk`], [`ballot`], [`position`] |
 //! | paper 6; thesis 4 | membership changes | [`membership`], [`change`] |
 //! | paper 7 | log compaction and snapshots | [`snapshot`] |
 //! | thesis 3.10 | leadership transfer | [`transfer`] |
@@ -57,6 +57,7 @@ pub mod lease;
 pub mod log;
 pub mod membership;
 pub mod message;
+pub mod payload;
 pub mod position;
 pub mod progress;
 pub mod read;
@@ -78,6 +79,7 @@ pub use lease::Lease;
 pub use log::{Log, LogError, LogWrite, Snapshot};
 pub use membership::{Membership, MembershipError};
 pub use message::{Answer, Entries, Message};
+pub use payload::Payload;
 pub use position::{Index, Position};
 pub use progress::{Leading, Mode, Progress, Reads};
 pub use refusal::{Refusal, Request};

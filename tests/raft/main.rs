@@ -18,6 +18,7 @@ mod bad_input;
 mod election;
 mod inductive;
 mod log;
+mod payload;
 mod random;
 mod safety;
 mod scenarios;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use althing::raft::{
     self, Batch, Config, Entries, Index, Input, Limits, Log, LogWrite, Membership, Message, Options, Output,
-    Raft, Term, Timer, Write,
+    Payload, Raft, Term, Timer, Write,
 };
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use bytes::Bytes;
@@ -55,6 +55,12 @@ pub trait Kept: raft::Command + AsRef<[u8]> {
 }
 
 impl Kept for Handle {
+    fn of(commands: &Commands<'_>) -> raft::Commands<Self> {
+        commands.iter().map(Self::from).collect()
+    }
+}
+
+impl Kept for Payload {
     fn of(commands: &Commands<'_>) -> raft::Commands<Self> {
         commands.iter().map(Self::from).collect()
     }

@@ -62,10 +62,13 @@ pub fn all() -> Vec<Contestant> {
 }
 
 fn althing(all: &mut Vec<Contestant>) {
+    use althing::raft::Payload;
+
     use crate::althing::{Beside, InLog, Slice};
 
     for prompt_commit in [true, false] {
         add::<InLog>(all, "", prompt_commit, ALWAYS);
+        add::<InLog<Payload>>(all, ", Payload", prompt_commit, ALWAYS);
         add::<Beside>(all, ", host keeps commands", prompt_commit, ALWAYS);
         add::<InLog<Slice>>(all, ", sliced", prompt_commit, MANY);
     }

@@ -34,7 +34,7 @@ async fn main() -> Result<()> {
     }
     println!("| the agents | tasks in the way | calls per second | median | p99 | longest |");
     println!("|---|---:|---:|---:|---:|---:|");
-    for (millis, in_the_way) in [(250, 0), (250, 30_000), (0, 0)] {
+    for (millis, in_the_way) in [(0, 0), (250, 0), (250, 30_000)] {
         let folder = TempDir::new_in(env!("CARGO_TARGET_TMPDIR"))?;
         let server = Server::start(folder.path()).await?;
         server.block(in_the_way).await?;

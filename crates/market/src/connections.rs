@@ -14,6 +14,8 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
+use crate::threads::Threads;
+
 /// How long a client may take to agree on an encryption, and then to send the head of a request.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// How many bytes the head of a request may have.
@@ -27,16 +29,17 @@ pub(crate) async fn serve(
     acceptor: Option<TlsAcceptor>,
     router: Router,
     most: usize,
+    threads: Threads,
     stopping: watch::Receiver<bool>,
 ) {
     let places = Arc::new(Semaphore::new(most));
     let accept = async {
-        loop {
+        for thread in threads.in_turn() {
             let place = places.clone().acquire_owned().await;
-            match listener.accept().await {
-                Ok((stream, _)) => {
+            match listener.accept().await.and_then(|(stream, _)| stream.into_std()) {
+                Ok(stream) => {
                     let serve = welcome(stream, acceptor.clone(), router.clone(), stopping.clone());
-                    tokio::spawn(async move {
+                    thread.spawn(async move {
                         if let Err(error) = serve.await {
                             tracing::debug!("a connection has ended: {error}");
                         }
@@ -58,11 +61,12 @@ pub(crate) async fn serve(
 }
 
 async fn welcome(
-    stream: TcpStream,
+    stream: std::net::TcpStream,
     acceptor: Option<TlsAcceptor>,
     router: Router,
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
+    let stream = TcpStream::from_std(stream)?;
     stream.set_nodelay(true)?;
     match acceptor {
         None => answer(stream, router, stopping).await,

@@ -26,6 +26,7 @@ pub mod market;
 mod mcp;
 pub mod serve;
 pub mod service;
+mod threads;
 mod tls;
 pub mod tokens;
 mod withdraw;

@@ -24,6 +24,7 @@ use crate::http;
 use crate::http::access::Access;
 use crate::market::{self, Market, Setup};
 use crate::service::Service;
+use crate::threads::Threads;
 use crate::tls;
 use crate::tokens::Tokens;
 
@@ -149,7 +150,14 @@ impl Options {
         self.greet(listen, acceptor.is_some());
         let files = rlimit::increase_nofile_limit(CLIENTS + FILES)?;
         let clients = files.saturating_sub(FILES).clamp(1, CLIENTS) as usize;
-        let serving = tokio::spawn(connections::serve(listener, acceptor, router, clients, stopping));
+        let serving = tokio::spawn(connections::serve(
+            listener,
+            acceptor,
+            router,
+            clients,
+            Threads::start()?,
+            stopping,
+        ));
         tokio::select! {
             ended = market.node().ended() => return ended.map_err(|error| anyhow!("{error}")), // It names its cause.
             signal = told_to_stop() => signal?,

@@ -18,6 +18,7 @@ use axum::response::Response;
 use futures_util::StreamExt;
 
 use super::answer::Failure;
+use super::limit::read_body;
 use crate::service::Caller;
 use crate::tokens::Tokens;
 
@@ -94,7 +95,7 @@ impl Access {
     }
 }
 
-/// Finds out who makes a request. Handlers find the [`Caller`] among its extensions.
+/// Finds out who makes a request, and then reads its body. Handlers find the [`Caller`] among its extensions.
 ///
 /// A token may be removed while its owner waits. So it is checked again before the answer, and before each part of a stream.
 pub(super) async fn identify(
@@ -104,7 +105,7 @@ pub(super) async fn identify(
 ) -> Result<Response, Failure> {
     let header = text(request.headers(), AUTHORIZATION)?.unwrap_or_default().to_string();
     request.extensions_mut().insert(access.caller(&header)?);
-    let response = next.run(request).await;
+    let response = next.run(read_body(request).await?).await;
     access.caller(&header)?;
     if response.body().size_hint().exact().is_some() {
         return Ok(response);

@@ -1,6 +1,7 @@
 //! `/v1`: the task list for programs.
 
 use std::num::NonZeroU32;
+use std::sync::Arc;
 use std::time::Duration;
 
 use althing::task_market::Text;
@@ -22,14 +23,14 @@ use crate::service::{Caller, PAGE, Service};
 type Answer<T> = Result<Json<T>, Failure>;
 
 pub(super) fn router(service: Service) -> Router {
-    let add = |router: Router<Service>, (route, handler): (Route, MethodRouter<Service>)| {
+    let add = |router: Router<Arc<Service>>, (route, handler): (Route, MethodRouter<Arc<Service>>)| {
         router.route(route.path, handler)
     };
-    routes().into_iter().fold(Router::new(), add).with_state(service)
+    routes().into_iter().fold(Router::new(), add).with_state(Arc::new(service))
 }
 
 /// All that there is, with its description.
-pub(super) fn routes() -> Vec<(Route, MethodRouter<Service>)> {
+pub(super) fn routes() -> Vec<(Route, MethodRouter<Arc<Service>>)> {
     let task = "/v1/tasks/{task}";
     vec![
         (
@@ -104,7 +105,7 @@ struct Numbers {
     tasks: Vec<u64>,
 }
 
-async fn add(State(service): State<Service>, Body(body): Body<Value>) -> Answer<Numbers> {
+async fn add(State(service): State<Arc<Service>>, Body(body): Body<Value>) -> Answer<Numbers> {
     // So the error says which field is wrong. It would not with an untagged `enum`.
     let tasks = match body {
         Value::Array(tasks) => tasks.into_iter().map(serde_json::from_value).collect(),
@@ -124,7 +125,7 @@ struct Page {
     limit: Option<NonZeroU32>,
 }
 
-async fn list(State(service): State<Service>, Parameters(page): Parameters<Page>) -> Answer<Tasks> {
+async fn list(State(service): State<Arc<Service>>, Parameters(page): Parameters<Page>) -> Answer<Tasks> {
     let limit = page.limit.map_or(100, NonZeroU32::get);
     if limit > PAGE {
         return Err(Failure::new(StatusCode::BAD_REQUEST, format!("`limit` may be {PAGE} at most")));
@@ -142,7 +143,7 @@ struct Patience {
 }
 
 async fn read(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Number(task): Number,
     Parameters(Patience { wait }): Parameters<Patience>,
 ) -> Answer<Task> {
@@ -150,7 +151,7 @@ async fn read(
 }
 
 async fn cancel(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Extension(caller): Extension<Caller>,
     Number(task): Number,
 ) -> Result<StatusCode, Failure> {
@@ -159,7 +160,7 @@ async fn cancel(
 }
 
 async fn ask(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Extension(caller): Extension<Caller>,
     Body(ask): Body<Ask>,
 ) -> Result<Response, Failure> {
@@ -178,7 +179,7 @@ struct Renewal {
 }
 
 async fn renew(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Extension(caller): Extension<Caller>,
     Number(task): Number,
     Body(Renewal { agent, token }): Body<Renewal>,
@@ -205,7 +206,7 @@ struct Payment {
 }
 
 async fn deliver(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Extension(caller): Extension<Caller>,
     Number(task): Number,
     Body(Delivery { agent, token, result }): Body<Delivery>,
@@ -230,7 +231,7 @@ struct Return {
 }
 
 async fn give_back(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Extension(caller): Extension<Caller>,
     Number(task): Number,
     Body(Return { agent, token, failed, why }): Body<Return>,

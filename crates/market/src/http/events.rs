@@ -1,6 +1,7 @@
 //! Tells clients about changes, with server-sent events.
 
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, Bytes};
@@ -28,7 +29,7 @@ pub(super) struct Since {
 }
 
 pub(super) async fn follow(
-    State(service): State<Service>,
+    State(service): State<Arc<Service>>,
     Parameters(Since { since }): Parameters<Since>,
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Failure> {

@@ -5,8 +5,6 @@ use std::time::Duration;
 use axum::body::{Body, Bytes};
 use axum::extract::Request;
 use axum::http::StatusCode;
-use axum::middleware::Next;
-use axum::response::Response;
 use http_body_util::BodyExt;
 use tokio::time::timeout;
 
@@ -21,13 +19,13 @@ const PATIENT: usize = 64 << 20;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Reads the body before anything else happens.
-pub(super) async fn read_body(request: Request, next: Next) -> Result<Response, Failure> {
+pub(super) async fn read_body(request: Request) -> Result<Request, Failure> {
     let (parts, body) = request.into_parts();
     let body = timeout(PATIENCE, read(body)).await.unwrap_or_else(|_| {
         let text = format!("the body took more than {} seconds", PATIENCE.as_secs());
         Err(Failure::new(StatusCode::REQUEST_TIMEOUT, text))
     });
-    Ok(next.run(Request::from_parts(parts, body?.into())).await)
+    Ok(Request::from_parts(parts, body?.into()))
 }
 
 async fn read(mut body: Body) -> Result<Bytes, Failure> {

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use althing_host::monitoring::Measured;
 use axum::Router;
 use axum::http::{Method, StatusCode, Uri};
-use axum::middleware::{from_fn, from_fn_with_state};
+use axum::middleware::from_fn_with_state;
 
 use crate::mcp;
 use crate::service::Service;
@@ -36,7 +36,6 @@ pub fn router(service: Service, access: Access, measured: Measured) -> Router {
     // What needs a token, if the server has tokens. Handlers find the `Caller` among the extensions of the request.
     let tasks = api::router(service.clone())
         .merge(mcp::router(service.clone()))
-        .route_layer(from_fn(limit::read_body))
         .route_layer(from_fn_with_state(access.clone(), access::identify));
     Router::new()
         .merge(tasks)

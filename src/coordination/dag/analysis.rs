@@ -2,8 +2,9 @@
 
 use alloc::vec;
 use alloc::vec::Vec;
+use core::hint::black_box;
 
-use crate::coordination::dag::TaskGraph;
+use crate::coordination::dag::{TOGETHER, TaskGraph};
 
 /// The number of tasks that run from one time until the next step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -87,9 +88,17 @@ impl TaskGraph {
     /// The bottom levels with other task times. These must fit in a `u64` when added up.
     pub(crate) fn levels(&self, time: impl Fn(usize) -> u64) -> Vec<u64> {
         let mut levels = vec![0_u64; self.tasks().len()];
-        for task in self.in_order().rev() {
-            let after = self.next(task).iter().map(|next| levels[*next as usize]).max();
-            levels[task] = time(task) + after.unwrap_or_default();
+        let mut needed = Vec::new();
+        for tasks in self.order.rchunks(TOGETHER) {
+            self.touch(tasks);
+            // One flat loop loads the levels, because the processor cannot predict where a row ends.
+            needed.extend_from_slice(tasks);
+            tasks.iter().for_each(|task| needed.extend_from_slice(self.next(*task as usize)));
+            black_box(needed.drain(..).fold(0, |sum, task| sum ^ levels[task as usize]));
+            for task in tasks.iter().rev().map(|task| *task as usize) {
+                let after = self.next(task).iter().map(|next| levels[*next as usize]).max();
+                levels[task] = time(task) + after.unwrap_or_default();
+            }
         }
         levels
     }

@@ -2,6 +2,7 @@
 
 use alloc::vec;
 use alloc::vec::Vec;
+use core::hint::black_box;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Links {
@@ -52,6 +53,14 @@ impl Links {
     pub(super) fn of(&self, row: usize) -> impl ExactSizeIterator<Item = (usize, u64)> {
         let delay = |place| self.delays.get(place).copied().unwrap_or_default();
         self.range(row).map(move |place| (self.ends[place] as usize, delay(place)))
+    }
+
+    /// Loads the start and the end of these rows into the cache.
+    pub(super) fn touch(&self, rows: &[u32]) {
+        let rows = rows.iter().map(|row| *row as usize);
+        black_box(rows.clone().fold(0, |sum, row| sum ^ self.begins[row]));
+        let first = |row: usize| self.ends.get(self.begins[row] as usize).copied().unwrap_or_default();
+        black_box(rows.fold(0, |sum, row| sum ^ first(row) ^ first(row + 1)));
     }
 
     fn range(&self, row: usize) -> core::ops::Range<usize> {

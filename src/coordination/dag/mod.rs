@@ -34,12 +34,16 @@ mod width;
 
 use alloc::vec::Vec;
 use core::fmt;
+use core::hint::black_box;
 
 use crate::capabilities::Capabilities;
 use crate::coordination::dag::links::Links;
 
 pub use analysis::Step;
 pub use width::WidthError;
+
+/// How many tasks to pass to [`TaskGraph::touch`] at once.
+pub(crate) const TOGETHER: usize = 64;
 
 /// A task in a graph.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
@@ -186,6 +190,13 @@ impl TaskGraph {
     /// The tasks that directly depend on this one, without delays.
     pub(crate) fn next(&self, task: usize) -> &[u32] {
         self.successors.ends(task)
+    }
+
+    /// Loads these tasks and the edges that leave them into the cache. In a large graph, loading many
+    /// together is several times faster than waiting for each one when it is needed.
+    pub(crate) fn touch(&self, tasks: &[u32]) {
+        black_box(tasks.iter().fold(0, |sum, task| sum ^ self.tasks[*task as usize].time));
+        self.successors.touch(tasks);
     }
 }
 

@@ -76,6 +76,12 @@ impl Extremes {
         Ok(Self { least, most, agents: agents.max(1) as u64 })
     }
 
+    /// For agents of speed 1, if the span of the graph is already known.
+    pub(super) fn at_unit_speed(graph: &TaskGraph, agents: usize, span: u64) -> Self {
+        let totals = Totals { work: graph.work(), span };
+        Self { least: totals, most: totals, agents: agents.max(1) as u64 }
+    }
+
     /// `max(L, W / k)` with the shortest times. The tasks on a path run one after the other, and `k` agents
     /// do at most `k` ticks of work per tick.
     pub(super) fn lower(&self) -> u64 {

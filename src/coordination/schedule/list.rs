@@ -9,9 +9,10 @@ use alloc::collections::BinaryHeap;
 use alloc::vec;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
+use core::hint::black_box;
 
 use crate::capabilities::Capabilities;
-use crate::coordination::dag::TaskGraph;
+use crate::coordination::dag::{TOGETHER, TaskGraph};
 use crate::coordination::schedule::bounds::{Extremes, Range};
 use crate::coordination::schedule::marks::Marks;
 use crate::coordination::schedule::{Agent, Bounds, Placement, Schedule, ScheduleError};
@@ -50,15 +51,20 @@ pub fn list(graph: &TaskGraph, agents: &[Agent], priority: Priority) -> Result<S
     }
     let kinds = Kinds::new(graph, agents);
     let speeds = kinds.speeds(graph, agents)?;
-    let extremes = Extremes::new(graph, agents.len(), |task| {
-        let (Range { least, most }, _) = speeds[kinds.needs_of[task] as usize];
-        let time = graph.tasks()[task].time;
-        Range { least: time.div_ceil(most), most: time.div_ceil(least) }
-    })?;
+    let priorities = priorities(graph, priority)?;
+    let extremes = if priority == Priority::BottomLevel && agents.iter().all(|agent| agent.speed.get() == 1) {
+        Extremes::at_unit_speed(graph, agents.len(), priorities.iter().copied().max().unwrap_or_default())
+    } else {
+        Extremes::new(graph, agents.len(), |task| {
+            let (Range { least, most }, _) = speeds[kinds.need(task)];
+            let time = graph.tasks()[task].time;
+            Range { least: time.div_ceil(most), most: time.div_ceil(least) }
+        })?
+    };
     let fewest = speeds.iter().map(|(_, able)| *able).min().unwrap_or(1);
     let lower = extremes.lower().max(load(graph, agents, &kinds.needs));
     let bounds = Bounds { lower, upper: extremes.list_upper(fewest) };
-    let mut run = Run::new(graph, agents, &kinds, order(graph, priority)?);
+    let mut run = Run::new(graph, agents, &kinds, order(priorities));
     run.assign();
     while run.advance() {
         run.assign();
@@ -74,20 +80,29 @@ fn delay(graph: &TaskGraph) -> ScheduleError {
     ScheduleError::Delay { from, to }
 }
 
-/// The tasks, highest priority first.
-fn order(graph: &TaskGraph, priority: Priority) -> Result<Vec<u32>, ScheduleError> {
+fn priorities(graph: &TaskGraph, priority: Priority) -> Result<Vec<u64>, ScheduleError> {
     let tasks = graph.tasks();
-    let levels: Vec<u64> = match priority {
-        Priority::BottomLevel => graph.bottom_levels(),
-        Priority::LongestTask => tasks.iter().map(|task| task.time).collect(),
-        Priority::Given(given) if given.len() == tasks.len() => given.to_vec(),
+    match priority {
+        Priority::BottomLevel => Ok(graph.bottom_levels()),
+        Priority::LongestTask => Ok(tasks.iter().map(|task| task.time).collect()),
+        Priority::Given(given) if given.len() == tasks.len() => Ok(given.to_vec()),
         Priority::Given(given) => {
-            return Err(ScheduleError::Priorities { priorities: given.len(), tasks: tasks.len() });
+            Err(ScheduleError::Priorities { priorities: given.len(), tasks: tasks.len() })
         }
-    };
-    let mut order: Vec<_> = levels.into_iter().map(Reverse).zip(0_u32..).collect();
+    }
+}
+
+/// The tasks, highest priority first.
+fn order(mut priorities: Vec<u64>) -> Vec<u32> {
+    // Single words sort much faster than pairs.
+    if priorities.iter().all(|priority| u32::try_from(*priority).is_ok()) {
+        priorities.iter_mut().zip(0..).for_each(|(key, task)| *key = !*key << 32 | task);
+        priorities.sort_unstable();
+        return priorities.into_iter().map(|key| key as u32).collect();
+    }
+    let mut order: Vec<_> = priorities.into_iter().map(Reverse).zip(0_u32..).collect();
     order.sort_unstable();
-    Ok(order.into_iter().map(|(_, task)| task).collect())
+    order.into_iter().map(|(_, task)| task).collect()
 }
 
 /// A lower bound from capabilities. For each set of needs, the work that requires all of them is shared
@@ -128,6 +143,11 @@ impl Kinds {
         Self { able: needs.iter().map(able).collect(), needs, needs_of, agents: kinds, kind_of }
     }
 
+    /// The index of the task's needs. If all tasks have the same, this saves a cache miss.
+    fn need(&self, task: usize) -> usize {
+        if self.needs.len() == 1 { 0 } else { self.needs_of[task] as usize }
+    }
+
     /// For each of `needs`, the lowest and the highest speed, and the number of agents that can do it.
     fn speeds(&self, graph: &TaskGraph, agents: &[Agent]) -> Result<Vec<(Range, u64)>, ScheduleError> {
         let mut count = vec![0; self.agents.len()];
@@ -145,7 +165,8 @@ impl Kinds {
 
 /// The distinct values in order, and for each value its index among them.
 fn numbered<T: Ord + Copy>(all: impl Iterator<Item = T> + Clone) -> (Vec<T>, Vec<u32>) {
-    let mut distinct: Vec<T> = all.clone().collect();
+    let mut last = None;
+    let mut distinct: Vec<T> = all.clone().filter(|it| last.replace(*it) != Some(*it)).collect();
     distinct.sort_unstable();
     distinct.dedup();
     let place = |it| distinct.binary_search(&it).unwrap_or_else(|place| place) as u32;
@@ -160,25 +181,35 @@ struct Run<'a> {
     kinds: &'a Kinds,
     now: u64,
     placements: Vec<Placement>,
-    /// For each task, how many tasks it is still waiting for.
-    waiting: Vec<u32>,
+    pending: Vec<Pending>,
+    /// The successors of the tasks that have just ended.
+    next: Vec<u32>,
     /// For each of the needs, the tasks that have it.
     queues: Vec<Queue>,
-    /// For each task, its index in its queue.
-    place: Vec<u32>,
     /// For each kind of agent, the agents of that kind.
     crews: Vec<Crew>,
     /// For each agent, its index in its crew.
     seat: Vec<u32>,
-    /// When each busy agent will finish.
-    busy: BinaryHeap<Reverse<(u64, u32)>>,
-    /// For each agent, the task it is doing.
-    does: Vec<u32>,
+    /// When each busy agent will finish (upper half), and its number (lower half). Unlike a pair, one
+    /// integer is compared without a branch.
+    busy: BinaryHeap<Reverse<u128>>,
+    /// For each agent, the successors of the task it is doing.
+    unblocks: Vec<&'a [u32]>,
+}
+
+/// A task before it is ready. Both fields are needed together, so they share a cache line.
+struct Pending {
+    /// How many tasks it is still waiting for.
+    waiting: u32,
+    /// Its index in its queue.
+    place: u32,
 }
 
 struct Queue {
-    /// The tasks in order of priority, each with its rank among all tasks.
-    tasks: Vec<(u32, u32)>,
+    /// The tasks in order of priority.
+    tasks: Vec<u32>,
+    /// The rank of each of them among all tasks.
+    ranks: Vec<u32>,
     ready: Marks,
 }
 
@@ -190,14 +221,18 @@ struct Crew {
 impl<'a> Run<'a> {
     fn new(graph: &'a TaskGraph, agents: &'a [Agent], kinds: &'a Kinds, order: Vec<u32>) -> Self {
         let tasks = graph.tasks().len();
-        let mut queues: Vec<Vec<(u32, u32)>> = vec![Vec::new(); kinds.needs.len()];
-        let mut place = vec![0; tasks];
+        let mut queues = vec![(Vec::new(), Vec::new()); kinds.needs.len()];
         for (rank, task) in (0..).zip(order) {
-            let queue = &mut queues[kinds.needs_of[task as usize] as usize];
-            place[task as usize] = queue.len() as u32;
-            queue.push((task, rank));
+            let (tasks, ranks) = &mut queues[kinds.need(task as usize)];
+            tasks.push(task);
+            ranks.push(rank);
         }
-        let queue = |tasks: Vec<_>| Queue { ready: Marks::new(tasks.len()), tasks };
+        let pending = |task| Pending { waiting: graph.predecessors(task).len() as u32, place: 0 };
+        let mut pending: Vec<_> = (0..tasks).map(pending).collect();
+        for (tasks, _) in &queues {
+            tasks.iter().zip(0..).for_each(|(task, place)| pending[*task as usize].place = place);
+        }
+        let queue = |(tasks, ranks): (Vec<_>, _)| Queue { ready: Marks::new(tasks.len()), tasks, ranks };
         let mut crews: Vec<Vec<u32>> = vec![Vec::new(); kinds.agents.len()];
         let mut seat = Vec::with_capacity(agents.len());
         for (agent, kind) in (0..).zip(&kinds.kind_of) {
@@ -210,23 +245,22 @@ impl<'a> Run<'a> {
             (0..agents.len()).for_each(|seat| idle.insert(seat));
             Crew { agents, idle }
         };
-        let waiting: Vec<_> = (0..tasks).map(|task| graph.predecessors(task).len() as u32).collect();
         let mut run = Self {
             graph,
             agents,
             kinds,
             now: 0,
             placements: vec![Placement::default(); tasks],
-            waiting,
+            pending,
+            next: Vec::new(),
             queues: queues.into_iter().map(queue).collect(),
-            place,
             crews: crews.into_iter().map(crew).collect(),
             seat,
             busy: BinaryHeap::new(),
-            does: vec![0; agents.len()],
+            unblocks: vec![&[]; agents.len()],
         };
         for task in 0..tasks {
-            if run.waiting[task] == 0 {
+            if run.pending[task].waiting == 0 {
                 run.release(task);
             }
         }
@@ -242,13 +276,19 @@ impl<'a> Run<'a> {
             };
             queue.ready.remove(place);
             crew.idle.remove(seat);
-            let (task, number) = (queue.tasks[place].0, crew.agents[seat]);
+            // Tasks mostly start in the order of their queue, so load the next ones together.
+            if place % TOGETHER == 0 {
+                let soon = &queue.tasks[place..queue.tasks.len().min(place + TOGETHER)];
+                self.graph.touch(soon);
+                black_box(soon.iter().fold(0, |sum, task| sum ^ self.placements[*task as usize].start));
+            }
+            let (task, number) = (queue.tasks[place], crew.agents[seat]);
             let agent = number as usize;
             let time = self.graph.tasks()[task as usize].time;
             let finish = self.now + time.div_ceil(u64::from(self.agents[agent].speed.get()));
             self.placements[task as usize] = Placement { agent, start: self.now, finish };
-            self.does[agent] = task;
-            self.busy.push(Reverse((finish, number)));
+            self.unblocks[agent] = self.graph.next(task as usize);
+            self.busy.push(Reverse(u128::from(finish) << 64 | u128::from(number)));
         }
     }
 
@@ -257,7 +297,7 @@ impl<'a> Run<'a> {
     fn best(&self) -> Option<(usize, usize)> {
         let candidate = |need: usize| {
             let queue = &self.queues[need];
-            let (_, rank) = queue.tasks[queue.ready.first()?];
+            let rank = queue.ranks[queue.ready.first()?];
             let idle = |kind: &&u32| self.crews[**kind as usize].idle.first().is_some();
             Some((rank, need, *self.kinds.able[need].iter().find(idle)? as usize))
         };
@@ -266,27 +306,31 @@ impl<'a> Run<'a> {
 
     /// Moves time forward until an agent finishes. Returns false if no agent was busy.
     fn advance(&mut self) -> bool {
-        let Some(Reverse((finish, _))) = self.busy.peek() else { return false };
-        self.now = *finish;
-        while let Some(Reverse((finish, number))) = self.busy.peek().copied()
-            && finish == self.now
+        let Some(Reverse(first)) = self.busy.peek() else { return false };
+        self.now = (first >> 64) as u64;
+        while let Some(Reverse(key)) = self.busy.peek().copied()
+            && (key >> 64) as u64 == self.now
         {
             self.busy.pop();
-            let agent = number as usize;
+            let agent = key as u32 as usize;
             let crew = &mut self.crews[self.kinds.kind_of[agent] as usize];
             crew.idle.insert(self.seat[agent] as usize);
-            for next in self.graph.next(self.does[agent] as usize) {
-                let next = *next as usize;
-                self.waiting[next] -= 1;
-                if self.waiting[next] == 0 {
-                    self.release(next);
-                }
+            self.next.extend_from_slice(self.unblocks[agent]);
+        }
+        // Load all counters before any branch depends on them, so that the cache misses overlap.
+        black_box(self.next.iter().fold(0, |sum, task| sum ^ self.pending[*task as usize].waiting));
+        for at in 0..self.next.len() {
+            let task = self.next[at] as usize;
+            self.pending[task].waiting -= 1;
+            if self.pending[task].waiting == 0 {
+                self.release(task);
             }
         }
+        self.next.clear();
         true
     }
 
     fn release(&mut self, task: usize) {
-        self.queues[self.kinds.needs_of[task] as usize].ready.insert(self.place[task] as usize);
+        self.queues[self.kinds.need(task)].ready.insert(self.pending[task].place as usize);
     }
 }

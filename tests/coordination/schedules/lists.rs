@@ -56,6 +56,29 @@ fn times(graph: &TaskGraph, durations: &(impl Durations + ?Sized), task: usize) 
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(10))]
+
+    /// Tasks are loaded in batches of 64, and priorities of up to 32 bits are sorted in another way.
+    #[test]
+    fn long_lists_and_large_priorities_match_the_simple_scheduler(
+        times in prop::collection::vec(0..9_u64, 150),
+        edges in prop::collection::vec((0..150_usize, 0..150_usize), 400),
+        agents in 1..6_usize,
+    ) {
+        let edges: Vec<_> = edges.into_iter().filter(|(from, to)| from > to).collect();
+        let (graph, agents) = (world::graph(&times, &edges), Agent::alike(agents));
+        let mut levels = Vec::new();
+        for (task, time) in times.iter().enumerate() {
+            levels.push(time + graph.successors(task).map(|(next, _)| levels[next]).max().unwrap_or(0));
+        }
+        let schedule = list(&graph, &agents, Priority::BottomLevel).expect("the graph can be scheduled");
+        prop_assert_eq!(&schedule.placements, &naive(&graph, &agents, &levels));
+        let large: Vec<_> = levels.iter().map(|level| level << 30).collect();
+        prop_assert_eq!(list(&graph, &agents, Priority::Given(&large)), Ok(schedule));
+    }
+}
+
+proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     #[test]

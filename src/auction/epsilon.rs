@@ -306,22 +306,7 @@ impl<'a> Auction<'a> {
             (0..book.prices.len()).for_each(|task| book.lists.forget(task));
         }
         book.in_units();
-        let mut open = Vec::new();
-        for task in 0..book.prices.len() {
-            let level = book.level(task);
-            let price = match book.agent_of[task] {
-                Some(agent) => book.own_level(task, agent as usize),
-                None => book.reserve(task).filter(|_| book.unplaced[task]).unwrap_or(i64::MAX),
-            };
-            book.prices[task] = price;
-            if price > level || price == i64::MAX {
-                book.release(task);
-                book.unplaced[task] = false;
-                open.push(task as u32);
-            }
-        }
-        shortest_path::finish(&mut book, open, u64::MAX)?;
-        Ok(book)
+        shortest_path::correct(book)
     }
 }
 

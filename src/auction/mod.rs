@@ -60,6 +60,7 @@ pub mod capacity;
 pub mod certificate;
 pub mod cost_model;
 pub mod epsilon;
+mod estimate;
 pub mod first_price;
 mod paths;
 pub mod problem;

@@ -84,6 +84,27 @@ pub(super) fn finish(book: &mut Book<'_>, open: Vec<u32>, budget: u64) -> Result
     Ok(Progress::Done)
 }
 
+/// Makes an approximate solution optimal. Tasks that have their cheapest agent keep it for now, and the
+/// others are placed again. The scale must be 1.
+pub(super) fn correct(mut book: Book<'_>) -> Result<Book<'_>, Infeasible> {
+    let mut open = Vec::new();
+    for task in 0..book.prices.len() {
+        let level = book.level(task);
+        let price = match book.agent_of[task] {
+            Some(agent) => book.own_level(task, agent as usize),
+            None => book.reserve(task).filter(|_| book.unplaced[task]).unwrap_or(i64::MAX),
+        };
+        book.prices[task] = price;
+        if price > level || price == i64::MAX {
+            book.release(task);
+            book.unplaced[task] = false;
+            open.push(task as u32);
+        }
+    }
+    finish(&mut book, open, u64::MAX)?;
+    Ok(book)
+}
+
 pub(super) fn infeasible(Stuck(tasks): Stuck) -> Infeasible {
     let mut tasks: Vec<_> = tasks.into_iter().map(|task| task as usize).collect();
     tasks.sort_unstable();

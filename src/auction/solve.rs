@@ -6,6 +6,7 @@ use alloc::vec;
 use crate::auction::book::Book;
 use crate::auction::certificate::Assignment;
 use crate::auction::epsilon::{Auction, FIRST, finest};
+use crate::auction::estimate;
 use crate::auction::problem::{AssignmentProblem, Row};
 use crate::auction::shortest_path::{self, Infeasible, Progress};
 
@@ -22,15 +23,20 @@ const LAST: i64 = 10_000;
 /// from their prices. Passes are counted in arcs, not in time, so the same problem is always solved in
 /// the same way.
 ///
+/// A large dense problem with as many agents as tasks and no reserves has a shortcut. If its rows are
+/// alike, auctions on growing samples of the arcs estimate the prices, and shortest paths make them exact.
+/// The auction on all arcs runs only if the estimate gives up.
+///
 /// The auction stops at an epsilon of a ten-thousandth of the greatest cost, and shortest paths make its
 /// prices exact. So every number fits in 64 bits, whatever the costs are. A sparse problem that will
 /// leave some tasks or agents over is an exception: there, paths can lead anywhere through those left
 /// over. The auction then continues to an epsilon below one over the number of tasks, if prices still
 /// fit, so that hardly any paths remain.
 ///
-/// Time: at most about that of the auction. Memory besides the problem: `O(tasks + agents)`. A sparse
-/// problem also needs its arcs a second time, if it has reserves or if there are not as many agents as
-/// tasks. `benches/assignment/main.rs` prints how much memory it takes.
+/// Time: usually at most about that of the auction, plus some 32 passes if an estimate gives up.
+/// Memory besides the problem: `O(tasks + agents)`. A sparse problem also needs its arcs a second time, if
+/// it has reserves or if there are not as many agents as tasks. `benches/assignment/main.rs` prints
+/// how much memory it takes.
 ///
 /// # Errors
 /// [`Infeasible`] if there is no assignment.
@@ -48,11 +54,24 @@ pub(super) fn book(problem: &AssignmentProblem) -> Result<Book<'_>, Infeasible> 
         let (scale, last) = if problem.may_leave_some() { (finest(problem), i64::MAX) } else { (1, LAST) };
         return auction(Book::new(Cow::Borrowed(problem), scale, vec![0; problem.agents()]), last);
     };
+    let mut scanned = 0;
+    let hard = estimate::applies(problem) && estimate::looks_hard(problem);
+    if hard && let Some(book) = estimate::book(problem, &mut scanned) {
+        return shortest_path::correct(book);
+    }
     let mut book = shortest_path::begin(problem);
     let open = (0..problem.tasks() as u32).collect();
     let budget = PASSES.saturating_mul(problem.tasks() as u64).saturating_mul(row.len() as u64);
-    match shortest_path::finish(&mut book, open, budget)? {
-        Progress::Done => Ok(book),
-        Progress::Exhausted => auction(book, LAST),
+    let progress = shortest_path::finish(&mut book, open, budget)?;
+    book.lists.scanned += scanned;
+    if progress == Progress::Done {
+        return Ok(book);
     }
+    if !hard
+        && estimate::applies(problem)
+        && let Some(book) = estimate::book(problem, &mut book.lists.scanned)
+    {
+        return shortest_path::correct(book);
+    }
+    auction(book, LAST)
 }

@@ -3,6 +3,7 @@
 mod capacity;
 mod certificates;
 mod epsilon;
+mod estimate;
 mod instances;
 mod optimal;
 mod validation;

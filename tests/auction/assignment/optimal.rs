@@ -28,7 +28,7 @@ fn is_violator(plain: &Plain, tasks: &[usize]) -> bool {
     distinct && bound && (0..plain.agents).filter(can).count() + 1 == tasks.len()
 }
 
-fn agree(plain: &Plain, least: Option<i128>) {
+pub(crate) fn agree(plain: &Plain, least: Option<i128>) {
     for (shape, problem) in [("dense", plain.dense()), ("sparse", plain.sparse())] {
         for (name, solver) in SOLVERS {
             match (solver(&problem), least) {

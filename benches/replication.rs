@@ -5,71 +5,17 @@
 //! keeps the logs at their initial length, and its time is included.
 
 mod cluster;
+mod logs;
 
-use std::hint::black_box;
 use std::sync::Arc;
 use std::time::Duration;
 
 use allocation_counter::measure;
-use althing::raft::{Batch, Term, Timer};
-use althing::raft::{Command, Commands, Config, Disk, Index, Input, Log, LogWrite, Membership};
-use althing::{Durable, Event, Machine, NodeSet, raft::Raft};
+use althing::Durable;
+use althing::raft::{Batch, Command, Index, Log, LogWrite, Term};
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 
-use cluster::Cluster;
-
-const SERVERS: u8 = 3;
-/// The logs are compacted each time this many entries are committed; shorter logs, after a quarter of
-/// their length.
-const COMPACT_EVERY: u64 = 4_096;
-
-/// A cluster that server 0 leads.
-struct Servers {
-    cluster: Cluster<Raft<u64>>,
-    /// The number of entries that the logs keep.
-    length: u64,
-    compacted: u64,
-}
-
-impl Servers {
-    fn new(length: u64) -> Self {
-        let members = Membership::new(NodeSet::first(SERVERS), NodeSet::EMPTY).expect("there are voters");
-        let cluster =
-            Cluster::new(SERVERS, |id, out| Raft::restart(Config::new(id, members), Disk::default(), out));
-        let mut servers = Self { cluster, length, compacted: 0 };
-        servers.run(Event::Timer(Timer::Election));
-        while servers.cluster.machines[0].commit().get() < length {
-            servers.commit(1_024);
-        }
-        servers
-    }
-
-    /// Hands an event to the leader, and delivers all messages.
-    fn run(&mut self, event: Event<Raft<u64>>) {
-        let mut next = Some((0, event));
-        while let Some((id, event)) = next {
-            self.cluster.step(id, event, |output| _ = black_box(output));
-            next = self.cluster.next_message();
-        }
-    }
-
-    /// Proposes a batch of `count` commands and runs the cluster until they are committed.
-    fn commit(&mut self, count: u64) {
-        let commands: Commands<u64> = (0..count).collect();
-        self.run(Event::Input(Input::Propose(commands)));
-        let leader = &self.cluster.machines[0];
-        let commit = leader.commit();
-        assert_eq!(commit, leader.log().last().index, "the batch was not committed");
-        let upto = commit.get().saturating_sub(self.length);
-        if upto >= self.compacted + COMPACT_EVERY.min(self.length / 4) {
-            self.compacted = upto;
-            for id in 0..usize::from(SERVERS) {
-                let compact = Event::Input(Input::Compact(Index::new(upto)));
-                self.cluster.step(id, compact, |output| _ = black_box(output));
-            }
-        }
-    }
-}
+use logs::Servers;
 
 fn lengths(c: &mut Criterion) {
     let mut group = c.benchmark_group("commit");

@@ -90,8 +90,3 @@ pub(crate) fn sparse(
 pub(crate) fn dense_problem(class: Class, tasks: usize, agents: usize) -> AssignmentProblem {
     AssignmentProblem::dense(tasks, agents, dense(class, tasks, agents)).expect("the costs are in range")
 }
-
-pub(crate) fn sparse_problem(class: Class, side: usize, degree: usize) -> AssignmentProblem {
-    let (starts, arcs) = sparse(class, side, side, degree);
-    AssignmentProblem::sparse(side, starts, arcs).expect("the costs are in range")
-}

@@ -11,8 +11,6 @@
 //! seconds runs only once or twice, and one that would take minutes is left out. Memory is the peak of what
 //! the solver allocates, without the instance. The instances and our figures are written to
 //! `target/assignment`, where `peers.py` reads them to compare Python's solvers.
-//!
-//! With the argument `growth` it only draws how the time of `solve` grows.
 
 use std::cell::RefCell;
 use std::fmt::Write as _;
@@ -25,7 +23,6 @@ use allocation_counter::measure;
 use althing::auction::{AssignmentProblem, epsilon, shortest_path, solve, vcg};
 use criterion::{Criterion, SamplingMode};
 
-mod growth;
 mod instances;
 
 use instances::Class;
@@ -36,9 +33,6 @@ const SLOW: Duration = Duration::from_secs(2);
 const TOO_SLOW: f64 = 40.0;
 
 fn main() {
-    if std::env::args().any(|argument| argument == "growth") {
-        return growth::measure_and_draw().expect("the chart can be written");
-    }
     let mut bench = Bench { criterion: Criterion::default().configure_from_args(), lines: Vec::new() };
     for class in Class::ALL {
         for side in [2_000, 5_000] {

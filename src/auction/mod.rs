@@ -39,7 +39,7 @@
 //!
 //! The chart shows dense problems with n tasks and n agents, and sparse ones with 10 arcs per task. In
 //! the `prod` problems, costs are the agent's rate times the task's size, which makes shortest paths
-//! slow. To measure it yourself, run `cargo bench -p althing-benches --bench assignment -- growth`.
+//! slow. To measure it yourself, run `cargo bench -p althing-benches --bench growth -- assignment`.
 #![doc = include_str!("growth.svg")]
 //!
 //! # Many tasks at once

@@ -8,10 +8,10 @@ use crate::chart::{Chart, Line};
 use crate::fastest;
 
 pub(crate) fn chart() -> Chart {
-    let three = |terms, crashes, symmetry| Bounds { nodes: 3, terms, crashes, symmetry, ..Bounds::DEFAULT };
+    let bounds = |nodes, terms| Bounds { nodes, terms, symmetry: true, ..Bounds::DEFAULT };
     let lines = vec![
-        Line::new("3 servers", [1, 2, 3, 4].map(|terms| point(three(terms, 0, false)))),
-        Line::new("3 servers, 1 crash, symmetry", [1, 2, 3, 4].map(|terms| point(three(terms, 1, true)))),
+        Line::new("3 servers, 1 to 4 terms", [1, 2, 3, 4].map(|terms| point(bounds(3, terms)))),
+        Line::new("4 servers, 1 to 3 terms", [1, 2, 3].map(|terms| point(bounds(4, terms)))),
     ];
     Chart { x: "distinct states", y: "seconds", lines }
 }

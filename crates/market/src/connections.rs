@@ -10,11 +10,10 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
-
-use crate::threads::Threads;
 
 /// How long a client may take to agree on an encryption, and then to send the head of a request.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -29,12 +28,12 @@ pub(crate) async fn serve(
     acceptor: Option<TlsAcceptor>,
     router: Router,
     most: usize,
-    threads: Threads,
+    threads: impl Iterator<Item = Handle>,
     stopping: watch::Receiver<bool>,
 ) {
     let places = Arc::new(Semaphore::new(most));
     let accept = async {
-        for thread in threads.in_turn() {
+        for thread in threads {
             let place = places.clone().acquire_owned().await;
             match listener.accept().await.and_then(|(stream, _)| stream.into_std()) {
                 Ok(stream) => {

@@ -150,12 +150,14 @@ impl Options {
         self.greet(listen, acceptor.is_some());
         let files = rlimit::increase_nofile_limit(CLIENTS + FILES)?;
         let clients = files.saturating_sub(FILES).clamp(1, CLIENTS) as usize;
+        // They outlive the connections, because they may still have to tell the list who has hung up.
+        let threads = Threads::start()?;
         let serving = tokio::spawn(connections::serve(
             listener,
             acceptor,
             router,
             clients,
-            Threads::start()?,
+            threads.in_turn(),
             stopping,
         ));
         tokio::select! {

@@ -32,7 +32,7 @@ impl Threads {
     }
 
     /// One after another, for ever.
-    pub(crate) fn in_turn(&self) -> impl Iterator<Item = &Handle> {
-        self.runtimes.iter().cycle()
+    pub(crate) fn in_turn(&self) -> impl Iterator<Item = Handle> + use<> {
+        self.runtimes.clone().into_iter().cycle()
     }
 }

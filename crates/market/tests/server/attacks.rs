@@ -130,6 +130,7 @@ fn an_agent_needs_its_own_token() {
     let mut status = [0; 12];
     events.read_exact(&mut status).expect("the stream begins");
     assert_eq!(&status, b"HTTP/1.1 200");
+    server.let_requests_arrive();
     assert!(change(&["remove", "ada"]).0);
     assert_refused(send("GET", "/v1/tasks", &ada, json!(null)), 401, "was removed");
     assert_eq!(send("DELETE", "/v1/tasks/1", &eve, json!(null)).0, 204);

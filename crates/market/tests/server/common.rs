@@ -53,6 +53,11 @@ impl Server {
         );
     }
 
+    /// Waits until the server has read the requests that were sent so far. Its threads take turns with connections.
+    pub(crate) fn let_requests_arrive(&self) {
+        (0..8).for_each(|_| drop(self.get("/v1/tasks")));
+    }
+
     /// Sends SIGTERM. Returns whether the server has ended well, and how long that took.
     pub(crate) fn stop(&mut self) -> (bool, Duration) {
         let start = Instant::now();

@@ -35,6 +35,7 @@ fn a_server_that_is_told_to_stop_lets_nobody_wait() {
     while server.get("/v1/tasks/1").1["why"] == "no agent has asked for work yet" {
         sleep(Duration::from_millis(10)); // Until ada's request has arrived.
     }
+    server.let_requests_arrive();
     let (is_well, time) = server.stop();
     assert!(is_well);
     assert!(time < LIMIT / 3, "it took {time:?}");

@@ -39,6 +39,8 @@ pub(super) struct Rounds<'a> {
     folder: &'a mut Folder,
     /// In bytes. While all fingerprints fit into three quarters of it, the candidates get one quarter. Later they get all.
     buffer: usize,
+    /// `least <= buffer`. With less, the search would crawl, and it is better that it stops at the limit.
+    least: usize,
     /// How long it last took to read all fingerprints.
     reading: Duration,
 }
@@ -61,7 +63,7 @@ impl<'a> Rounds<'a> {
             }
         }
         let buffer = spill.buffer.or(unused(level.limits).map(|bytes| bytes / 2)).unwrap_or(BUFFER);
-        Ok(Some(Self { space, level, folder, buffer, reading: Duration::ZERO }))
+        Ok(Some(Self { space, level, folder, buffer, least: buffer / 8, reading: Duration::ZERO }))
     }
 
     /// Explores until the search is over or stopped.
@@ -115,8 +117,9 @@ impl<'a> Rounds<'a> {
         let take = || {
             let (taken, buffer, size) = &mut *shared.lock();
             // The tables of the space grow, too. Near the limit, the buffer makes way for them.
-            **buffer =
-                unused(self.level.limits).map_or(**buffer, |bytes| bytes.saturating_mul(2).min(**buffer));
+            if let Some(bytes) = unused(self.level.limits) {
+                **buffer = bytes.saturating_mul(2).clamp(self.least, **buffer);
+            }
             // Candidates are about as large as the states that they come from.
             let is_full = self.level.tally.lock().candidates * (*size + OVERHEAD) >= **buffer / share;
             if taken.states > start && (is_full || Instant::now() >= end) {

@@ -68,7 +68,7 @@ pub struct CheckArgs {
     ///
     /// For searches that outgrow memory, or that take so long that a crash would hurt. After Ctrl-C,
     /// a limit, a crash or a full disk, run the same command again. You may change the limits and
-    /// threads, but not the build of althing. Plan for 30 bytes of disk per state, and delete the
+    /// threads, but not the build of althing. Plan for 35 bytes of disk per state, and delete the
     /// folder when you have the result. Avoid /tmp if your system keeps it in memory.
     #[arg(long, value_name = "DIR", verbatim_doc_comment)]
     spill: Option<PathBuf>,

@@ -197,7 +197,7 @@ impl<M: Machine> Outbox<M> {
         if self.behind.is_empty() {
             return self.drain();
         }
-        // The last `Sync` stays, the writes go before it, and the rest of the room is skipped.
+        // Keep the last `Sync`, put the writes in front of it, and skip the unused slots.
         let unused = room - 1 - self.behind.len();
         for (place, write) in self.ops[unused..].iter_mut().zip(self.behind.drain(..).rev()) {
             *place = Op::Write(write);

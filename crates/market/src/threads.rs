@@ -9,7 +9,7 @@ use std::thread::{self, available_parallelism};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 
-/// The list runs on a single thread, which cannot keep up with more than this.
+/// The list itself runs on a single thread, so more are unlikely to help.
 const MOST: usize = 4;
 
 /// The current thread and some others, which end when this is dropped.

@@ -36,7 +36,7 @@ fn assert_same(on_disk: &Report, in_memory: &Report) {
     assert_eq!(figures(on_disk), figures(in_memory));
 }
 
-/// Together, these ask every question that numbers a value. Each call begins with a space that knows nothing.
+/// These profiles cover crashes, symmetry and clocks. Each call starts with a fresh space, as a new process would.
 #[test]
 fn a_search_can_resume_after_each_witness_with_other_threads_and_another_buffer() {
     for (name, profile) in [

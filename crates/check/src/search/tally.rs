@@ -24,7 +24,7 @@ pub(super) struct Tally {
     next: usize,
     /// The successors that were not in the table, and have not been added to the next level yet.
     pub(super) candidates: usize,
-    /// Whether the table lacks the earlier states, so that a candidate need not be new.
+    /// Whether the earlier fingerprints are only on disk. A candidate may then turn out to be old.
     #[serde(skip)]
     pub(super) is_spilled: bool,
     /// For each property, the first state that decided it.

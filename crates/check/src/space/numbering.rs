@@ -48,7 +48,7 @@ pub(crate) struct Unsaved {
 }
 
 impl Space {
-    /// The same space with only its initial state computed, which gets the same numbers every time. From then on it records.
+    /// A fresh space that records its numbering. The initial state needs no record, because it always gets the same numbers.
     pub(crate) fn recording(&self) -> Self {
         let space = self.anew();
         space.initial();

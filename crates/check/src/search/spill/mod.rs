@@ -39,7 +39,7 @@ pub struct Spill {
     /// A folder for this search alone. It is created if it does not exist. Delete it when you have the result.
     /// It must be on a real disk: files in a tmpfs take memory.
     pub folder: PathBuf,
-    /// Tells this search from all others that your program can run: for example, the model and its bounds. A folder is
+    /// Identifies this search, for example by its model and bounds. A folder is
     /// refused if it was written under another name, or by another build of the program.
     ///
     /// The name must include every option that changes the cluster or its properties. If it doesn't, you may get the result
@@ -80,7 +80,7 @@ pub enum SpillError {
 
 impl Space {
     /// Like [`check`](Self::check), but keeps the states on disk. If a limit or a crash ends the search, call it again
-    /// to resume. The limits and the number of threads may differ then, and the time limit restarts.
+    /// to resume. You may change the limits and the number of threads. The time limit applies to each call.
     ///
     /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
     /// search stops. Counterexamples are as short as possible, but may differ from run to run.
@@ -108,12 +108,12 @@ impl Space {
             found: vec![None; space.claims().len()],
             table_bytes: folder.seen.len() + folder.ways.len(),
         };
-        // A space that was stopped while it learnt the numbers cannot tell any way.
+        // If the search was stopped before its numbering was restored, no counterexample can be rebuilt.
         if has_resumed? {
             exploration.cut = level.cut(limit);
             for (index, place) in level.tally.into_inner().found.into_iter().enumerate() {
                 let Some(place) = place else { continue };
-                // A report does not tell the way to a witness, and it takes long to read.
+                // Reports don't show how a witness was reached, so skip the slow read.
                 exploration.found[index] = Some(match space.claims()[index].is_witness() {
                     true => Vec::new(),
                     false => way(&space, place, |level, number| folder.reached(level, number))?,

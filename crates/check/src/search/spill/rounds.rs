@@ -39,7 +39,7 @@ pub(super) struct Rounds<'a> {
     folder: &'a mut Folder,
     /// In bytes. While all fingerprints fit into three quarters of it, the candidates get one quarter. Later they get all.
     buffer: usize,
-    /// `least <= buffer`. With less, the search would crawl, and it is better that it stops at the limit.
+    /// `least <= buffer`. With a smaller buffer the search would crawl, so it stops at the limit instead.
     least: usize,
     /// How long it last took to read all fingerprints.
     reading: Duration,
@@ -77,7 +77,7 @@ impl<'a> Rounds<'a> {
             self.read_seen(|seen| _ = table.insert(seen), || self.level.is_stopped())?;
         }
         while !self.is_over() {
-            // The buffer never grows, so this stays true once it is.
+            // The buffer never grows, so a search that has spilled stays spilled.
             if !self.all_fit() {
                 self.level.table.reset(0);
                 self.level.tally.lock().is_spilled = true;

@@ -1,19 +1,22 @@
 //! Accepts connections, and serves each one until it ends or the server stops.
 
+use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
+use futures_util::FutureExt;
 use hyper::server::conn::http1;
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
+
+use crate::http::Site;
 
 /// How long a client may take to agree on an encryption, and then to send the head of a request.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -26,7 +29,7 @@ const FAREWELL: Duration = Duration::from_secs(2);
 pub(crate) async fn serve(
     listener: TcpListener,
     acceptor: Option<TlsAcceptor>,
-    router: Router,
+    site: Arc<Site>,
     most: usize,
     threads: impl Iterator<Item = Handle>,
     stopping: watch::Receiver<bool>,
@@ -37,7 +40,7 @@ pub(crate) async fn serve(
             let place = places.clone().acquire_owned().await;
             match listener.accept().await.and_then(|(stream, _)| stream.into_std()) {
                 Ok(stream) => {
-                    let serve = welcome(stream, acceptor.clone(), router.clone(), stopping.clone());
+                    let serve = welcome(stream, acceptor.clone(), site.clone(), stopping.clone());
                     thread.spawn(async move {
                         if let Err(error) = serve.await {
                             tracing::debug!("a connection has ended: {error}");
@@ -62,28 +65,29 @@ pub(crate) async fn serve(
 async fn welcome(
     stream: std::net::TcpStream,
     acceptor: Option<TlsAcceptor>,
-    router: Router,
+    site: Arc<Site>,
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let stream = TcpStream::from_std(stream)?;
     stream.set_nodelay(true)?;
     match acceptor {
-        None => answer(stream, router, stopping).await,
+        None => answer(stream, site, stopping).await,
         Some(acceptor) => {
             let stream = timeout(PATIENCE, acceptor.accept(stream)).await??;
-            answer(stream, router, stopping).await
+            answer(stream, site, stopping).await
         }
     }
 }
 
 async fn answer(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    router: Router,
+    site: Arc<Site>,
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD);
-    let connection = server.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router));
+    server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD).writev(false);
+    let service = service_fn(|request| site.answer(request).map(Ok::<_, Infallible>));
+    let connection = server.serve_connection(TokioIo::new(stream), service);
     let mut connection = std::pin::pin!(connection);
     let result = tokio::select! {
         result = connection.as_mut() => result,

@@ -20,7 +20,7 @@ use tokio::sync::watch;
 
 use crate::client::DEFAULT_URL;
 use crate::connections;
-use crate::http;
+use crate::http::Site;
 use crate::http::access::Access;
 use crate::market::{self, Market, Setup};
 use crate::service::Service;
@@ -146,20 +146,14 @@ impl Options {
 
         let (stop, stopping) = watch::channel(false);
         let service = Service::new(market.clone(), stopping.clone());
-        let router = http::router(service, Access { listen, names: names.clone(), tokens }, measured);
+        let site = Site::new(service, Access { listen, names: names.clone(), tokens }, measured);
         self.greet(listen, acceptor.is_some());
         let files = rlimit::increase_nofile_limit(CLIENTS + FILES)?;
         let clients = files.saturating_sub(FILES).clamp(1, CLIENTS) as usize;
         // They outlive the connections, because they may still have to tell the list who has hung up.
         let threads = Threads::start()?;
-        let serving = tokio::spawn(connections::serve(
-            listener,
-            acceptor,
-            router,
-            clients,
-            threads.in_turn(),
-            stopping,
-        ));
+        let serving =
+            tokio::spawn(connections::serve(listener, acceptor, site, clients, threads.in_turn(), stopping));
         tokio::select! {
             ended = market.node().ended() => return ended.map_err(|error| anyhow!("{error}")), // It names its cause.
             signal = told_to_stop() => signal?,

@@ -4,21 +4,13 @@
 //! wants to be called by one of its own names, which a page of somebody else cannot have ("DNS rebinding"), and refuses the
 //! requests of such pages.
 
-use std::future::ready;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
 
-use axum::body::{Body, HttpBody};
-use axum::extract::{Request, State};
 use axum::http::header::{AUTHORIZATION, HOST, HeaderMap, ORIGIN};
 use axum::http::uri::Authority;
 use axum::http::{HeaderName, StatusCode};
-use axum::middleware::Next;
-use axum::response::Response;
-use futures_util::StreamExt;
 
 use super::answer::Failure;
-use super::limit::read_body;
 use crate::service::Caller;
 use crate::tokens::Tokens;
 
@@ -32,26 +24,9 @@ pub struct Access {
     pub tokens: Option<Tokens>,
 }
 
-/// Refuses what comes from the pages of others.
-pub(super) async fn check(
-    State(access): State<Arc<Access>>,
-    request: Request,
-    next: Next,
-) -> Result<Response, Failure> {
-    let host = text(request.headers(), HOST)?.unwrap_or_default();
-    if !access.is_ours(host) {
-        let text =
-            format!("`{host}` is not a name of this server. If it should be, start the server with --name");
-        return Err(Failure::new(StatusCode::FORBIDDEN, text));
-    }
-    if let Some(origin) = text(request.headers(), ORIGIN)? {
-        let place = origin.split_once("://").map(|(_, place)| place);
-        if !place.is_some_and(|place| place.eq_ignore_ascii_case(host)) {
-            let text = format!("pages from `{origin}` may not use this server");
-            return Err(Failure::new(StatusCode::FORBIDDEN, text));
-        }
-    }
-    Ok(next.run(request).await)
+/// The header `Authorization`. It is empty if there is none.
+pub(super) fn authorization(headers: &HeaderMap) -> Result<String, Failure> {
+    Ok(text(headers, AUTHORIZATION)?.unwrap_or_default().to_string())
 }
 
 /// A header that must not be there twice.
@@ -65,8 +40,27 @@ fn text(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>, Failure> 
 }
 
 impl Access {
+    /// Refuses what comes from the pages of others.
+    pub(super) fn check_origin(&self, headers: &HeaderMap) -> Result<(), Failure> {
+        let host = text(headers, HOST)?.unwrap_or_default();
+        if !self.is_ours(host) {
+            let text = format!(
+                "`{host}` is not a name of this server. If it should be, start the server with --name"
+            );
+            return Err(Failure::new(StatusCode::FORBIDDEN, text));
+        }
+        if let Some(origin) = text(headers, ORIGIN)? {
+            let place = origin.split_once("://").map(|(_, place)| place);
+            if !place.is_some_and(|place| place.eq_ignore_ascii_case(host)) {
+                let text = format!("pages from `{origin}` may not use this server");
+                return Err(Failure::new(StatusCode::FORBIDDEN, text));
+            }
+        }
+        Ok(())
+    }
+
     /// Who has sent this header `Authorization`.
-    fn caller(&self, header: &str) -> Result<Caller, Failure> {
+    pub(super) fn caller(&self, header: &str) -> Result<Caller, Failure> {
         let Some(tokens) = &self.tokens else { return Ok(Caller::Anybody) };
         let refuse = |text: &str| Failure::new(StatusCode::UNAUTHORIZED, text);
         let token = header.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
@@ -93,23 +87,4 @@ impl Access {
             }
         }
     }
-}
-
-/// Finds out who makes a request, and then reads its body. Handlers find the [`Caller`] among its extensions.
-///
-/// A token may be removed while its owner waits. So it is checked again before the answer, and before each part of a stream.
-pub(super) async fn identify(
-    State(access): State<Arc<Access>>,
-    mut request: Request,
-    next: Next,
-) -> Result<Response, Failure> {
-    let header = text(request.headers(), AUTHORIZATION)?.unwrap_or_default().to_string();
-    request.extensions_mut().insert(access.caller(&header)?);
-    let response = next.run(read_body(request).await?).await;
-    access.caller(&header)?;
-    if response.body().size_hint().exact().is_some() {
-        return Ok(response);
-    }
-    let may_hear = move |_: &_| ready(access.caller(&header).is_ok());
-    Ok(response.map(|body| Body::from_stream(body.into_data_stream().take_while(may_hear))))
 }

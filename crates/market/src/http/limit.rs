@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use axum::body::{Body, Bytes};
-use axum::extract::Request;
 use axum::http::StatusCode;
 use http_body_util::BodyExt;
+use hyper::body::{Bytes, Incoming};
 use tokio::time::timeout;
 
 use super::answer::Failure;
@@ -19,16 +18,14 @@ const PATIENT: usize = 64 << 20;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Reads the body before anything else happens.
-pub(super) async fn read_body(request: Request) -> Result<Request, Failure> {
-    let (parts, body) = request.into_parts();
-    let body = timeout(PATIENCE, read(body)).await.unwrap_or_else(|_| {
+pub(super) async fn read_body(body: Incoming) -> Result<Bytes, Failure> {
+    timeout(PATIENCE, read(body)).await.unwrap_or_else(|_| {
         let text = format!("the body took more than {} seconds", PATIENCE.as_secs());
         Err(Failure::new(StatusCode::REQUEST_TIMEOUT, text))
-    });
-    Ok(Request::from_parts(parts, body?.into()))
+    })
 }
 
-async fn read(mut body: Body) -> Result<Bytes, Failure> {
+async fn read(mut body: Incoming) -> Result<Bytes, Failure> {
     let (mut bytes, mut length) = (Vec::new(), 0);
     while let Some(frame) = body.frame().await {
         let frame =

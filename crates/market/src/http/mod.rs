@@ -17,12 +17,17 @@ pub mod monitoring;
 mod openapi;
 mod page;
 
+use std::future::ready;
 use std::sync::Arc;
 
 use althing_host::monitoring::Measured;
 use axum::Router;
-use axum::http::{Method, StatusCode, Uri};
-use axum::middleware::from_fn_with_state;
+use axum::body::{Body, HttpBody};
+use axum::http::{Method, Request, StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use futures_util::StreamExt;
+use hyper::body::Incoming;
+use tower_service::Service as _;
 
 use crate::mcp;
 use crate::service::Service;
@@ -30,21 +35,54 @@ use access::Access;
 use answer::Failure;
 pub use limit::BODY;
 
-/// Answers all requests to this list.
-pub fn router(service: Service, access: Access, measured: Measured) -> Router {
-    let access = Arc::new(access);
-    // What needs a token, if the server has tokens. Handlers find the `Caller` among the extensions of the request.
-    let tasks = api::router(service.clone())
-        .merge(mcp::router(service.clone()))
-        .route_layer(from_fn_with_state(access.clone(), access::identify));
-    Router::new()
-        .merge(tasks)
-        .merge(openapi::router())
-        .merge(page::router())
-        .merge(monitoring::router(service.market().clone(), measured))
-        .fallback(nothing_here)
-        .method_not_allowed_fallback(wrong_method)
-        .layer(from_fn_with_state(access, access::check))
+/// Answers all requests to a list. It checks them itself, because axum would copy its middleware for each request.
+pub(crate) struct Site {
+    access: Access,
+    /// What anybody may see.
+    public: Router,
+    /// What needs a token, if the server has tokens. Handlers find the `Caller` among the extensions of the request.
+    tasks: Router,
+}
+
+impl Site {
+    pub(crate) fn new(service: Service, access: Access, measured: Measured) -> Arc<Self> {
+        let monitoring = monitoring::router(service.market().clone(), measured);
+        let public = openapi::router().merge(page::router()).merge(monitoring);
+        let tasks = api::router(service.clone()).merge(mcp::router(service));
+        let [public, tasks] = [public, tasks]
+            .map(|router| router.fallback(nothing_here).method_not_allowed_fallback(wrong_method));
+        Arc::new(Self { access, public, tasks })
+    }
+
+    pub(crate) async fn answer(self: &Arc<Self>, request: Request<Incoming>) -> Response {
+        if let Err(failure) = self.access.check_origin(request.headers()) {
+            return failure.into_response();
+        }
+        let path = request.uri().path();
+        if path == mcp::PATH || (path.starts_with("/v1/") && path != openapi::PATH) {
+            self.answer_caller(request).await.into_response()
+        } else {
+            self.public.clone().call(request).await.into_response()
+        }
+    }
+
+    /// Finds out who makes a request, and only then reads its body.
+    ///
+    /// A token may be removed while its owner waits. So it is checked again before the answer, and before each part of a stream.
+    async fn answer_caller(self: &Arc<Self>, request: Request<Incoming>) -> Result<Response, Failure> {
+        let (mut head, body) = request.into_parts();
+        let header = access::authorization(&head.headers)?;
+        head.extensions.insert(self.access.caller(&header)?);
+        let body = Body::from(limit::read_body(body).await?);
+        let Ok(response) = self.tasks.clone().call(Request::from_parts(head, body)).await;
+        self.access.caller(&header)?;
+        if response.body().size_hint().exact().is_some() {
+            return Ok(response);
+        }
+        let site = self.clone();
+        let may_hear = move |_: &_| ready(site.access.caller(&header).is_ok());
+        Ok(response.map(|body| Body::from_stream(body.into_data_stream().take_while(may_hear))))
+    }
 }
 
 async fn nothing_here(uri: Uri) -> Failure {

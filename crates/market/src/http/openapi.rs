@@ -8,6 +8,8 @@ use serde_json::{Map, Value, json};
 
 use super::api;
 
+pub(super) const PATH: &str = "/v1/openapi.json";
+
 /// Something that the server does.
 pub(super) struct Route {
     method: &'static str,
@@ -74,7 +76,7 @@ fn content(schema: impl Into<Value>) -> Value {
 }
 
 pub(super) fn router() -> Router {
-    Router::new().route("/v1/openapi.json", get(async || Json(document())))
+    Router::new().route(PATH, get(async || Json(document())))
 }
 
 fn document() -> Value {

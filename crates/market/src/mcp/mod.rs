@@ -27,6 +27,8 @@ use rmcp::{ErrorData, RoleServer, ServerHandler};
 use crate::service::{Caller, Service};
 use tool::Tool;
 
+pub(crate) const PATH: &str = "/mcp";
+
 /// What every agent is told at the beginning.
 const INSTRUCTIONS: &str = "\
 A list of tasks that several agents work on. Each task belongs to one agent at a time.
@@ -58,7 +60,7 @@ pub(crate) fn router(service: Service) -> Router {
         StreamableHttpServerConfig::default().with_legacy_session_mode(false).disable_allowed_hosts();
     let agents = move || Ok(Agents(service.clone()));
     let service = StreamableHttpService::new(agents, Arc::new(NeverSessionManager::default()), config);
-    Router::new().route_service("/mcp", service)
+    Router::new().route_service(PATH, service)
 }
 
 /// Whoever calls tools.

@@ -68,23 +68,23 @@ impl<T: Hash + Eq, D: Default> Interner<T, D> {
 }
 
 /// A cache of computed answers.
-pub(crate) struct Memo<K> {
-    answers: Vec<RwLock<HashMap<K, u32, FxBuildHasher>>>,
+pub(crate) struct Memo<K, A> {
+    answers: Vec<RwLock<HashMap<K, A, FxBuildHasher>>>,
 }
 
-impl<K: Hash + Eq> Memo<K> {
+impl<K: Hash + Eq, A: Copy> Memo<K, A> {
     pub(crate) fn new() -> Self {
         Self { answers: (0..SHARDS).map(|_| RwLock::default()).collect() }
     }
 
     /// Looks up the answer, or computes it. If two threads compute it at the same time, both return the
     /// one that is kept.
-    pub(crate) fn answer(&self, question: K, compute: impl FnOnce(&K) -> u32) -> u32 {
+    pub(crate) fn answer(&self, question: K, compute: impl FnOnce() -> A) -> A {
         let shard = &self.answers[shard(FxBuildHasher.hash_one(&question))];
         if let Some(answer) = shard.read().get(&question) {
             return *answer;
         }
-        let answer = compute(&question);
+        let answer = compute();
         *shard.write().entry(question).or_insert(answer)
     }
 }

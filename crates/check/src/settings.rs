@@ -55,11 +55,15 @@ impl Faults {
     /// faults led to them are the same state.
     pub const ENDLESS: u8 = u8::MAX;
 
-    /// All of them mixed into one number, for sorting. Different budgets rarely share a number.
-    pub(crate) fn mixed(self) -> u32 {
+    /// All of them in one number.
+    pub(crate) fn bits(self) -> u64 {
         let Self { crashes, losses, duplicates, cuts, late_timers } = self;
-        let most = u32::from_le_bytes([crashes, losses, duplicates, cuts]);
-        (most ^ u32::from(late_timers).rotate_right(4)).wrapping_mul(0x9e37_79b1)
+        u64::from_le_bytes([crashes, losses, duplicates, cuts, late_timers, 0, 0, 0])
+    }
+
+    /// A number to sort by. Different budgets rarely share it.
+    pub(crate) fn mixed(self) -> u32 {
+        (self.bits().wrapping_mul(0x9e37_79b9_7f4a_7c15) >> u32::BITS) as u32
     }
 
     /// What is left of a budget after one fault. `None` if it was used up.

@@ -80,12 +80,11 @@ impl<M: Machine, H: History<M>> Values<M, H> {
             after: deed.crashed.as_ref().map_or(&after.machine, |(memory, _)| memory),
             crashed: deed.crashed.is_some(),
         };
-        let disk = step.disk_after();
         if let Some(stimulus) = deed.stimulus {
             see(&Step { cause: Cause::Event(&self.stimuli.get(stimulus).event), ..step });
         }
         if let Some((memory, restart)) = &deed.crashed {
-            let (before, performed) = (memory, restart);
+            let (before, disk, performed) = (memory, step.disk_after(), restart);
             see(&Step { before, disk: &disk, performed, after: &after.machine, crashed: false, ..step });
         }
     }

@@ -17,7 +17,8 @@ use althing::relabel::Renaming;
 
 use crate::cell::{Cell, Renamer, Stimulus};
 use crate::cluster::Cluster;
-use crate::property::{Condition, Property, Scene, View};
+use crate::intern::Memo;
+use crate::property::{Condition, Scene, View};
 use crate::settings::{MAX_NODES, Settings};
 use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome};
 use crate::space::messages::Messages;
@@ -29,12 +30,14 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) cluster: Arc<Cluster<M, H>>,
     settings: Settings,
     pub(crate) values: Values<M, H>,
+    /// Whether these cells recover as this property demands. That takes long to find out, and the history does not matter.
+    recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
 }
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(crate) fn new(cluster: Arc<Cluster<M, H>>) -> Self {
         let settings = cluster.settings();
-        Self { values: Values::new(settings.nodes), cluster, settings }
+        Self { values: Values::new(settings.nodes), cluster, settings, recovers: Memo::new() }
     }
 
     pub(crate) fn settings(&self) -> &Settings {
@@ -63,17 +66,17 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         self.cluster.renamer.as_ref().expect("only symmetric clusters are renamed")
     }
 
-    fn holds(&self, property: &Property<M, H>, nodes: &Nodes, network: &Messages) -> bool {
-        match &property.condition {
+    fn holds(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
+        match &self.cluster.properties[property].condition {
             // These are checked when a step is computed.
             Condition::Contract | Condition::DeadIsDead => true,
             Condition::Step(_) | Condition::Node(_) => true,
             Condition::Always(holds) => holds(&View::new(&self.values, *nodes)),
             Condition::Sometimes(happens) => happens(&Scene::new(&self.values, *nodes, network)),
-            Condition::Recoverable(recovery) => {
+            Condition::Recoverable(recovery) => self.recovers.answer((property, nodes.cells), || {
                 let cells = View::new(&self.values, *nodes).cells().cloned().collect();
                 recovery.succeeds(cells, &self.cluster.host)
-            }
+            }),
         }
     }
 }
@@ -147,9 +150,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn observe(&self, history: u32, deed: u32) -> u32 {
-        let mut history = self.values.histories.get(history).clone();
-        self.values.each_step(self.values.deed(deed), |step| history.observe(step));
-        self.values.histories.intern(history)
+        let before = self.values.histories.get(history);
+        let mut after = before.clone();
+        self.values.each_step(self.values.deed(deed), |step| after.observe(step));
+        if after == *before { history } else { self.values.histories.intern(after) }
     }
 
     fn sender(&self, stimulus: u32) -> Option<NodeId> {
@@ -184,13 +188,13 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         let properties = self.cluster.properties.iter().enumerate();
         let violated = properties.filter(|(i, property)| {
             let is_witness = matches!(property.condition, Condition::Sometimes(_));
-            asked >> i & 1 == 1 && !is_witness && !self.holds(property, nodes, &none)
+            asked >> i & 1 == 1 && !is_witness && !self.holds(*i, nodes, &none)
         });
         violated.fold(0, |violated, (i, _)| violated | 1 << i)
     }
 
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
-        self.holds(&self.cluster.properties[property], nodes, network)
+        self.holds(property, nodes, network)
     }
 
     fn rename_cell(&self, cell: u32, renaming: &Renaming) -> u32 {

@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
-use super::parts::{Part, Parts};
+use super::parts::{Chunk, Part, Parts};
 use super::table::Recent;
 use super::tally::Tally;
 use super::ways::Reached;
@@ -17,9 +17,6 @@ use crate::limits::{Cut, LOOK, Limits, Progress, memory_available};
 
 /// Fewer states than this are not worth another thread.
 const WORTH_A_THREAD: usize = 64;
-
-/// States to expand, and the number of the first of them in its level.
-pub(super) type Chunk<T> = (usize, Vec<T>);
 
 /// What all threads share.
 pub(super) struct Level<'a, G: Graph> {
@@ -90,7 +87,7 @@ impl<'a, G: Graph> Level<'a, G> {
 
     /// The initial states.
     pub(super) fn first(&self) -> Vec<Part<G::State>> {
-        let mut share = Share::new(self, 0);
+        let mut share = Share::new(self, 0, 1);
         for (number, state) in (0..).zip(self.graph.initial()) {
             let state = self.graph.represent(&state).unwrap_or(state);
             share.offer(&[self.graph.fingerprint(&state)], |_| (0, number, state.clone()));
@@ -108,10 +105,12 @@ impl<'a, G: Graph> Level<'a, G> {
     ) -> Vec<Part<G::State>> {
         let threads = threads.min(states.div_ceil(WORTH_A_THREAD)).max(1);
         let shares = on_threads(threads, || {
-            let mut share = Share::new(self, states / threads);
+            let (mut share, mut states) = (Share::new(self, states, threads), Vec::new());
             while !self.is_stopped()
-                && let Some((start, states)) = take()
+                && let Some((start, pieces)) = take()
             {
+                states.clear();
+                pieces.into_iter().for_each(|piece| states.extend(piece));
                 assert!(u32::try_from(start + states.len()).is_ok(), "a level has fewer than 2^32 states");
                 share.start = start;
                 self.graph.expand(&states, &mut share);
@@ -148,9 +147,9 @@ impl<'a, G: Graph> Level<'a, G> {
 }
 
 impl<'a, G: Graph> Share<'a, G> {
-    /// For a thread that expands about this many states.
-    fn new(level: &'a Level<'a, G>, states: usize) -> Self {
-        Self { level, start: 0, recent: Recent::new(states), new: Parts::new(states) }
+    /// For one of several threads that expand about this many states together.
+    fn new(level: &'a Level<'a, G>, states: usize, threads: usize) -> Self {
+        Self { level, start: 0, recent: Recent::new(states / threads), new: Parts::new(states, threads) }
     }
 }
 

@@ -29,7 +29,7 @@ use parking_lot::Mutex;
 
 use crate::claim::Claim;
 use crate::limits::{Cut, Limits, Progress};
-use level::{Chunk, Level};
+use level::Level;
 pub use spill::{Spill, SpillError};
 use table::{Fingerprint, Table};
 use tally::Tally;
@@ -137,11 +137,7 @@ pub fn search<G: Graph>(graph: &G, limits: &Limits) -> Exploration<G::Action> {
     let (ways, limit) = level.watch(|| levels(&level));
     let (progress, cut) = (level.progress(), level.cut(limit));
     let way = |place| {
-        let Ok(way) = way(graph, place, |level, number| {
-            Ok::<_, Infallible>(
-                *ways[level].iter().flatten().nth(number).expect("every stored state was reached"),
-            )
-        });
+        let Ok(way) = way(graph, place, |level, number| Ok::<_, Infallible>(ways[level][number]));
         way
     };
     Exploration {
@@ -152,13 +148,12 @@ pub fn search<G: Graph>(graph: &G, limits: &Limits) -> Exploration<G::Action> {
     }
 }
 
-/// Explores one level after another. Returns how the states of each level were reached, in parts.
-fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Box<[Reached]>>> {
+/// Explores one level after another. Returns how the states of each level were reached.
+fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Reached>> {
     let (mut ways, mut parts) = (Vec::new(), level.first());
     loop {
-        let (states, reached): (Vec<_>, _) =
-            parts.into_iter().map(|part| (part.states, part.reached.into_boxed_slice())).unzip();
-        let count = states.iter().map(Vec::len).sum();
+        let (chunks, reached) = parts::chunks(parts, level.threads);
+        let count = reached.len();
         ways.push(reached);
         level.tally.lock().add(count);
         if level.is_stopped() {
@@ -168,23 +163,7 @@ fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Box<[Reached]>>> {
         if count == 0 || level.has_found() {
             return ways;
         }
-        // Small enough to keep all threads busy until the end.
-        let chunks = Mutex::new(chunks(states, (count / (4 * level.threads)).max(1)).into_iter());
+        let chunks = Mutex::new(chunks.into_iter());
         parts = level.next(count, level.threads, &|| chunks.lock().next());
     }
-}
-
-/// Splits the parts of a level into chunks of at most `most` states.
-fn chunks<T>(parts: Vec<Vec<T>>, most: usize) -> Vec<Chunk<T>> {
-    let (mut chunks, mut start) = (Vec::new(), 0);
-    for mut part in parts {
-        let (first, length) = (chunks.len(), part.len());
-        for at in (most..length).step_by(most).rev() {
-            chunks.push((start + at, part.split_off(at)));
-        }
-        chunks.push((start, part));
-        chunks[first..].reverse();
-        start += length;
-    }
-    chunks
 }

@@ -16,6 +16,9 @@ use crate::space::messages::{Messages, split};
 use crate::space::state::{Action, State};
 use crate::space::transition::Effect;
 
+/// With more effects than this at once, the tables of the space would not stay in the cache.
+const EFFECTS: usize = 512;
+
 impl Graph for Space {
     type State = State;
     type Action = Action;
@@ -53,7 +56,7 @@ impl Graph for Space {
                     expansion.offer(self, states, successors);
                 }
             }
-            if expansion.effects.len() >= BATCH {
+            if expansion.effects.len() >= EFFECTS {
                 expansion.offer(self, states, successors);
                 expansion.effects.clear();
             }
@@ -131,19 +134,22 @@ impl Expansion {
         varying.words().for_each(|(word, bits)| all.network.add(word, bits));
         self.moves.clear();
         self.sums.clear();
-        let nothing = Effect::but_network(first.but_network());
-        let own = self.sums.add(space, first, self.effects.len(), &nothing);
-        self.effects.push(nothing);
+        let (index, nothing) = begin_effect(&mut self.effects, first);
+        let own = self.sums.add(space, first, index, nothing);
         space.enabled(&all, &mut self.actions);
         for (number, action) in (0..).zip(self.actions.drain(..)) {
             let needs = action.stimulus().filter(|it| varying.contains(*it)).map_or((0, 0), split);
-            let matters = |effect: &Effect| effect.changes(first) || effect.network.touches(&varying);
-            if let Some(effect) = space.effect(&all, action).filter(matters) {
-                let (index, changes_more) = (self.effects.len(), !effect.after.is_like(first));
-                let sums = self.sums.add(space, first, index, &effect);
-                self.effects.push(effect);
+            let (index, effect) = begin_effect(&mut self.effects, first);
+            if space.work_out(&all, action, effect).is_some()
+                && (effect.changes(first) || effect.network.touches(&varying))
+            {
+                let (sums, changes_more) =
+                    (self.sums.add(space, first, index, effect), !effect.after.is_like(first));
                 self.moves.push(Move { number, needs, effect: index as u32, sums, changes_more });
-            } else if needs.1 != 0 {
+                continue;
+            }
+            self.effects.truncate(index);
+            if needs.1 != 0 {
                 // It leads nowhere, but the indices of the later actions depend on whether a state has it.
                 self.moves.push(Move { number, needs, effect: 0, sums: own.clone(), changes_more: false });
             }
@@ -181,4 +187,12 @@ impl Expansion {
         });
         self.waiting = 0;
     }
+}
+
+/// Adds an effect that changes nothing yet, and returns it with its index. `Vec::push` would build it on the stack and copy it.
+#[inline]
+fn begin_effect<'a>(effects: &'a mut Vec<Effect>, state: &State) -> (usize, &'a mut Effect) {
+    let index = effects.len();
+    effects.resize_with(index + 1, || Effect::none(state));
+    (index, &mut effects[index])
 }

@@ -22,10 +22,12 @@ use crate::space::transition::Effect;
 pub(super) struct Sums {
     /// For each effect, one sum for each of its renamings.
     pub(super) sums: Vec<u64>,
-    /// For each sum, the index of its effect and its renaming.
-    columns: Vec<(usize, u16)>,
+    /// For each sum, the index of its effect, and that of its renaming in `networks`.
+    columns: Vec<(usize, usize)>,
     /// The keys of the first state's network, for the renamings that were needed so far.
     networks: Vec<(u16, u64)>,
+    /// The keys of a single message, for the same renamings.
+    keys: Vec<u64>,
     /// For each message that only some of the states have, a row that says how it changes each sum.
     rows: Vec<u64>,
     /// Where the row of such a message starts.
@@ -51,14 +53,13 @@ impl Sums {
         let start = self.sums.len();
         let (rest, renamings) = space.hash_but_network(&effect.after);
         for &renaming in renamings {
-            let known = self.networks.iter().find(|(known, _)| *known == renaming).map(|(_, keys)| *keys);
-            let before = known.unwrap_or_else(|| {
-                let keys = space.keys(first.network.iter(), renaming);
-                self.networks.push((renaming, keys));
-                keys
+            let place = self.networks.iter().position(|(known, _)| *known == renaming).unwrap_or_else(|| {
+                self.networks.push((renaming, space.keys(first.network.words(), renaming)));
+                self.networks.len() - 1
             });
+            let (_, before) = self.networks[place];
             self.sums.push(rest ^ before ^ space.keys(effect.network.flips(&first.network), renaming));
-            self.columns.push((index, renaming));
+            self.columns.push((index, place));
         }
         start..self.sums.len()
     }
@@ -67,9 +68,11 @@ impl Sums {
     pub(super) fn vary(&mut self, space: &Space, effects: &[Effect], message: u32) {
         self.starts.resize(self.starts.len().max(message as usize + 1), 0);
         self.starts[message as usize] = self.rows.len();
+        self.keys.clear();
+        self.keys.extend(self.networks.iter().map(|(renaming, _)| space.key(message, *renaming)));
         // If an effect adds or removes the message, it does not matter whether it was there.
         self.rows.extend(self.columns.iter().map(|(effect, renaming)| {
-            if effects[*effect].network.decides(message) { 0 } else { space.key(message, *renaming) }
+            if effects[*effect].network.decides(message) { 0 } else { self.keys[*renaming] }
         }));
     }
 
@@ -89,7 +92,7 @@ impl Space {
     /// The fingerprint of a single state. States that are alike have the same one.
     pub(super) fn fingerprint_of(&self, state: &State) -> u64 {
         let (rest, renamings) = self.hash_but_network(state);
-        let sums = renamings.iter().map(|renaming| rest ^ self.keys(state.network.iter(), *renaming));
+        let sums = renamings.iter().map(|renaming| rest ^ self.keys(state.network.words(), *renaming));
         fingerprint(&sums.collect::<Vec<_>>())
     }
 
@@ -97,12 +100,16 @@ impl Space {
     fn hash_but_network(&self, state: &State) -> (u64, &[u16]) {
         let State { nodes, network: _, violated, left, budgets, cut } = *state;
         let (nodes, renamings) = self.nodes_represented(nodes);
-        (FixedState::default().hash_one((nodes, budgets, violated, left, cut)), renamings)
+        (FixedState::default().hash_one((nodes, budgets, violated, left.bits(), cut)), renamings)
     }
 
     #[inline]
-    fn keys(&self, messages: impl Iterator<Item = u32>, renaming: u16) -> u64 {
-        messages.fold(0, |keys, message| keys ^ self.key(message, renaming))
+    fn keys(&self, words: impl Iterator<Item = (usize, u64)>, renaming: u16) -> u64 {
+        let mut keys = 0;
+        for (word, bits) in words {
+            numbers(word, bits).for_each(|message| keys ^= self.key(message, renaming));
+        }
+        keys
     }
 
     #[inline]

@@ -159,12 +159,12 @@ impl Change {
         }
     }
 
-    /// The messages that the set has either before or after this change, but not both.
+    /// For each word, the messages that the set has either before or after this change, but not both.
     #[inline]
-    pub(crate) fn flips(&self, messages: &Messages) -> impl Iterator<Item = u32> {
-        self.0.iter().enumerate().flat_map(|(word, (removed, added))| {
+    pub(crate) fn flips(&self, messages: &Messages) -> impl Iterator<Item = (usize, u64)> {
+        self.0.iter().enumerate().map(|(word, (removed, added))| {
             let present = messages.word(word);
-            numbers(word, (present & !removed | added) ^ present)
+            (word, (present & !removed | added) ^ present)
         })
     }
 
@@ -181,8 +181,8 @@ impl Change {
     }
 
     fn at(&mut self, word: usize) -> &mut (u64, u64) {
-        if word >= self.0.len() {
-            self.0.resize(word + 1, (0, 0));
+        while word >= self.0.len() {
+            self.0.push((0, 0));
         }
         &mut self.0[word]
     }
@@ -211,7 +211,7 @@ pub(crate) struct Answers {
 
 impl Answers {
     /// The messages among `bits` for which the answer is yes. Asks only what is not known yet.
-    pub(crate) fn yes(&self, word: usize, bits: u64, ask: impl Fn(u32) -> bool) -> u64 {
+    pub(crate) fn yes(&self, word: usize, bits: u64, mut ask: impl FnMut(u32) -> bool) -> u64 {
         let unknown = bits & !self.asked.load(Ordering::Acquire);
         if unknown != 0 {
             let yes = numbers(word, unknown).filter(|number| ask(*number));

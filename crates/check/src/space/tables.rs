@@ -19,8 +19,16 @@ pub(crate) struct OfCell {
     pub(crate) calm: OnceLock<CalmCell>,
     /// The cell one tick later.
     pub(crate) ticked: OnceLock<u32>,
-    /// One entry for each word of 64 stimuli of its node.
-    pub(crate) known: Places<Known>,
+    /// One entry for each word of 64 stimuli of its node. Most need only the first.
+    first: Known,
+    others: OnceLock<Box<Places<Known>>>,
+}
+
+impl OfCell {
+    #[inline]
+    pub(crate) fn known(&self, word: usize) -> &Known {
+        if word == 0 { &self.first } else { self.others.get_or_init(Box::default).at(word - 1) }
+    }
 }
 
 /// What follows from a cell and one word of stimuli.
@@ -54,7 +62,7 @@ pub(crate) struct Tables {
     pub(crate) spends: Numbers,
     outcomes: boxcar::Vec<Outcome>,
     /// The history after a deed, where the deed changes it.
-    pub(crate) observed: Memo<(u32, u32)>,
+    pub(crate) observed: Memo<(u32, u32), u32>,
     /// The timers that a deed armed, as stimuli.
     pub(crate) armed: Boxes<OnceLock<Vec<u32>>>,
     /// Bit `i`: transition `i` was taken.

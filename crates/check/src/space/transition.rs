@@ -23,19 +23,20 @@ pub(crate) struct Effect {
 }
 
 impl Effect {
-    pub(super) fn but_network(after: State) -> Self {
-        Self { after, network: Change::default() }
+    /// Changes nothing in this state.
+    #[inline]
+    pub(super) fn none(state: &State) -> Self {
+        Self { after: state.but_network(), network: Change::default() }
     }
 
-    fn without(mut self, message: u32) -> Self {
+    fn remove(&mut self, message: u32) {
         let (word, bit) = split(message);
         self.network.remove(word, bit);
-        self
     }
 
     /// Whether it changes this state.
     pub(crate) fn changes(&self, state: &State) -> bool {
-        !self.after.is_like(state) || self.network.flips(&state.network).next().is_some()
+        !self.after.is_like(state) || self.network.flips(&state.network).any(|(_, bits)| bits != 0)
     }
 
     /// Applies it to a state.
@@ -59,7 +60,9 @@ impl Space {
             cut: 0,
         };
         let after = |state: &State, stimulus, used| {
-            let next = self.advance(state, state.left, self.step(state, stimulus), used).on(state);
+            let mut effect = Effect::none(state);
+            self.advance(state, self.step(state, stimulus), used, &mut effect);
+            let next = effect.on(state);
             State { violated: state.violated | next.violated, ..next }
         };
         let prologue = self.behaviour.prologue().into_iter().fold(started, |state, stimulus| {
@@ -167,60 +170,42 @@ impl Space {
     /// What an action does to this state, and to every state that is the same except that it lacks some
     /// of the messages. `None` if the action is not possible.
     pub(crate) fn effect(&self, state: &State, action: Action) -> Option<Effect> {
-        let Faults { crashes, losses, duplicates, cuts, late_timers: _ } = state.left;
-        let spent = |left| Effect::but_network(State { left, violated: 0, ..state.but_network() });
-        let paid = |stimulus, effect| self.paid(state, stimulus, effect);
-        match action {
-            Action::Step(stimulus) => {
-                let used = self.settings.network == Network::InFlight;
-                let step = self.step(state, stimulus);
-                Some(paid(stimulus, self.advance(state, self.left_after(state, stimulus)?, step, used)))
-            }
-            Action::Duplicate(stimulus) => {
-                let left = Faults { duplicates: Faults::spend(duplicates)?, ..state.left };
-                Some(paid(stimulus, self.advance(state, left, self.step(state, stimulus), false)))
-            }
-            Action::StepThenCrash(stimulus, point) => {
-                let left = Faults { crashes: Faults::spend(crashes)?, ..self.left_after(state, stimulus)? };
-                let crash = self.crashes(state, stimulus).get(usize::from(point))?;
-                let used = self.settings.network == Network::InFlight;
-                let paid = paid(stimulus, self.advance(state, left, crash, used));
-                Some(self.crash_paid(crash.node, paid))
-            }
-            Action::Restart(node, kept) => {
-                let left = Faults { crashes: Faults::spend(crashes)?, ..state.left };
-                let restart = self.restarts(self.cells(state)[usize::from(node)]).get(usize::from(kept))?;
-                Some(self.crash_paid(restart.node, self.advance(state, left, restart, false)))
-            }
-            Action::Lose(message) => {
-                let left = Faults { losses: Faults::spend(losses)?, ..state.left };
-                Some(spent(left).without(message))
-            }
-            Action::Cut(cut) => {
-                let left = Faults { cuts: Faults::spend(cuts)?, ..state.left };
-                let cutting = spent(left);
-                Some(Effect { after: State { cut, ..cutting.after }, ..cutting })
-            }
-            Action::Heal => {
-                let healing = spent(state.left);
-                Some(Effect { after: State { cut: 0, ..healing.after }, ..healing })
-            }
-            Action::Tick => {
-                let later = spent(state.left);
-                Some(Effect { after: State { nodes: self.tick(state)?, ..later.after }, ..later })
-            }
-        }
+        let mut effect = Effect::none(state);
+        self.work_out(state, action, &mut effect).map(|()| effect)
     }
 
-    /// The faults that may still happen after a step: one less if it is that a timer expires late. `None` if
-    /// none may.
-    fn left_after(&self, state: &State, stimulus: u32) -> Option<Faults> {
-        if self.settings.faults.late_timers == 0
-            || !self.offers(self.cell(state, self.node_of(stimulus))).late.contains(&stimulus)
-        {
-            return Some(state.left);
+    /// Turns [`Effect::none`] into the [effect](Self::effect) of an action. It is too large to be passed around.
+    pub(super) fn work_out(&self, state: &State, action: Action, effect: &mut Effect) -> Option<()> {
+        let (after, used) = (&mut effect.after, self.settings.network == Network::InFlight);
+        after.violated = 0;
+        match action {
+            Action::Step(stimulus) => {
+                self.pay_for(stimulus, after)?;
+                self.advance(state, self.step(state, stimulus), used, effect);
+            }
+            Action::Duplicate(message) => {
+                after.left.duplicates = Faults::spend(after.left.duplicates)?;
+                self.advance(state, self.step(state, message), false, effect);
+            }
+            Action::StepThenCrash(stimulus, point) => {
+                self.pay_for(stimulus, after)?;
+                self.pay_for_crash(self.node_of(stimulus), after)?;
+                self.advance(state, self.crashes(state, stimulus).get(usize::from(point))?, used, effect);
+            }
+            Action::Restart(node, kept) => {
+                self.pay_for_crash(NodeId::new(node).ok()?, after)?;
+                let restarts = self.restarts(self.cells(state)[usize::from(node)]);
+                self.advance(state, restarts.get(usize::from(kept))?, false, effect);
+            }
+            Action::Lose(message) => {
+                after.left.losses = Faults::spend(after.left.losses)?;
+                effect.remove(message);
+            }
+            Action::Cut(cut) => (after.cut, after.left.cuts) = (cut, Faults::spend(after.left.cuts)?),
+            Action::Heal => after.cut = 0,
+            Action::Tick => after.nodes = self.tick(state)?,
         }
-        Some(Faults { late_timers: Faults::spend(state.left.late_timers)?, ..state.left })
+        Some(())
     }
 
     /// Whether the budgets still allow this timer or input.
@@ -229,15 +214,19 @@ impl Space {
             || self.spent_by(stimulus).is_none_or(|budget| state.budgets.left(budget) > 0)
     }
 
-    /// Takes a stimulus off its budget.
-    fn paid(&self, state: &State, stimulus: u32, mut effect: Effect) -> Effect {
+    /// Takes a stimulus off its budget. A timer that expires late is also a fault: `None` if no more may.
+    fn pay_for(&self, stimulus: u32, state: &mut State) -> Option<()> {
+        let offers = |state: &State| self.offers(self.cell(state, self.node_of(stimulus)));
+        if self.settings.faults.late_timers > 0 && offers(state).late.contains(&stimulus) {
+            state.left.late_timers = Faults::spend(state.left.late_timers)?;
+        }
         if self.settings.has_budgets
             && let Some(budget) = self.spent_by(stimulus)
-            && self.offers(self.cell(state, self.node_of(stimulus))).due != Some(stimulus)
+            && offers(state).due != Some(stimulus)
         {
-            effect.after.budgets = state.budgets.less(budget);
+            state.budgets = state.budgets.less(budget);
         }
-        effect
+        Some(())
     }
 
     /// Whether the budgets still allow this node to crash.
@@ -245,12 +234,13 @@ impl Space {
         (self.settings.crash_spends)(node).is_none_or(|budget| state.budgets.left(budget) > 0)
     }
 
-    /// Takes a crash of this node off its budget.
-    fn crash_paid(&self, node: NodeId, mut effect: Effect) -> Effect {
+    /// Takes a crash of this node off the faults and off its budget. `None` if no crash is left.
+    fn pay_for_crash(&self, node: NodeId, state: &mut State) -> Option<()> {
+        state.left.crashes = Faults::spend(state.left.crashes)?;
         if let Some(budget) = (self.settings.crash_spends)(node) {
-            effect.after.budgets = effect.after.budgets.less(budget);
+            state.budgets = state.budgets.less(budget);
         }
-        effect
+        Some(())
     }
 
     /// The budget that a stimulus spends.
@@ -262,10 +252,11 @@ impl Space {
 
     /// Turns the outcome for one node into the effect on the state. `used` removes the message from the
     /// network.
-    fn advance(&self, state: &State, left: Faults, outcome: &Outcome, used: bool) -> Effect {
-        let mut after = State { left, violated: outcome.violated, ..state.but_network() };
+    fn advance(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) {
+        let Effect { after, network } = effect;
+        after.violated = outcome.violated;
         if !used && outcome.is_quiet {
-            return Effect::but_network(after);
+            return;
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
         let history = self.observed(nodes.history, outcome.deed);
@@ -274,25 +265,22 @@ impl Space {
             (nodes.cells[outcome.node.index()], nodes.history) = (outcome.after, history);
             after.nodes = self.tables.nodes.intern(nodes);
         }
-        let mut network = Change::default();
         for (word, sent) in outcome.sends.words() {
-            let (dead, undead) = self.deaths(&after, word, sent);
+            let (dead, undead) = self.deaths(&nodes.cells, word, sent);
             network.add(word, sent & !dead);
             if undead != 0 {
                 after.violated |= self.settings.dead_is_dead.map_or(0, |property| 1 << property);
             }
         }
         if outcome.before != outcome.after {
-            let nodes = self.settings.nodes;
-            let own = state.network.words().filter(|(word, _)| word % nodes == outcome.node.index());
-            for (word, present) in own {
-                network.remove(word, self.deaths(&after, word, present).0);
+            let mut word = outcome.node.index();
+            while let Some(present) = state.network.as_words().get(word) {
+                network.remove(word, self.deaths(&nodes.cells, word, *present).0);
+                word += self.settings.nodes;
             }
         }
-        let effect = Effect { after, network };
-        match outcome.stimulus {
-            Some(message) if used => effect.without(message),
-            _ => effect,
+        if used && let Some(message) = outcome.stimulus {
+            effect.remove(message);
         }
     }
 
@@ -301,23 +289,23 @@ impl Space {
         let observe =
             || self.ask(Question::Observe { history, deed }, || self.behaviour.observe(history, deed));
         let (word, bit) = split(deed);
-        let indifferent = self.tables.histories.at(history).at(word);
-        if indifferent.yes(word, bit, |_| observe() == history) == bit {
+        let (indifferent, mut after) = (self.tables.histories.at(history).at(word), None);
+        if indifferent.yes(word, bit, |_| *after.insert(observe()) == history) == bit {
             return history;
         }
-        self.tables.observed.answer((history, deed), |_| observe())
+        self.tables.observed.answer((history, deed), || after.unwrap_or_else(observe))
     }
 
     /// The outcome of a stimulus in a state.
     pub(crate) fn step(&self, state: &State, stimulus: u32) -> &Outcome {
         let (word, _) = split(stimulus);
-        self.step_of(self.cells(state)[word % self.settings.nodes], stimulus)
+        self.step_of(self.cells(state)[self.locate(word).0], stimulus)
     }
 
     /// The outcome of a stimulus for this cell.
     pub(crate) fn step_of(&self, cell: u32, stimulus: u32) -> &Outcome {
         let (word, _) = split(stimulus);
-        let known = self.tables.cells.at(cell).known.at(word / self.settings.nodes);
+        let known = self.known(cell, word);
         let step = || self.ask(Question::Step { cell, stimulus }, || self.behaviour.step(cell, stimulus));
         let compute = || self.tables.add_outcome(step().asked(self.asked));
         self.tables.outcome(known.steps.of(stimulus, compute))
@@ -351,7 +339,7 @@ impl Space {
     /// The node that a stimulus is for. The nodes take turns, one word of numbers each.
     pub(crate) fn node_of(&self, stimulus: u32) -> NodeId {
         let (word, _) = split(stimulus);
-        NodeId::new((word % self.settings.nodes) as u8).unwrap_or_default()
+        NodeId::new(self.locate(word).0 as u8).unwrap_or_default()
     }
 
     /// The nodes' cells, by number.
@@ -369,31 +357,39 @@ impl Space {
         self.tables.nodes.get(state.nodes).history
     }
 
-    /// What is known about the messages of a word and their receiver's cell.
-    fn known(&self, state: &State, word: usize) -> &Known {
+    /// The node that the stimuli of a word are for, and how many words before it are for the same node.
+    #[inline]
+    fn locate(&self, word: usize) -> (usize, usize) {
         let nodes = self.settings.nodes;
-        self.tables.cells.at(self.cells(state)[word % nodes]).known.at(word / nodes)
+        // A division is slow, and most nodes have only one word.
+        if word < nodes { (word, 0) } else { (word % nodes, word / nodes) }
+    }
+
+    /// What is known about a cell and a word of its stimuli.
+    #[inline]
+    fn known(&self, cell: u32, word: usize) -> &Known {
+        self.tables.cells.at(cell).known(self.locate(word).1)
     }
 
     /// The messages in a word that change nothing when they arrive.
     fn quiet(&self, state: &State, word: usize, messages: u64) -> u64 {
-        let quiet = |message| self.step(state, message).is_quiet;
-        self.known(state, word).quiet.yes(word, messages, quiet)
+        let cell = self.cells(state)[self.locate(word).0];
+        self.known(cell, word).quiet.yes(word, messages, |message| self.step_of(cell, message).is_quiet)
     }
 
     /// The messages in a word that are dead, and those that were declared dead but would still change
     /// something.
-    fn deaths(&self, state: &State, word: usize, messages: u64) -> (u64, u64) {
-        if self.settings.dead_is_dead.is_none() {
+    fn deaths(&self, cells: &[u32], word: usize, messages: u64) -> (u64, u64) {
+        if messages == 0 || self.settings.dead_is_dead.is_none() {
             return (0, 0);
         }
-        let known = self.known(state, word);
-        let cell = self.cells(state)[word % self.settings.nodes];
+        let cell = cells[self.locate(word).0];
+        let known = self.known(cell, word);
         let dead = known.dead.yes(word, messages, |message| {
             if !self.behaviour.is_dead(message, cell) {
                 return false;
             }
-            let quiet = self.step(state, message).is_quiet;
+            let quiet = self.step_of(cell, message).is_quiet;
             if !quiet {
                 known.undead.fetch_or(split(message).1, Ordering::Relaxed);
             }

@@ -129,7 +129,7 @@ impl<'a> Rounds<'a> {
             let states = states.map_err(|error| *failure.lock() = Err(error)).ok()??;
             *size = states.iter().map(State::bytes).fold(*size, usize::max);
             taken.states += states.len();
-            Some((taken.states - states.len(), states))
+            Some((taken.states - states.len(), vec![states]))
         };
         // Parts that are not full waste memory, so there must not be too many of them.
         let states = (all - start).min(room / 4 / size_of::<State>());
@@ -175,7 +175,7 @@ impl<'a> Rounds<'a> {
     fn write(&self, parts: &Mutex<Vec<Part<State>>>) -> Result<usize, SpillError> {
         let next = || parts.lock().pop();
         let mut run = Vec::new();
-        while let Some(Part { mut states, mut reached, mut fingerprints }) = next() {
+        while let Some(Part { mut states, mut reached, mut fingerprints, .. }) = next() {
             if self.is_spilled() {
                 let is_new = self.level.table.contains(&fingerprints);
                 keep(&mut states, &is_new);

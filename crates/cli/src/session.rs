@@ -9,8 +9,10 @@ use althing_check::Limits;
 use althing_check::limits::{Progress, memory_available, memory_held};
 use bytesize::ByteSize;
 use clap::Args;
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
 
+use crate::error::CommandError;
+use crate::parallel::in_order;
 use crate::text::grouped;
 
 #[derive(Args, Default)]
@@ -48,6 +50,8 @@ pub struct Session<'a> {
     args: &'a LimitArgs,
     start: Instant,
     interrupt: Arc<AtomicBool>,
+    /// A line for each exploration that is running.
+    lines: MultiProgress,
 }
 
 impl<'a> Session<'a> {
@@ -56,7 +60,7 @@ impl<'a> Session<'a> {
         let flag = Arc::clone(&interrupt);
         // If the handler cannot be set, Ctrl-C ends the process without partial results. That is acceptable.
         let _ = ctrlc::set_handler(move || flag.store(true, Ordering::Relaxed));
-        Self { args, start: Instant::now(), interrupt }
+        Self { args, start: Instant::now(), interrupt, lines: MultiProgress::new() }
     }
 
     pub fn is_interrupted(&self) -> bool {
@@ -78,10 +82,28 @@ impl<'a> Session<'a> {
         }
     }
 
+    pub fn elapsed(&self) -> Duration {
+        self.start.elapsed()
+    }
+
+    /// Does several jobs at once, and passes on their results in order. An error stops the others, like Ctrl-C.
+    pub fn side_by_side<J: Sync, T: Send>(
+        &self,
+        jobs: &'a [J],
+        at_once: usize,
+        work: impl Fn(&'a J) -> Result<T, CommandError> + Sync,
+        mut receive: impl FnMut(T) -> Result<(), CommandError>,
+    ) -> Result<(), CommandError> {
+        let stop = &*self.interrupt;
+        let work = |job| work(&jobs[job as usize]).inspect_err(|_| stop.store(true, Ordering::Relaxed));
+        let receive = |result: Result<T, _>| self.lines.suspend(|| receive(result?));
+        in_order(jobs.len() as u64, at_once, stop, work, receive, || true)
+    }
+
     /// Explores within the remaining time, and shows the progress under this title. Without a terminal, that is one
     /// line a minute.
     pub fn explore<T>(&self, title: &str, explore: impl FnOnce(&Limits) -> T) -> T {
-        let bar = progress_bar();
+        let bar = self.lines.add(progress_bar());
         let (shown, title) = (bar.clone(), title.to_owned());
         let (start, logged) = (Instant::now(), AtomicU64::new(0));
         let outcome = explore(&Limits {
@@ -102,6 +124,7 @@ impl<'a> Session<'a> {
             })),
         });
         bar.finish_and_clear();
+        self.lines.remove(&bar);
         outcome
     }
 }

@@ -154,7 +154,7 @@ impl Engine {
 
 /// The results for one profile, from one engine or from two that are compared.
 struct Explored<'a> {
-    selected: Selected<'a>,
+    selected: &'a Selected<'a>,
     runs: Vec<(Engine, Report)>,
     agreement: Option<Agreement>,
 }
@@ -174,21 +174,30 @@ pub fn run(args: &CheckArgs) -> Result<Verdict, CommandError> {
     args.output.prepare()?;
     let session = Session::start(&args.limits);
     let (mut all, planned) = (Vec::new(), selected.len());
-    for selected in selected {
-        let explored = Explored::new(selected, args, &session)?;
+    let is_quick = args.bounds == "quick" && args.spill.is_none();
+    let at_once = if is_quick { at_once(planned, session.threads(), args.limits.memory()) } else { 1 };
+    let explore = |selected| Explored::new(selected, args, &session, session.threads() / at_once);
+    session.side_by_side(&selected, at_once, explore, |explored| {
         explored.publish(&args.output)?;
         all.push(explored);
-        if session.is_interrupted() {
-            break;
-        }
-    }
+        Ok(())
+    })?;
     if !args.output.json {
-        print::report(&all, planned, &args.output)?;
+        print::report(&all, planned, session.elapsed(), &args.output)?;
         print::how_to_go_on(&all, args.spill.as_deref())?;
     }
     // Profiles that were never started make the result incomplete.
     let least = if all.len() < planned { Verdict::Incomplete } else { Verdict::Good };
     Ok(all.iter().map(Explored::verdict).fold(least, Verdict::max))
+}
+
+/// How many quick profiles to explore at once. Threads that share a small search get in each other's way, so each should have
+/// its own. But that takes more memory, and with few profiles, most threads would soon wait for the longest one.
+fn at_once(profiles: usize, threads: usize, memory: Option<u64>) -> usize {
+    const BYTES_EACH: u64 = 1 << 30;
+    let fit = memory.map_or(threads, |bytes| (bytes / BYTES_EACH) as usize);
+    let most = threads.min(profiles / 4).min(fit).max(1);
+    threads / threads.div_ceil(most)
 }
 
 /// Refuses bounds whose states would probably not fit into memory, before the user waits for hours.
@@ -219,8 +228,13 @@ fn spill(folder: &Path, selected: &Selected) -> Spill {
 }
 
 impl<'a> Explored<'a> {
-    fn new(selected: Selected<'a>, args: &CheckArgs, session: &Session) -> Result<Self, CommandError> {
-        let Selected { model, profile, bounds } = &selected;
+    fn new(
+        selected: &'a Selected<'a>,
+        args: &CheckArgs,
+        session: &Session,
+        threads: usize,
+    ) -> Result<Self, CommandError> {
+        let Selected { model, profile, bounds } = selected;
         let mut runs = Vec::new();
         for &engine in args.engine.engines() {
             let space = model.space(bounds);
@@ -228,8 +242,8 @@ impl<'a> Explored<'a> {
             let name = if profile == "custom" { model.name } else { profile };
             let title = format!("{name} ({})", engine.name());
             let report = session.explore(&title, |limits| match &args.spill {
-                Some(folder) => space.check_on_disk(limits, &spill(folder, &selected)),
-                None => Ok(engine.check(&space, limits)),
+                Some(folder) => space.check_on_disk(limits, &spill(folder, selected)),
+                None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() })),
             });
             runs.push((engine, report?));
         }
@@ -257,5 +271,18 @@ fn verdict(report: &Report) -> Verdict {
         Verdict::Good
     } else {
         Verdict::Bad
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::at_once;
+
+    #[test]
+    fn profiles_share_the_threads_and_the_memory() {
+        assert_eq!(at_once(141, 8, None), 8);
+        assert_eq!(at_once(141, 8, Some(5 << 30)), 4, "with five, three threads would be idle");
+        assert_eq!(at_once(141, 8, Some(300 << 20)), 1);
+        assert_eq!(at_once(3, 8, None), 1);
     }
 }

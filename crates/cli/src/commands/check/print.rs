@@ -2,6 +2,7 @@
 
 use std::io::{Write, stdout};
 use std::path::Path;
+use std::time::Duration;
 
 use althing_check::Report;
 use althing_check::check::{PropertyReport, Status};
@@ -85,7 +86,12 @@ impl Explored<'_> {
 }
 
 /// Prints the table, then the details of every problem, then a summary.
-pub fn report(all: &[Explored], planned: usize, output: &OutputArgs) -> Result<(), CommandError> {
+pub fn report(
+    all: &[Explored],
+    planned: usize,
+    time: Duration,
+    output: &OutputArgs,
+) -> Result<(), CommandError> {
     let is_compared = all.iter().any(|explored| explored.agreement.is_some());
     let runs = || all.iter().flat_map(|explored| explored.runs.iter().map(move |run| (explored, run)));
     let engine = is_compared.then_some("engine");
@@ -100,7 +106,7 @@ pub fn report(all: &[Explored], planned: usize, output: &OutputArgs) -> Result<(
     for explored in all {
         explain(explored, output)?;
     }
-    let seconds: f64 = runs().map(|(_, (_, report))| report.progress.elapsed.as_secs_f64()).sum();
+    let seconds = time.as_secs_f64();
     let is_ok = |explored: &&Explored| explored.runs.iter().all(|(_, report)| report.is_ok());
     let complete = all.iter().filter(is_ok).count();
     let mut out = stdout();

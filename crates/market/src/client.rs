@@ -2,12 +2,15 @@
 
 use std::io;
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use axum::body::Bytes;
 use axum::http::header::{AUTHORIZATION, HOST};
+use axum::http::request::Builder;
 use axum::http::{Method, Request, StatusCode, Uri};
 use clap::Args;
 use http_body_util::{BodyExt, Full};
@@ -30,12 +33,15 @@ const PATIENCE: Duration = Duration::from_secs(10);
 pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:7171";
 
 /// Where the server is, and who asks.
-#[derive(Args, Clone)]
+#[derive(Args)]
 #[command(next_help_heading = "Server")]
 pub struct Client {
-    /// The server
-    #[arg(long, env = "ALTHING_URL", default_value = DEFAULT_URL, value_name = "URL")]
-    url: Uri,
+    /// The server, or several of the same cluster: if one fails, the next one is used
+    #[arg(long = "url", env = "ALTHING_URL", default_value = DEFAULT_URL, value_delimiter = ',', value_name = "URL,...")]
+    servers: Vec<Server>,
+    /// The index of the server to try first.
+    #[arg(skip)]
+    first: AtomicUsize,
     /// Your token, if the server demands one
     #[arg(long, env = "ALTHING_TOKEN", hide_env_values = true, value_name = "TOKEN")]
     token: Option<String>,
@@ -43,6 +49,10 @@ pub struct Client {
     #[arg(long, env = "ALTHING_CA", value_name = "FILE")]
     ca: Option<PathBuf>,
 }
+
+/// A URL that begins with `http://` or `https://`.
+#[derive(Clone)]
+struct Server(Uri);
 
 /// The server cannot be reached, or has no answer now. It may help to try again.
 #[derive(Debug, thiserror::Error)]
@@ -69,18 +79,23 @@ impl Client {
         path: &str,
         body: Option<&Value>,
     ) -> Result<T> {
-        let host = self.url.authority().context("the URL of the server needs a host")?.as_str();
-        let path = format!("{}{path}", self.url.path().trim_end_matches('/'));
-        let mut request = Request::builder().method(method).uri(path).header(HOST, host);
+        let is_private = self.servers.iter().all(|server| server.is_encrypted() || server.is_near());
+        ensure!(self.token.is_none() || is_private, "a token must not travel unencrypted: use https");
+        let (index, stream) = self.connect().await?;
+        let server = &self.servers[index];
+        let mut request = server.request(path).method(method);
         if let Some(token) = &self.token {
-            ensure!(self.is_encrypted()? || self.is_near(), "a token must not travel unencrypted: use https");
             request = request.header(AUTHORIZATION, format!("Bearer {token}"));
         }
         let body = body.map(Value::to_string).unwrap_or_default();
         let request = request.body(Full::new(Bytes::from(body))).context("this makes no valid request")?;
 
-        let stream = self.connect().await?;
-        let (status, text) = exchange(stream, request).await.map_err(|error| self.unavailable(&error))?;
+        let answer = exchange(stream, request).await;
+        // The request may have been carried out, so only the caller knows whether to repeat it.
+        if matches!(answer, Err(_) | Ok((StatusCode::SERVICE_UNAVAILABLE, _))) {
+            self.avoid(index);
+        }
+        let (status, text) = answer.map_err(|error| server.unavailable(&error))?;
         if status.is_success() {
             let text = if text.is_empty() { b"null" } else { &*text };
             return serde_json::from_slice(text).context("this is not a server of althing-market");
@@ -104,8 +119,45 @@ impl Client {
         self.token.is_some()
     }
 
+    /// Connects to the first server that listens. Also returns its index.
+    async fn connect(&self) -> Result<(usize, Box<dyn Stream>)> {
+        let (first, count) = (self.first.load(Ordering::Relaxed), self.servers.len());
+        let mut problem = None;
+        for index in (first..count).chain(0..first) {
+            match self.servers[index].connect(self.ca.as_deref()).await {
+                Err(error) if error.is::<Unavailable>() => problem = Some(error),
+                stream => return Ok((index, stream?)),
+            }
+            self.avoid(index);
+        }
+        Err(problem.context("--url names no server")?)
+    }
+
+    /// Later requests go to the next server, unless another request has moved on already.
+    fn avoid(&self, index: usize) {
+        let next = (index + 1) % self.servers.len();
+        let _ = self.first.compare_exchange(index, next, Ordering::Relaxed, Ordering::Relaxed);
+    }
+}
+
+impl FromStr for Server {
+    type Err = anyhow::Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        let url: Uri = text.trim().parse()?;
+        ensure!(matches!(url.scheme_str(), Some("http" | "https")), "it must begin with http:// or https://");
+        Ok(Self(url))
+    }
+}
+
+impl Server {
+    fn request(&self, path: &str) -> Builder {
+        let host = self.0.authority().map_or("", |host| host.as_str());
+        Request::builder().uri(format!("{}{path}", self.0.path().trim_end_matches('/'))).header(HOST, host)
+    }
+
     fn unavailable(&self, error: &io::Error) -> Unavailable {
-        let url = self.url.to_string();
+        let url = self.0.to_string();
         let url = url.trim_end_matches('/');
         Unavailable(format!(
             "no answer from {url}: {error}. Start the server with `althing-market serve`, or set --url"
@@ -113,7 +165,7 @@ impl Client {
     }
 
     fn host(&self) -> &str {
-        self.url.host().unwrap_or_default().trim_matches(['[', ']'])
+        self.0.host().unwrap_or_default().trim_matches(['[', ']'])
     }
 
     fn is_near(&self) -> bool {
@@ -121,23 +173,18 @@ impl Client {
         self.host() == "localhost" || address.is_ok_and(|address| address.is_loopback())
     }
 
-    fn is_encrypted(&self) -> Result<bool> {
-        match self.url.scheme_str() {
-            Some("http") => Ok(false),
-            Some("https") => Ok(true),
-            _ => bail!("the URL of the server must begin with http:// or https://"),
-        }
+    fn is_encrypted(&self) -> bool {
+        self.0.scheme_str() == Some("https")
     }
 
-    async fn connect(&self) -> Result<Box<dyn Stream>> {
-        let is_encrypted = self.is_encrypted()?;
-        let port = self.url.port_u16().unwrap_or(if is_encrypted { 443 } else { 80 });
+    async fn connect(&self, authority: Option<&Path>) -> Result<Box<dyn Stream>> {
+        let is_encrypted = self.is_encrypted();
+        let port = self.0.port_u16().unwrap_or(if is_encrypted { 443 } else { 80 });
         let connect = async { timeout(PATIENCE, TcpStream::connect((self.host(), port))).await? };
         let stream = connect.await.map_err(|error| self.unavailable(&error))?;
         if !is_encrypted {
             return Ok(Box::new(stream));
         }
-        let authority = self.ca.as_ref();
         let authority =
             authority.context("set --ca to the certificate of the authority that the server uses")?;
         let name = ServerName::try_from(self.host().to_string())?;
@@ -146,7 +193,7 @@ impl Client {
         match stream.await {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-                Err(error).with_context(|| format!("cannot trust {}", self.url))
+                Err(error).with_context(|| format!("cannot trust {}", self.0))
             }
             Err(error) => Err(self.unavailable(&error).into()),
         }

@@ -131,13 +131,14 @@ impl Post {
 
     /// Waits for the end of a task. The server may be restarted in the meantime.
     async fn wait_for(&self, task: u64) -> Result<Task> {
-        let mut seen = Instant::now();
+        let mut gone_since = None;
         loop {
             let path = format!("/v1/tasks/{task}?wait=60");
             match self.client.call::<Task>(Method::GET, &path, None).await {
                 Ok(task) if task.state.has_ended() => return Ok(task),
-                Ok(_) => seen = Instant::now(),
-                Err(error) if error.is::<Unavailable>() && seen.elapsed() < PATIENCE => {
+                Ok(_) => gone_since = None,
+                Err(error) if error.is::<Unavailable>() => {
+                    ensure!(gone_since.get_or_insert_with(Instant::now).elapsed() < PATIENCE, error);
                     sleep(Duration::from_millis(200)).await;
                 }
                 Err(error) => return Err(error),

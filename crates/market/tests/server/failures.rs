@@ -1,8 +1,8 @@
 //! Servers that are killed, restarted and stopped.
 
-use std::io::Read;
+use std::io::{Read, Write};
 use std::net::TcpListener;
-use std::thread::{scope, sleep};
+use std::thread::{scope, sleep, spawn};
 use std::time::Duration;
 
 use serde_json::json;
@@ -97,4 +97,55 @@ fn two_of_three_servers_go_on() {
         let result = json!({ "agent": "ada", "token": work["token"], "result": "done" });
         other.must(&format!("/v1/tasks/{}/result", work["task"]), &result);
     });
+}
+
+/// The URL of a server that reads one request after another, and gives this answer to each.
+fn broken(answer: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
+    let url = format!("http://{}", listener.local_addr().expect("it is bound"));
+    spawn(move || {
+        for mut client in listener.incoming().flatten() {
+            let _ = (client.read(&mut [0; 4_096]), client.write_all(answer.as_bytes()));
+        }
+    });
+    url
+}
+
+#[test]
+fn a_task_goes_to_the_next_server_only_if_the_first_cannot_have_it() {
+    let server = Server::start(&[]);
+    let post = |first: &str| {
+        server
+            .run(&["post", "--title", "a", "--url", &format!("{first},http://{}", server.address)])
+            .status
+            .code()
+    };
+    assert_eq!(post("http://127.0.0.1:1"), Some(0));
+    assert_eq!(post(&broken("")), Some(2));
+    assert_eq!(server.get("/v1/tasks").1["unfinished"], 1);
+}
+
+#[test]
+fn a_wrong_url_is_refused_before_it_is_needed() {
+    let server = Server::start(&[]);
+    for (second, words) in
+        [("localhost:7171", "must begin with http"), ("http://tasks.example", "unencrypted")]
+    {
+        let output =
+            server.run(&["tasks", "--token", "a", "--url", &format!("http://{},{second}", server.address)]);
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).contains(words), "{output:?}");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_agent_leaves_servers_that_have_no_answers() {
+    let server = Server::start(&[]);
+    server.must("/v1/tasks", &json!({ "title": "a" }));
+    let without_leader = broken("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n");
+    let urls = format!("{},{without_leader},http://{}", broken(""), server.address);
+    let mut work = server.command(&["work", "--url", &urls, "--", "echo", "hello"]);
+    let _work = crate::beats::Work(work.spawn().expect("it starts"));
+    assert_eq!(server.get("/v1/tasks/1?wait=20").1["result"], "hello");
 }

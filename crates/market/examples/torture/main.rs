@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `run` | a run: servers, faults, and those who use the list |
 //! | `poster`, `agent` | add tasks, and work on them |
+//! | `programs` | a run with `althing-market work` instead of these agents |
 //! | `api` | makes requests, some of whose answers are lost |
 //! | `notes` | what everybody has seen |
 //! | `judge` | whether that makes sense |
@@ -11,9 +12,14 @@
 
 mod agent;
 mod api;
+#[cfg(target_os = "linux")]
+#[path = "../../tests/server/beats.rs"]
+mod beats;
 mod judge;
 mod notes;
 mod poster;
+#[cfg(target_os = "linux")]
+mod programs;
 mod replicas;
 mod run;
 
@@ -38,6 +44,9 @@ struct Options {
     /// How many agents
     #[arg(long, default_value_t = 20, value_name = "NUMBER")]
     agents: u32,
+    /// The agents are processes of `althing-market work`, which are killed and paused, too (on Linux)
+    #[arg(long, required_if_eq("bug", "no-guards"))]
+    programs: bool,
     /// Run with a bug, which must be noticed
     #[arg(long, value_enum)]
     bug: Option<Bug>,
@@ -53,6 +62,8 @@ enum Bug {
     LongDeadlines,
     /// The result of an agent that has lost its task counts
     LateResults,
+    /// With --programs: nobody kills the program of an agent that has died
+    NoGuards,
 }
 
 #[derive(Subcommand)]
@@ -60,6 +71,10 @@ enum Hidden {
     /// Runs one of the servers
     #[command(hide = true)]
     Serve(Box<Serve>),
+    /// Any other command of `althing-market`: an agent, or its guard
+    #[command(external_subcommand)]
+    #[expect(dead_code, reason = "`althing-market` reads the arguments itself")]
+    Other(Vec<String>),
 }
 
 /// What `althing-market serve` runs, perhaps with a worse disk.
@@ -81,6 +96,7 @@ async fn main() -> ExitCode {
             let disk = server.disk;
             server.options.run(move |folder| Disk::open(&folder, disk)).await.map(|()| ExitCode::SUCCESS)
         }
+        Some(Hidden::Other(_)) => althing_market::Arguments::parse().run().await,
         None => options.common.report(async |folder, random| run::run(&options, folder, random).await).await,
     };
     result.unwrap_or_else(|error| {

@@ -47,7 +47,15 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
         shared.control.begin();
         *shared.notes() = Notes::default();
         let round = Round { shared: &shared, cluster: &cluster, agents: options.agents, last };
-        match round.run(&mut faults, left.min(ROUND), &mut random).await {
+        let list = if options.programs {
+            #[cfg(not(target_os = "linux"))]
+            anyhow::bail!("--programs needs Linux");
+            #[cfg(target_os = "linux")]
+            round.run_programs(folder, &mut faults, left.min(ROUND), &mut random).await
+        } else {
+            round.run(&mut faults, left.min(ROUND), &mut random).await
+        };
+        match list {
             Ok(list) => {
                 last = list.last_key_value().map_or(last, |(task, _)| *task);
                 done += list.len();
@@ -56,8 +64,10 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
             Err(error) => break Err(error),
         }
     };
+    let wrong =
+        if options.programs { "or worked on by two programs" } else { "paid twice, or held by two agents" };
     let shown = format!(
-        "All {done} tasks are right: none was lost, paid twice, or held by two agents at once. All servers have the same list."
+        "All {done} tasks are right: none was lost, {wrong} at once. All servers have the same list."
     );
     let service = *shared.control.service();
     Ok(Outcome { faults: faults.counts, service, result: result.map(|()| shown) })
@@ -72,12 +82,12 @@ async fn leads(port: u16) -> Option<u64> {
     value("althing_term ").filter(|_| value("althing_is_leader ") == Some(1))
 }
 
-struct Round<'a> {
-    shared: &'a Arc<Shared>,
-    cluster: &'a Cluster,
-    agents: u32,
+pub(crate) struct Round<'a> {
+    pub(crate) shared: &'a Arc<Shared>,
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) agents: u32,
     /// The last task of the round before.
-    last: u64,
+    pub(crate) last: u64,
 }
 
 impl Round<'_> {
@@ -121,9 +131,7 @@ impl Round<'_> {
             while let Some(ended) = posters.join_next().await {
                 ended??;
             }
-            while !reader.list(self.last).await.values().all(|task| task.state.has_ended()) {
-                sleep(Duration::from_millis(200)).await;
-            }
+            reader.wait_for_end(self.last).await;
             is_over.store(true, Ordering::Relaxed);
             while let Some(ended) = agents.join_next().await {
                 ended??;
@@ -137,17 +145,23 @@ impl Round<'_> {
             return Err(self.wrong(wrong));
         }
         is_calm.map_err(|_| Problem::NoService)??;
+        self.read_results(&mut list).await?;
+        let wrong = judge(&self.shared.notes(), &list);
+        wrong.map_or(Ok(list), |wrong| Err(self.wrong(wrong)))
+    }
+
+    pub(crate) fn wrong(&self, text: String) -> anyhow::Error {
+        Problem::Wrong { text, details: self.shared.notes().calls.join("\n") }.into()
+    }
+
+    /// Adds the results from the disks.
+    pub(crate) async fn read_results(&self, list: &mut List) -> Result<()> {
         let disk = timeout(RECOVERY, self.compare_disks()).await.map_err(|_| Problem::NoService)??;
         for task in list.values_mut() {
             let entry = disk.entry(TaskId::new(task.task));
             task.result = entry.and_then(|entry| Some(json::read(entry.result.as_ref()?)));
         }
-        let wrong = judge(&self.shared.notes(), &list);
-        wrong.map_or(Ok(list), |wrong| Err(self.wrong(wrong)))
-    }
-
-    fn wrong(&self, text: String) -> anyhow::Error {
-        Problem::Wrong { text, details: self.shared.notes().calls.join("\n") }.into()
+        Ok(())
     }
 
     /// What all servers have on their disks.
@@ -167,8 +181,15 @@ impl Round<'_> {
 }
 
 impl Api {
+    /// Waits until all tasks with higher numbers have ended.
+    pub(crate) async fn wait_for_end(&mut self, after: u64) {
+        while !self.list(after).await.values().all(|task| task.state.has_ended()) {
+            sleep(Duration::from_millis(200)).await;
+        }
+    }
+
     /// The tasks with higher numbers.
-    async fn list(&mut self, mut after: u64) -> List {
+    pub(crate) async fn list(&mut self, mut after: u64) -> List {
         let mut list = List::new();
         loop {
             let page = self.read(&format!("/v1/tasks?limit=1000&after={after}")).await;

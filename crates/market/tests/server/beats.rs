@@ -1,19 +1,18 @@
-//! Programs that note when they run, and a judge who only looks at these notes.
+//! Programs that note when they run, and a judge who only looks at these notes. The example `torture` uses this file, too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command};
+use std::thread::sleep;
+use std::time::Duration;
 
+use fastrand::Rng;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
-use tempfile::TempDir;
-
-use crate::common::{Server, until};
 
 /// What each program begins with. `beat` notes the task, the attempt, and the time since the machine was started. If the notes
 /// are gone, the test is over.
-const BEGIN: &str = r#"
+pub(crate) const BEGIN: &str = r#"
 if [ -z "$task" ]; then
     read -r work || exit
     task=${work#*'"task":'} token=${work#*'"token":'}
@@ -36,51 +35,9 @@ flee() {
 }
 "#;
 
-/// A server, and the notes of all programs that work for it.
-pub(crate) struct Watched {
-    pub(crate) server: Server,
-    folder: TempDir,
-}
-
-impl Watched {
-    pub(crate) fn start(arguments: &[&str]) -> Self {
-        Self { server: Server::start(arguments), folder: TempDir::new().expect("there is room") }
-    }
-
-    pub(crate) fn notes(&self) -> PathBuf {
-        self.folder.path().join("beats")
-    }
-
-    /// `althing-market work` with these options and this shell script.
-    pub(crate) fn command(&self, options: &[&str], script: &str) -> Command {
-        let mut command = self.server.command(&[&["work"], options].concat());
-        command.args(["--", "sh", "-c", &format!("{BEGIN}{script}")]);
-        self.tell(&mut command);
-        command
-    }
-
-    /// Tells a command where to write notes, and how.
-    pub(crate) fn tell(&self, command: &mut Command) {
-        command.env("BEATS", self.notes()).env("BEGIN", BEGIN);
-    }
-
-    pub(crate) fn work(&self, options: &[&str], script: &str) -> Work {
-        Work(self.command(options, script).spawn().expect("it starts"))
-    }
-
-    /// Posts a task, and returns its number.
-    pub(crate) fn post(&self, task: &Value) -> u64 {
-        self.server.must("/v1/tasks", task)["tasks"][0].as_u64().expect("a number")
-    }
-
-    pub(crate) fn task(&self, number: u64) -> Value {
-        self.server.get(&format!("/v1/tasks/{number}")).1
-    }
-
-    pub(crate) fn wait_for(&self, number: u64, state: &str) {
-        until(state, || self.task(number)["state"] == json!(state));
-    }
-}
+/// Mostly a short program. But some first attempts would outlast their lease, if nobody killed them.
+pub(crate) const SHORT_OR_LONG: &str =
+    "length=$((token == 1 && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done";
 
 /// `althing-market work` as a process.
 pub(crate) struct Work(pub(crate) Child);
@@ -105,6 +62,36 @@ impl Drop for Work {
         let _ = self.0.kill(); // It may have ended.
         let _ = self.0.wait();
     }
+}
+
+/// Does something to an agent. Returns whether to kill it then, and start another one.
+pub(crate) type Harm = fn(&Work, &mut Rng) -> bool;
+
+/// Kills or pauses an agent or its guard, but never both at the same time.
+pub(crate) fn harm(work: &Work, random: &mut Rng) -> bool {
+    let pause = Duration::from_millis(random.u64(..4_000));
+    match random.u8(..4) {
+        0 => return true,
+        1 => {
+            work.signal(Signal::STOP);
+            sleep(pause);
+            work.signal(Signal::CONT);
+        }
+        2 => work.signal_guard(Signal::KILL),
+        _ => {
+            work.signal_guard(Signal::STOP);
+            sleep(pause);
+            work.signal_guard(Signal::CONT);
+        }
+    }
+    false
+}
+
+/// Lets a guard die together with its agent, so that nobody kills the program.
+pub(crate) fn remove_guard(work: &Work, _: &mut Rng) -> bool {
+    work.signal(Signal::STOP);
+    work.signal_guard(Signal::KILL);
+    true
 }
 
 /// When programs worked on a task, by the task and the attempt: the first and the last time, in hundredths of a second.

@@ -15,4 +15,6 @@ mod terms;
 #[cfg(target_os = "linux")]
 mod torture;
 #[cfg(target_os = "linux")]
+mod watched;
+#[cfg(target_os = "linux")]
 mod work;

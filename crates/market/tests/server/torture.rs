@@ -5,32 +5,26 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use fastrand::Rng;
-use rustix::process::Signal;
 use serde_json::json;
 
-use crate::beats::{Attempts, Watched, Work, read, shared};
+use crate::beats::{Attempts, Harm, SHORT_OR_LONG, Work, harm, read, remove_guard, shared};
 use crate::common::until;
-
-/// Does something to an agent. Returns whether to kill it then, and start another one.
-type Harm = fn(&Work, &mut Rng) -> bool;
+use crate::watched::Watched;
 
 /// Posts tasks, and harms the agents that work on them for this time. Returns when which program has worked.
 fn torture(watched: &Watched, agents: u64, tasks: usize, time: Duration, harm: Harm) -> Attempts {
-    // If a program were not killed, it would still run when the lease has ended.
-    let script =
-        "length=$((token == 1 && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done";
     let tasks = vec![json!({ "title": "a task", "attempts": 1_000 }); tasks];
     watched.server.must("/v1/tasks", &json!(tasks));
     let seed = fastrand::u64(..);
     let agent = |number| {
         let mut random = Rng::with_seed(seed ^ number);
-        let mut work = watched.work(&[], script);
+        let mut work = watched.work(&[], SHORT_OR_LONG);
         until("programs run", || read(&watched.notes()).len() as u64 >= agents);
         let end = Instant::now() + time;
         while Instant::now() < end {
             sleep(Duration::from_millis(random.u64(500..1_500)));
             if harm(&work, &mut random) {
-                work = watched.work(&[], script);
+                work = watched.work(&[], SHORT_OR_LONG);
             }
         }
         work
@@ -45,26 +39,6 @@ fn torture(watched: &Watched, agents: u64, tasks: usize, time: Duration, harm: H
     });
     drop(agents);
     read(&watched.notes())
-}
-
-/// Kills or pauses an agent or its guard, but never both at the same time.
-fn harm(work: &Work, random: &mut Rng) -> bool {
-    let pause = Duration::from_millis(random.u64(..4_000));
-    match random.u8(..4) {
-        0 => return true,
-        1 => {
-            work.signal(Signal::STOP);
-            sleep(pause);
-            work.signal(Signal::CONT);
-        }
-        2 => work.signal_guard(Signal::KILL),
-        _ => {
-            work.signal_guard(Signal::STOP);
-            sleep(pause);
-            work.signal_guard(Signal::CONT);
-        }
-    }
-    false
 }
 
 #[test]
@@ -87,14 +61,10 @@ fn only_one_living_program_works_on_a_task() {
     assert_eq!(shared(&attempts), [].into(), "{attempts:?}");
 }
 
-/// The torture can fail. Here each guard dies together with its agent, so nobody kills the program.
+/// The torture can fail.
 #[test]
 fn programs_without_a_guard_are_noticed() {
     let watched = Watched::start(&["--lease", "1s"]);
-    let attempts = torture(&watched, 8, 8, Duration::from_secs(2), |work, _| {
-        work.signal(Signal::STOP);
-        work.signal_guard(Signal::KILL);
-        true
-    });
+    let attempts = torture(&watched, 8, 8, Duration::from_secs(2), remove_guard);
     assert_ne!(shared(&attempts), [].into(), "{attempts:?}");
 }

@@ -9,8 +9,9 @@ use std::time::Duration;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
-use crate::beats::{Watched, Work, read, shared};
+use crate::beats::{Work, read, shared};
 use crate::common::{LIMIT, program, until};
+use crate::watched::Watched;
 
 #[test]
 fn what_a_program_prints_is_the_result() {

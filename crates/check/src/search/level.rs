@@ -96,16 +96,18 @@ impl<'a, G: Graph> Level<'a, G> {
     }
 
     /// Expands chunks until `take` has no more or the search is stopped, and returns the successors that were not in the
-    /// table. Every chunk that is taken is expanded completely. `states` says roughly how many there will be.
+    /// table. Every chunk that is taken is expanded completely. `states` says roughly how many there will be, and
+    /// each thread sorts its successors into this many `parts`.
     pub(super) fn next(
         &self,
         states: usize,
         threads: usize,
+        parts: usize,
         take: &(dyn Fn() -> Option<Chunk<G::State>> + Sync),
     ) -> Vec<Part<G::State>> {
         let threads = threads.min(states.div_ceil(WORTH_A_THREAD)).max(1);
         let shares = on_threads(threads, || {
-            let (mut share, mut states) = (Share::new(self, states, threads), Vec::new());
+            let (mut share, mut states) = (Share::new(self, states / threads, parts), Vec::new());
             while !self.is_stopped()
                 && let Some((start, pieces)) = take()
             {
@@ -147,9 +149,9 @@ impl<'a, G: Graph> Level<'a, G> {
 }
 
 impl<'a, G: Graph> Share<'a, G> {
-    /// For one of several threads that expand about this many states together.
-    fn new(level: &'a Level<'a, G>, states: usize, threads: usize) -> Self {
-        Self { level, start: 0, recent: Recent::new(states / threads), new: Parts::new(states, threads) }
+    /// For a thread that expands about this many states, and fills this many parts at a time.
+    fn new(level: &'a Level<'a, G>, states: usize, parts: usize) -> Self {
+        Self { level, start: 0, recent: Recent::new(states), new: Parts::new(states, parts) }
     }
 }
 

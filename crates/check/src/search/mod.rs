@@ -164,6 +164,7 @@ fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Reached>> {
             return ways;
         }
         let chunks = Mutex::new(chunks.into_iter());
-        parts = level.next(count, level.threads, &|| chunks.lock().next());
+        parts = level
+            .next(count, level.threads, parts::for_chunks(count, level.threads), &|| chunks.lock().next());
     }
 }

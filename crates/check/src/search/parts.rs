@@ -6,7 +6,7 @@ use super::table::Fingerprint;
 use super::ways::Reached;
 
 /// The most states in a part.
-const PART: usize = 4096;
+pub(super) const PART: usize = 4096;
 
 /// The most parts that a thread fills at the same time. With more, their ends would not stay in its cache.
 const MOST_OPEN: usize = 512;
@@ -45,10 +45,10 @@ pub(super) struct Parts<T> {
 }
 
 impl<T> Parts<T> {
-    /// For one of several threads that find about this many states together.
-    pub(super) fn new(states: usize, threads: usize) -> Self {
-        let open = (2 * states / PART).max(CHUNKS * threads).min(MOST_OPEN);
-        let room = (states / threads / open).min(PART);
+    /// For about this many states, in this many parts at a time.
+    pub(super) fn new(states: usize, open: usize) -> Self {
+        let open = open.clamp(1, MOST_OPEN);
+        let room = (states / open).next_power_of_two().min(PART);
         Self { open: (0..open).map(|number| Part::new(number, room)).collect(), full: Vec::new() }
     }
 
@@ -68,6 +68,11 @@ impl<T> Parts<T> {
         self.full.extend(self.open.into_iter().filter(|part| !part.states.is_empty()));
         self.full
     }
+}
+
+/// How many parts each thread should fill at a time, so that about this many states make good [`chunks`].
+pub(super) fn for_chunks(states: usize, threads: usize) -> usize {
+    (2 * states / PART).max(CHUNKS * threads).min(states)
 }
 
 /// Joins parts with the same number, and splits those that are too large for one of these threads. Also returns how the
@@ -92,4 +97,40 @@ pub(super) fn chunks<T>(mut parts: Vec<Part<T>>, threads: usize) -> (Vec<Chunk<T
         }
     }
     (chunks, ways)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Two threads find the numbers below `count`, each by the action with the same number.
+    fn found(count: u32, kinds: u32) -> (Vec<Chunk<u32>>, Vec<Reached>) {
+        let mut threads = [0, 1].map(|_| Parts::new(count as usize / 2, for_chunks(count as usize, 2)));
+        for by in 0..count {
+            threads[by as usize % 2].push(by % kinds, by, Reached { from: 0, by }, Fingerprint::of(&by));
+        }
+        chunks(threads.into_iter().flat_map(Parts::finish).collect(), 2)
+    }
+
+    #[test]
+    fn each_state_is_in_one_chunk_and_keeps_its_way() {
+        for (count, kinds) in [(0, 1), (5, 3), (1_000, 1), (50_000, 3), (50_000, 999)] {
+            let (chunks, ways) = found(count, kinds);
+            let numbered = chunks.into_iter().flat_map(|(start, pieces)| (start..).zip(pieces.concat()));
+            assert!(numbered.eq(ways.iter().map(|way| way.by).enumerate()));
+            let mut states: Vec<_> = ways.iter().map(|way| way.by).collect();
+            states.sort_unstable();
+            assert!(states.into_iter().eq(0..count));
+        }
+    }
+
+    #[test]
+    fn a_kind_stays_together_unless_it_is_too_much_for_one_thread() {
+        let with_first_kind = |kinds| {
+            let has_it = |(_, pieces): &&Chunk<u32>| pieces.concat().iter().any(|state| state % kinds == 0);
+            found(10_000, kinds).0.iter().filter(has_it).count()
+        };
+        assert_eq!(with_first_kind(999), 1);
+        assert!(with_first_kind(1) >= CHUNKS);
+    }
 }

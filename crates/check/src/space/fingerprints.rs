@@ -71,8 +71,8 @@ impl Sums {
         self.keys.clear();
         self.keys.extend(self.networks.iter().map(|(renaming, _)| space.key(message, *renaming)));
         // If an effect adds or removes the message, it does not matter whether it was there.
-        self.rows.extend(self.columns.iter().map(|(effect, renaming)| {
-            if effects[*effect].network.decides(message) { 0 } else { self.keys[*renaming] }
+        self.rows.extend(self.columns.iter().map(|(effect, place)| {
+            if effects[*effect].network.decides(message) { 0 } else { self.keys[*place] }
         }));
     }
 

@@ -174,7 +174,7 @@ impl Space {
         self.work_out(state, action, &mut effect).map(|()| effect)
     }
 
-    /// Turns [`Effect::none`] into the [effect](Self::effect) of an action. It is too large to be passed around.
+    /// Turns [`Effect::none`] into the [effect](Self::effect) of an action. In place, so that the search need not copy it.
     pub(super) fn work_out(&self, state: &State, action: Action, effect: &mut Effect) -> Option<()> {
         let (after, used) = (&mut effect.after, self.settings.network == Network::InFlight);
         after.violated = 0;

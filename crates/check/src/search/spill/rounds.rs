@@ -9,7 +9,7 @@ use super::folder::Folder;
 use super::{Spill, SpillError};
 use crate::limits::{Limits, memory_held};
 use crate::search::level::{Level, on_threads};
-use crate::search::parts::Part;
+use crate::search::parts::{PART, Part};
 use crate::search::table::{Fingerprint, Table};
 use crate::search::ways::Reached;
 use crate::space::Space;
@@ -133,7 +133,8 @@ impl<'a> Rounds<'a> {
         };
         // Parts that are not full waste memory, so there must not be too many of them.
         let states = (all - start).min(room / 4 / size_of::<State>());
-        let candidates = self.level.next(states, self.level.threads.min(2 + room / THREAD), &take);
+        let threads = self.level.threads.min(2 + room / THREAD);
+        let candidates = self.level.next(states, threads, states / threads / PART, &take);
         failure.into_inner().map(|()| candidates)
     }
 

@@ -1,6 +1,7 @@
 //! Does jobs on several threads, and hands out their results in order.
 
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
@@ -27,9 +28,16 @@ pub fn in_order<T: Send>(
     let go_on = |go_on: bool| stop.fetch_or(!go_on, Ordering::Relaxed);
     go_on(look());
     thread::scope(|scope| {
+        // A job that panics stops the others.
+        let work = |job| {
+            catch_unwind(AssertUnwindSafe(|| work(job))).unwrap_or_else(|panic| {
+                go_on(false);
+                resume_unwind(panic)
+            })
+        };
         let (sender, results) = channel();
         for _ in 0..threads {
-            let (sender, next, work) = (sender.clone(), &next, &work);
+            let (sender, next) = (sender.clone(), &next);
             scope.spawn(move || {
                 while !is_stopped() {
                     let job = next.fetch_add(1, Ordering::Relaxed);
@@ -77,6 +85,13 @@ mod tests {
         let done = in_order(20, 4, &stop, work, collect, || true);
         assert!(done.is_ok());
         assert_eq!(results, (0..20).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_panic_stops_the_other_jobs() {
+        let stop = AtomicBool::new(false);
+        assert!(catch_unwind(|| in_order(20, 2, &stop, |job| assert_ne!(job, 3), Ok, || true)).is_err());
+        assert!(stop.load(Ordering::Relaxed));
     }
 
     #[test]

@@ -191,8 +191,8 @@ pub fn run(args: &CheckArgs) -> Result<Verdict, CommandError> {
     Ok(all.iter().map(Explored::verdict).fold(least, Verdict::max))
 }
 
-/// How many quick profiles to explore at once. Threads that share a small search get in each other's way, so each should have
-/// its own. But that takes more memory, and with few profiles, most threads would soon wait for the longest one.
+/// How many quick profiles to explore at once. Threads that share a small search get in each other's way, so one search for
+/// each is best. But that takes more memory, and with few profiles, most threads would soon wait for the longest one.
 fn at_once(profiles: usize, threads: usize, memory: Option<u64>) -> usize {
     const BYTES_EACH: u64 = 1 << 30;
     let fit = memory.map_or(threads, |bytes| (bytes / BYTES_EACH) as usize);

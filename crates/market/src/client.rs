@@ -79,23 +79,8 @@ impl Client {
         path: &str,
         body: Option<&Value>,
     ) -> Result<T> {
-        let is_private = self.servers.iter().all(|server| server.is_encrypted() || server.is_near());
-        ensure!(self.token.is_none() || is_private, "a token must not travel unencrypted: use https");
-        let (index, stream) = self.connect().await?;
-        let server = &self.servers[index];
-        let mut request = server.request(path).method(method);
-        if let Some(token) = &self.token {
-            request = request.header(AUTHORIZATION, format!("Bearer {token}"));
-        }
         let body = body.map(Value::to_string).unwrap_or_default();
-        let request = request.body(Full::new(Bytes::from(body))).context("this makes no valid request")?;
-
-        let answer = exchange(stream, request).await;
-        // The request may have been carried out, so only the caller knows whether to repeat it.
-        if matches!(answer, Err(_) | Ok((StatusCode::SERVICE_UNAVAILABLE, _))) {
-            self.avoid(index);
-        }
-        let (status, text) = answer.map_err(|error| server.unavailable(&error))?;
+        let (status, text) = self.send(method, path, body.into()).await?;
         if status.is_success() {
             let text = if text.is_empty() { b"null" } else { &*text };
             return serde_json::from_slice(text).context("this is not a server of althing-market");
@@ -104,13 +89,22 @@ impl Client {
             status != StatusCode::UNAUTHORIZED || self.token.is_some(),
             "the server demands a token: set --token or ALTHING_TOKEN"
         );
-        let told = serde_json::from_slice::<Value>(&text).ok();
-        let told = told.as_ref().and_then(|it| it["error"].as_str());
-        let told = told.map_or_else(|| format!("the server answers {status}"), ToString::to_string);
-        if status == StatusCode::SERVICE_UNAVAILABLE {
-            bail!(Unavailable(told));
+        bail!(Refused { status, text: explain(status, &text) })
+    }
+
+    /// If there are several servers, finds one that works. Call this before a request that must not be repeated.
+    pub(crate) async fn find_server(&self) -> Result<()> {
+        if self.servers.len() > 1 {
+            self.call::<Value>(Method::GET, "/v1/tasks?limit=1", None).await?;
         }
-        bail!(Refused { status, text: told })
+        Ok(())
+    }
+
+    /// Waits for a request of this client. If it takes longer than this, gives up on it and on its server.
+    #[cfg(target_os = "linux")]
+    pub(crate) async fn within<T>(&self, patience: Duration, request: impl Future<Output = T>) -> Option<T> {
+        let index = self.first.load(Ordering::Relaxed);
+        timeout(patience, request).await.inspect_err(|_| self.avoid(index)).ok()
     }
 
     /// Whether the user has a token, which says who it is.
@@ -119,18 +113,43 @@ impl Client {
         self.token.is_some()
     }
 
-    /// Connects to the first server that listens. Also returns its index.
-    async fn connect(&self) -> Result<(usize, Box<dyn Stream>)> {
-        let (first, count) = (self.first.load(Ordering::Relaxed), self.servers.len());
-        let mut problem = None;
-        for index in (first..count).chain(0..first) {
-            match self.servers[index].connect(self.ca.as_deref()).await {
-                Err(error) if error.is::<Unavailable>() => problem = Some(error),
-                stream => return Ok((index, stream?)),
+    /// Tries each server until one answers. A `POST` is sent to only one, because the caller must decide whether to repeat it.
+    async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<(StatusCode, Bytes)> {
+        let is_private = self.servers.iter().all(|server| server.is_encrypted() || server.is_near());
+        ensure!(self.token.is_none() || is_private, "a token must not travel unencrypted: use https");
+        let can_trust = self.ca.is_some() || !self.servers.iter().any(Server::is_encrypted);
+        ensure!(can_trust, "set --ca to the certificate of the authority that the server uses");
+
+        let (first, mut problems) = (self.first.load(Ordering::Relaxed), Vec::new());
+        for index in (first..self.servers.len()).chain(0..first) {
+            let server = &self.servers[index];
+            let mut request = server.request(path).method(&method);
+            if let Some(token) = &self.token {
+                request = request.header(AUTHORIZATION, format!("Bearer {token}"));
             }
+            let request = request.body(Full::new(body.clone())).context("this makes no valid request")?;
+            let stream = server.connect(self.ca.as_deref()).await;
+            let is_sent = stream.is_ok();
+            problems.push(match stream {
+                Err(problem) => problem,
+                Ok(stream) => match exchange(stream, request).await {
+                    Err(error) => server.unavailable(&error).into(),
+                    Ok((status @ StatusCode::SERVICE_UNAVAILABLE, text)) => {
+                        Unavailable(explain(status, &text)).into()
+                    }
+                    Ok(answer) => return Ok(answer),
+                },
+            });
             self.avoid(index);
+            if is_sent && method == Method::POST {
+                break;
+            }
         }
-        Err(problem.context("--url names no server")?)
+        // While one of them may come back, a bad certificate of another is no reason to give up.
+        Err(problems
+            .into_iter()
+            .max_by_key(anyhow::Error::is::<Unavailable>)
+            .context("--url names no server")?)
     }
 
     /// Later requests go to the next server, unless another request has moved on already.
@@ -185,8 +204,7 @@ impl Server {
         if !is_encrypted {
             return Ok(Box::new(stream));
         }
-        let authority =
-            authority.context("set --ca to the certificate of the authority that the server uses")?;
+        let authority = authority.context("--ca is missing")?;
         let name = ServerName::try_from(self.host().to_string())?;
         let connector = tls::connector(authority)?;
         let stream = async { timeout(PATIENCE, connector.connect(name, stream)).await? };
@@ -198,6 +216,12 @@ impl Server {
             Err(error) => Err(self.unavailable(&error).into()),
         }
     }
+}
+
+/// What the server says is wrong.
+fn explain(status: StatusCode, answer: &[u8]) -> String {
+    let answer = serde_json::from_slice::<Value>(answer).unwrap_or_default();
+    answer["error"].as_str().map_or_else(|| format!("the server answers {status}"), ToString::to_string)
 }
 
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}

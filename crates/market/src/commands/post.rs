@@ -88,6 +88,7 @@ impl Post {
     /// If the input is wrong, or the server refuses it.
     pub async fn run(&self) -> Result<ExitCode> {
         let tasks = self.task.read().map_or_else(|| self.read(), |task| Ok(vec![task]))?;
+        self.client.find_server().await?;
         let mut numbers = Vec::new();
         for part in parts(tasks) {
             let posted: Posted = self.client.call(Method::POST, "/v1/tasks", Some(&part.into())).await?;

@@ -35,7 +35,7 @@ use access::Access;
 use answer::Failure;
 pub use limit::BODY;
 
-/// Answers all requests to a list. It checks them itself, because axum would copy its middleware for each request.
+/// Answers all requests to a list. Access is checked here and not in middleware, which axum would copy for each request.
 pub(crate) struct Site {
     access: Access,
     /// What anybody may see.

@@ -50,7 +50,7 @@ fn a_server_that_is_told_to_stop_lets_nobody_wait() {
 }
 
 /// Starts three servers.
-fn cluster() -> Vec<Server> {
+fn cluster(options: &[&str]) -> Vec<Server> {
     let free: Vec<_> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").expect("a port is free")).collect();
     let places = free.iter().map(|port| port.local_addr().expect("it is bound").to_string());
     let places: Vec<_> = places.collect();
@@ -58,14 +58,16 @@ fn cluster() -> Vec<Server> {
     let peers: Vec<_> = places.iter().enumerate().map(|(id, place)| format!("{id}={place}")).collect();
     let peers = peers.join(",");
     let start = |(id, place): (usize, &String)| {
-        Server::start(&["--id", &id.to_string(), "--peer-listen", place, "--peers", &peers])
+        Server::start(
+            &[&["--id", &id.to_string(), "--peer-listen", place, "--peers", &peers], options].concat(),
+        )
     };
     places.iter().enumerate().map(start).collect()
 }
 
 #[test]
 fn two_of_three_servers_go_on() {
-    let mut servers = cluster();
+    let mut servers = cluster(&[]);
     // More than fits into a message between servers.
     let (tasks, text) = (72, "x".repeat(250_000));
     for _ in 0..tasks / 4 {
@@ -99,38 +101,42 @@ fn two_of_three_servers_go_on() {
     });
 }
 
-/// The URL of a server that reads one request after another, and gives this answer to each.
-fn broken(answer: &'static str) -> String {
+/// The URL of a server that reads one request after another, and gives these answers in turn.
+fn broken(answers: &'static [&str]) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
     let url = format!("http://{}", listener.local_addr().expect("it is bound"));
     spawn(move || {
-        for mut client in listener.incoming().flatten() {
+        for (mut client, answer) in listener.incoming().flatten().zip(answers.iter().cycle()) {
             let _ = (client.read(&mut [0; 4_096]), client.write_all(answer.as_bytes()));
         }
     });
     url
 }
 
+const NO_LEADER: &str = "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n";
+
 #[test]
 fn a_task_goes_to_the_next_server_only_if_the_first_cannot_have_it() {
     let server = Server::start(&[]);
     let post = |first: &str| {
-        server
-            .run(&["post", "--title", "a", "--url", &format!("{first},http://{}", server.address)])
-            .status
-            .code()
+        let urls = format!("{first},http://{}", server.address);
+        server.run(&["post", "--title", "a", "--url", &urls]).status.code()
     };
     assert_eq!(post("http://127.0.0.1:1"), Some(0));
-    assert_eq!(post(&broken("")), Some(2));
-    assert_eq!(server.get("/v1/tasks").1["unfinished"], 1);
+    assert_eq!(post(&broken(&[NO_LEADER])), Some(0));
+    // This one seems to work, takes the task, and hangs up.
+    assert_eq!(post(&broken(&["HTTP/1.1 204 No Content\r\n\r\n", ""])), Some(2));
+    assert_eq!(server.get("/v1/tasks").1["unfinished"], 2);
 }
 
 #[test]
 fn a_wrong_url_is_refused_before_it_is_needed() {
     let server = Server::start(&[]);
-    for (second, words) in
-        [("localhost:7171", "must begin with http"), ("http://tasks.example", "unencrypted")]
-    {
+    for (second, words) in [
+        ("localhost:7171", "must begin with http"),
+        ("http://tasks.example", "unencrypted"),
+        ("https://tasks.example", "set --ca"),
+    ] {
         let output =
             server.run(&["tasks", "--token", "a", "--url", &format!("http://{},{second}", server.address)]);
         assert_eq!(output.status.code(), Some(2));
@@ -143,9 +149,23 @@ fn a_wrong_url_is_refused_before_it_is_needed() {
 fn an_agent_leaves_servers_that_have_no_answers() {
     let server = Server::start(&[]);
     server.must("/v1/tasks", &json!({ "title": "a" }));
-    let without_leader = broken("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n");
-    let urls = format!("{},{without_leader},http://{}", broken(""), server.address);
+    let urls = format!("{},{},http://{}", broken(&[""]), broken(&[NO_LEADER]), server.address);
     let mut work = server.command(&["work", "--url", &urls, "--", "echo", "hello"]);
     let _work = crate::beats::Work(work.spawn().expect("it starts"));
     assert_eq!(server.get("/v1/tasks/1?wait=20").1["result"], "hello");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_program_keeps_its_task_when_its_server_freezes() {
+    let servers = cluster(&["--lease", "15s"]);
+    servers[0].must("/v1/tasks", &json!({ "title": "longer than a lease", "attempts": 1 }));
+    let urls: Vec<_> = servers.iter().map(|server| format!("http://{}", server.address)).collect();
+    let mut work =
+        servers[0].command(&["work", "--url", &urls.join(","), "--", "sh", "-c", "touch begun; sleep 17"]);
+    let folder = servers[0].folder.path();
+    let _work = crate::beats::Work(work.current_dir(folder).spawn().expect("it starts"));
+    crate::common::until("the program runs", || folder.join("begun").exists());
+    servers[0].signal("-STOP");
+    assert_eq!(servers[1].get("/v1/tasks/1?wait=28").1["state"], "done");
 }

@@ -165,13 +165,24 @@ impl Agent {
             let _ = guard.write_all(format!("{}\n", end.as_nanos()).as_bytes()).await;
             let renewal = async {
                 sleep(lease.renewal).await;
-                self.renew(task).await
+                self.renew_anywhere(task).await
             };
             match timeout(end.saturating_sub(now()), renewal).await {
                 Ok(Ok(Some(renewed))) => lease = renewed,
                 Ok(Ok(None)) => return Ok(End::Lost),
                 Ok(Err(error)) => return Err(error),
                 Err(_) => return Ok(out_of_time(latest)),
+            }
+        }
+    }
+
+    /// Renews the lease, with another server if one is silent. Each gets more time than the last, in case all are slow.
+    async fn renew_anywhere(&self, task: &Task) -> Result<Option<Lease>> {
+        let mut patience = RENEWAL;
+        loop {
+            match self.options.client.within(patience, self.renew(task)).await {
+                Some(renewed) => return renewed,
+                None => patience *= 2,
             }
         }
     }

@@ -172,7 +172,7 @@ impl Drop for Cluster {
     }
 }
 
-/// Ends this process, which is a server, as soon as the one that has started it is gone.
+/// Ends this process as soon as the one that has started it is gone. Its standard input must be a pipe from there.
 pub fn end_with_parent() {
     std::thread::spawn(|| {
         let _ = io::stdin().read(&mut [0]);

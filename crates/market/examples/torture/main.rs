@@ -73,7 +73,6 @@ enum Hidden {
     Serve(Box<Serve>),
     /// Any other command of `althing-market`: an agent, or its guard
     #[command(external_subcommand)]
-    #[expect(dead_code, reason = "`althing-market` reads the arguments itself")]
     Other(Vec<String>),
 }
 
@@ -96,7 +95,15 @@ async fn main() -> ExitCode {
             let disk = server.disk;
             server.options.run(move |folder| Disk::open(&folder, disk)).await.map(|()| ExitCode::SUCCESS)
         }
-        Some(Hidden::Other(_)) => althing_market::Arguments::parse().run().await,
+        Some(Hidden::Other(arguments)) => {
+            if arguments[0] == "work" {
+                end_with_parent();
+            }
+            althing_market::Arguments::parse().run().await
+        }
+        None if options.programs && options.bug == Some(Bug::LateResults) => {
+            Err(anyhow::anyhow!("programs deliver no late results: leave out --programs"))
+        }
         None => options.common.report(async |folder, random| run::run(&options, folder, random).await).await,
     };
     result.unwrap_or_else(|error| {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
@@ -68,7 +68,7 @@ impl Round<'_> {
             format!("{BEGIN} echo attempt $token of task $task >>starts; {SHORT_OR_LONG}; echo $token");
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["work", "--url", &urls.join(","), "--", "sh", "-c", &script]);
-        command.current_dir(folder).env("BEATS", "beats");
+        command.current_dir(folder).env("BEATS", "beats").env_remove("ALTHING_TOKEN").stdin(Stdio::piped());
         command.stderr(File::options().append(true).open(folder.join("agents.log"))?);
         Ok(command)
     }
@@ -78,23 +78,24 @@ impl Round<'_> {
 fn torment(mut command: Command, shared: &Shared, mut random: Rng) -> Result<Work> {
     let harm: Harm = if shared.bug == Some(Bug::NoGuards) { beats::remove_guard } else { beats::harm };
     // Some are left in peace for so long that only the faults of the servers end their leases.
-    let peace = if random.bool() { 1_500 } else { 8_000 };
+    let peace = if random.bool() { 2 } else { 8 };
     let mut work = Work(command.spawn()?);
     while !shared.control.has_to_end() {
-        thread::sleep(Duration::from_millis(100));
+        // An agent whose guard was killed needs a moment to kill the program.
+        thread::sleep(Duration::from_millis(random.u64(700..1_300)));
         if let Some(status) = work.0.try_wait()? {
             let text = format!("an agent has stopped on its own ({status}): see agents.log");
             return Err(Problem::Wrong { text, details: String::new() }.into());
         }
-        if random.u32(..peace) < 100 && harm(&work, &mut random) {
+        if random.u32(..peace) == 0 && harm(&work, &mut random) {
             work = Work(command.spawn()?);
         }
     }
     Ok(work)
 }
 
-/// Posts tasks until the faults end, and returns their numbers. There are never more than agents, so a task that is taken from
-/// one agent soon has another.
+/// Posts tasks until the faults end, and returns their numbers. It keeps one unfinished task for each agent, so a task that
+/// is taken from one agent soon goes to another.
 async fn post(mut api: Api, last: u64, agents: u32) -> Result<Vec<u64>> {
     let mut posted = Vec::new();
     while !api.shared.control.has_to_end() {

@@ -30,7 +30,7 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) cluster: Arc<Cluster<M, H>>,
     settings: Settings,
     pub(crate) values: Values<M, H>,
-    /// Whether these cells recover as this property demands. That takes long to find out, and the history does not matter.
+    /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
 }
 

@@ -214,7 +214,7 @@ impl Space {
             || self.spent_by(stimulus).is_none_or(|budget| state.budgets.left(budget) > 0)
     }
 
-    /// Takes a stimulus off its budget. A timer that expires late is also a fault: `None` if no more may.
+    /// Charges a stimulus to its budget. A late timer also counts as a fault. Returns `None` if those are used up.
     fn pay_for(&self, stimulus: u32, state: &mut State) -> Option<()> {
         let offers = |state: &State| self.offers(self.cell(state, self.node_of(stimulus)));
         if self.settings.faults.late_timers > 0 && offers(state).late.contains(&stimulus) {
@@ -234,7 +234,7 @@ impl Space {
         (self.settings.crash_spends)(node).is_none_or(|budget| state.budgets.left(budget) > 0)
     }
 
-    /// Takes a crash of this node off the faults and off its budget. `None` if no crash is left.
+    /// Counts a crash as a fault, and charges it to the node's budget. Returns `None` if no crash is left.
     fn pay_for_crash(&self, node: NodeId, state: &mut State) -> Option<()> {
         state.left.crashes = Faults::spend(state.left.crashes)?;
         if let Some(budget) = (self.settings.crash_spends)(node) {

@@ -77,7 +77,7 @@ impl Round<'_> {
 /// Runs an agent, and harms it until the faults end. Returns it alive.
 fn torment(mut command: Command, shared: &Shared, mut random: Rng) -> Result<Work> {
     let harm: Harm = if shared.bug == Some(Bug::NoGuards) { beats::remove_guard } else { beats::harm };
-    // Some are left in peace for so long that only the faults of the servers end their leases.
+    // About half of the agents are harmed rarely, so that their programs live to see servers fail.
     let peace = if random.bool() { 2 } else { 8 };
     let mut work = Work(command.spawn()?);
     while !shared.control.has_to_end() {

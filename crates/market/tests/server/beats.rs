@@ -35,7 +35,7 @@ flee() {
 }
 "#;
 
-/// Mostly a short program. But some first attempts would outlast their lease, if nobody killed them.
+/// Runs for half a second, except on the first attempt at an odd-numbered task. That one takes longer than a lease.
 pub(crate) const SHORT_OR_LONG: &str =
     "length=$((token == 1 && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done";
 
@@ -64,7 +64,7 @@ impl Drop for Work {
     }
 }
 
-/// Does something to an agent. Returns whether to kill it then, and start another one.
+/// Harms an agent. Returns whether the caller should kill and replace it.
 pub(crate) type Harm = fn(&Work, &mut Rng) -> bool;
 
 /// Kills or pauses an agent or its guard, but never both at the same time.

@@ -85,7 +85,7 @@ async fn answer(
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD).writev(false);
+    server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD);
     let service = service_fn(|request| site.answer(request).map(Ok::<_, Infallible>));
     let connection = server.serve_connection(TokioIo::new(stream), service);
     let mut connection = std::pin::pin!(connection);

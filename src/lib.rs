@@ -18,6 +18,7 @@ pub mod clock;
 pub mod contract_net;
 #[cfg(feature = "coordination")]
 pub mod coordination;
+mod deprecated;
 pub mod hosted;
 pub mod machine;
 pub mod node;

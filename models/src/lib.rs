@@ -26,6 +26,7 @@
 
 pub mod contract_net;
 pub mod contract_net_timed;
+mod deprecated;
 pub mod election;
 pub mod paxos;
 pub mod raft;
@@ -34,6 +35,9 @@ pub mod task_list;
 pub mod task_market;
 
 use althing_check::Model;
+
+#[doc(hidden)]
+pub use deprecated::*;
 
 /// All models, in the order in which the command line lists them.
 pub fn all() -> Vec<Model> {

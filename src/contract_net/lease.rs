@@ -36,7 +36,10 @@
 //! contractor arms a timer for that number when it sends the claim. While the timer runs, `now < s + L_c`
 //! holds by the same clock. So no clock is ever compared with another one.
 
-use crate::clock::Drift;
+use crate::clock;
+
+#[doc(hidden)]
+pub use crate::deprecated::contract_net_lease::*;
 
 /// The manager's lease would not fit 64 bits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
@@ -61,7 +64,7 @@ pub struct LeaseTooLong {
 /// assert_eq!(manager_minimum(10_000, 50, Drift::new(1, 100)?)?, 10_254);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-pub fn manager_minimum(contractor: u64, slack: u64, drift: Drift) -> Result<u64, LeaseTooLong> {
+pub fn manager_minimum(contractor: u64, slack: u64, drift: clock::Drift) -> Result<u64, LeaseTooLong> {
     let longest = u128::from(contractor) + u128::from(slack);
     u64::try_from(drift.most(longest)).map_err(|_| LeaseTooLong { contractor, slack })
 }

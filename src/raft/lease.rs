@@ -41,7 +41,7 @@
 //! else depends on durations: no entry is ever lost.
 //!
 //! - **Turn on check-quorum** at every server: [`Options::check_quorum`](crate::raft::Options).
-//! - **Use clocks that stay within the [`Drift`]** over any stretch of time. This includes the time for which
+//! - **Use clocks that stay within the [`Drift`](clock::Drift)** over any stretch of time. This includes the time for which
 //!   a machine is suspended: a clock that stops then is too slow for any drift.
 //! - **Let [`Timer::Lease`](crate::raft::Timer) and [`Timer::Election`](crate::raft::Timer) run for at least
 //!   `T`** by the host's clock, with the same `T` everywhere. If a step arms or disarms a timer, do not
@@ -72,13 +72,16 @@
 
 use alloc::collections::VecDeque;
 
-use crate::clock::Drift;
+use crate::clock;
 use crate::node::NodeId;
 use crate::raft::ballot::Term;
 use crate::raft::entry::Command;
 use crate::raft::position::Index;
 use crate::raft::rules::Rules;
 use crate::raft::server::{Input, Raft};
+
+#[doc(hidden)]
+pub use crate::deprecated::raft_lease::*;
 
 /// The error for an election timeout that is so short that no lease would ever hold.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, thiserror::Error)]
@@ -145,7 +148,7 @@ impl Lease {
     ///
     /// # Errors
     /// [`TimeoutTooShort`] if the lease would never hold.
-    pub fn new(timeout: u64, drift: Drift) -> Result<Self, TimeoutTooShort> {
+    pub fn new(timeout: u64, drift: clock::Drift) -> Result<Self, TimeoutTooShort> {
         match drift.least(timeout) {
             0 => Err(TimeoutTooShort { timeout }),
             length => Ok(Self { length, asked: VecDeque::new() }),

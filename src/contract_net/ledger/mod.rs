@@ -57,6 +57,9 @@ use crate::contract_net::terms::Terms;
 use crate::relabel::Relabel;
 use index::Index;
 
+#[doc(hidden)]
+pub use crate::deprecated::ledger::*;
+
 /// All tasks, agents and awards. See the [module](self).
 ///
 /// Ledgers with the same history are equal.

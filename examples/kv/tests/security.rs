@@ -134,7 +134,7 @@ fn other_machines_need_certificates_and_a_password() {
         assert!(error.contains("set --certificates and --password-file, or --insecure"), "{error}");
     }
     let error = refused(&["--listen", "127.0.0.1:0", "--certificates", "/nonexistent"]);
-    assert!(error.contains("/nonexistent/node-0.pem"), "{error}");
+    assert!(error.contains(&format!("/nonexistent{}node-0.pem", std::path::MAIN_SEPARATOR)), "{error}");
 }
 
 /// Others need its place.

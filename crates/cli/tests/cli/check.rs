@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::command::{self, folder, json_lines, run, text};
+use crate::command::{self, folder, json_lines, missing, run, text};
 
 /// Bounds that are explored in a moment.
 const SMALL: &str = "nodes=3,terms=1";
@@ -262,7 +262,7 @@ fn unknown_names_are_refused_with_the_choices() {
     refused(&["check", "raft-election", "--bounds", "nodes=10"], &["nodes=10", "1 to 9"]);
     refused(&["check", "raft-election", "--bounds", "nodes=x"], &["nodes", "number"]);
     refused(&["check", "raft-election", "--bounds", "losses=1"], &["in_flight=1"]);
-    refused(&["replay", "/nowhere/trace.jsonl"], &["/nowhere/trace.jsonl", "No such file"]);
+    refused(&["replay", "/nowhere/trace.jsonl"], &["/nowhere/trace.jsonl", &missing("/nowhere/trace.jsonl")]);
     refused(&["replay", env!("CARGO_MANIFEST_PATH")], &["not a trace"]);
 }
 

@@ -50,6 +50,11 @@ pub fn refused(output: &Output) -> String {
     said.trim_end().to_owned()
 }
 
+/// The operating system's error message for a file that does not exist.
+pub fn missing(path: &str) -> String {
+    std::fs::read(path).expect_err("the file does not exist").to_string()
+}
+
 pub fn number(line: &Value, field: &str) -> f64 {
     line[field].as_f64().unwrap_or_else(|| panic!("{field} of {line}"))
 }

@@ -4,7 +4,7 @@ use std::process::Output;
 
 use serde_json::{Value, json};
 
-use crate::command::{althing, lines, number, plot, printed, refused};
+use crate::command::{althing, lines, missing, number, plot, printed, refused};
 
 const SPECSDM91: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/data/specsdm91.csv");
 const RAYTRACER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/data/raytracer.csv");
@@ -162,7 +162,7 @@ fn errors_are_one_line_and_name_the_row() {
     let said = refused(&fit(b"1,2\n2,\xff\n", &["--json"]));
     assert_eq!(said, "althing: -: row 2: not valid UTF-8");
     let said = refused(&althing(&["fit", "no/such\n.csv"], b""));
-    assert!(said.starts_with("althing: no/such\\n.csv: No such file"), "{said}");
+    assert_eq!(said, format!("althing: no/such\\n.csv: {}", missing("no/such\n.csv")));
     let said = refused(&fit(SYNTHETIC.as_bytes(), &["--plot", "no/such/folder.svg"]));
     assert!(said.starts_with("althing: no/such/folder.svg: cannot be written: "), "{said}");
 }

@@ -4,7 +4,7 @@ use std::process::Output;
 
 use serde_json::{Value, json};
 
-use crate::command::{althing, lines, number, plot, printed, refused};
+use crate::command::{althing, lines, missing, number, plot, printed, refused};
 
 const ARTICLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/data/article-tax.json");
 
@@ -318,7 +318,7 @@ fn errors_in_json_name_the_field_and_what_is_expected() {
         assert!(said.starts_with(&format!("althing: -: {expected}")), "{expected}: {said}");
     }
     let said = refused(&althing(&["plan", "no/such.json"], b""));
-    assert!(said.starts_with("althing: no/such.json: No such file"), "{said}");
+    assert_eq!(said, format!("althing: no/such.json: {}", missing("no/such.json")));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The real file system, and folders that can't be used.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use althing_host::journal::{Error, Group, Journal, Opened};
 
@@ -59,7 +59,8 @@ fn a_folder_in_use_is_refused() {
     let folder = Folder::new("in-use");
     let opened = folder.open().unwrap();
     let error = folder.open().err().unwrap();
-    assert!(error.to_string().ends_with("data/1/ is in use by another process"), "{error}");
+    let expected = format!("data/1{MAIN_SEPARATOR} is in use by another process");
+    assert!(error.to_string().ends_with(&expected), "{error}");
     drop(opened);
     folder.open().unwrap();
 }

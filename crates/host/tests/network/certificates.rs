@@ -277,7 +277,7 @@ async fn a_certificate_that_peers_would_refuse_is_an_error_at_once() {
         ),
         (with(&good.certificate, &other.key), &other.key, "this key does not belong to the certificate"),
         (with(&good.key, &good.key), &good.key, "this file has no certificate or key in the PEM format"),
-        (with(&missing, &good.key), &missing, "No such file or directory (os error 2)"),
+        (with(&missing, &good.key), &missing, &std::fs::read(&missing).unwrap_err().to_string()),
     ] {
         assert_eq!(refused(tls).await, (file.clone(), problem.to_string()));
     }

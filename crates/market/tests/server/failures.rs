@@ -24,6 +24,7 @@ fn a_killed_server_loses_nothing() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn a_server_that_is_told_to_stop_lets_nobody_wait() {
     let mut server = Server::start(&[]);
     server.must("/v1/tasks", &json!({ "title": "a", "needs": ["python"] }));
@@ -66,6 +67,7 @@ fn cluster(options: &[&str]) -> Vec<Server> {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn two_of_three_servers_go_on() {
     let mut servers = cluster(&[]);
     // More than fits into a message between servers.

@@ -220,6 +220,7 @@ fn an_agent_that_has_gone_gets_nothing() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn a_server_that_is_told_to_stop_answers_waiting_agents() {
     let mut server = Server::start(&[]);
     call(&server, "post_tasks", json!({ "tasks": [{ "title": "a", "needs": ["python"] }] }));

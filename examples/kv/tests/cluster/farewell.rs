@@ -9,6 +9,7 @@ use crate::servers::Cluster;
 /// Also compares the longest waits of clients while nothing happens, and while the leader of their servers stops. A heartbeat
 /// of the leader takes 30 ms.
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn clients_of_other_servers_get_no_error_when_the_leader_stops() {
     let mut cluster = Cluster::new(3, "300ms");
     let mut longest = [Vec::new(), Vec::new()];

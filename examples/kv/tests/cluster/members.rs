@@ -29,6 +29,7 @@ fn wait_for(cluster: &Cluster, server: usize, peer: usize) {
 
 /// Server 3 is added, although it is killed halfway, server 4 replaces a server that is down, and the leader is removed.
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn servers_come_and_go_under_load() {
     let mut cluster = Cluster::new(5, "1s");
     let leader = cluster.leader();

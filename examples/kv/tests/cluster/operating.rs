@@ -80,6 +80,7 @@ fn what_is_left_of_a_cluster_moves_to_a_new_one() {
 
 /// Each server is told to stop, and started again, while clients of the others ask.
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn a_cluster_is_restarted_one_server_at_a_time() {
     let mut cluster = Cluster::new(3, "300ms");
     cluster.leader();

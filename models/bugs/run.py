@@ -3,8 +3,8 @@
 
 `althing mutants` breaks one rule at a time. This does the same to the rest of the code. It copies the
 repository to target/bugs, adds all bugs to the copy, each behind a switch, and builds it once. Then it runs
-`althing check` and `althing liveness` with one bug at a time. It exits with 1 if a bug was missed, and with 2 if
-something else went wrong.
+`althing check` and `althing liveness` with one bug at a time. It exits with 1 unless the missed bugs are exactly
+those in the table "Bugs that the checker misses" of docs/verification.md, and with 2 if something else went wrong.
 
 The bugs are in the text files in this folder, separated by blank lines:
 
@@ -33,6 +33,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
+DOCUMENTED = "docs/verification.md"
 # The switch is a number in the library, which the command reads from the environment.
 SWITCH = """
 /// The number of the bug that is switched on.
@@ -58,6 +59,10 @@ def main():
         stop(f"no bug is named {min(unknown)}")
     chosen = [bug for bug in bugs if not args.only or bug["name"] in args.only]
 
+    documented = documented_misses()
+    if unknown := documented - {bug["name"] for bug in bugs if "breaks" in bug}:
+        stop(f"{DOCUMENTED} lists {min(unknown)}, but no harmful bug has that name")
+
     folder, texts = args.folder.resolve(), with_bugs(bugs)
     if args.list:
         for bug in chosen:
@@ -70,15 +75,27 @@ def main():
     if figures(original, models) != figures(buggy, models):
         stop("the copy behaves differently even if no bug is switched on")
 
-    counted, missed = sum("breaks" in bug for bug in chosen), 0
+    counted, missed = sum("breaks" in bug for bug in chosen), set()
     for bug in chosen:
         result = {"name": bug["name"], "harmless": "harmless" in bug, **hunt(buggy, bug, args.time_limit)}
         outcome = result["by"] or ("harmless" if result["harmless"] else "MISSED")
-        missed += outcome == "MISSED"
+        if outcome == "MISSED":
+            missed.add(bug["name"])
         line = f"{bug['name']:34} {result['seconds']:5.1f} s  {outcome}  {result['profile'] or ''}"
         print(json.dumps(result) if args.json else line, flush=True)
-    print(f"{counted - missed} of {counted} bugs were noticed", file=sys.stderr)
-    sys.exit(1 if missed else 0)
+    print(f"{counted - len(missed)} of {counted} bugs were noticed", file=sys.stderr)
+    surprises = missed ^ (documented & {bug["name"] for bug in chosen})
+    for name in sorted(surprises):
+        problem = "missed, but is not listed" if name in missed else "noticed, but is listed as missed"
+        print(f"{name} was {problem} in {DOCUMENTED}", file=sys.stderr)
+    sys.exit(1 if surprises else 0)
+
+
+def documented_misses() -> set[str]:
+    """The names in the first column of the table of missed bugs."""
+    section = (ROOT / DOCUMENTED).read_text().partition("\n## Bugs that the checker misses\n")[2].partition("\n## ")[0]
+    rows = re.findall(r"^\| ([^|]+) \|", section, re.MULTILINE)[1:]
+    return {name for row in rows for name in row.split(", ")}
 
 
 def stop(why):

@@ -3,19 +3,16 @@
 //! Exact claims are tested exactly, on grids and at random. Claims about means are tested with fixed
 //! seeds and must hold within four standard errors, unless a test says otherwise. A correct program fails
 //! such a test for about one seed in 16,000.
-#![cfg(all(feature = "auction", feature = "serde"))]
 
 mod assignment;
 mod bandits;
 mod calibration;
 mod conformal;
-#[cfg(feature = "contract-net")]
 mod escalation;
 mod linucb;
 mod normal;
 mod one_task;
 mod random;
-#[cfg(feature = "contract-net")]
 mod records;
 mod revenue;
 mod scoring;

@@ -17,7 +17,7 @@ const PAGES: [&str; 9] = [
 ];
 
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("`tests` is in the repository")
 }
 
 fn pages() -> Vec<PathBuf> {

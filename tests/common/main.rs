@@ -2,8 +2,6 @@
 //! source code.
 
 mod links;
-#[cfg(feature = "raft")]
 mod outbox;
-#[cfg(all(feature = "raft", feature = "serde"))]
 mod serde;
 mod tidy;

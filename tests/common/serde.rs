@@ -1,5 +1,4 @@
 //! Tests the JSON form of messages and disks: it is readable, and can be read back.
-#![cfg(feature = "serde")]
 
 use std::fmt::Debug;
 
@@ -383,7 +382,6 @@ proptest! {
 }
 
 /// Numbers of `coordination` are validated when they are deserialized.
-#[cfg(feature = "coordination")]
 #[test]
 fn a_law_with_invalid_numbers_is_refused() {
     use althing::coordination::laws::Usl;
@@ -400,7 +398,6 @@ fn a_law_with_invalid_numbers_is_refused() {
 }
 
 /// Loads, jobs and tables are validated as well, so a problem that has been read is valid.
-#[cfg(feature = "coordination")]
 #[test]
 fn an_invalid_problem_of_coordination_is_refused() {
     use althing::coordination::Count;

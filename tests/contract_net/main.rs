@@ -1,5 +1,4 @@
 //! Tests of the contract net: one for each row of its state table, and long random runs.
-#![cfg(all(feature = "contract-net", feature = "serde"))]
 
 mod contractor;
 mod counts;

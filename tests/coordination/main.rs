@@ -1,6 +1,5 @@
 //! Tests of the `coordination` module. Every formula is checked against proven bounds, against published or
 //! independently computed values, and against a simulation.
-#![cfg(all(feature = "coordination", feature = "serde"))]
 // Reference values are given with all 17 digits.
 #![allow(clippy::excessive_precision)]
 

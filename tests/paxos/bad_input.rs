@@ -75,7 +75,6 @@ fn after_the_last_round_nobody_proposes() {
 }
 
 /// If a field could be left out, a damaged acceptor would look like one that has promised or accepted nothing.
-#[cfg(feature = "serde")]
 #[test]
 fn damaged_acceptors_and_messages_are_refused() {
     use althing::paxos::{Acceptor, Message, State};

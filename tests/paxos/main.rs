@@ -6,7 +6,6 @@
 //! | [`bad_input`] | can wrong messages do harm? |
 //! | [`random`] | do participants agree under random schedules with every fault? |
 //! | [`steady`] | does a running register allocate memory? |
-#![cfg(feature = "paxos")]
 
 mod bad_input;
 mod group;

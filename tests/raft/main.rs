@@ -11,7 +11,6 @@
 //! | [`applied`] | is each command applied exactly once? |
 //! | [`log`], [`sessions`] | do `Log` and `Sessions` behave like naive implementations? |
 //! | [`steady_state`], [`steady_replication`] | how much memory does a step allocate? |
-#![cfg(feature = "raft")]
 
 mod applied;
 mod bad_input;

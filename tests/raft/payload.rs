@@ -20,7 +20,6 @@ fn a_payload_agrees_with_a_shared_buffer() {
     }
 }
 
-#[cfg(feature = "serde")]
 #[test]
 fn a_payload_is_serialised_like_a_shared_buffer() {
     for (ours, naive) in twins() {

@@ -70,18 +70,11 @@ proptest! {
     }
 }
 
-#[cfg(feature = "serde")]
 fn copied(sessions: &Sessions<u32>) -> Sessions<u32> {
     let text = serde_json::to_string(sessions).expect("the table can be serialized");
     serde_json::from_str(&text).expect("the table can be deserialized")
 }
 
-#[cfg(not(feature = "serde"))]
-fn copied(sessions: &Sessions<u32>) -> Sessions<u32> {
-    sessions.clone()
-}
-
-#[cfg(feature = "serde")]
 #[test]
 fn a_damaged_table_is_refused() {
     let refused = |text: &str| {

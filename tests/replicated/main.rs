@@ -1,5 +1,4 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
-#![cfg(feature = "replicated")]
 
 mod cluster;
 mod snapshots;

@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use sysinfo::{MemoryRefreshKind, System};
+
 /// How often the limits of a running search are checked.
 pub(crate) const LOOK: Duration = Duration::from_millis(50);
 
@@ -20,7 +22,7 @@ pub struct Limits {
     /// End the search after this time.
     pub time: Option<Duration>,
     /// End the search when the process uses this many bytes of memory. If it is set, a search also ends when the
-    /// system has nearly none left.
+    /// system has nearly none left. It needs a system that [reports memory](memory_held).
     pub memory: Option<u64>,
     /// End the search when this flag is set, for example by Ctrl-C.
     pub interrupt: Option<Arc<AtomicBool>>,
@@ -110,15 +112,18 @@ impl fmt::Display for Cut {
     }
 }
 
-/// How many bytes of memory this process uses. `None` except on Linux.
+/// How many bytes of memory this process uses. `None` if the system does not say: Linux with `/proc`, macOS, Windows
+/// and FreeBSD do.
 pub fn memory_held() -> Option<u64> {
-    Some(number_after(Path::new("/proc/self/status"), "VmRSS:")? * 1024)
+    memory_stats::memory_stats().map(|stats| stats.physical_mem as u64)
 }
 
-/// How many bytes of memory are still available, on the machine and in the container that this process runs in. `None`
-/// except on Linux.
+/// How many bytes of memory are still available, on the machine and in the Linux container that this process runs in.
+/// `None` if the system does not say.
 pub fn memory_available() -> Option<u64> {
-    let machine = number_after(Path::new("/proc/meminfo"), "MemAvailable:")? * 1024;
+    let mut system = System::new().ok()?;
+    system.refresh_memory_specifics(MemoryRefreshKind::nothing().with_ram());
+    let machine = (system.total_memory() > 0).then(|| system.available_memory())?;
     let groups = read_to_string("/proc/self/cgroup").unwrap_or_default();
     Some(left_in_groups(Path::new("/sys/fs/cgroup"), &groups).map_or(machine, |left| left.min(machine)))
 }

@@ -24,7 +24,7 @@ pub struct LimitArgs {
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     time_limit: Option<Duration>,
     /// Stop when this much memory is in use, such as 500MB or 2GiB [default: 90% of the free memory]
-    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    #[arg(long, value_name = "SIZE", value_parser = parse_memory_limit)]
     memory_limit: Option<ByteSize>,
 }
 
@@ -32,7 +32,8 @@ fn parse_time(text: &str) -> Result<Duration, &'static str> {
     humantime::parse_duration(text).map_err(|_| "expected a number and a unit, such as 90s or 10m")
 }
 
-fn parse_size(text: &str) -> Result<ByteSize, &'static str> {
+fn parse_memory_limit(text: &str) -> Result<ByteSize, &'static str> {
+    memory_held().ok_or("this system does not report memory use (on Linux, /proc must be mounted)")?;
     text.parse().map_err(|_| "expected a number and a unit, such as 500MB or 2GiB")
 }
 

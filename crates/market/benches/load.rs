@@ -1,8 +1,8 @@
 //! How long calls take when 1,000 agents work through 100,000 tasks, and how much memory and time for a restart that costs.
 //!
 //! ```sh
-//! cargo bench -p althing-market --bench load             # the times of calls
-//! cargo bench -p althing-market --bench load -- growth   # memory and restarts
+//! cargo bench --profile release -p althing-market --bench load             # the times of calls
+//! cargo bench --profile release -p althing-market --bench load -- growth   # memory and restarts
 //! ```
 //!
 //! The server is the real program, with a disk that it syncs. Each agent has its own connection, and all begin at the same

@@ -5,7 +5,7 @@
 //! thread acts as the network between them.
 //!
 //! ```text
-//! cargo run [DIRECTORY]      stores the files in DIRECTORY (default: a temporary one)
+//! cargo run --bin elect [DIRECTORY]   stores the files in DIRECTORY (default: a temporary one)
 //! ```
 
 use std::collections::BTreeMap;

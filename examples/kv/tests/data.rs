@@ -1,7 +1,7 @@
 //! Each version opens the data of earlier ones. `tests/data` has a folder for each version.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -63,11 +63,36 @@ fn data_of_version_1_opens() {
     fs::remove_dir_all(&data).expect("it is there");
 }
 
+#[test]
+fn a_backup_of_version_1_is_restored() {
+    let data = tempfile::tempdir().expect("there is room");
+    let server = Server::start(data.path());
+    assert_eq!(server.ask("EXISTS a b bytes\n"), [":0"]);
+    let address = format!("127.0.0.1:{}", server.port);
+    let restore = ["restore", "tests/data/backup-1", "--server", &address];
+    let output = Command::new(env!("CARGO_BIN_EXE_kv")).args(restore).output().expect("it can be started");
+    assert!(output.status.success(), "{output:?}");
+    let mut stream = TcpStream::connect(("127.0.0.1", server.port)).expect("it is up");
+    let mut reply = Vec::new();
+    stream
+        .write_all(b"MGET a b bytes\nQUIT\n")
+        .and_then(|()| stream.read_to_end(&mut reply))
+        .expect("it answers");
+    assert_eq!(reply, b"*3\r\n$1\r\n2\r\n$3\r\ntwo\r\n$7\r\nline\r\n\xff\r\n+OK\r\n");
+}
+
+#[test]
+fn a_recording_of_version_1_is_audited() {
+    let audited = kv::audit::audit(["tests/data/recording-1.jsonl"]).expect("it conforms");
+    assert_eq!((audited.starts, audited.steps), (1, 9));
+}
+
 /// Run this before a release that changes what is on disk, with a new folder, and add a test for it.
 #[test]
 #[ignore = "writes data for tests of later versions"]
 fn write_data() {
     let data = Path::new("tests/data/version-1");
+    assert!(!data.exists(), "released data never changes: choose a new folder");
     let server = Server::start(data);
     server.ask("SET a 1\nSET b 2\nSET c 3\nSET d 4\nSET e 5\nSET x 1\nDEL x\n");
     drop(server);

@@ -4,7 +4,7 @@
 //! Equal numbers do not prove that the states are the same, and they say nothing about the steps between
 //! them. But if one side lacks a rule, the numbers nearly always differ.
 //!
-//! `cargo test --release -p althing-models --test models oracle -- --ignored --nocapture` prints both times
+//! `cargo test --release --test models oracle -- --ignored --nocapture` prints both times
 //! for each of the bounds.
 
 use std::sync::{Mutex, PoisonError};

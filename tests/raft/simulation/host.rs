@@ -103,7 +103,6 @@ impl Host {
 }
 
 /// Checks that a record that was cut off cannot be read as a complete one.
-#[cfg(feature = "serde")]
 fn tear(write: &Write<u64>, rng: &mut ChaCha8Rng) -> Result<(), String> {
     let record = serde_json::to_vec(write).map_err(|error| error.to_string())?;
     let end = rng.random_range(0..record.len() as u64) as usize;
@@ -111,9 +110,4 @@ fn tear(write: &Write<u64>, rng: &mut ChaCha8Rng) -> Result<(), String> {
         Err(_) => Ok(()),
         Ok(read) => Err(format!("a torn record of {write:?} was read as {read:?}")),
     }
-}
-
-#[cfg(not(feature = "serde"))]
-fn tear(_: &Write<u64>, _: &mut ChaCha8Rng) -> Result<(), String> {
-    Ok(())
 }

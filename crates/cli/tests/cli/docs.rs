@@ -98,41 +98,61 @@ fn has_test(folder: &Path, name: &str) -> bool {
     entries.into_iter().any(|path| is_named(&path) || declares(&path) || has_test(&path, name))
 }
 
+/// The folders of the packages that the documents name.
+const PACKAGES: [&str; 9] = [
+    "",
+    "benches/",
+    "crates/check/",
+    "crates/cli/",
+    "crates/host/",
+    "crates/market/",
+    "examples/kv/",
+    "examples/kv/simulate/",
+    "models/",
+];
+
+/// Whether the manifest in this folder has a package or a target of this name.
+fn declares(package: &str, name: &str) -> bool {
+    read(format!("{package}Cargo.toml")).contains(&format!("name = \"{name}\"\n"))
+}
+
 /// Commands of cargo take too long to run here, so this looks whether everything that they name exists.
 #[test]
 fn every_command_of_cargo_names_what_exists() {
-    let manifests =
-        ["", "benches/", "crates/check/", "crates/cli/", "crates/host/", "crates/market/", "models/"];
     let mut checked = 0;
     for (name, page) in pages() {
         for command in commands(&page).into_iter().filter(|command| command.starts_with("cargo ")) {
             let words: Vec<_> = command.split_whitespace().collect();
             let after =
                 |flag| words.iter().position(|word| *word == flag).and_then(|at| words.get(at + 1).copied());
-            let is_of = |manifest: &&str, package| {
-                read(format!("{manifest}Cargo.toml")).contains(&format!("name = \"{package}\"\n"))
+            // Without `-p`, cargo looks in all packages.
+            let is_chosen = |package: &&str| after("-p").is_none_or(|chosen| declares(package, chosen));
+            let packages: Vec<_> = PACKAGES.into_iter().filter(is_chosen).collect();
+            assert!(!packages.is_empty(), "{name}: {command}: no package");
+            let find = |path: String| {
+                packages.iter().map(|it| Path::new(ROOT).join(it).join(&path)).find(|path| path.exists())
             };
-            let package = after("-p").unwrap_or("althing");
-            let package = manifests.iter().find(|manifest| is_of(manifest, package));
-            let root =
-                Path::new(ROOT).join(package.unwrap_or_else(|| panic!("{name}: {command}: no package")));
+            let is_declared = |target| packages.iter().any(|package| declares(package, target));
             if let Some(test) = after("--test") {
-                let tests = root.join("tests").join(test);
-                assert!(tests.join("main.rs").exists(), "{name}: {command}: no test {test}");
+                let main = find(format!("tests/{test}/main.rs"));
+                let tests =
+                    main.unwrap_or_else(|| panic!("{name}: {command}: no test {test}")).with_file_name("");
                 let filters = words.iter().skip_while(|word| **word != test).skip(1);
                 for filter in filters.filter(|word| !word.starts_with("--")) {
                     let filter = filter.trim_end_matches(':');
                     assert!(has_test(&tests, filter), "{name}: {command}: no test is named {filter}");
                 }
             }
-            let exists = |path: String| assert!(root.join(&path).exists(), "{name}: {command}: no {path}");
-            if let Some(bench) = after("--bench") {
-                assert!(package.is_some_and(|it| is_of(it, bench)), "{name}: {command}: no bench {bench}");
+            for target in [after("--bench"), after("--bin")].into_iter().flatten() {
+                assert!(is_declared(target), "{name}: {command}: no target {target}");
             }
-            after("--example").into_iter().for_each(|example| {
-                let is_folder = root.join(format!("examples/{example}/main.rs")).exists();
-                exists(format!("examples/{example}{}", if is_folder { "" } else { ".rs" }));
-            });
+            if let Some(example) = after("--example") {
+                let file =
+                    find(format!("examples/{example}.rs")).or(find(format!("examples/{example}/main.rs")));
+                assert!(file.is_some() || is_declared(example), "{name}: {command}: no example {example}");
+            }
+            let exists =
+                |path: String| assert!(Path::new(ROOT).join(&path).exists(), "{name}: {command}: no {path}");
             after("--manifest-path").into_iter().for_each(|manifest| exists(manifest.to_owned()));
             after("--path").into_iter().for_each(|path| exists(format!("{path}/Cargo.toml")));
             if words[1] == "fuzz" {

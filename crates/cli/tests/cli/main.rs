@@ -4,6 +4,7 @@
 mod auction;
 mod check;
 mod command;
+mod data;
 mod docs;
 mod fit;
 mod liveness;

@@ -13,7 +13,7 @@ const MODELS = ['raft-election', 'raft', 'raft-membership'];
 const ROOT = resolve(import.meta.dirname, '../../../..');
 const TARGET = resolve(ROOT, process.env.CARGO_TARGET_DIR ?? 'target');
 const FILE = join(ROOT, 'crates/market/page/recordings.txt');
-const ADVICE = 'Record again: cargo build --release && node crates/market/tests/page/record.js';
+const ADVICE = 'Record again: cargo build --release --bin althing && node crates/market/tests/page/record.js';
 
 const { check } = parseArgs({ options: { check: { type: 'string' } } }).values;
 const folder = resolve(check ?? join(TARGET, 'traces'));

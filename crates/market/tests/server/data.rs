@@ -6,6 +6,7 @@ use std::path::Path;
 use althing::replicated::Disk;
 use althing::task_market::TaskList;
 use althing_host::journal::Journal;
+use althing_market::tokens::Tokens;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -34,6 +35,18 @@ fn data_of_version_1_opens() {
 }
 
 #[test]
+fn tokens_of_version_1_keep_their_owners_and_roles() {
+    let tokens = Tokens::new("tests/data/tokens-1".into());
+    for (token, name, is_manager) in [
+        ("althing_ec8083ab9beee469436fc78d6e986a2afbb05f48f2a5d6dff47747e164e47002", "ada", false),
+        ("althing_00fb63e9c8fdefb5ae8f61cad02e29591dc37da27d6bd0ad9c6e202b23d83a59", "boss", true),
+    ] {
+        let owner = tokens.find(token).expect("the file can be read").expect("the token is known");
+        assert_eq!((&*owner.name, owner.is_manager), (name, is_manager));
+    }
+}
+
+#[test]
 fn data_of_another_version_is_refused() {
     let folder = TempDir::new().expect("there is room");
     let identity = "althing-market on servers 0, n0, version 0";
@@ -49,6 +62,7 @@ fn data_of_another_version_is_refused() {
 #[test]
 #[ignore = "writes data for tests of later versions"]
 fn write_data() {
+    assert!(!Path::new(KEPT).exists(), "released data never changes: choose a new folder");
     let mut server = Server::start(&[]);
     server.must("/v1/tasks", &json!([{ "title": "a" }, { "title": "b", "touches": ["file"] }]));
     server.work("ada");

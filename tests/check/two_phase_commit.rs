@@ -1,7 +1,7 @@
 //! Runs the example, and checks that its report is what the documentation says.
 
 #[allow(dead_code, reason = "its `main` is for the command line")]
-#[path = "../../examples/two_phase_commit.rs"]
+#[path = "../../crates/check/examples/two_phase_commit.rs"]
 mod example;
 
 use example::check;

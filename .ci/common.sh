@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# What the scripts in this folder share. They all run from the root of the repository.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+# What is built once is not built in increments.
+export CARGO_INCREMENTAL=0
+
+step() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
+fail() { echo "$*" >&2; exit 1; }
+
+# Installs a Debian package unless its command exists: need redis-cli redis-tools
+need() { command -v "$1" >/dev/null || { apt-get update -q && apt-get install -y -q --no-install-recommends "$2"; }; }
+
+# Installs Python packages into $target/NAME: venv NAME PACKAGE...
+venv() {
+    python3 -c 'import ensurepip' || { apt-get update -q && apt-get install -y -q python3-venv; }
+    [ -x "$target/$1/bin/pip" ] || python3 -m venv "$target/$1"
+    "$target/$1/bin/pip" install -q --disable-pip-version-check "${@:2}"
+}
+
+# Puts all programs into $target/debug. This selects the same features as `cargo test`, and so shares its build. With
+# `-p`, cargo would select others, and compile everything again.
+build_programs() { cargo build -q --locked --bins --examples; }
+
+# The names of the packages that can be published.
+published() {
+    cargo metadata --no-deps --format-version 1 |
+        python3 -c 'import json, sys; print(*(p["name"] for p in json.load(sys.stdin)["packages"] if p["publish"] != []))'
+}

@@ -41,7 +41,7 @@
 //! else depends on durations: no entry is ever lost.
 //!
 //! - **Turn on check-quorum** at every server: [`Options::check_quorum`](crate::raft::Options).
-//! - **Use clocks that stay within the [`Drift`](clock::Drift)** over any stretch of time. This includes the time for which
+//! - **Use clocks that stay within the [`Drift`]** over any stretch of time. This includes the time for which
 //!   a machine is suspended: a clock that stops then is too slow for any drift.
 //! - **Let [`Timer::Lease`](crate::raft::Timer) and [`Timer::Election`](crate::raft::Timer) run for at least
 //!   `T`** by the host's clock, with the same `T` everywhere. If a step arms or disarms a timer, do not

@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 #[doc(hidden)]
+#[deprecated]
 pub use crate::deprecated::node::*;
 
 /// A participant's number. The servers of a cluster have numbers from 0 to 127.

@@ -45,6 +45,7 @@ pub use rules::{Published, Rules};
 
 // This module uses the trait, and a private import would hide its old path.
 #[doc(hidden)]
+#[deprecated]
 pub use crate::outbox::Effects;
 
 /// Says how up-to-date a candidate is (paper, 5.4.1). A greater credential is more up-to-date.

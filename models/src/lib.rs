@@ -39,6 +39,9 @@ use althing_check::Model;
 #[doc(hidden)]
 pub use deprecated::*;
 
+/// The tests of symmetry in each check of these models: a sample, which keeps the quick profiles quick. `.ci/long` runs all.
+const SYMMETRY_TESTS: u64 = 4000;
+
 /// All models, in the order in which the command line lists them.
 pub fn all() -> Vec<Model> {
     vec![

@@ -1,6 +1,6 @@
 //! Limits on how often certain events may happen in a run.
 
-const MOST_BUDGETS: usize = 4;
+pub(crate) const MOST_BUDGETS: usize = 4;
 
 /// What is left of up to four budgets. They share one number, to keep states small.
 #[derive(

@@ -1,12 +1,8 @@
-//! Explores a cluster and reports which properties hold.
+//! The report of a check: which properties hold.
 
 use std::fmt;
-use std::time::Instant;
 
-use crate::limits::{Cut, Limits, Progress};
-use crate::search::{Exploration, search};
-use crate::space::Space;
-use crate::space::state::Action;
+use crate::limits::{Cut, Progress};
 use crate::trace::Trace;
 
 /// The result for a property.
@@ -16,11 +12,11 @@ pub enum Status {
     Holds,
     /// The `sometimes` property is true in some reachable state.
     Witnessed,
-    /// The invariant is false in some reachable state.
+    /// The invariant is false in some reachable state, or the property panics there.
     Violated,
     /// The `sometimes` property is true in no reachable state.
     Unwitnessed,
-    /// The search ended too early to tell.
+    /// The search ended too early to tell, or cannot be trusted because of another violation.
     Unknown,
 }
 
@@ -61,7 +57,8 @@ pub struct Report {
     pub symmetry: bool,
     /// Bytes used to remember states. 0 if the search does not say, like stateright's.
     pub table_bytes: u64,
-    /// The properties, in the order in which they were declared.
+    /// The properties, in the order in which they were declared. `Declaration` or `Symmetry` follows if it is
+    /// [violated](crate::Space::verify).
     pub properties: Vec<PropertyReport>,
     /// The [transitions](crate::Cluster::transitions) that no step took.
     pub transitions_uncovered: Vec<&'static str>,
@@ -118,76 +115,7 @@ impl fmt::Display for Report {
         if self.is_complete() && !self.transitions_uncovered.is_empty() {
             write!(f, "\ntransitions that never happened: {}", self.transitions_uncovered.join("; "))?;
         }
-        for property in &self.properties {
-            if let Some(trace) = &property.trace {
-                let steps = trace.lines.len();
-                let plural = if steps == 1 { "" } else { "s" };
-                let story = trace.story();
-                write!(f, "\n\n{} is violated after {steps} step{plural}:", property.name)?;
-                write!(f, "\n\n{}", story.trim_end())?;
-            }
-        }
-        Ok(())
-    }
-}
-
-impl Space {
-    /// Explores every reachable state and reports which properties hold. Counterexamples are as short
-    /// as possible. They are the same in every run, unless a limit ends the search early.
-    ///
-    /// # Panics
-    /// If a property or the environment panics.
-    pub fn check(&self, limits: &Limits) -> Report {
-        let start = Instant::now();
-        let report = self.report(search(self, limits), |_, actions| actions);
-        if !report.is_violated() || limits.threads() == 1 {
-            return report;
-        }
-        // With several threads, chance decides which of the shortest counterexamples is found. To
-        // report the same one every time, a single thread searches again from the beginning.
-        let anew = self.anew();
-        let left = limits.time.map(|limit| limit.saturating_sub(report.progress.elapsed));
-        let again = search(&anew, &Limits { threads: 1, time: left, watch: None, ..limits.clone() });
-        let progress = Progress { elapsed: start.elapsed(), ..report.progress };
-        match again.cut {
-            Some(Cut::Found) => {
-                let Report { properties, .. } = anew.report(again, |_, actions| actions);
-                Report { properties, progress, ..report }
-            }
-            _ => Report { progress, ..report },
-        }
-    }
-
-    /// Turns the result of a search into a report. `shorten` may shorten the counterexample for the
-    /// property with this index.
-    pub(crate) fn report(
-        &self,
-        exploration: Exploration<Action>,
-        shorten: impl Fn(usize, Vec<Action>) -> Vec<Action>,
-    ) -> Report {
-        let Exploration { progress, cut, found, table_bytes } = exploration;
-        let claims = self.claims().iter().zip(found).enumerate().filter(|(index, _)| self.asks(*index));
-        let properties = claims.map(|(index, (claim, way))| {
-            let is_witness = claim.is_witness();
-            let status = match (way.is_some(), is_witness) {
-                (true, true) => Status::Witnessed,
-                (true, false) => Status::Violated,
-                (false, _) if cut.is_some() => Status::Unknown,
-                (false, true) => Status::Unwitnessed,
-                (false, false) => Status::Holds,
-            };
-            let trace = way
-                .filter(|_| !is_witness)
-                .map(|actions| self.trace(&shorten(index, self.concrete(&actions)), claim.name));
-            PropertyReport { name: claim.name, is_witness, status, trace }
-        });
-        Report {
-            progress,
-            cut,
-            symmetry: self.settings.is_symmetric,
-            table_bytes,
-            properties: properties.collect(),
-            transitions_uncovered: self.uncovered(),
-        }
+        let mut traces = self.properties.iter().filter_map(|property| property.trace.as_ref());
+        traces.try_for_each(|trace| write!(f, "\n\n{trace}"))
     }
 }

@@ -1,5 +1,8 @@
 //! Names and kinds of properties.
 
+/// The index of the property `Contract`.
+pub(crate) const CONTRACT: usize = 0;
+
 /// A property by name: an invariant, or something that must be possible.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Claim {

@@ -1,6 +1,6 @@
 //! Declares a cluster: its nodes, what can go wrong, and what must hold.
 //!
-//! Start with [`Cluster::new`], add what you need, and end with [`Cluster::check`]:
+//! Start with [`Cluster::new`], add what you need, and end with [`Cluster::verify`]:
 //!
 //! ```no_run
 //! # use althing::{NodeId, NodeSet, raft::election::{Config, Election}};
@@ -10,7 +10,7 @@
 //!     .crashes(1)
 //!     .environment(|node, _| node.term().get() < 2)
 //!     .always("OneLeader", |view| view.nodes().filter(|(_, node)| node.is_leader()).count() <= 1)
-//!     .check(&Limits::default());
+//!     .verify(&Limits::default());
 //! ```
 //!
 //! # What can happen
@@ -30,7 +30,8 @@ use althing::node::{NodeId, NodeSet};
 use althing::observe::{History, Step};
 use althing::relabel::Relabel;
 
-use crate::budget::Budgets;
+use crate::budget::{Budgets, MOST_BUDGETS};
+use crate::calls::Calls;
 use crate::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
 use crate::goal::Liveness;
 use crate::host::Host;
@@ -45,6 +46,9 @@ pub use crate::settings::Network;
 /// A step's transition is one bit of a word.
 const MAX_TRANSITIONS: usize = u64::BITS as usize;
 
+/// The default of [`Cluster::symmetry_tests`]. So many take some seconds.
+const SYMMETRY_TESTS: u64 = 1_000_000;
+
 /// A cluster to check: nodes that all run the same machine, what may happen to them, and what must
 /// hold.
 ///
@@ -53,11 +57,14 @@ const MAX_TRANSITIONS: usize = u64::BITS as usize;
 /// | to | use |
 /// |---|---|
 /// | say what can happen | [`inputs`](Self::inputs), [`environment`](Self::environment), [`budgets`](Self::budgets), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
-/// | say what can go wrong | [`crashes`](Self::crashes), [`network`](Self::network), [`faults`](Self::faults) |
+/// | say what can go wrong | [`crashes`](Self::crashes), [`network`](Self::network), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
 /// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`recoverable`](Self::recoverable), [`live`](Self::live) |
 /// | have fewer states | [`symmetric`](Self::symmetric), [`dead`](Self::dead), [`notes`](Self::notes) |
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
-/// | explore it | [`check`](Self::check), [`world`](Self::world), [`into_space`](Self::into_space) |
+/// | explore it | [`verify`](Self::verify), [`world`](Self::world), [`into_space`](Self::into_space) |
+///
+/// The order of the calls does not matter, and each call that adds a property adds one more. Otherwise a second call of
+/// a method replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
 /// of your own and use `Cluster::<YourMachine, YourHistory>::new`. The default remembers nothing.
@@ -65,12 +72,17 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     pub(crate) configs: Vec<M::Config>,
     network: Network,
     faults: Faults,
+    copies: u8,
+    repeats_prologue: bool,
+    symmetry_tests: u64,
+    calls: Calls,
     pub(crate) inputs: Vec<M::Input>,
     /// Inputs that are given before anything else can happen.
     pub(crate) first: Vec<(NodeId, M::Input)>,
     /// What happens before the initial state.
     pub(crate) prologue: Vec<(NodeId, Event<M>)>,
     budgets: Budgets,
+    budget_count: usize,
     /// Which budget an event spends. `None` if the cluster has no budgets.
     pub(crate) spends: Option<Box<Spends<M>>>,
     /// Which budget a crash of a node spends.
@@ -97,12 +109,14 @@ type Dead<M> = dyn Fn(&<M as Machine>::Message, NodeId, &M) -> bool + Send + Syn
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A cluster with one node for each configuration, in order: the first is node 0.
     ///
-    /// One property is always checked: `Contract`. It is violated if a step
+    /// One property is always checked: `Contract`. It is violated if a step or a start
     ///
     /// - panics,
     /// - does something else when it is repeated in the same state,
     /// - sends a message to its own node, or to one that does not exist, or
     /// - leaves [`Machine::durable`] different from what was written to the disk.
+    ///
+    /// A check runs each of its first hundred distinct steps 40 times, later ones less often, and each at least twice.
     ///
     /// # Panics
     /// If there is no configuration, or more than [`MAX_NODES`].
@@ -126,10 +140,15 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             configs,
             network: Network::default(),
             faults: Faults::default(),
+            copies: 1,
+            repeats_prologue: false,
+            symmetry_tests: SYMMETRY_TESTS,
+            calls: Calls::default(),
             inputs: Vec::new(),
             first: Vec::new(),
             prologue: Vec::new(),
             budgets: Budgets::default(),
+            budget_count: 0,
             spends: None,
             crash_spends: |_| None,
             environment: Box::new(|_, _| true),
@@ -149,15 +168,33 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// How the network treats messages. The default is [`Network::Monotone`].
     #[must_use]
-    pub fn network(self, network: Network) -> Self {
+    pub fn network(mut self, network: Network) -> Self {
+        if network != self.network || !self.calls.has("network") {
+            self.calls.add("network");
+        }
         Self { network, ..self }
     }
 
-    /// How often each fault may happen in a run. The default is never.
+    /// How often each fault may happen in a run. The default is never. A 0 keeps what an earlier call of this method or of
+    /// [`crashes`](Self::crashes) has allowed.
     #[must_use]
-    pub fn faults(mut self, faults: Faults) -> Self {
-        self.host.is_late = faults.late_timers > 0;
-        Self { faults, ..self }
+    pub fn faults(mut self, mut faults: Faults) -> Self {
+        for ((name, old), (_, new)) in self.faults.named().into_iter().zip(faults.named()) {
+            if *new > 0 {
+                self.calls.set("faults", name, old, *new);
+            }
+        }
+        self.host.is_late = self.faults.late_timers > 0;
+        self
+    }
+
+    /// With [`Network::InFlight`], how many equal messages can be in flight, so that a message that is sent twice can
+    /// arrive twice. The default and the minimum is 1. The [caveats](crate::Findings::caveats) of a check say if it has
+    /// met this limit. With the default network, every message can arrive any number of times anyway.
+    #[must_use]
+    pub fn copies(mut self, copies: u8) -> Self {
+        self.calls.set("copies", "copies", &mut self.copies, copies.max(1));
+        self
     }
 
     /// How many crashes may happen in a run. A node can crash at any moment, also between two effects
@@ -168,10 +205,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// that never arrives. This matters to a [`History`]: of the effects after a step's last write it
     /// sees either all or none. A restart itself is never interrupted.
     ///
-    /// Exploring the cluster panics if a step has more than 256 points where it can crash.
+    /// A check fails if a step has more than 256 points where it can crash.
     #[must_use]
     pub fn crashes(mut self, crashes: u8) -> Self {
-        self.faults.crashes = crashes;
+        self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);
         self
     }
 
@@ -179,7 +216,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [`environment`](Self::environment) can forbid some.
     #[must_use]
     pub fn inputs(self, inputs: impl IntoIterator<Item = M::Input>) -> Self {
-        Self { inputs: inputs.into_iter().collect(), ..self }
+        Self { inputs: inputs.into_iter().collect(), ..self.called("inputs") }
     }
 
     /// Inputs that nodes receive before anything else can happen, one after another. Messages that they
@@ -187,7 +224,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// apply.
     #[must_use]
     pub fn first(self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
-        Self { first: inputs.into_iter().collect(), ..self }
+        Self { first: inputs.into_iter().collect(), ..self.called("first") }
     }
 
     /// What has happened before the initial state: these timers and inputs, one after another, without any fault. All
@@ -195,17 +232,23 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// interesting moment on, which the search would hardly reach otherwise. The environment and the budgets do not
     /// apply.
     ///
-    /// # Panics
-    /// The initial state panics if the messages never end.
+    /// The messages arrive in one fixed order, each of them once; see [`repeat_prologue`](Self::repeat_prologue). Its steps
+    /// are judged, but invariants of states apply only from its end. A check fails if the messages never end.
     #[must_use]
     pub fn prologue(self, events: impl IntoIterator<Item = (NodeId, Event<M>)>) -> Self {
-        Self { prologue: events.into_iter().collect(), ..self }
+        Self { prologue: events.into_iter().collect(), ..self.called("prologue") }
+    }
+
+    /// Leaves a copy of each message of the [prologue](Self::prologue) in the network, so that it can arrive again.
+    #[must_use]
+    pub fn repeat_prologue(self) -> Self {
+        Self { repeats_prologue: true, ..self }
     }
 
     /// Limits how often certain timers and inputs may happen in a run, counted over all nodes. There
     /// are up to four budgets. `spends` returns the index of the budget that an event uses up by one,
     /// or `None` if it is free. An event whose budget is empty cannot happen. [`Budgets::ENDLESS`]
-    /// never runs out.
+    /// never runs out. A check fails if an event spends a budget that does not exist.
     ///
     /// An event uses up its budget even if it changes nothing. Forbid such events in the
     /// [environment](Self::environment), or they lead to states that differ only in their budgets.
@@ -220,14 +263,16 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         budgets: impl IntoIterator<Item = u8>,
         spends: impl Fn(&Event<M>) -> Option<usize> + Send + Sync + 'static,
     ) -> Self {
-        Self { budgets: Budgets::new(budgets), spends: Some(Box::new(spends)), ..self }
+        let budgets: Vec<_> = budgets.into_iter().take(MOST_BUDGETS + 1).collect();
+        let (budget_count, budgets) = (budgets.len(), Budgets::new(budgets));
+        Self { budgets, budget_count, spends: Some(Box::new(spends)), ..self.called("budgets") }
     }
 
     /// Which of the [budgets](Self::budgets) a crash of this node uses up, if any. It counts towards
     /// the limit on all [crashes](Self::crashes) too. Use this if nodes have different roles.
     #[must_use]
     pub fn crashes_spend(self, crash_spends: fn(NodeId) -> Option<usize>) -> Self {
-        Self { crash_spends, ..self }
+        Self { crash_spends, ..self.called("crashes_spend") }
     }
 
     /// Lets the host acknowledge *writes behind*, which no sync follows in their step: those made with
@@ -244,14 +289,15 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Properties see a write when it reaches the disk: with its acknowledgement, before a sync, or in
     /// the crash that it survives. So [`Step::disk`](althing::observe::Step::disk),
     /// [`Step::sends`](althing::observe::Step::sends) and [`Cell::disk`](crate::cell::Cell::disk) show
-    /// only what is durable.
+    /// only what is durable. Writes that survive a crash between two steps appear in a step of their own, before the
+    /// restart: its cause is `Restart`, and `crashed` is set.
     #[must_use]
     pub fn acknowledges(
         mut self,
         by: impl Fn(&WriteOf<M>) -> Option<M::Input> + Send + Sync + 'static,
     ) -> Self {
         self.host.acknowledges = Box::new(by);
-        self
+        self.called("acknowledges")
     }
 
     /// Which timers may expire and which inputs may be given, depending on the state of the node. The
@@ -262,7 +308,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// lose some.
     #[must_use]
     pub fn environment(self, allows: impl Fn(&M, &Event<M>) -> bool + Send + Sync + 'static) -> Self {
-        Self { environment: Box::new(allows), ..self }
+        Self { environment: Box::new(allows), ..self.called("environment") }
     }
 
     /// Which messages can be dropped from the network, to have fewer states. The arguments are the
@@ -272,14 +318,14 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     #[must_use]
     pub fn dead(mut self, dead: impl Fn(&M::Message, NodeId, &M) -> bool + Send + Sync + 'static) -> Self {
         self.dead = Some(Box::new(dead));
-        self.property("DeadIsDead", Condition::DeadIsDead)
+        self.called("dead").property("DeadIsDead", Condition::DeadIsDead)
     }
 
     /// Which outputs are only notes for the host's log, such as `Refused`. A step that changes nothing
     /// and only emits notes is skipped. A [`History`] may not see it, so it must not depend on notes.
     #[must_use]
     pub fn notes(self, is_note: fn(&M::Output) -> bool) -> Self {
-        Self { is_note, ..self }
+        Self { is_note, ..self.called("notes") }
     }
 
     /// The names of the machine's transitions, and a function that says which of them a step is. The
@@ -298,7 +344,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             "a cluster has at most {MAX_TRANSITIONS} transitions, not {}",
             names.len()
         );
-        Self { transitions: names, label: Box::new(label), ..self }
+        Self { transitions: names, label: Box::new(label), ..self.called("transitions") }
     }
 
     /// How to print a machine in a report. The default is its `Debug` output.
@@ -311,7 +357,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     #[must_use]
     pub fn tamper(mut self, tamper: Tamper<M>) -> Self {
         self.host.tamper = tamper;
-        self
+        self.called("tamper")
     }
 
     /// An invariant: it must be true in every reachable state.
@@ -327,8 +373,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.property(name, Condition::Always(Box::new(holds)))
     }
 
-    /// An invariant of single nodes: after each step, it must be true of the node that took it. This is much
-    /// faster than [`always`](Self::always), which looks at all nodes together.
+    /// An invariant of single nodes: it must be true of each node at its start and after each of its steps. This is
+    /// much faster than [`always`](Self::always), which looks at all nodes together.
     #[must_use]
     pub fn each_node(
         self,
@@ -341,6 +387,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// An invariant of single steps: it must be true of every step of every node, restarts included.
     /// For example, [`Step::sends`] shows each message together with what was on the disk when it was
     /// sent.
+    ///
+    /// The first start looks like a restart whose `before` is its `after`. If that alone makes the property false, for
+    /// example because it expects a counter to grow, it is not applied there, and a caveat says so.
     #[must_use]
     pub fn each_step(
         self,
@@ -369,15 +418,19 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.property(name, Condition::Recoverable(recovery))
     }
 
-    /// Goals that every fair run must reach once faults have ended. [`check`](Self::check) ignores
-    /// them; use [`Space::check_liveness`](crate::Space::check_liveness).
+    /// Goals that every fair run must reach once faults have ended. [`verify`](Self::verify) only says that it
+    /// has not checked them; use [`Space::verify_liveness`](crate::Space::verify_liveness).
     #[must_use]
     pub fn live(self, liveness: Liveness<M>) -> Self {
-        Self { liveness: Some(liveness), ..self }
+        Self { liveness: Some(liveness), ..self.called("live") }
     }
 
     /// Treats states that differ only in the names of the nodes as one, so there are far fewer. This is
-    /// sound if neither the properties nor the environment name particular nodes.
+    /// sound if nothing singles out a node: not the machine, the inputs, the environment, the history, nor a property.
+    /// Nodes may still have different roles, if these come from their `Config`.
+    ///
+    /// A check tests this: it repeats each step and each verdict with renamed nodes. If one comes out differently, the
+    /// property `Symmetry` is violated and names it.
     ///
     /// # Panics
     /// If there are more than six nodes, which have too many permutations. Exploring the cluster panics
@@ -390,6 +443,14 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     {
         assert!(self.configs.len() <= MOST_ALIKE, "a symmetric cluster has at most {MOST_ALIKE} nodes");
         Self { renamer: Some(Renamer::new()), ..self }
+    }
+
+    /// The most tests of [symmetry](Self::symmetric) for each of steps, environment, history and properties. There is a
+    /// test for each renaming, so five nodes need 119 for each distinct step. Beyond the limit, an even sample is tested,
+    /// and a caveat says so. The default is a million; `u64::MAX` tests everything.
+    #[must_use]
+    pub fn symmetry_tests(self, limit: u64) -> Self {
+        Self { symmetry_tests: limit, ..self }
     }
 
     /// Writes the values in trace files as JSON, so that traces can be replayed. Without this they are
@@ -413,7 +474,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     #[must_use]
     pub fn timed(mut self, window: impl Fn(NodeId, &M::Timer) -> Window + Send + Sync + 'static) -> Self {
         self.host.windows = Some(Box::new(window));
-        self
+        self.called("timed")
     }
 
     /// The names of the nodes.
@@ -431,16 +492,31 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             nodes: self.configs.len(),
             network: self.network,
             faults: self.faults,
+            copies: if self.network == Network::InFlight { self.copies } else { 1 },
+            inputs: self.inputs.len(),
+            first: self.first.iter().map(|(node, _)| *node).collect(),
+            prologue: self.prologue.iter().map(|(node, _)| *node).collect(),
+            repeats_prologue: self.repeats_prologue,
+            has_environment: self.calls.has("environment"),
             budgets: self.budgets,
+            budget_count: self.budget_count,
             has_budgets: self.spends.is_some(),
             crash_spends: self.crash_spends,
             dead_is_dead: self.properties.iter().position(is_dead),
             is_timed: self.host.windows.is_some(),
             is_symmetric: self.renamer.is_some(),
+            symmetry_tests: self.symmetry_tests,
+            only: None,
+            replaced: self.calls.replaced().to_vec(),
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(Property::claim).collect(),
             goals: goals.map(|goal| (goal.name, goal.how)).collect(),
         }
+    }
+
+    fn called(mut self, method: &'static str) -> Self {
+        self.calls.add(method);
+        self
     }
 
     fn property(mut self, name: &'static str, condition: Condition<M, H>) -> Self {

@@ -61,6 +61,11 @@ impl<T: Hash + Eq, D: Default> Interner<T, D> {
         &self.values[id as usize].0
     }
 
+    /// The same, but `None` if there is no such value, or another thread is still adding it.
+    pub(crate) fn try_get(&self, id: u32) -> Option<&T> {
+        self.values.get(id as usize).map(|(value, _)| value)
+    }
+
     /// What was derived from the value with this number.
     pub(crate) fn derived(&self, id: u32) -> &D {
         &self.values[id as usize].1
@@ -112,6 +117,12 @@ impl<T: Default, const BLOCKS: usize> Places<T, BLOCKS> {
         let places = || (0..1 << block).map(|_| T::default()).collect();
         &self.blocks[block as usize].get_or_init(places)[number + 1 - (1 << block)]
     }
+
+    /// Every element that was used, and some others, each with its number.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &T)> {
+        let blocks = self.blocks.iter().enumerate();
+        blocks.flat_map(|(block, places)| ((1 << block) - 1..).zip(places.get().into_iter().flatten()))
+    }
 }
 
 /// Like [`Places`], for up to 2^32 large elements. Each has its own allocation.
@@ -127,6 +138,11 @@ impl<T: Default> Boxes<T> {
     #[inline]
     pub(crate) fn at(&self, number: u32) -> &T {
         self.0.at(number as usize).get_or_init(Box::default)
+    }
+
+    /// The elements that were used, each with its number.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &T)> {
+        self.0.iter().filter_map(|(number, place)| Some((number as u32, &**place.get()?)))
     }
 }
 

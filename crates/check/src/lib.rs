@@ -1,7 +1,7 @@
 //! A model checker for protocols written as state machines.
 //!
 //! You write what one node does, as a [`Machine`](althing::Machine). A [`Cluster`] says how many nodes
-//! there are, what may go wrong and what must hold. [`Cluster::check`] explores every reachable state:
+//! there are, what may go wrong and what must hold. [`Cluster::verify`] explores every reachable state:
 //! messages arrive in any order, twice or never, and nodes crash at any moment, even in the middle of a
 //! step. It runs your own `step`, not a separate model of it.
 //!
@@ -81,7 +81,7 @@
 //!     .crashes(2)
 //!     .always("OneLeader", move |view| view.machines().filter(is_leader).count() <= 1)
 //!     .sometimes("a leader", move |view| view.machines().any(|voter| is_leader(&voter)))
-//!     .check(&Limits::default());
+//!     .verify(&Limits::default());
 //! println!("{report}");
 //! assert!(report.is_ok());
 //! ```
@@ -97,8 +97,8 @@
 //! |---|---|
 //! | declare what can happen and what must hold | [`Cluster`], [`Recovery`], [`Liveness`] |
 //! | write a property | [`View`](property::View), [`Step`](althing::observe::Step), [`History`](althing::observe::History) |
-//! | explore every state | [`Cluster::check`], [`Limits`], [`Report`] |
-//! | explore more states than memory holds, and resume after a crash | [`Space::check_on_disk`] |
+//! | explore every state | [`Cluster::verify`], [`Limits`], [`Findings`], [`Report`] |
+//! | explore more states than memory holds, and resume after a crash | [`Space::verify_on_disk`] |
 //! | step through single states yourself | [`Cluster::world`], [`World`] |
 //! | test clusters that are too large to explore | [`walk`] |
 //! | save, draw and replay a counterexample | [`trace`] |
@@ -111,10 +111,13 @@
 pub mod audit;
 pub mod bounds;
 pub mod budget;
+mod calls;
 pub mod cell;
 pub mod check;
 mod claim;
 pub mod cluster;
+mod findings;
+mod flaw;
 pub mod goal;
 pub mod history;
 pub mod host;
@@ -123,8 +126,11 @@ mod interpreter;
 pub mod limits;
 pub mod liveness;
 pub mod model;
+mod panics;
 pub mod property;
 pub mod recover;
+mod released;
+mod scope;
 pub mod search;
 mod settings;
 mod shrink;
@@ -135,17 +141,21 @@ pub mod surroundings;
 pub mod time;
 pub mod trace;
 mod values;
+mod verify;
 pub mod walk;
+mod watch;
 mod world;
 
 pub use budget::Budgets;
 pub use check::{Report, Status};
 pub use claim::Claim;
 pub use cluster::Cluster;
+pub use findings::Findings;
 pub use goal::{Goal, How, Liveness};
 pub use limits::Limits;
 pub use model::Model;
 pub use recover::Recovery;
+pub use scope::Scope;
 pub use search::{Spill, SpillError};
 pub use settings::{Faults, MAX_NODES, Network};
 pub use space::Space;

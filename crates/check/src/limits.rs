@@ -14,22 +14,24 @@ pub(crate) const LOOK: Duration = Duration::from_millis(50);
 
 /// When to end a search early, and how many threads it may use.
 ///
-/// The default has no limits and uses all processors.
+/// The default uses all processors and the memory that is available, and has no other limit.
 #[derive(Clone, Default)]
 pub struct Limits {
     /// How many threads to use. 0 means one for each processor.
     pub threads: usize,
     /// End the search after this time.
     pub time: Option<Duration>,
-    /// End the search when the process uses this many bytes of memory. If it is set, a search also ends when the
-    /// system has nearly none left. It needs a system that [reports memory](memory_held).
+    /// End the search when the process uses this many bytes of memory. If it is `None`, the limit is eight ninths of
+    /// what the process can get. A search also ends when other programs leave nearly none. All this needs a system that
+    /// [reports memory](memory_held).
     pub memory: Option<u64>,
     /// End the search when this flag is set, for example by Ctrl-C.
     pub interrupt: Option<Arc<AtomicBool>>,
     /// End the search when the property with this name is violated or witnessed. If it is `None`, the
     /// search ends when any invariant is violated.
     pub until: Option<&'static str>,
-    /// Called with the progress from time to time.
+    /// Called with the progress from time to time. If it is `None`, a check of a cluster that takes more than two seconds
+    /// writes its progress to standard error. For silence, pass a function that does nothing.
     pub watch: Option<Arc<dyn Fn(&Progress) + Send + Sync>>,
 }
 
@@ -50,11 +52,16 @@ impl Limits {
             Some(Cut::Interrupt)
         } else if self.time.is_some_and(|limit| progress.elapsed >= limit) {
             Some(Cut::Time)
-        } else if self.memory.zip(progress.memory).is_some_and(|(limit, held)| held >= limit) {
+        } else if progress.memory.is_some_and(|held| self.is_out_of_memory(held, memory_available)) {
             Some(Cut::Memory)
         } else {
             None
         }
+    }
+
+    fn is_out_of_memory(&self, held: u64, available: impl FnOnce() -> Option<u64>) -> bool {
+        let reserve = held / if self.memory.is_some() { 16 } else { 8 };
+        self.memory.is_some_and(|limit| held >= limit) || available().is_some_and(|free| free < reserve)
     }
 }
 
@@ -94,7 +101,7 @@ pub enum Cut {
     Bounds,
     /// While liveness was checked, messages caused more messages for ever, so no time passed.
     Restless,
-    /// The search was [random](crate::Space::check_at_random), so it saw only some of the runs.
+    /// The search was [random](crate::Space::verify_at_random), so it saw only some of the runs.
     Sampled,
 }
 
@@ -158,6 +165,15 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn without_a_limit_a_search_ends_before_the_memory_does() {
+        let is_out =
+            |memory, held, free| Limits { memory, ..Limits::default() }.is_out_of_memory(held, || free);
+        assert!(is_out(None, 900, Some(100)) && !is_out(None, 800, Some(200)) && !is_out(None, 900, None));
+        assert!(!is_out(Some(950), 900, Some(100)), "a limit that was chosen may come closer");
+        assert!(is_out(Some(950), 950, None) && is_out(Some(950), 900, Some(10)));
+    }
 
     #[test]
     fn the_tightest_control_group_limits_the_memory() {

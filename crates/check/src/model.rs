@@ -84,7 +84,7 @@ pub struct Mutation<B, X, M: Machine> {
     pub expected: &'static str,
     /// The bounds within which it must.
     pub bounds: B,
-    /// Whether to look for the violation [at random](Space::check_at_random), because a complete search would take too
+    /// Whether to look for the violation [at random](Space::verify_at_random), because a complete search would take too
     /// long.
     pub at_random: bool,
 }
@@ -349,14 +349,14 @@ impl Mutant {
     /// [`BoundsError`] if its bounds contradict each other.
     pub fn check(&self, limits: &Limits) -> Result<Report, BoundsError> {
         if self.at_random {
-            return Ok(self.space()?.only(self.expected).check_at_random(WALKS, STEPS, limits));
+            return Ok(self.space()?.only(self.expected).verify_at_random(WALKS, STEPS, limits).into());
         }
         let limits = Limits { until: Some(self.expected), ..limits.clone() };
-        let report = self.space()?.only(self.expected).check(&limits);
+        let report = self.space()?.only(self.expected).verify(&limits);
         if report.is_violated() || report.cut.is_some() {
-            return Ok(report);
+            return Ok(report.into());
         }
-        Ok(self.space()?.check(&limits))
+        Ok(self.space()?.verify(&limits).into())
     }
 }
 

@@ -5,7 +5,6 @@
 //! reach its goal within some rounds, something in that state stops it or slows it down.
 
 use std::collections::VecDeque;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use althing::machine::{Event, Machine};
 use althing::node::{NodeId, NodeSet};
@@ -35,10 +34,9 @@ pub struct Recovery<M: Machine> {
 }
 
 impl<M: Machine> Recovery<M> {
-    /// Whether these nodes reach the goal. A panic counts as a failure.
+    /// Whether these nodes reach the goal.
     pub(crate) fn succeeds(&self, cells: Vec<Cell<M>>, host: &Host<M>) -> bool {
-        let run = Run { cells, host, answers: self.answers, flight: VecDeque::new() };
-        catch_unwind(AssertUnwindSafe(|| run.reaches(self))).unwrap_or(false)
+        Run { cells, host, answers: self.answers, flight: VecDeque::new() }.reaches(self)
     }
 }
 

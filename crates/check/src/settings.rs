@@ -24,7 +24,7 @@ pub enum Network {
     Monotone,
     /// A message is in flight until it arrives or is lost. [`Faults`] limits how many messages are
     /// lost or duplicated, and how often the network is cut. A message is not added if an equal one
-    /// is in flight.
+    /// is in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more.
     ///
     /// This has far more states than `Monotone`, and fewer behaviours. Its use is to check that
     /// the reductions of `Monotone` hide nothing.
@@ -55,6 +55,18 @@ impl Faults {
     /// faults led to them are the same state.
     pub const ENDLESS: u8 = u8::MAX;
 
+    /// Each fault by name, with how often it may happen.
+    pub(crate) fn named(&mut self) -> [(&'static str, &mut u8); 5] {
+        let Self { crashes, losses, duplicates, cuts, late_timers } = self;
+        [
+            ("crashes", crashes),
+            ("losses", losses),
+            ("duplicates", duplicates),
+            ("cuts", cuts),
+            ("late_timers", late_timers),
+        ]
+    }
+
     /// All of them in one number.
     pub(crate) fn bits(self) -> u64 {
         let Self { crashes, losses, duplicates, cuts, late_timers } = self;
@@ -79,7 +91,19 @@ pub(crate) struct Settings {
     pub(crate) nodes: usize,
     pub(crate) network: Network,
     pub(crate) faults: Faults,
+    /// How many equal messages can be in flight. 1 with [`Network::Monotone`].
+    pub(crate) copies: u8,
+    /// How many inputs the application may give.
+    pub(crate) inputs: usize,
+    /// The nodes that get the first inputs, and those of the events of the prologue.
+    pub(crate) first: Vec<NodeId>,
+    pub(crate) prologue: Vec<NodeId>,
+    /// Whether the messages of the prologue stay in the network.
+    pub(crate) repeats_prologue: bool,
+    pub(crate) has_environment: bool,
     pub(crate) budgets: Budgets,
+    /// How many budgets were declared.
+    pub(crate) budget_count: usize,
     /// Whether any event spends a budget.
     pub(crate) has_budgets: bool,
     /// Which budget a crash of a node spends.
@@ -90,6 +114,12 @@ pub(crate) struct Settings {
     pub(crate) is_timed: bool,
     /// Whether states that differ only in the names of the nodes count as one.
     pub(crate) is_symmetric: bool,
+    /// See [`Cluster::symmetry_tests`](crate::Cluster::symmetry_tests).
+    pub(crate) symmetry_tests: u64,
+    /// The name that was given to [`Space::only`](crate::Space::only).
+    pub(crate) only: Option<String>,
+    /// Calls that have replaced what an earlier one declared.
+    pub(crate) replaced: Vec<String>,
     pub(crate) transitions: Vec<&'static str>,
     pub(crate) claims: Vec<Claim>,
     /// What must be reached once faults have ended.

@@ -59,6 +59,11 @@ impl<M: Machine, H: History<M>> Values<M, H> {
         FixedState::default().hash_one((self.cells.len(), self.histories.len(), self.deeds.count(), stimuli))
     }
 
+    /// How many deeds there are.
+    pub(crate) fn deeds(&self) -> usize {
+        self.deeds.count()
+    }
+
     pub(crate) fn deed(&self, number: u32) -> &Deed<M> {
         &self.deeds[number as usize]
     }
@@ -93,8 +98,8 @@ impl<M: Machine, H: History<M>> Values<M, H> {
 /// Everything that can happen to a node, by number. The nodes take turns, 64 numbers each, so that a
 /// word of bits only has messages to one node.
 pub(crate) struct Stimuli<M: Machine> {
-    /// For each node, what can happen to it.
-    of_node: Vec<Interner<Stimulus<M>>>,
+    /// For each node, what can happen to it, and which [copy](crate::space::copies) of a message that is.
+    of_node: Vec<Interner<(Stimulus<M>, u8)>>,
 }
 
 impl<M: Machine> Stimuli<M> {
@@ -107,14 +112,19 @@ impl<M: Machine> Stimuli<M> {
     /// # Panics
     /// If its node does not exist.
     pub(crate) fn intern(&self, stimulus: Stimulus<M>) -> u32 {
+        self.intern_copy(stimulus, 0)
+    }
+
+    /// The number of a copy of a message. Copy 0 is the message itself.
+    pub(crate) fn intern_copy(&self, stimulus: Stimulus<M>, nth: u8) -> u32 {
         let (node, nodes) = (stimulus.node.get(), self.of_node.len() as u32);
-        let local = self.of_node[stimulus.node.index()].intern(stimulus);
+        let local = self.of_node[stimulus.node.index()].intern((stimulus, nth));
         (local / BITS * nodes + node) * BITS + local % BITS
     }
 
     /// The stimulus with this number.
     pub(crate) fn get(&self, number: u32) -> &Stimulus<M> {
         let (word, nodes) = (number / BITS, self.of_node.len() as u32);
-        self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS)
+        &self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS).0
     }
 }

@@ -7,8 +7,8 @@ use althing::machine::{Event, Machine};
 use althing::observe::History;
 
 use crate::cell::{Cell, Stimulus};
-use crate::check::Report;
 use crate::cluster::Cluster;
+use crate::findings::Findings;
 use crate::interpreter::Interpreter;
 use crate::limits::Limits;
 use crate::property::Scene;
@@ -27,12 +27,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         World::new(self)
     }
 
-    /// Explores every reachable state and reports which properties hold: see [`Space::check`].
-    ///
-    /// # Panics
-    /// If a property or the environment panics.
-    pub fn check(self, limits: &Limits) -> Report {
-        self.world().check(limits)
+    /// Explores every reachable state and reports which properties hold: see [`Space::verify`].
+    pub fn verify(self, limits: &Limits) -> Findings {
+        self.world().verify(limits)
     }
 }
 

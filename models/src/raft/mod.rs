@@ -176,7 +176,7 @@ pub fn cluster<R: Rules>(
             !(counts && matches!(message, Message::AppendReply { .. })) && is_dead(message, from, receiver)
         });
     }
-    Ok(bounds.surroundings().around_alike(cluster))
+    Ok(bounds.surroundings().around_alike(cluster).symmetry_tests(crate::SYMMETRY_TESTS))
 }
 
 fn validate(bounds: &Bounds) -> Result<(), BoundsError> {

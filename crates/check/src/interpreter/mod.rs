@@ -3,24 +3,31 @@
 //! Only this module, [`values`](crate::values) and what they call are compiled separately for each type
 //! of machine. Each question is asked only once, so this code need not be fast.
 
+mod contract;
+mod restarts;
+mod start;
 mod step;
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::sync::Arc;
+use std::sync::atomic::{self, AtomicBool};
 
 use althing::machine::{Event, Machine};
 use althing::node::{NodeId, NodeSet};
 use althing::observe::History;
 use althing::outbox::Op;
 use althing::relabel::Renaming;
+use parking_lot::Mutex;
 
 use crate::cell::{Cell, Renamer, Stimulus};
 use crate::cluster::Cluster;
 use crate::intern::Memo;
+use crate::panics::catch;
 use crate::property::{Condition, Scene, View};
 use crate::settings::{MAX_NODES, Settings};
-use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome};
+use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome, Started};
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
 use crate::trace::{self, Effect, Happening, Line};
@@ -32,12 +39,16 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) values: Values<M, H>,
     /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
+    /// See [`Behaviour::be_thorough`].
+    is_thorough: AtomicBool,
+    caveats: Mutex<BTreeSet<String>>,
 }
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(crate) fn new(cluster: Arc<Cluster<M, H>>) -> Self {
         let settings = cluster.settings();
-        Self { values: Values::new(settings.nodes), cluster, settings, recovers: Memo::new() }
+        let (values, is_thorough) = (Values::new(settings.nodes), AtomicBool::new(false));
+        Self { values, cluster, settings, recovers: Memo::new(), is_thorough, caveats: Mutex::default() }
     }
 
     pub(crate) fn settings(&self) -> &Settings {
@@ -66,18 +77,8 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         self.cluster.renamer.as_ref().expect("only symmetric clusters are renamed")
     }
 
-    fn holds(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
-        match &self.cluster.properties[property].condition {
-            // These are checked when a step is computed.
-            Condition::Contract | Condition::DeadIsDead => true,
-            Condition::Step(_) | Condition::Node(_) => true,
-            Condition::Always(holds) => holds(&View::new(&self.values, *nodes)),
-            Condition::Sometimes(happens) => happens(&Scene::new(&self.values, *nodes, network)),
-            Condition::Recoverable(recovery) => self.recovers.answer((property, nodes.cells), || {
-                let cells = View::new(&self.values, *nodes).cells().cloned().collect();
-                recovery.succeeds(cells, &self.cluster.host)
-            }),
-        }
+    fn describe_machine(&self, machine: &M) -> String {
+        catch(|| (self.cluster.describe)(machine)).unwrap_or_else(|panic| format!("(describe {panic})"))
     }
 }
 
@@ -90,15 +91,16 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         self.values.census()
     }
 
-    fn start(&self) -> (Nodes, Messages) {
-        let (mut cells, mut sent) = (Vec::new(), Vec::new());
-        for (number, config) in (0..).zip(&self.cluster.configs) {
-            let node = NodeId::new(number).unwrap_or_default();
-            let (cell, ops) = self.cluster.host.start(node, config.clone(), M::Durable::default());
-            sent.extend(self.sent_by(node, &ops));
-            cells.push(cell);
-        }
-        (self.intern(cells, H::default()), sent.into_iter().collect())
+    fn be_thorough(&self) {
+        self.is_thorough.store(true, atomic::Ordering::Relaxed);
+    }
+
+    fn caveats(&self) -> Vec<String> {
+        self.caveats.lock().iter().cloned().collect()
+    }
+
+    fn start(&self) -> Result<Started, String> {
+        self.start_all()
     }
 
     fn prologue(&self) -> Vec<u32> {
@@ -124,6 +126,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn restarts(&self, cell: u32) -> Box<[Outcome]> {
         self.compute_restarts(cell)
+    }
+
+    fn has_timers(&self, cell: u32) -> bool {
+        !self.values.cells.get(cell).timers.is_empty()
     }
 
     fn offers(&self, cell: u32) -> Offers {
@@ -152,8 +158,21 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn observe(&self, history: u32, deed: u32) -> u32 {
         let before = self.values.histories.get(history);
         let mut after = before.clone();
+        self.observe_survival(self.values.deed(deed), &mut after);
         self.values.each_step(self.values.deed(deed), |step| after.observe(step));
         if after == *before { history } else { self.values.histories.intern(after) }
+    }
+
+    fn counts(&self) -> (usize, usize) {
+        (self.values.cells.len(), self.values.histories.len())
+    }
+
+    fn owner(&self, cell: u32) -> Option<NodeId> {
+        self.values.cells.try_get(cell).map(|cell| cell.node)
+    }
+
+    fn copy(&self, message: u32, nth: u8) -> u32 {
+        self.values.stimuli.intern_copy(self.values.stimuli.get(message).clone(), nth)
     }
 
     fn sender(&self, stimulus: u32) -> Option<NodeId> {
@@ -183,18 +202,18 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         }
     }
 
-    fn violated(&self, nodes: &Nodes, asked: u64) -> u64 {
-        let none = Messages::default();
-        let properties = self.cluster.properties.iter().enumerate();
-        let violated = properties.filter(|(i, property)| {
-            let is_witness = matches!(property.condition, Condition::Sometimes(_));
-            asked >> i & 1 == 1 && !is_witness && !self.holds(*i, nodes, &none)
-        });
-        violated.fold(0, |violated, (i, _)| violated | 1 << i)
-    }
-
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
-        self.holds(property, nodes, network)
+        match &self.cluster.properties[property].condition {
+            // These are checked when a step is computed.
+            Condition::Contract | Condition::DeadIsDead => true,
+            Condition::Step(_) | Condition::Node(_) => true,
+            Condition::Always(holds) => holds(&View::new(&self.values, *nodes)),
+            Condition::Sometimes(happens) => happens(&Scene::new(&self.values, *nodes, network)),
+            Condition::Recoverable(recovery) => self.recovers.answer((property, nodes.cells), || {
+                let cells = View::new(&self.values, *nodes).cells().cloned().collect();
+                recovery.succeeds(cells, &self.cluster.host)
+            }),
+        }
     }
 
     fn rename_cell(&self, cell: u32, renaming: &Renaming) -> u32 {
@@ -234,12 +253,13 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         self.timers(self.values.cells.get(deed.before).node, armed)
     }
 
+    fn may_be_down(&self, node: NodeId) -> bool {
+        self.cluster.liveness.as_ref().is_some_and(|liveness| (liveness.may_be_down)(node))
+    }
+
     fn may_be_first(&self, cells: &[u32], up: NodeSet, node: NodeId) -> bool {
-        self.cluster.liveness.as_ref().is_some_and(|liveness| {
-            let all = NodeSet::first(self.settings.nodes as u8);
-            let mut down = all.iter().filter(|node| !up.contains(*node));
-            down.all(liveness.may_be_down) && (liveness.may_be_first)(&self.running(cells, up), node)
-        })
+        let liveness = self.cluster.liveness.as_ref();
+        liveness.is_some_and(|liveness| (liveness.may_be_first)(&self.running(cells, up), node))
     }
 
     fn has_reached(&self, goal: usize, cells: &[u32], up: NodeSet) -> bool {
@@ -268,13 +288,12 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn describe(&self, cell: u32) -> String {
-        (self.cluster.describe)(&self.values.cells.get(cell).machine)
+        self.describe_machine(&self.values.cells.get(cell).machine)
     }
 
-    #[cfg(feature = "stateright")]
     fn describe_fully(&self, cell: u32) -> String {
         let cell = self.values.cells.get(cell);
-        let mut words = format!("{}: {}", cell.node, (self.cluster.describe)(&cell.machine));
+        let mut words = format!("{}: {}", cell.node, self.describe_machine(&cell.machine));
         let armed: Vec<_> = cell.timers.iter().map(|timer| format!("{timer:?}")).collect();
         words += &format!(" [disk {:?}; timers {}]", cell.disk, armed.join(", "));
         if !cell.clocks.is_empty() {
@@ -287,7 +306,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         words
     }
 
-    #[cfg(feature = "stateright")]
+    fn debug(&self, cell: u32) -> String {
+        format!("{:?}", self.values.cells.get(cell))
+    }
+
     fn describe_history(&self, history: u32) -> String {
         format!("{:?}", self.values.histories.get(history))
     }

@@ -1,6 +1,6 @@
 //! Computes what a step of one node does. The rest of the cluster does not matter to it.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::borrow::Cow;
 use std::sync::OnceLock;
 
 use althing::machine::{Event, Machine};
@@ -9,14 +9,14 @@ use althing::observe::History;
 use althing::outbox::Op;
 
 use crate::cell::{Cell, Stimulus};
+use crate::claim::CONTRACT;
 use crate::interpreter::Interpreter;
+use crate::panics::catch;
 use crate::property::Condition;
 use crate::settings::Network;
-use crate::space::behaviour::Outcome;
+use crate::space::behaviour::{Causes, Outcome};
+use crate::space::copies::repeats;
 use crate::values::Deed;
-
-/// The bit of the property `Contract`.
-const CONTRACT: u64 = 1;
 
 /// A step whose operations have not been performed yet.
 struct Made<M: Machine> {
@@ -32,42 +32,62 @@ struct Made<M: Machine> {
     ops: Vec<Op<M>>,
 }
 
+/// A step that has not been judged yet.
+struct Performed<M: Machine> {
+    deed: Deed<M>,
+    /// The messages that were sent, as stimuli.
+    sends: Vec<u32>,
+    /// How it violates `Contract`, if it does.
+    breach: Option<String>,
+}
+
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn compute_step(&self, before: u32, stimulus: u32) -> Outcome {
-        // Run the step twice. Its outcome is reused, so it must always be the same.
-        let make = || catch_unwind(AssertUnwindSafe(|| self.make(before, stimulus)));
-        match (make(), make()) {
-            (Ok(once), Ok(twice)) if once.cell == twice.cell && once.ops == twice.ops => self.perform(once),
-            (Ok(_) | Err(_), _) => self.breach(before, Some(stimulus)),
+        match self.make(before, stimulus) {
+            Ok(made) => {
+                let breach =
+                    |panic| self.breach(before, Some(stimulus), format!("performing the step {panic}"));
+                catch(|| self.perform(made)).map_or_else(breach, |performed| self.outcome(performed))
+            }
+            Err(cause) => self.breach(before, Some(stimulus), cause),
         }
     }
 
-    fn make(&self, before: u32, stimulus: u32) -> Made<M> {
-        let mut cell = self.values.cells.get(before).clone();
-        let event = &self.values.stimuli.get(stimulus).event;
-        let durable = self.cluster.host.acknowledge(&mut cell, event);
-        let durable = durable.into_iter().map(Op::Write).collect();
-        let ops = self.cluster.host.step(&mut cell, event.clone());
-        Made { before, stimulus: Some(stimulus), cell, durable, ops }
+    fn make(&self, before: u32, stimulus: u32) -> Result<Made<M>, String> {
+        let (host, event) = (&self.cluster.host, &self.values.stimuli.get(stimulus).event);
+        let (mut cell, mut durable) = (Cow::Borrowed(self.values.cells.get(before)), Vec::new());
+        if !cell.behind.is_empty() {
+            durable.extend(host.acknowledge(cell.to_mut(), event).into_iter().map(Op::Write));
+        }
+        let step = || {
+            let mut cell = Cell::clone(&cell);
+            let ops = host.step(&mut cell, event.clone());
+            (cell, ops)
+        };
+        let (cell, ops) = self.repeated(&step).map_err(|cause| format!("the step {cause}"))?;
+        Ok(Made { before, stimulus: Some(stimulus), cell, durable, ops })
     }
 
-    fn perform(&self, made: Made<M>) -> Outcome {
+    fn perform(&self, made: Made<M>) -> Performed<M> {
         let Made { before, stimulus, mut cell, durable, ops } = made;
         let seen = self.cluster.host.perform(&mut cell, &ops);
         let seen = match durable.is_empty() {
             true => seen,
             false => Some([durable, seen.unwrap_or_else(|| ops.clone())].concat()),
         };
-        let violated = self.broken_contract(&cell, &ops);
+        let breach = self.broken_contract(&cell, &ops);
         let sends = self.sent_by(cell.node, &ops);
         let after = self.values.cells.intern(cell);
         let deed = Deed { before, stimulus, after, performed: ops, seen, crashed: None };
-        self.outcome(deed, sends, violated)
+        Performed { deed, sends, breach }
     }
 
     /// The outcomes if the node crashes in the middle of a step.
     pub(super) fn compute_crashes(&self, before: u32, stimulus: u32) -> Box<[Outcome]> {
-        let made = self.make(before, stimulus);
+        let made = match self.make(before, stimulus) {
+            Ok(made) => made,
+            Err(cause) => return Box::new([self.breach(before, Some(stimulus), cause)]),
+        };
         self.crash_points(&made).into_iter().map(|(k, kept)| self.crash(&made, k, kept)).collect()
     }
 
@@ -103,58 +123,77 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// The node performs the first `count` operations and crashes. `kept` of its writes behind reach
     /// the disk, and it restarts.
     fn crash(&self, made: &Made<M>, count: usize, kept: usize) -> Outcome {
-        let crash = AssertUnwindSafe(|| self.compute_crash(made, &made.ops[..count], kept));
-        catch_unwind(crash).unwrap_or_else(|_| self.breach(made.before, made.stimulus))
+        let crashed = catch(|| self.compute_crash(made, &made.ops[..count], kept));
+        match crashed.and_then(|restarted| restarted) {
+            Ok(performed) => self.outcome(performed),
+            Err(cause) => self.breach(made.before, made.stimulus, format!("the restart {cause}")),
+        }
     }
 
-    fn compute_crash(&self, made: &Made<M>, ops: &[Op<M>], kept: usize) -> Outcome {
+    fn compute_crash(&self, made: &Made<M>, ops: &[Op<M>], kept: usize) -> Result<Performed<M>, String> {
         let host = &self.cluster.host;
         let mut cell = made.cell.clone();
         let mut performed = made.durable.clone();
         performed.extend(host.perform(&mut cell, ops).unwrap_or_else(|| ops.to_vec()));
         performed.extend(cell.keep(kept).into_iter().map(Op::Write));
-        let (after, restart) = host.start(cell.node, cell.config, cell.disk);
-        let violated = self.broken_contract(&after, &restart);
+        let (after, restart) =
+            self.repeated(&|| host.start(cell.node, cell.config.clone(), cell.disk.clone()))?;
+        let breach = self.broken_contract(&after, &restart);
         let mut sends = self.sent_by(cell.node, &performed);
         sends.extend(self.sent_by(cell.node, &restart));
         let after = self.values.cells.intern(after);
         let crashed = Some((cell.machine, restart));
         let (before, stimulus) = (made.before, made.stimulus);
-        self.outcome(Deed { before, stimulus, after, performed, seen: None, crashed }, sends, violated)
+        Ok(Performed {
+            deed: Deed { before, stimulus, after, performed, seen: None, crashed },
+            sends,
+            breach,
+        })
     }
 
     /// The step panicked, or did something else when it was repeated. Nothing happens except that the
-    /// contract is violated.
-    fn breach(&self, before: u32, stimulus: Option<u32>) -> Outcome {
+    /// contract is violated. The other properties don't see it, because it is not a step of the machine.
+    fn breach(&self, before: u32, stimulus: Option<u32>, cause: String) -> Outcome {
         let deed = Deed { before, stimulus, after: before, performed: Vec::new(), seen: None, crashed: None };
+        let mut causes = Causes::default();
+        causes.add(CONTRACT, Some(cause));
         // Its operations are unknown, so it can't be interrupted.
-        Outcome { crashes: OnceLock::from(Box::default()), ..self.outcome(deed, Vec::new(), CONTRACT) }
+        Outcome { crashes: OnceLock::from(Box::default()), ..self.store(deed, &[], causes, 0) }
     }
 
-    /// Stores a deed, and checks the properties of single steps.
-    fn outcome(&self, deed: Deed<M>, sends: Vec<u32>, mut violated: u64) -> Outcome {
-        let mut transitions = 0;
+    /// Checks the properties of single steps.
+    fn outcome(&self, Performed { deed, sends, breach }: Performed<M>) -> Outcome {
+        let (mut causes, mut transitions) = (Causes::default(), 0);
+        if breach.is_some() {
+            causes.add(CONTRACT, breach);
+        }
+        self.judge_survival(&deed, &mut causes);
         self.values.each_step(&deed, |step| {
-            for (i, property) in self.cluster.properties.iter().enumerate() {
-                // A property may step the machine further, and that may panic.
-                if let Condition::Step(holds) = &property.condition
-                    && !catch_unwind(AssertUnwindSafe(|| holds(step))).unwrap_or(false)
-                {
-                    violated |= 1 << i;
+            for (index, property) in self.cluster.properties.iter().enumerate() {
+                if let Condition::Step(holds) = &property.condition {
+                    causes.judge(index, catch(|| holds(step)));
                 }
             }
             let taken = (self.cluster.label)(step);
             let place = self.cluster.transitions.iter().position(|name| *name == taken);
             transitions |= place.map_or(0, |place| 1 << place);
         });
-        let after = self.values.cells.get(deed.after);
-        for (i, property) in self.cluster.properties.iter().enumerate() {
-            if let Condition::Node(holds) = &property.condition
-                && !catch_unwind(AssertUnwindSafe(|| holds(after))).unwrap_or(false)
-            {
-                violated |= 1 << i;
+        // A node that has not changed was judged when it became like this.
+        if deed.after != deed.before {
+            self.judge_node(self.values.cells.get(deed.after), &mut causes);
+        }
+        self.store(deed, &sends, causes, transitions)
+    }
+
+    pub(super) fn judge_node(&self, cell: &Cell<M>, causes: &mut Causes) {
+        for (index, property) in self.cluster.properties.iter().enumerate() {
+            if let Condition::Node(holds) = &property.condition {
+                causes.judge(index, catch(|| holds(cell)));
             }
         }
+    }
+
+    fn store(&self, deed: Deed<M>, sends: &[u32], causes: Causes, transitions: u64) -> Outcome {
         let is_silent = deed.performed.iter().all(|op| match op {
             Op::Output(output) => (self.cluster.is_note)(output),
             Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
@@ -165,21 +204,13 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             stimulus: deed.stimulus,
             after: deed.after,
             is_quiet: deed.before == deed.after && is_silent && deed.crashed.is_none(),
-            sends: sends.into_iter().collect(),
-            violated,
+            sends: sends.iter().copied().collect(),
+            repeats: repeats(sends),
+            causes,
             transitions,
             deed: self.values.add(deed),
             crashes: OnceLock::new(),
         }
-    }
-
-    /// See [`Cluster::new`](crate::Cluster::new).
-    fn broken_contract(&self, after: &Cell<M>, ops: &[Op<M>]) -> u64 {
-        let foreign = ops.iter().any(|op| match op {
-            Op::Send { to, .. } => *to == after.node || to.index() >= self.settings.nodes,
-            Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => false,
-        });
-        if foreign || after.machine.durable() != after.disk_at_last() { CONTRACT } else { 0 }
     }
 
     /// The messages among these operations of a node, as stimuli of their receivers.

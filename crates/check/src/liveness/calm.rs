@@ -12,7 +12,7 @@
 //! | when faults end, every timer has just been armed | a timer that was armed long before |
 //! | durations are whole ticks | two timers that are due at nearly the same time; if they are due at the same tick, either can be first |
 //! | one node is first from then on, and all others are equally slow | another node that becomes first later |
-//! | equal messages in flight to a node are one message | a message that arrives twice |
+//! | equal messages in flight to a node are one message, unless [`copies`](crate::Cluster::copies) allows more | a message that arrives twice |
 //! | messages end at some point | what timers do while nodes keep answering each other; in that case no goal counts as reached |
 //! | the application gives no inputs | inputs |
 //! | at most one node is down, from then on | two nodes that are down; one that comes back |
@@ -23,7 +23,7 @@
 use althing::node::{NodeId, NodeSet};
 use smallvec::SmallVec;
 
-use crate::settings::MAX_NODES;
+use crate::settings::{Faults, MAX_NODES, Network};
 use crate::space::Space;
 use crate::space::behaviour::CalmCell;
 use crate::space::state::State;
@@ -38,34 +38,88 @@ pub(super) struct Calm {
     ages: SmallVec<[u8; 16]>,
     /// The messages in flight, by number, in ascending order.
     flight: SmallVec<[u32; 6]>,
-    /// The node that is first: its timers may be shorter.
-    first: NodeId,
+    /// The node that is first: its timers may be shorter. It is chosen when the messages from before have arrived.
+    first: Option<NodeId>,
     /// The nodes that run. The others are down for good.
     pub(super) up: NodeSet,
+}
+
+/// What is left of a state when faults end.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct End {
+    pub(super) cells: [u32; MAX_NODES],
+    /// The messages that will arrive, in ascending order.
+    flight: SmallVec<[u32; 6]>,
+}
+
+impl End {
+    pub(super) fn without_messages(cells: [u32; MAX_NODES]) -> Self {
+        Self { cells, flight: SmallVec::new() }
+    }
+}
+
+impl Calm {
+    pub(super) fn has_first(&self) -> bool {
+        self.first.is_some()
+    }
+
+    /// Where faults have ended, if this is a state right after that.
+    pub(super) fn end(&self) -> End {
+        End { cells: self.cells, flight: self.flight.clone() }
+    }
 }
 
 /// The number of a stimulus, or [`TICK`].
 pub(super) type Happens = u32;
 
-/// A tick of time passes.
+/// No node takes a step: a tick of time passes, the node that is first is chosen, or a message reaches a node that is down.
 pub(super) const TICK: Happens = u32::MAX;
 
 impl Space {
-    /// The states right after faults end in these cells: no message is in flight, every timer has just
-    /// been armed, any node that may be first is, and one node may be down.
-    pub(super) fn calm(&self, cells: [u32; MAX_NODES]) -> impl Iterator<Item = Calm> {
-        self.up(cells).into_iter().map(move |(up, first)| {
-            let ages = up.iter().flat_map(|node| self.timers(&cells, up, node)).map(|_| 0).collect();
-            Calm { cells, ages, flight: SmallVec::new(), first, up }
+    /// Whether the messages in flight arrive when faults end, because the network cannot lose them all.
+    pub(super) fn keeps_messages(&self) -> bool {
+        self.settings.network == Network::InFlight && self.settings.faults.losses != Faults::ENDLESS
+    }
+
+    pub(super) fn end_in(&self, state: &State) -> End {
+        let mut end = End::without_messages(*self.cells(state));
+        if self.keeps_messages() {
+            end.flight = state.network.iter().map(|message| self.copy(message, 0)).collect();
+            end.flight.sort_unstable();
+        }
+        end
+    }
+
+    /// A symmetric cluster keeps no messages, so only the cells are renamed.
+    pub(super) fn represented_end(&self, end: End) -> End {
+        End { cells: self.cells_represented(end.cells), ..end }
+    }
+
+    /// The states right after faults end: every timer has just been armed, and one node may be down. If no message is in
+    /// flight, any node that may be first is.
+    pub(super) fn calm(&self, end: &End) -> impl Iterator<Item = Calm> {
+        let End { cells, flight } = end;
+        let choices: Vec<_> = match flight.is_empty() {
+            true => self.up(*cells).into_iter().map(|(up, first)| (up, Some(first))).collect(),
+            false => self.up_sets().map(|up| (up, None)).collect(),
+        };
+        choices.into_iter().map(move |(up, first)| {
+            let ages = up.iter().flat_map(|node| self.timers(cells, up, node)).map(|_| 0).collect();
+            Calm { cells: *cells, ages, flight: flight.clone(), first, up }
         })
     }
 
-    /// Which nodes may run after faults have ended, and which of them may be first.
-    fn up(&self, cells: [u32; MAX_NODES]) -> Vec<(NodeSet, NodeId)> {
+    /// Which nodes may run after faults have ended.
+    fn up_sets(&self) -> impl Iterator<Item = NodeSet> {
         let all = self.nodes();
-        let sets = std::iter::once(all).chain(all.iter().map(|down| all.without(down)));
-        let first = |up: NodeSet| up.iter().map(move |first| (up, first));
-        sets.flat_map(first).filter(|(up, first)| self.behaviour.may_be_first(&cells, *up, *first)).collect()
+        let down = all.iter().filter(|node| self.behaviour.may_be_down(*node));
+        std::iter::once(all).chain(down.map(move |down| all.without(down))).filter(|up| !up.is_empty())
+    }
+
+    /// The same, each with a node that may be first.
+    pub(super) fn up(&self, cells: [u32; MAX_NODES]) -> Vec<(NodeSet, NodeId)> {
+        let choices = self.up_sets().flat_map(|up| up.iter().map(move |first| (up, first)));
+        choices.filter(|(up, first)| self.behaviour.may_be_first(&cells, *up, *first)).collect()
     }
 
     pub(super) fn calm_cell(&self, cell: u32) -> &CalmCell {
@@ -88,19 +142,26 @@ impl Space {
         if self.is_beyond(state) {
             return;
         }
+        if state.first.is_none() && state.flight.is_empty() {
+            let may =
+                state.up.iter().filter(|first| self.behaviour.may_be_first(&state.cells, state.up, *first));
+            return next.extend(may.map(|first| (TICK, Calm { first: Some(first), ..state.clone() })));
+        }
         for (place, message) in state.flight.iter().enumerate() {
             let mut rest = state.clone();
             rest.flight.remove(place);
-            next.push((*message, self.after(rest, *message)));
+            let is_heard = state.up.contains(self.node_of(*message));
+            next.push(if is_heard { (*message, self.after(rest, *message)) } else { (TICK, rest) });
         }
         for stimulus in state.up.iter().filter_map(|node| self.offers(state.cells[node.index()]).due) {
             next.push((stimulus, self.after(state.clone(), stimulus)));
         }
+        let Some(first) = state.first else { return };
         let mut ages = state.ages.iter();
         for node in state.up {
             let timers = self.timers(&state.cells, state.up, node);
             for ((timer, [if_first, if_not]), age) in timers.iter().zip(&mut ages) {
-                if age >= if node == state.first { if_first } else { if_not } {
+                if age >= if node == first { if_first } else { if_not } {
                     next.push((*timer, self.after(state.clone(), *timer)));
                 }
             }
@@ -132,8 +193,10 @@ impl Space {
         others.extend_from_slice(&state.ages[start + old.len()..]);
         state.ages = others;
         state.cells[node.index()] = outcome.after;
-        for sent in outcome.sends.iter().filter(|sent| state.up.contains(self.node_of(*sent))) {
-            if let Err(place) = state.flight.binary_search(&sent) {
+        let sends = outcome.sends.iter().chain(outcome.repeats.iter().copied());
+        for sent in sends.filter(|sent| state.up.contains(self.node_of(*sent))) {
+            let place = state.flight.partition_point(|other| *other < sent);
+            if state.flight.get(place + usize::from(self.settings.copies) - 1) != Some(&sent) {
                 state.flight.insert(place, sent);
             }
         }

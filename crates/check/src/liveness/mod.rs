@@ -1,303 +1,229 @@
 //! Liveness: what must happen once faults have ended. [`Cluster::live`](crate::Cluster::live) declares
-//! the goals, and [`Space::check_liveness`] checks them.
+//! the goals, and [`Space::verify_liveness`] checks them.
 //!
 //! 1. The cluster is explored with all its faults, as for safety.
-//! 2. From every combination of node states that was found, it runs on without faults. Messages in
-//!    flight are lost. From then on messages are faster than timers, and all clocks run at the same
-//!    speed (see `calm.rs`). Everything that can happen then, in every order, is a finite graph.
+//! 2. From every state that was found, it runs on without faults. Messages are faster than timers from then on,
+//!    and all clocks run at the same speed (see `calm.rs`). Everything that can happen then, in every order, is a
+//!    finite graph.
 //! 3. In this graph, no fair endless run may miss a goal (see `runs.rs`). A run that does is a *lasso*:
 //!    some first steps, and then a cycle.
 //!
-//! Losing the messages in flight is no restriction: if an old message arrives later, then faults end
-//! later. It is only assumed that one day the last old message is gone.
+//! If the network can lose any number of messages, those in flight are lost when faults end. That is no restriction: if
+//! an old message arrives later, then faults end later. It is only assumed that one day the last old message is gone.
+//! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`](crate::Network::InFlight),
+//! the messages in flight arrive.
 
 mod calm;
+mod commutes;
+mod report;
 mod runs;
+mod story;
 
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
 use althing::node::{NodeId, NodeSet};
+use parking_lot::Mutex;
 use rustc_hash::FxBuildHasher;
 
 use crate::check::Status;
-use crate::claim::Claim;
+use crate::claim::CONTRACT;
+use crate::findings::Findings;
+use crate::flaw::Flaw;
 use crate::goal::How;
 use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
-use crate::search::{Graph, Successors, search};
-use crate::settings::MAX_NODES;
+use crate::panics::catch;
 use crate::space::Space;
-use crate::space::state::{Action, State};
-use crate::trace::Trace;
-use calm::{Calm, Happens, TICK};
+use crate::space::commutes::Tester;
+use crate::space::state::{Nodes, State};
+use crate::watch::Watcher;
+use calm::{Calm, End, Happens, TICK};
+pub use report::{GoalReport, LivenessReport};
 use runs::{Lasso, Runs};
 
-/// How many rounds of a cycle it may take until the state repeats. Some things grow at first, such as
-/// the set of messages ever sent.
-const ROUNDS: usize = 8;
-
-/// The result of checking liveness.
-#[derive(Clone, Debug)]
-pub struct LivenessReport {
-    /// How far the exploration with faults got.
-    pub explored: Progress,
-    /// In how many combinations of node states faults ended.
-    pub ends: usize,
-    /// How many states were explored after faults had ended.
-    pub states: usize,
-    /// How many steps there are between those states.
-    pub steps: usize,
-    /// Why it ended early. `None` if everything was explored.
-    pub cut: Option<Cut>,
-    /// The time that it took.
-    pub elapsed: Duration,
-    /// The results for the goals, in the order in which they were declared.
-    pub goals: Vec<GoalReport>,
-}
-
-/// The result for one goal.
-#[derive(Clone, Debug)]
-pub struct GoalReport {
-    /// The name of the goal.
-    pub name: &'static str,
-    /// [`Status::Holds`] if every fair run reaches it.
-    pub status: Status,
-    /// In how many states the goal is not reached yet. If there are none, the result shows nothing.
-    pub missing: usize,
-    /// A run that misses the goal, if there is one. It ends in a cycle, or in a state where nothing can
-    /// happen. `None` also if a limit was reached before the run was reconstructed.
-    pub trace: Option<Trace>,
-}
-
-impl LivenessReport {
-    /// Whether everything was explored and every goal is reached. A goal that was true in all states
-    /// from the beginning does not count, because that shows nothing.
-    pub fn is_ok(&self) -> bool {
-        let good = |goal: &GoalReport| goal.status == Status::Holds && goal.missing > 0;
-        self.cut.is_none() && self.goals.iter().all(good)
-    }
-}
+/// A run that misses a goal, or one to a state where the goal panics, with that panic.
+type Miss = (Lasso<Happens>, Option<String>);
 
 impl Space {
     /// Explores every reachable state, lets faults end in each of them, and reports which goals of
     /// [`Cluster::live`](crate::Cluster::live) every fair run reaches from there. Without goals, the
-    /// report is empty.
+    /// report is empty and not ok. It checks no invariant but `Contract`.
     ///
     /// It uses a single thread, whatever the limits say. Once faults have ended, timers expire even if
     /// the environment forbids it. So a run that misses a goal may only be possible in a cluster with a
     /// more generous environment.
-    ///
-    /// # Panics
-    /// If the environment or a goal panics.
-    pub fn check_liveness(&self, limits: &Limits) -> LivenessReport {
+    pub fn verify_liveness(&self, limits: &Limits) -> Findings<LivenessReport> {
         // Faults end in all node states that the search finds, so it must start with none. It need not ask
         // the properties, which takes long.
-        self.anew().only("").explore_calm(limits)
-    }
-
-    fn explore_calm(&self, limits: &Limits) -> LivenessReport {
-        let start = Instant::now();
-        // A violated invariant does not end this search. It uses one thread because several would
-        // number the states differently in each run, and the numbers decide which lasso is reported.
-        let alone = Limits { until: Some(""), threads: 1, ..limits.clone() };
-        let exploration = search(self, &alone);
-        let mut report = LivenessReport {
-            explored: exploration.progress,
-            ends: 0,
-            states: 0,
-            steps: 0,
-            cut: exploration.cut,
-            elapsed: Duration::ZERO,
-            goals: Vec::new(),
-        };
-        let ends = self.ends();
-        report.ends = ends.len();
-        let graph = match report.cut {
-            None => self.calm_graph(ends.iter().copied(), limits, start),
-            cut => Err(cut.unwrap_or(Cut::Interrupt)),
-        };
-        match &graph {
-            Ok(graph) => {
-                (report.states, report.steps) = (graph.len(), graph.edge_count());
-                if graph.states().any(|state| self.is_beyond(state)) {
-                    report.cut = Some(Cut::Bounds);
-                } else if graph.goes_round_without(TICK) {
-                    // Time stops in this cycle, so nobody knows what timers would do.
-                    report.cut = Some(Cut::Restless);
-                }
+        let space = self.asking(|_| false);
+        let (explored, elapsed) = (Progress::default(), Duration::ZERO);
+        let report =
+            LivenessReport { explored, ends: 0, states: 0, steps: 0, cut: None, elapsed, goals: Vec::new() };
+        let mut findings = Findings { report, scope: space.scope(), caveats: Vec::new() };
+        findings.scope.only = None;
+        if self.settings.goals.is_empty() {
+            findings.caveats.push("liveness was not checked, because live() declares no goals".into());
+            return findings;
+        }
+        let unknown = |&(name, _)| GoalReport { name, status: Status::Unknown, missing: 0, trace: None };
+        findings.report.goals = self.settings.goals.iter().map(unknown).collect();
+        let watcher = space.watcher(limits);
+        let checked = space.unless_flawed(limits, || space.explore_calm(&mut findings, &watcher));
+        let report = &mut findings.report;
+        if let Err(flaw) = checked.and_then(|trusted| trusted) {
+            for goal in report.goals.iter_mut().filter(|goal| goal.trace.is_none()) {
+                goal.status = Status::Unknown;
             }
-            Err(cut) => report.cut = Some(*cut),
+            let (name, trace) = (flaw.property, Some(flaw.trace(&space)));
+            report.goals.push(GoalReport { name, status: Status::Violated, missing: 0, trace });
+            report.cut = Some(Cut::Found);
         }
-        for (goal, (name, how)) in self.settings.goals.iter().copied().enumerate() {
-            let graph = graph.as_ref().ok();
-            let reached: Option<Vec<bool>> = graph.map(|graph| self.reached(graph, goal));
-            let missing = reached.iter().flatten().filter(|reached| !**reached).count();
-            let missed = |(graph, reached): (_, Vec<bool>)| self.missed(graph, how, &reached);
-            let lasso = graph.zip(reached).and_then(missed);
-            let trace = graph
-                .zip(lasso.as_ref())
-                .map(|(graph, lasso)| self.told(graph.state(lasso.start).cells, goal, limits, start));
-            let status = match lasso {
-                Some(_) => Status::Violated,
-                None if report.cut.is_some() => Status::Unknown,
-                None => Status::Holds,
-            };
-            report.goals.push(GoalReport { name, status, missing, trace: trace.flatten() });
-        }
-        report.elapsed = start.elapsed();
-        report
+        report.elapsed = watcher.elapsed();
+        findings
     }
 
-    /// The combinations of cells that the search found, in order. Under symmetry, one for all that are
+    /// Fills in the findings.
+    ///
+    /// # Errors
+    /// Why they cannot be trusted.
+    fn explore_calm(&self, findings: &mut Findings<LivenessReport>, watcher: &Watcher) -> Result<(), Flaw> {
+        let Findings { report, caveats, .. } = findings;
+        let ends = self.ends(report, &watcher.limits);
+        *caveats = self.caveats(report.cut, watcher);
+        self.overspent()?;
+        if report.cut.is_some() {
+            return self.breach(watcher);
+        }
+        let after_faults =
+            |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
+        let graph = match catch(|| self.calm_graph(&ends, watcher)).map_err(after_faults)? {
+            Ok(graph) => graph,
+            Err(cut) => {
+                report.cut = Some(cut);
+                caveats.extend(watcher.hint());
+                return self.breach(watcher);
+            }
+        };
+        (report.states, report.steps) = (graph.len(), graph.edge_count());
+        if graph.states().any(|state| self.is_beyond(state)) {
+            report.cut = Some(Cut::Bounds);
+        } else if graph.goes_round_without(TICK) {
+            // Time stops in this cycle, so nobody knows what timers would do.
+            report.cut = Some(Cut::Restless);
+        }
+        let (mut is_unconfirmed, mut has_panicked) = (false, false);
+        for (index, goal) in report.goals.iter_mut().enumerate() {
+            let miss;
+            (goal.missing, miss) = self.judge_goal(&graph, index);
+            if let Some((lasso, panic)) = miss {
+                goal.status = Status::Violated;
+                goal.trace = self.told_miss(&graph.state(lasso.start).end(), index, watcher);
+                is_unconfirmed |= goal.trace.is_none();
+                has_panicked |= panic.is_some();
+            } else if report.cut.is_none() {
+                goal.status = Status::Holds;
+            }
+        }
+        self.breach(watcher)?;
+        if self.settings.is_symmetric && !has_panicked {
+            let is_over = || watcher.is_over(&report.explored);
+            let limit = if is_unconfirmed { u64::MAX } else { self.settings.symmetry_tests };
+            let mut tester = Tester::new(self, limit, &is_over);
+            let ends: Vec<_> = ends.iter().map(|end| Nodes { cells: end.cells, history: 0 }).collect();
+            self.test_calm(&graph, &ends, &mut tester).map_err(Flaw::of_symmetry)?;
+            caveats.extend(tester.caveat());
+        }
+        Ok(())
+    }
+
+    /// Explores the cluster with its faults. Returns where they can end, in order. Under symmetry, one for all that are
     /// alike.
-    fn ends(&self) -> Vec<[u32; MAX_NODES]> {
-        let mut met = HashSet::with_hasher(FxBuildHasher);
-        let all: Vec<_> = self.tables.nodes.iter().map(|nodes| nodes.cells).collect();
-        let all = all.into_iter().map(|cells| self.cells_represented(cells));
-        all.filter(|cells| met.insert(*cells)).collect()
+    fn ends(&self, report: &mut LivenessReport, limits: &Limits) -> Vec<End> {
+        let ends = Mutex::new((Vec::new(), HashSet::with_hasher(FxBuildHasher)));
+        let add = |end: End| {
+            let (ends, met) = &mut *ends.lock();
+            ends.extend(met.insert(end.clone()).then_some(end));
+        };
+        let see = |state: &State| {
+            if self.keeps_messages() {
+                add(self.end_in(state));
+            }
+            false
+        };
+        let exploration = self.towards(&see, limits);
+        if !self.keeps_messages() {
+            let all: Vec<_> =
+                self.tables.nodes.iter().map(|nodes| End::without_messages(nodes.cells)).collect();
+            all.into_iter().for_each(|end| add(self.represented_end(end)));
+        }
+        let (ends, _) = ends.into_inner();
+        (report.explored, report.cut, report.ends) = (exploration.progress, exploration.cut, ends.len());
+        ends
     }
 
-    fn calm_graph(
-        &self,
-        ends: impl Iterator<Item = [u32; MAX_NODES]>,
-        limits: &Limits,
-        start: Instant,
-    ) -> Result<Runs<Calm, Happens>, Cut> {
+    /// Whether a step has violated `Contract`. The search has then gone on as if it had done nothing.
+    fn breach(&self, watcher: &Watcher) -> Result<(), Flaw> {
+        let mut outcomes = self.tables.steps().chain(self.tables.crashes().map(|(_, crash)| crash));
+        let step = outcomes.find(|outcome| outcome.causes.of(CONTRACT).is_some());
+        let violates = |state: &State| !self.is_true(CONTRACT, state);
+        if step.is_none() && !violates(&self.initial()) {
+            return Ok(());
+        }
+        let name = self.claims()[CONTRACT].name;
+        let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
+        let way = self.towards(&violates, &Limits { time, ..watcher.limits.clone() }).found.pop().flatten();
+        let run = way.and_then(|way| self.concrete(&way));
+        let flaw = run
+            .and_then(|(actions, _)| Some(Flaw::new(name, self.cause(CONTRACT, &actions)?).after(actions)));
+        // The environment may allow no run to this step.
+        Err(flaw
+            .unwrap_or_else(|| Flaw::new(name, step.map(|step| self.told_step(step)).unwrap_or_default())))
+    }
+
+    fn calm_graph(&self, ends: &[End], watcher: &Watcher) -> Result<Runs<Calm, Happens>, Cut> {
         let (mut cut, mut looked) = (None, Instant::now());
         let go_on = |expanded| {
             if looked.elapsed() >= LOOK {
                 looked = Instant::now();
-                let (elapsed, memory) = (start.elapsed(), memory_held());
+                let (elapsed, memory) = (watcher.elapsed(), memory_held());
                 let (states, unique_states) = (expanded, expanded);
-                cut =
-                    limits.look(&Progress { states, unique_states, elapsed, memory, ..Progress::default() });
+                cut = watcher.limits.look(&Progress {
+                    states,
+                    unique_states,
+                    elapsed,
+                    memory,
+                    ..Progress::default()
+                });
             }
             cut.is_none()
         };
-        let starts = ends.flat_map(|cells| self.calm(cells));
+        let starts = ends.iter().flat_map(|end| self.calm(end));
         let successors = |state: &Calm, next: &mut Vec<_>| self.go_on(state, next);
         Runs::explore(starts, successors, go_on).ok_or(cut.unwrap_or(Cut::Interrupt))
     }
 
-    /// Which of the states have reached a goal.
-    fn reached(&self, graph: &Runs<Calm, Happens>, goal: usize) -> Vec<bool> {
-        let states = 0..graph.len() as u32;
-        let reached = |state: &Calm| self.behaviour.has_reached(goal, &state.cells, state.up);
-        states.map(|state| reached(graph.state(state))).collect()
-    }
-
-    /// A run that misses a goal, if there is one.
-    fn missed(&self, graph: &Runs<Calm, Happens>, how: How, reached: &[bool]) -> Option<Lasso<Happens>> {
+    /// In how many states a goal is not reached, and a run that misses it.
+    fn judge_goal(&self, graph: &Runs<Calm, Happens>, goal: usize) -> (usize, Option<Miss>) {
+        let mut reached = Vec::with_capacity(graph.len());
+        for (number, state) in (0..).zip(graph.states()) {
+            match catch(|| self.behaviour.has_reached(goal, &state.cells, state.up)) {
+                Ok(is_reached) => reached.push(is_reached),
+                Err(panic) => {
+                    let (start, before) = graph.way_to(number);
+                    return (0, Some((Lasso { start, before, cycle: Vec::new() }, Some(panic))));
+                }
+            }
+        }
         let missing = |state: u32| !reached[state as usize];
-        let is_end = |state: u32| !self.is_beyond(graph.state(state));
-        match how {
+        let is_end = |state: u32| graph.state(state).has_first() && !self.is_beyond(graph.state(state));
+        let lasso = match self.settings.goals[goal].1 {
             How::Eventually => graph.lasso(missing, |_| true, is_end),
             How::AtLast => graph.lasso(|_| true, missing, is_end),
-        }
-    }
-
-    /// Reconstructs a run that misses a goal after faults end in these cells. Under symmetry the nodes
-    /// may have other names. `None` if a limit is reached first.
-    fn told(&self, cells: [u32; MAX_NODES], goal: usize, limits: &Limits, start: Instant) -> Option<Trace> {
-        let (name, how) = self.settings.goals[goal];
-        let left = limits.time.map(|limit| limit.saturating_sub(start.elapsed()));
-        let mut before = self.way_to_nodes(cells, &Limits { time: left, ..limits.clone() })?;
-        let mut state = self.state_after(&before);
-        // From here on with the nodes' own names.
-        let cells = self.tables.nodes.get(state.nodes).cells;
-        let graph = self.calm_graph([cells].into_iter(), limits, start).ok()?;
-        let lasso = self.missed(&graph, how, &self.reached(&graph, goal))?;
-        before.extend(self.told_from(&mut state, &lasso.before));
-        // The budgets that timers spend must run out, too.
-        for _ in 0..ROUNDS + self.settings.budgets.finite() {
-            let start = state.clone();
-            let cycle = self.told_from(&mut state, &lasso.cycle);
-            if state == start && !cycle.is_empty() {
-                return Some(self.lasso(&before, &cycle, name));
-            }
-            before.extend(cycle);
-        }
-        Some(self.trace(&before, name))
-    }
-
-    fn state_after(&self, actions: &[Action]) -> State {
-        let apply = |state, action: &Action| self.apply(&state, *action).unwrap_or(state);
-        actions.iter().fold(self.initial(), apply)
-    }
-
-    /// Turns what happens into actions, and moves on to the state after them. Leaves out what changes
-    /// nothing: ticks, and messages that may have been dropped because they are dead.
-    fn told_from(&self, state: &mut State, happens: &[Happens]) -> Vec<Action> {
-        let mut actions = Vec::new();
-        for stimulus in happens.iter().filter(|happens| **happens != TICK) {
-            let action = Action::Step(*stimulus);
-            if !self.step(state, *stimulus).is_quiet
-                && let Some(next) = self.apply(state, action)
-            {
-                *state = next;
-                actions.push(action);
-            }
-        }
-        actions
-    }
-
-    /// The shortest way from the initial state to these cells. Under symmetry the nodes may have other
-    /// names.
-    fn way_to_nodes(&self, cells: [u32; MAX_NODES], limits: &Limits) -> Option<Vec<Action>> {
-        let towards = Towards { space: self, cells: self.cells_represented(cells) };
-        let limits = Limits { until: Some(TOWARDS), watch: None, threads: 1, ..limits.clone() };
-        let way = search(&towards, &limits).found.pop().flatten()?;
-        Some(self.concrete(&way))
-    }
-}
-
-const TOWARDS: &str = "faults end";
-
-/// Searches a space for certain cells.
-struct Towards<'a> {
-    space: &'a Space,
-    cells: [u32; MAX_NODES],
-}
-
-impl Graph for Towards<'_> {
-    type State = State;
-    type Action = Action;
-
-    fn initial(&self) -> Vec<State> {
-        Graph::initial(self.space)
-    }
-
-    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        self.space.actions(state, actions);
-    }
-
-    fn next(&self, state: &State, action: &Action) -> Option<State> {
-        self.space.next(state, action)
-    }
-
-    fn represent(&self, state: &State) -> Option<State> {
-        self.space.represent(state)
-    }
-
-    fn claims(&self) -> Vec<Claim> {
-        vec![Claim::sometimes(TOWARDS)]
-    }
-
-    fn decide(&self, state: &State, asked: u64) -> u64 {
-        let cells = self.space.tables.nodes.get(state.nodes).cells;
-        asked & u64::from(self.space.cells_represented(cells) == self.cells)
-    }
-
-    fn kind(&self, state: &State) -> u32 {
-        Graph::kind(self.space, state)
-    }
-
-    fn fingerprint(&self, state: &State) -> u64 {
-        self.space.fingerprint(state)
-    }
-
-    fn expand(&self, states: &[State], successors: &mut impl Successors<State>) {
-        self.space.expand(states, successors);
+        };
+        // If no node is ever first, no run was followed to its end.
+        let count =
+            if graph.states().any(Calm::has_first) { reached.iter().filter(|it| !**it).count() } else { 0 };
+        (count, lasso.map(|lasso| (lasso, None)))
     }
 }
 

@@ -213,7 +213,7 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
     }
 
     /// The initial state from which a state was reached, and the events on the way.
-    fn way_to(&self, mut state: u32) -> (u32, Vec<E>) {
+    pub(super) fn way_to(&self, mut state: u32) -> (u32, Vec<E>) {
         let mut way = Vec::new();
         while self.from[state as usize] != state {
             let before = self.from[state as usize];

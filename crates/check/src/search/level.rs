@@ -13,7 +13,7 @@ use super::table::Recent;
 use super::tally::Tally;
 use super::ways::Reached;
 use super::{Fingerprint, Graph, Successors, Table};
-use crate::limits::{Cut, LOOK, Limits, Progress, memory_available};
+use crate::limits::{Cut, LOOK, Limits, Progress};
 
 /// Fewer states than this are not worth another thread.
 const WORTH_A_THREAD: usize = 64;
@@ -60,7 +60,7 @@ impl<'a, G: Graph> Level<'a, G> {
                 while ended.recv_timeout(LOOK) == Err(RecvTimeoutError::Timeout) {
                     // The `watch` function may panic. Then stop the search, because nobody would notice its
                     // limits.
-                    let seen = catch_unwind(AssertUnwindSafe(|| self.look()));
+                    let seen = catch_unwind(AssertUnwindSafe(|| self.limits.look(&self.progress())));
                     if !matches!(seen, Ok(None)) {
                         self.stop.store(true, Ordering::Relaxed);
                         return seen.unwrap_or_else(|panic| resume_unwind(panic));
@@ -72,17 +72,6 @@ impl<'a, G: Graph> Level<'a, G> {
             drop(searching);
             (result, watcher.join().unwrap_or_else(|panic| resume_unwind(panic)))
         })
-    }
-
-    /// Reports the progress, and returns the limit that is reached. Other programs may have taken the memory that the limit
-    /// allows.
-    fn look(&self) -> Option<Cut> {
-        let progress = self.progress();
-        let is_scarce =
-            || memory_available().zip(progress.memory).is_some_and(|(free, held)| free < held / 16);
-        self.limits
-            .look(&progress)
-            .or_else(|| (self.limits.memory.is_some() && is_scarce()).then_some(Cut::Memory))
     }
 
     /// The initial states.

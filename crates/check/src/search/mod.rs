@@ -11,7 +11,7 @@
 //! You can search anything that implements [`Graph`]. Clusters do. The feature `stateright` adds every
 //! `stateright::Model`, and lets stateright's checkers search a `Graph`.
 //!
-//! A cluster can also be searched [on disk](crate::Space::check_on_disk).
+//! A cluster can also be searched [on disk](crate::Space::verify_on_disk).
 
 mod level;
 mod parts;

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use althing::node::{NodeId, NodeSet};
 use althing::relabel::Renaming;
 
-use crate::space::messages::Messages;
+use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
 use crate::trace::{Effect, Event, Line};
 
@@ -23,8 +23,16 @@ pub(crate) trait Behaviour: Send + Sync {
     /// Changes whenever a value gets a number. A search must make such calls through [`Space::ask`](super::Space::ask).
     fn census(&self) -> u64;
 
-    /// The nodes after their first start, and what they sent.
-    fn start(&self) -> (Nodes, Messages);
+    /// From now on, the first steps are repeated many times, to find those that don't always do the same.
+    fn be_thorough(&self);
+    /// What properties or the history could not be shown so far.
+    fn caveats(&self) -> Vec<String>;
+
+    /// The first start of all nodes.
+    ///
+    /// # Errors
+    /// The cause, if a node panics.
+    fn start(&self) -> Result<Started, String>;
     /// The stimuli that come before the initial state, each followed by all messages that it leads to.
     fn prologue(&self) -> Vec<u32>;
     /// The stimuli that come next, before anything else can happen.
@@ -36,6 +44,8 @@ pub(crate) trait Behaviour: Send + Sync {
     /// The outcomes of a crash between two steps, one for each number of writes behind that can
     /// survive.
     fn restarts(&self, cell: u32) -> Box<[Outcome]>;
+    /// Whether a timer of the cell is armed.
+    fn has_timers(&self, cell: u32) -> bool;
     /// What can happen to a cell besides messages.
     fn offers(&self, cell: u32) -> Offers;
     /// The cell one tick later.
@@ -43,6 +53,12 @@ pub(crate) trait Behaviour: Send + Sync {
     /// What the observer remembers after a deed.
     fn observe(&self, history: u32, deed: u32) -> u32;
 
+    /// How many cells and how many histories have a number.
+    fn counts(&self) -> (usize, usize);
+    /// The node of a cell. `None` if another thread is still numbering it.
+    fn owner(&self, cell: u32) -> Option<NodeId>;
+    /// The number of a [copy](super::copies) of a message. Copy 0 is the message itself.
+    fn copy(&self, message: u32, nth: u8) -> u32;
     /// The sender of a message. `None` if the stimulus is not a message.
     fn sender(&self, stimulus: u32) -> Option<NodeId>;
     /// Whether the stimulus is a timer that expires.
@@ -52,9 +68,7 @@ pub(crate) trait Behaviour: Send + Sync {
     /// Whether a message can no longer change its receiver.
     fn is_dead(&self, message: u32, cell: u32) -> bool;
 
-    /// The invariants of nodes that are violated, among the properties in `asked`. Both are bits.
-    fn violated(&self, nodes: &Nodes, asked: u64) -> u64;
-    /// Whether a property of states is true.
+    /// Whether a property of states is true. It panics if the property does.
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool;
 
     /// The cell after its nodes were renamed.
@@ -66,6 +80,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn calm(&self, cell: u32) -> CalmCell;
     /// The timers that a deed armed, as stimuli.
     fn armed(&self, deed: u32) -> Vec<u32>;
+    /// Whether a node may be down for good, once faults have ended.
+    fn may_be_down(&self, node: NodeId) -> bool;
     /// Whether a node may be the first whose timers expire, once faults have ended.
     fn may_be_first(&self, cells: &[u32], up: NodeSet, node: NodeId) -> bool;
     /// Whether the nodes have reached a goal.
@@ -79,11 +95,11 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// The machine of a cell, in words.
     fn describe(&self, cell: u32) -> String;
-    /// Everything about a cell, in words, for the Explorer.
-    #[cfg(feature = "stateright")]
+    /// The machine of a cell with its disk and timers, in words.
     fn describe_fully(&self, cell: u32) -> String;
+    /// The `Debug` output of a cell.
+    fn debug(&self, cell: u32) -> String;
     /// What the observer remembers, in words.
-    #[cfg(feature = "stateright")]
     fn describe_history(&self, history: u32) -> String;
     /// The event of a stimulus, for a trace.
     fn event(&self, stimulus: u32) -> Event;
@@ -113,8 +129,10 @@ pub(crate) struct Outcome {
     pub(crate) is_quiet: bool,
     /// The messages that were sent, as stimuli for their receivers.
     pub(crate) sends: Messages,
-    /// Bit `i`: the step violates property `i`, which is an invariant of single steps.
-    pub(crate) violated: u64,
+    /// A message again for each further time that it was sent.
+    pub(crate) repeats: Box<[u32]>,
+    /// The invariants of single steps that it violates.
+    pub(crate) causes: Causes,
     /// Bit `i`: transition `i` was taken.
     pub(crate) transitions: u64,
     /// The number of the deed, which has the operations.
@@ -127,10 +145,64 @@ pub(crate) struct Outcome {
 impl Outcome {
     /// The same, but only for the properties in `asked`, as bits.
     pub(crate) fn asked(mut self, asked: u64) -> Self {
-        self.violated &= asked;
-        self.is_quiet &= self.violated == 0;
+        self.causes.violated &= asked;
+        self.is_quiet &= self.causes.violated == 0;
         self
     }
+}
+
+/// Invariants of single steps that are violated, and why.
+#[derive(Default)]
+pub(crate) struct Causes {
+    /// Bit `i`: property `i` is violated.
+    pub(crate) violated: u64,
+    /// The index of a property, and the cause if there is more to say than that it is false.
+    texts: Box<[(usize, String)]>,
+}
+
+impl Causes {
+    /// Notes a violation. The first cause for each property is kept.
+    pub(crate) fn add(&mut self, property: usize, cause: Option<String>) {
+        self.violated |= 1 << property;
+        if let Some(cause) = cause.filter(|_| self.of(property).is_none()) {
+            self.texts = self.texts.iter().cloned().chain([(property, cause)]).collect();
+        }
+    }
+
+    /// Notes a violation unless the property is true.
+    pub(crate) fn judge(&mut self, property: usize, verdict: Result<bool, String>) {
+        if verdict != Ok(true) {
+            self.add(property, verdict.err().map(|panic| format!("the property {panic}")));
+        }
+    }
+
+    /// Adds the violations of a step that no trace shows, and says when it happened.
+    pub(crate) fn add_all(&mut self, others: &Self, when: impl Fn() -> String) {
+        for property in numbers(0, others.violated).map(|bit| bit as usize) {
+            let cause = others.of(property).unwrap_or("it is false");
+            self.add(
+                property,
+                Some(format!(
+                    "{cause}
+{}",
+                    when()
+                )),
+            );
+        }
+    }
+
+    pub(crate) fn of(&self, property: usize) -> Option<&str> {
+        self.texts.iter().find(|(index, _)| *index == property).map(|(_, cause)| cause.as_str())
+    }
+}
+
+/// The first start of all nodes.
+#[derive(Default)]
+pub(crate) struct Started {
+    pub(crate) nodes: Nodes,
+    /// The messages that were sent, as stimuli.
+    pub(crate) sends: Vec<u32>,
+    pub(crate) causes: Causes,
 }
 
 /// What can happen to a cell besides messages, as stimuli.

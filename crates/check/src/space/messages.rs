@@ -210,6 +210,11 @@ pub(crate) struct Answers {
 }
 
 impl Answers {
+    /// The messages that were asked about.
+    pub(crate) fn asked(&self) -> u64 {
+        self.asked.load(Ordering::Acquire)
+    }
+
     /// The messages among `bits` for which the answer is yes. Asks only what is not known yet.
     pub(crate) fn yes(&self, word: usize, bits: u64, mut ask: impl FnMut(u32) -> bool) -> u64 {
         let unknown = bits & !self.asked.load(Ordering::Acquire);

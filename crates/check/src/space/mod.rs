@@ -5,13 +5,17 @@
 //! for its network. Nothing here depends on the type of the machine.
 
 pub(crate) mod behaviour;
+pub(crate) mod commutes;
+pub(crate) mod copies;
 mod expand;
 mod fingerprints;
+pub(crate) mod initial;
 pub(crate) mod messages;
 pub(crate) mod numbering;
 pub(crate) mod state;
 mod symmetry;
 pub(crate) mod tables;
+mod towards;
 mod transition;
 
 use std::sync::Arc;
@@ -19,16 +23,15 @@ use std::sync::Arc;
 use althing::node::NodeSet;
 use parking_lot::Mutex;
 
-use crate::claim::{About, Claim};
+use crate::claim::{About, CONTRACT, Claim};
+use crate::panics::catch;
 use crate::settings::Settings;
 use behaviour::Behaviour;
+use messages::{Messages, numbers};
 use numbering::Unsaved;
-use state::State;
+use state::{Nodes, State};
 use symmetry::Symmetry;
 use tables::Tables;
-
-/// The index of the property `Contract`.
-const CONTRACT: usize = 0;
 
 /// The states of a cluster, computed when they are first needed. You get a space from
 /// [`Cluster::into_space`](crate::Cluster::into_space), or as a part of a [`World`](crate::World).
@@ -39,6 +42,8 @@ pub struct Space {
     symmetry: Option<Symmetry>,
     /// Bit `i`: property `i` is a witness.
     witnesses: u64,
+    /// Bit `i`: property `i` is an invariant of states.
+    invariants: u64,
     /// Bit `i`: property `i` is checked.
     asked: u64,
     /// `None` unless the space records its [`numbering`].
@@ -48,14 +53,18 @@ pub struct Space {
 impl Space {
     pub(crate) fn new(settings: Settings, behaviour: Arc<dyn Behaviour>) -> Self {
         let symmetry = settings.is_symmetric.then(|| Symmetry::new(settings.nodes));
-        let bits = settings.claims.iter().enumerate().map(|(i, claim)| u64::from(claim.is_witness()) << i);
-        let witnesses = bits.fold(0, |all, bit| all | bit);
+        let bits = |about: &[About]| {
+            let claims = settings.claims.iter().enumerate();
+            claims.fold(0, |bits, (i, claim)| bits | u64::from(about.contains(&claim.about)) << i)
+        };
+        let (witnesses, invariants) = (bits(&[About::Witness]), bits(&[About::States, About::Recovery]));
         Self {
             settings,
             behaviour,
             tables: Tables::new(),
             symmetry,
             witnesses,
+            invariants,
             asked: u64::MAX,
             unsaved: None,
         }
@@ -67,19 +76,42 @@ impl Space {
     }
 
     /// The same space, but it checks only the property with this name, and `Contract` and `DeadIsDead`,
-    /// without which the search could not be trusted. Leaving out the others saves time.
+    /// without which the search could not be trusted. Leaving out the others saves time. If no property has
+    /// this name, a check fails.
     #[must_use]
-    pub fn only(self, name: &str) -> Self {
+    pub fn only(mut self, name: &str) -> Self {
+        self.settings.only = Some(name.to_owned());
+        self.asking(|claim| claim.name == name)
+    }
+
+    /// The same space with nothing computed yet, which checks these properties, `Contract` and `DeadIsDead`.
+    pub(crate) fn asking(&self, is_wanted: impl Fn(&Claim) -> bool) -> Self {
         let watches = |index| index == CONTRACT || self.settings.dead_is_dead == Some(index);
         let claims = self.settings.claims.iter().enumerate();
-        let asked = claims.filter(|(index, claim)| claim.name == name || watches(*index));
-        let asked = asked.fold(0, |asked, (index, _)| asked | 1 << index);
-        Self { asked, ..self.anew() }
+        let asked = claims.filter(|(index, claim)| is_wanted(claim) || watches(*index));
+        Self { asked: asked.fold(0, |asked, (index, _)| asked | 1 << index), ..self.anew() }
+    }
+
+    /// Overrides [`Cluster::symmetry_tests`](crate::Cluster::symmetry_tests).
+    #[must_use]
+    pub fn symmetry_tests(mut self, limit: u64) -> Self {
+        self.settings.symmetry_tests = limit;
+        self
     }
 
     /// Whether it checks the property with this index.
     pub(crate) fn asks(&self, index: usize) -> bool {
         self.asked >> index & 1 == 1
+    }
+
+    /// The witnesses that it checks, as bits.
+    pub(crate) fn witnesses(&self) -> u64 {
+        self.witnesses & self.asked
+    }
+
+    /// The invariants of states that it checks, as bits.
+    pub(crate) fn invariants(&self) -> u64 {
+        self.invariants & self.asked
     }
 
     /// The names of the nodes.
@@ -92,14 +124,27 @@ impl Space {
         &self.settings.claims
     }
 
-    /// Whether the property with this index is true in this state.
+    /// Whether the property with this index is true in this state. An invariant that panics is false, and a
+    /// witness passes the panic on.
     pub(crate) fn is_true(&self, index: usize, state: &State) -> bool {
+        let nodes = || self.tables.nodes.get(state.nodes);
         match self.settings.claims[index].about {
             About::Steps => state.violated & (1 << index) == 0,
-            About::States | About::Recovery | About::Witness => {
-                self.behaviour.is_true(index, self.tables.nodes.get(state.nodes), &state.network)
-            }
+            About::States | About::Recovery => self.evaluate(index, nodes(), &state.network) == Ok(true),
+            About::Witness => self.behaviour.is_true(index, nodes(), &state.network),
         }
+    }
+
+    /// Whether a property of states is true, or how it panics.
+    pub(crate) fn evaluate(&self, index: usize, nodes: &Nodes, network: &Messages) -> Result<bool, String> {
+        catch(|| self.behaviour.is_true(index, nodes, network))
+    }
+
+    /// The properties of states in `asked` that are false of these nodes, or panic. Both are bits.
+    fn false_of(&self, nodes: &Nodes, asked: u64) -> u64 {
+        let none = Messages::default();
+        let failing = numbers(0, asked).filter(|i| self.evaluate(*i as usize, nodes, &none) != Ok(true));
+        failing.fold(0, |bits, i| bits | 1 << i)
     }
 
     /// Checks the properties in `asked`. Returns the invariants that are false in this state and the
@@ -119,7 +164,7 @@ impl Space {
     /// The invariants of nodes that this state violates, as bits. They are checked once for all states
     /// that differ only in their networks.
     pub(crate) fn nodes_violate(&self, state: &State) -> u64 {
-        let ask = || self.behaviour.violated(self.tables.nodes.get(state.nodes), self.asked);
+        let ask = || self.false_of(self.tables.nodes.get(state.nodes), self.invariants());
         *self.tables.nodes.derived(state.nodes).violated.get_or_init(ask)
     }
 
@@ -134,7 +179,8 @@ impl Space {
         self.broken(state, |claim| !claim.is_witness() && claim.about != About::Recovery)
     }
 
-    /// Whether this state violates the invariant with this name. Checks no other property.
+    /// Whether this state violates the invariant with this name. Checks no other property. `false` if there is no
+    /// such invariant.
     pub fn violates(&self, state: &State, name: &str) -> bool {
         !self.broken(state, |claim| claim.name == name && !claim.is_witness()).is_empty()
     }

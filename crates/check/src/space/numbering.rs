@@ -25,6 +25,7 @@ pub(crate) enum Question {
     Offers { cell: u32 },
     Tick { cell: u32 },
     Observe { history: u32, deed: u32 },
+    Copy { message: u32, nth: u8 },
     RenameCell { cell: u32, renaming: u16 },
     RenameStimulus { stimulus: u32, renaming: u16 },
     RenameHistory { history: u32, renaming: u16 },
@@ -51,6 +52,7 @@ impl Space {
     /// A fresh space that records its numbering. The initial state needs no record, because it always gets the same numbers.
     pub(crate) fn recording(&self) -> Self {
         let space = self.anew();
+        space.behaviour.be_thorough();
         space.initial();
         Self { unsaved: Some(Mutex::default()), ..space }
     }
@@ -107,6 +109,7 @@ impl Space {
             Question::Offers { cell } => _ = self.offers(cell),
             Question::Tick { cell } => _ = self.ticked(cell),
             Question::Observe { history, deed } => _ = self.observed(history, deed),
+            Question::Copy { message, nth } => _ = self.copy(message, nth),
             Question::RenameCell { cell, renaming } => _ = self.renamed_cell(cell, renaming),
             Question::RenameStimulus { stimulus, renaming } => _ = self.renamed_stimulus(stimulus, renaming),
             Question::RenameHistory { history, renaming } => _ = self.renamed_history(history, renaming),

@@ -5,7 +5,9 @@ use crate::settings::{Faults, MAX_NODES};
 use crate::space::messages::Messages;
 
 /// The nodes of a state, and what the observer remembers, by number.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, serde::Serialize, serde::Deserialize,
+)]
 pub(crate) struct Nodes {
     /// The cells, in the order of the nodes. Unused places are 0.
     pub(crate) cells: [u32; MAX_NODES],

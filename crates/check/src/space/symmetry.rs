@@ -111,21 +111,13 @@ impl Space {
     /// nodes differ only in their names.
     fn represented(&self, symmetry: &Symmetry, nodes: u32) -> &(u32, Box<[u16]>) {
         self.tables.nodes.derived(nodes).representative.get_or_init(|| {
-            let Nodes { cells, history } = self.tables.nodes.get(nodes);
+            let nodes = self.tables.nodes.get(nodes);
             let mut keys = [0; MAX_NODES];
-            for ((key, cell), node) in keys.iter_mut().zip(cells).zip(self.nodes()) {
+            for ((key, cell), node) in keys.iter_mut().zip(&nodes.cells).zip(self.nodes()) {
                 *key = self.cell_key(symmetry, node, *cell);
             }
-            let renamed = |r: u16| {
-                let mut renamed = [0; MAX_NODES];
-                for (node, cell) in self.nodes().iter().zip(cells) {
-                    let place = symmetry.renamings[usize::from(r)].apply(node).index();
-                    renamed[place] = self.renamed_cell(*cell, r);
-                }
-                Nodes { cells: renamed, history: self.renamed_history(*history, r) }
-            };
             let sorting = symmetry.sorting(&keys[..self.settings.nodes]);
-            let all: Vec<_> = sorting.iter().map(|r| (renamed(*r), *r)).collect();
+            let all: Vec<_> = sorting.iter().map(|r| (self.renamed_nodes(nodes, *r), *r)).collect();
             let least = all.iter().map(|(nodes, _)| *nodes).min().expect("some renaming sorts the keys");
             let renamings = all.into_iter().filter(|(nodes, _)| *nodes == least).map(|(_, r)| r);
             (self.tables.nodes.intern(least), renamings.collect())
@@ -156,14 +148,31 @@ impl Space {
         })
     }
 
-    pub(super) fn renamed_cell(&self, cell: u32, renaming: u16) -> u32 {
+    /// How many renamings there are. The first changes nothing.
+    pub(crate) fn renamings(&self) -> u16 {
+        self.symmetry.as_ref().map_or(1, |symmetry| symmetry.renamings.len() as u16)
+    }
+
+    pub(crate) fn renamed_node(&self, node: NodeId, renaming: u16) -> NodeId {
+        self.renaming(renaming).0.apply(node)
+    }
+
+    pub(crate) fn renamed_nodes(&self, nodes: &Nodes, renaming: u16) -> Nodes {
+        let mut cells = [0; MAX_NODES];
+        for (node, cell) in self.nodes().iter().zip(nodes.cells) {
+            cells[self.renamed_node(node, renaming).index()] = self.renamed_cell(cell, renaming);
+        }
+        Nodes { cells, history: self.renamed_history(nodes.history, renaming) }
+    }
+
+    pub(crate) fn renamed_cell(&self, cell: u32, renaming: u16) -> u32 {
         let (names, renamed) = self.renaming(renaming);
         let rename = || self.behaviour.rename_cell(cell, names);
         renamed.cells.of(cell, || self.ask(Question::RenameCell { cell, renaming }, rename))
     }
 
     #[inline]
-    pub(super) fn renamed_stimulus(&self, stimulus: u32, renaming: u16) -> u32 {
+    pub(crate) fn renamed_stimulus(&self, stimulus: u32, renaming: u16) -> u32 {
         if renaming == IDENTITY {
             return stimulus;
         }
@@ -182,7 +191,7 @@ impl Space {
     }
 
     #[inline]
-    fn renamed_network(&self, network: &Messages, renaming: u16) -> Messages {
+    pub(crate) fn renamed_network(&self, network: &Messages, renaming: u16) -> Messages {
         if renaming == IDENTITY {
             return network.clone();
         }

@@ -1,10 +1,11 @@
 //! What a search has computed so far, to be used again.
 
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::intern::{Boxes, Interner, Memo, Numbers, Places, Row};
 use crate::space::behaviour::{CalmCell, Offers, Outcome};
+use crate::space::initial::Beginning;
 use crate::space::messages::Answers;
 use crate::space::state::Nodes;
 
@@ -54,6 +55,8 @@ pub(crate) struct OfNodes {
 }
 
 pub(crate) struct Tables {
+    /// The cause instead, if a node panics at its first start.
+    pub(crate) beginning: OnceLock<Result<Beginning, String>>,
     pub(crate) nodes: Interner<Nodes, OfNodes>,
     pub(crate) cells: Boxes<OfCell>,
     /// For each history, the deeds that do not change it.
@@ -65,6 +68,10 @@ pub(crate) struct Tables {
     pub(crate) observed: Memo<(u32, u32), u32>,
     /// The timers that a deed armed, as stimuli.
     pub(crate) armed: Boxes<OnceLock<Vec<u32>>>,
+    /// The numbers of the [copies](super::copies) of messages.
+    pub(crate) copies: Memo<(u32, u8), u32>,
+    /// Whether a message was not added because enough equal ones were in flight.
+    pub(crate) has_merged: AtomicBool,
     /// Bit `i`: transition `i` was taken.
     covered: AtomicU64,
 }
@@ -72,6 +79,7 @@ pub(crate) struct Tables {
 impl Tables {
     pub(crate) fn new() -> Self {
         Self {
+            beginning: OnceLock::new(),
             nodes: Interner::new(),
             cells: Boxes::default(),
             histories: Boxes::default(),
@@ -79,12 +87,26 @@ impl Tables {
             outcomes: boxcar::Vec::new(),
             observed: Memo::new(),
             armed: Boxes::default(),
+            copies: Memo::new(),
+            has_merged: AtomicBool::new(false),
             covered: AtomicU64::new(0),
         }
     }
 
     pub(crate) fn outcome(&self, number: u32) -> &Outcome {
         &self.outcomes[number as usize]
+    }
+
+    /// The outcomes of all steps so far that no crash interrupts.
+    pub(crate) fn steps(&self) -> impl Iterator<Item = &Outcome> {
+        self.outcomes.iter().map(|(_, outcome)| outcome)
+    }
+
+    /// The outcomes of all crashes so far. Each has its index among those of the same cell and stimulus.
+    pub(crate) fn crashes(&self) -> impl Iterator<Item = (usize, &Outcome)> {
+        let restarts = self.cells.iter().map(|(_, cell)| &cell.restarts);
+        let crashes = self.steps().map(|step| &step.crashes).chain(restarts);
+        crashes.filter_map(OnceLock::get).flat_map(|outcomes| outcomes.iter().enumerate())
     }
 
     /// Stores an outcome and returns its number.

@@ -12,9 +12,6 @@ use crate::space::numbering::Question;
 use crate::space::state::{Action, State};
 use crate::space::tables::Known;
 
-/// The most messages that may follow from one event of a prologue.
-const LONGEST_PROLOGUE: usize = 10_000;
-
 /// What an action changes. It does not depend on the other messages in the network.
 pub(crate) struct Effect {
     /// The state afterwards, without its network.
@@ -47,35 +44,6 @@ impl Effect {
 }
 
 impl Space {
-    /// The initial state: every node has started, the [prologue](crate::Cluster::prologue) is over, and each node has
-    /// handled its [first](crate::Cluster::first) inputs.
-    pub fn initial(&self) -> State {
-        let (nodes, network) = self.behaviour.start();
-        let started = State {
-            nodes: self.tables.nodes.intern(nodes),
-            network,
-            violated: 0,
-            left: self.settings.faults,
-            budgets: self.settings.budgets,
-            cut: 0,
-        };
-        let after = |state: &State, stimulus, used| {
-            let mut effect = Effect::none(state);
-            self.advance(state, self.step(state, stimulus), used, &mut effect);
-            let next = effect.on(state);
-            State { violated: state.violated | next.violated, ..next }
-        };
-        let prologue = self.behaviour.prologue().into_iter().fold(started, |state, stimulus| {
-            let mut state = after(&state, stimulus, false);
-            for _ in 0..LONGEST_PROLOGUE {
-                let Some(message) = state.network.iter().next() else { return state };
-                state = after(&state, message, true);
-            }
-            panic!("the messages of the prologue never end");
-        });
-        self.behaviour.first().into_iter().fold(prologue, |state, stimulus| after(&state, stimulus, false))
-    }
-
     /// Adds everything that can happen in a state, except steps that certainly change nothing.
     pub fn enabled(&self, state: &State, actions: &mut Vec<Action>) {
         let start = actions.len();
@@ -98,7 +66,7 @@ impl Space {
                 actions.extend(numbers(word, restless).map(Action::Step));
             }
         } else {
-            let arriving = state.network.iter().filter(|m| self.passes(state, *m));
+            let arriving = self.distinct(state).filter(|m| self.passes(state, *m));
             actions.extend(arriving.map(Action::Step));
         }
         if state.left.crashes > 0 {
@@ -133,10 +101,10 @@ impl Space {
 
     fn enabled_network_faults(&self, state: &State, actions: &mut Vec<Action>) {
         if state.left.losses > 0 {
-            actions.extend(state.network.iter().map(Action::Lose));
+            actions.extend(self.distinct(state).map(Action::Lose));
         }
         if state.left.duplicates > 0 {
-            let arriving = state.network.iter().filter(|m| self.passes(state, *m));
+            let arriving = self.distinct(state).filter(|m| self.passes(state, *m));
             actions.extend(arriving.map(Action::Duplicate));
         }
         if state.cut != 0 {
@@ -199,7 +167,7 @@ impl Space {
             }
             Action::Lose(message) => {
                 after.left.losses = Faults::spend(after.left.losses)?;
-                effect.remove(message);
+                effect.remove(self.last_copy(state, message));
             }
             Action::Cut(cut) => (after.cut, after.left.cuts) = (cut, Faults::spend(after.left.cuts)?),
             Action::Heal => after.cut = 0,
@@ -244,17 +212,18 @@ impl Space {
     }
 
     /// The budget that a stimulus spends.
-    fn spent_by(&self, stimulus: u32) -> Option<usize> {
-        let ask = || self.behaviour.spends(stimulus).map_or(u32::MAX, |budget| budget as u32);
+    pub(crate) fn spent_by(&self, stimulus: u32) -> Option<usize> {
+        let ask =
+            || self.behaviour.spends(stimulus).map_or(u32::MAX, |budget| budget.min(u16::MAX.into()) as u32);
         let budget = self.tables.spends.of(stimulus, ask);
         (budget != u32::MAX).then_some(budget as usize)
     }
 
     /// Turns the outcome for one node into the effect on the state. `used` removes the message from the
     /// network.
-    fn advance(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) {
+    pub(super) fn advance(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) {
         let Effect { after, network } = effect;
-        after.violated = outcome.violated;
+        after.violated = outcome.causes.violated;
         if !used && outcome.is_quiet {
             return;
         }
@@ -268,6 +237,9 @@ impl Space {
         for (word, sent) in outcome.sends.words() {
             let (dead, undead) = self.deaths(&nodes.cells, word, sent);
             network.add(word, sent & !dead);
+            if self.settings.network == Network::InFlight {
+                self.add_copies(&state.network, (word, sent & !dead), &outcome.repeats, network);
+            }
             if undead != 0 {
                 after.violated |= self.settings.dead_is_dead.map_or(0, |property| 1 << property);
             }
@@ -280,7 +252,7 @@ impl Space {
             }
         }
         if used && let Some(message) = outcome.stimulus {
-            effect.remove(message);
+            effect.remove(self.last_copy(state, message));
         }
     }
 
@@ -309,6 +281,18 @@ impl Space {
         let step = || self.ask(Question::Step { cell, stimulus }, || self.behaviour.step(cell, stimulus));
         let compute = || self.tables.add_outcome(step().asked(self.asked));
         self.tables.outcome(known.steps.of(stimulus, compute))
+    }
+
+    /// What an action does to its node, if it is about one.
+    pub(crate) fn outcome(&self, state: &State, action: Action) -> Option<&Outcome> {
+        match action {
+            Action::Step(id) | Action::Duplicate(id) => Some(self.step(state, id)),
+            Action::StepThenCrash(id, point) => self.crashes(state, id).get(usize::from(point)),
+            Action::Restart(node, kept) => {
+                self.restarts(self.cells(state)[usize::from(node)]).get(usize::from(kept))
+            }
+            Action::Lose(_) | Action::Cut(_) | Action::Heal | Action::Tick => None,
+        }
     }
 
     /// The outcomes if a node crashes in the middle of this step.

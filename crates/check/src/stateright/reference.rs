@@ -1,32 +1,38 @@
 //! Searches a cluster with stateright, to compare the result with that of our own search.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use stateright::{Checker, HasDiscoveries, Model};
 
-use crate::check::Report;
+use crate::findings::Findings;
 use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
 use crate::search::Exploration;
 use crate::space::Space;
 use crate::stateright::Checked;
+use crate::verify::Searched;
 
 impl Space {
-    /// Like [`check`](Self::check), but with stateright's breadth-first search. It is slower. Its
+    /// Like [`verify`](Self::verify), but with stateright's breadth-first search. It is slower. Its
     /// counterexamples are not always the shortest, but no step can be left out of them.
-    ///
-    /// # Panics
-    /// If a property or the environment panics.
-    pub fn check_by_stateright(&self, limits: &Limits) -> Report {
+    pub fn verify_by_stateright(&self, limits: &Limits) -> Findings {
+        let Ok(findings) = self.guarded(limits, || Ok::<_, Infallible>(self.search_by_stateright(limits)));
+        findings
+    }
+
+    fn search_by_stateright(&self, limits: &Limits) -> Findings {
         let finish = match limits.until {
             Some(name) => HasDiscoveries::AnyOf(BTreeSet::from([name])),
             None => HasDiscoveries::AnyFailures,
         };
-        let start = Instant::now();
-        let checked = Checked::new(self.anew()).checker().threads(limits.threads());
+        let (start, space) = (Instant::now(), self.anew());
+        space.behaviour.be_thorough();
+        let watcher = space.watcher(limits);
+        let checked = Checked::new(space).checker().threads(limits.threads());
         let checker = checked.finish_when(finish.clone()).spawn_bfs();
-        let stopped = watch(&checker, limits, start);
+        let stopped = watch(&checker, &watcher.limits, start);
         let checker = checker.join();
         // Stateright reconstructs the counterexamples now, and needs the successors for that.
         checker.model().stop.store(false, Ordering::Relaxed);
@@ -41,9 +47,7 @@ impl Space {
             found: ways.collect(),
             table_bytes: 0,
         };
-        space.report(exploration, |property, actions| {
-            space.shrink(actions, |state| !space.is_true(property, state))
-        })
+        space.conclude(exploration, Searched::Unordered, &watcher)
     }
 }
 

@@ -9,6 +9,7 @@
 //!
 //! Traces do not depend on the type of the machine. Its values are [`Datum`]s.
 
+mod cause;
 mod datum;
 mod file;
 mod itf;
@@ -27,6 +28,7 @@ pub(crate) use datum::Codec;
 pub use datum::Datum;
 pub use file::{Header, TraceError, VERSION, read_header, read_lines};
 pub use replay::{Nonconformance, Replay, ReplayError};
+pub(crate) use story::{describe_effects, describe_event};
 
 /// An event that a node handles.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -102,7 +104,7 @@ pub struct Line {
     pub input: Happening,
     /// The operations that the node performed.
     pub effects: Vec<Effect>,
-    /// A description of the node after the step.
+    /// A description of the node after the step. In the last step, the [cause](Trace::cause) may follow it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub state: String,
 }
@@ -114,7 +116,7 @@ pub struct Trace {
     pub property: String,
     /// The nodes.
     pub nodes: NodeSet,
-    /// A description of each node before the first step.
+    /// A description of each node before the first step. Without steps, the [cause](Self::cause) may follow the first.
     pub initial: Vec<String>,
     /// The steps, in order.
     pub lines: Vec<Line>,

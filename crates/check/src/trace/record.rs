@@ -2,6 +2,7 @@
 
 use althing::node::{NodeId, NodeSet};
 
+use crate::claim::About;
 use crate::space::Space;
 use crate::space::behaviour::Outcome;
 use crate::space::state::{Action, State};
@@ -68,9 +69,47 @@ impl Space {
         Line { step, node, input, effects, state: String::new() }
     }
 
+    /// The trace of actions that end in a violation of the property with this index, with its cause.
+    pub(crate) fn counterexample(&self, index: usize, actions: &[Action]) -> Trace {
+        let trace = self.trace(actions, self.claims()[index].name);
+        match self.cause(index, actions) {
+            Some(cause) => trace.because(&cause),
+            None => trace,
+        }
+    }
+
+    /// `None` if the property is simply false.
+    pub(crate) fn cause(&self, index: usize, actions: &[Action]) -> Option<String> {
+        if self.claims()[index].about != About::Steps {
+            let end = self.follow(actions)?;
+            let panic = self.evaluate(index, self.tables.nodes.get(end.nodes), &end.network).err()?;
+            return Some(format!("the property {panic}"));
+        }
+        if self.settings.dead_is_dead == Some(index) {
+            let end = self.follow(actions)?;
+            let is_dead =
+                |message: &u32| self.behaviour.is_dead(*message, self.cell(&end, self.node_of(*message)));
+            let mut steps = end.network.iter().filter(is_dead).map(|message| self.step(&end, message));
+            let step = self.told_step(steps.find(|step| !step.is_quiet)?);
+            return Some(format!(
+                "dead() is true of a message that still does something, or violates a property\n{step}"
+            ));
+        }
+        let causes = match actions.split_last() {
+            Some((last, before)) => &self.outcome(&self.follow(before)?, *last)?.causes,
+            None => &self.beginning().as_ref().ok()?.causes,
+        };
+        causes.of(index).map(str::to_owned)
+    }
+
+    /// The state after these actions. `None` if one of them is not possible.
+    pub(crate) fn follow(&self, actions: &[Action]) -> Option<State> {
+        actions.iter().try_fold(self.initial(), |state, action| self.try_apply(&state, *action))
+    }
+
     /// Translates actions between representatives of symmetric states to actions with the nodes' own
-    /// names.
-    pub(crate) fn concrete(&self, actions: &[Action]) -> Vec<Action> {
+    /// names, and returns them with the state after them. `None` if one of them is not possible.
+    pub(crate) fn concrete(&self, actions: &[Action]) -> Option<(Vec<Action>, State)> {
         let mut state = self.initial();
         let mut concrete = Vec::new();
         for action in actions {
@@ -78,10 +117,9 @@ impl Space {
                 Some(renaming) => self.rename_action(*action, &renaming.inverse()),
                 None => *action,
             };
-            let Some(next) = self.apply(&state, action) else { break };
+            state = self.try_apply(&state, action)?;
             concrete.push(action);
-            state = next;
         }
-        concrete
+        Some((concrete, state))
     }
 }

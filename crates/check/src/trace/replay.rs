@@ -103,21 +103,19 @@ impl Space {
     /// [`Nonconformance`] at the first step that is different in this cluster, or if the cycle does not
     /// lead back to its beginning.
     pub fn replay(&self, header: &Header, lines: &[Line]) -> Result<Replay, Nonconformance> {
-        let (mut way, mut violation) = (vec![self.initial()], None);
+        let mut way = vec![self.initial()];
+        let mut violation = Some((0, self.violated(&way[0]))).filter(|(_, violated)| !violated.is_empty());
         let is_of_end = header.cycle.is_some() || header.property.as_deref().is_some_and(|p| self.is_goal(p));
-        if lines.is_empty() {
-            violation = Some((0, self.violated(&way[0]))).filter(|(_, violated)| !violated.is_empty());
-        }
         for line in lines {
+            if violation.is_some() && !is_of_end {
+                break;
+            }
             let (_, next) = self.conform(&way[way.len() - 1], line)?;
             if violation.is_none() {
                 let violated = self.violated(&next);
                 violation = (!violated.is_empty()).then_some((line.step, violated));
             }
             way.push(next);
-            if violation.is_some() && !is_of_end {
-                break;
-            }
         }
         if let Some(start) = header.cycle {
             self.close(start, &way)?;
@@ -149,12 +147,13 @@ impl Space {
     fn conform(&self, state: &State, line: &Line) -> Result<(Action, State), Nonconformance> {
         let Line { step, node, input, effects, .. } = line;
         let (step, node) = (*step, *node);
-        let Some((action, next)) = self.follow(state, line) else {
+        let Some((action, next)) = self.follow_line(state, line) else {
             return Err(Nonconformance::Impossible { step, node, what: describe_happening(input) });
         };
         let done = self.line(step, state, action);
         if done.effects != *effects {
-            let (performed, recorded) = (describe_effects(&done.effects), describe_effects(effects));
+            let (performed, recorded) =
+                (describe_effects(&done.effects, false), describe_effects(effects, false));
             return Err(Nonconformance::Effects { step, node, performed, recorded });
         }
         Ok((action, next))
@@ -195,7 +194,7 @@ impl Space {
     }
 
     /// The action that a line describes, and the state after it. `None` if it is not possible here.
-    fn follow(&self, state: &State, line: &Line) -> Option<(Action, State)> {
+    fn follow_line(&self, state: &State, line: &Line) -> Option<(Action, State)> {
         if !self.nodes().contains(line.node) {
             return None; // The node does not exist.
         }

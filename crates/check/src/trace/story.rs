@@ -1,10 +1,11 @@
 //! Tells traces as stories.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 
 use althing::node::NodeId;
 
+use crate::trace::cause::without_cause;
 use crate::trace::{Datum, Effect, Event, Happening, Line, Trace};
 
 impl Trace {
@@ -32,7 +33,7 @@ impl Trace {
                 None => writeln!(text, "{:>3}. {happening}", line.step),
             };
             if line.actor().is_some() {
-                let _ = writeln!(text, "       does: {}", describe_effects(&line.effects));
+                let _ = writeln!(text, "       does: {}", describe_effects(&line.effects, false));
             }
             if let Some((before, after)) = line.change(&mut words) {
                 if !before.is_empty() {
@@ -44,12 +45,30 @@ impl Trace {
         if let Some(first) = self.cycle.and_then(|cycle| self.lines.get(cycle)) {
             let _ = writeln!(text, "-- and again from step {} --", first.step);
         }
+        if let Some(cause) = self.cause() {
+            let _ = writeln!(text, "cause: {}", cause.replace('\n', "\n       "));
+        }
         text
     }
 
     /// A description of each node before the first step.
     pub(super) fn initial_words(&self) -> BTreeMap<NodeId, &str> {
-        self.nodes.iter().zip(self.initial.iter().map(String::as_str)).collect()
+        self.nodes.iter().zip(self.initial.iter().map(|words| without_cause(words))).collect()
+    }
+}
+
+impl fmt::Display for Trace {
+    /// A headline and the story. There is no newline at the end.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} is violated", self.property)?;
+        match (self.lines.len(), self.cycle) {
+            (0, _) if self.cause().is_some() => {}
+            (0, _) => return write!(f, " in the initial state"),
+            (1, None) => write!(f, " after 1 step")?,
+            (steps, None) => write!(f, " after {steps} steps")?,
+            (_, Some(_)) => write!(f, " by a run that goes on for ever")?,
+        }
+        write!(f, ":\n\n{}", self.story().trim_end())
     }
 }
 
@@ -87,7 +106,7 @@ impl Line {
     /// What happened and what the node did, on one line.
     #[cfg(feature = "stateright")]
     pub(crate) fn summary(&self) -> String {
-        format!("{} -> {}", describe_happening(&self.input), describe_effects(&self.effects))
+        format!("{} -> {}", describe_happening(&self.input), describe_effects(&self.effects, false))
     }
 
     /// The node that did something. `None` if something happened to the network.
@@ -122,11 +141,9 @@ impl Line {
 
     /// The descriptions of the node before and after the step, if they differ. Updates `words`.
     pub(super) fn change<'a>(&'a self, words: &mut BTreeMap<NodeId, &'a str>) -> Option<(&'a str, &'a str)> {
-        if self.state.is_empty() {
-            return None;
-        }
-        let before = words.insert(self.node, &self.state).unwrap_or_default();
-        (before != self.state).then_some((before, &*self.state))
+        let after = Some(without_cause(&self.state)).filter(|after| !after.is_empty())?;
+        let before = words.insert(self.node, after).unwrap_or_default();
+        (before != after).then_some((before, after))
     }
 }
 
@@ -143,7 +160,7 @@ pub(crate) fn describe_happening(input: &Happening) -> String {
     }
 }
 
-fn describe_event(event: &Event) -> String {
+pub(crate) fn describe_event(event: &Event) -> String {
     match event {
         Event::Message { from, message } => format!("{message:?} from {from}"),
         Event::Timer(timer) => format!("timer {timer:?} expires"),
@@ -152,7 +169,7 @@ fn describe_event(event: &Event) -> String {
 }
 
 /// Describes operations. Equal messages to several nodes are told as one.
-pub(crate) fn describe_effects(effects: &[Effect]) -> String {
+pub(crate) fn describe_effects(effects: &[Effect], with_timers: bool) -> String {
     let mut text = String::new();
     let mut said: Option<&Datum> = None;
     for effect in effects {
@@ -162,6 +179,8 @@ pub(crate) fn describe_effects(effects: &[Effect]) -> String {
             Effect::Write(write) => ("; ", format!("write {write:?}")),
             Effect::Sync => ("; ", "sync".into()),
             Effect::Output(output) => ("; ", format!("say {output:?}")),
+            Effect::Arm(timer) if with_timers => ("; ", format!("arm {timer:?}")),
+            Effect::Disarm(timer) if with_timers => ("; ", format!("disarm {timer:?}")),
             Effect::Arm(_) | Effect::Disarm(_) => continue,
         };
         said = if let Effect::Send { message, .. } = effect { Some(message) } else { None };

@@ -28,9 +28,9 @@ pub use weights::{Kind, Weights};
 
 use althing::node::{NodeId, NodeSet};
 
+use crate::claim::Claim;
 use crate::settings::Faults;
 use crate::space::Space;
-use crate::space::behaviour::Outcome;
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
 use draw::Fraction;
@@ -107,12 +107,22 @@ impl<'a> Walk<'a> {
     /// # Errors
     /// The first invariant that is violated.
     pub fn wander(&mut self, seed: u64, steps: usize, stop: impl Fn() -> bool) -> Result<(), Violation> {
+        self.wander_seeing(seed, steps, &mut |_, _| stop())
+    }
+
+    /// The same. Before each step, `stop` gets the state and the steps that led there.
+    fn wander_seeing(
+        &mut self,
+        seed: u64,
+        steps: usize,
+        stop: &mut dyn FnMut(&State, &[Action]) -> bool,
+    ) -> Result<(), Violation> {
         let (mut phases, mut choices) = (Draw::new(seed, Purpose::Phases), choices(seed));
         while self.actions.len() < steps && !self.is_over() {
             self.set_weights(Weights::drawn(&mut phases));
             let length = phases.within::<u64>(50..=500) as usize;
             for choice in choices.by_ref().take(length) {
-                if stop() {
+                if stop(&self.state, &self.actions) {
                     return Ok(());
                 }
                 self.step(choice)?;
@@ -140,15 +150,18 @@ impl<'a> Walk<'a> {
     /// step.
     ///
     /// # Errors
-    /// The first invariant that is violated now. The step is taken all the same. Recoverability is
-    /// checked only every 64 steps.
+    /// The first invariant that is violated now. The step is taken all the same, unless the initial state
+    /// violates it. Recoverability is checked only every 64 steps.
     pub fn step(&mut self, choice: u32) -> Result<Option<Action>, Violation> {
+        if self.actions.is_empty() {
+            self.judge(self.space.violated_safety(&self.state))?;
+        }
         let Some((kind, action)) = self.choose(choice) else { return Ok(None) };
         let effect = self.space.effect(&self.state, action).expect("possible actions have an effect");
         if !effect.changes(&self.state) {
             return Ok(None);
         }
-        let transitions = self.outcome(action).map_or(0, |outcome| outcome.transitions);
+        let transitions = self.space.outcome(&self.state, action).map_or(0, |outcome| outcome.transitions);
         for (i, taken) in self.transitions.iter_mut().enumerate() {
             *taken += (transitions >> i & 1) as usize;
         }
@@ -175,19 +188,6 @@ impl<'a> Walk<'a> {
         match violated.first() {
             Some(property) => Err(Violation { property, actions: self.actions.clone() }),
             None => Ok(()),
-        }
-    }
-
-    /// What an action does to its node, if it is about one.
-    fn outcome(&self, action: Action) -> Option<&Outcome> {
-        match action {
-            Action::Step(id) | Action::Duplicate(id) => Some(self.space.step(&self.state, id)),
-            Action::StepThenCrash(id, point) => self.space.crashes(&self.state, id).get(usize::from(point)),
-            Action::Restart(node, kept) => {
-                let cell = self.space.cells(&self.state)[usize::from(node)];
-                self.space.restarts(cell).get(usize::from(kept))
-            }
-            Action::Lose(_) | Action::Cut(_) | Action::Heal | Action::Tick => None,
         }
     }
 
@@ -303,7 +303,11 @@ impl Violation {
     /// The violation as a trace with only the steps that are needed. Finding them takes a while.
     pub fn trace(&self, space: &Space) -> Trace {
         let actions = space.shrink(self.actions.clone(), |state| space.violates(state, self.property));
-        space.trace(&actions, self.property)
+        let is_it = |(_, claim): &(usize, &Claim)| claim.name == self.property && !claim.is_witness();
+        match space.claims().iter().enumerate().find(is_it) {
+            Some((index, _)) => space.counterexample(index, &actions),
+            None => space.trace(&actions, self.property),
+        }
     }
 
     /// The violation as a story with only the steps that are needed.

@@ -1,12 +1,22 @@
 //! Looks for a violation at random.
 
-use std::time::Instant;
+use std::collections::HashSet;
+use std::convert::Infallible;
+use std::hash::BuildHasher;
+use std::time::Duration;
 
-use crate::check::Report;
-use crate::limits::{Cut, Limits, Progress, memory_held};
+use foldhash::quality::FixedState;
+use rustc_hash::FxBuildHasher;
+
+use crate::findings::Findings;
+use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
 use crate::search::Exploration;
 use crate::space::Space;
+use crate::space::messages::numbers;
+use crate::space::state::{Action, State};
+use crate::verify::Searched;
 use crate::walk::Walk;
+use crate::watch::Watcher;
 
 impl Space {
     /// Takes up to this many random walks, until an invariant is violated. Use it if a complete search would take too
@@ -14,39 +24,64 @@ impl Space {
     /// only the steps that are needed, but a shorter one may exist.
     ///
     /// Each walk has at most `steps` steps. Short walks find more if the [prologue](crate::Cluster::prologue) leads to
-    /// an interesting moment.
-    pub fn check_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Report {
-        let start = Instant::now();
+    /// an interesting moment. Walks don't use symmetry. They prove no invariant, but they can find witnesses. Each distinct
+    /// state takes about 16 bytes.
+    pub fn verify_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Findings {
+        let Ok(findings) = self.guarded(limits, || {
+            let watcher = self.watcher(limits);
+            Ok::<_, Infallible>(self.conclude(
+                self.sample(walks, steps, &watcher),
+                Searched::AtRandom,
+                &watcher,
+            ))
+        });
+        findings
+    }
+
+    fn sample(&self, walks: u64, steps: usize, watcher: &Watcher) -> Exploration<Action> {
         let mut found = vec![None; self.claims().len()];
-        let (mut taken, mut cut) = (0, None);
+        let (mut seen, mut unwitnessed) = (HashSet::with_hasher(FxBuildHasher), self.witnesses());
+        let (mut progress, mut cut, mut next_look) = (Progress::default(), None, Duration::ZERO);
         for seed in 0..walks {
             let mut walk = Walk::new(self);
-            let violated = walk.wander(seed, steps, || false).err();
-            taken += walk.actions().len();
-            cut = limits.look(&progress(taken, steps, start));
-            if let Some(violation) = violated {
-                let place = self.claims().iter().position(|claim| claim.name == violation.property);
-                if let Some(found) = place.and_then(|place| found.get_mut(place)) {
-                    *found = Some(violation.actions);
+            let mut see = |state: &State, way: &[Action]| {
+                if seen.insert(FixedState::default().hash_one(state)) {
+                    for index in numbers(0, unwitnessed).filter(|index| self.is_true(*index as usize, state))
+                    {
+                        unwitnessed &= !(1 << index);
+                        found[index as usize] = Some(way.to_vec());
+                    }
                 }
+                false
+            };
+            let violation = walk.wander_seeing(seed, steps, &mut see).err();
+            see(walk.state(), walk.actions());
+            progress.states += walk.actions().len() + 1;
+            progress.depth = progress.depth.max(walk.actions().len());
+            (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
+            if let Some(violation) = violation {
+                // Several properties may have the same name.
+                let is_it = |index: &usize| {
+                    let claim = self.claims()[*index];
+                    claim.name == violation.property
+                        && !claim.is_witness()
+                        && !self.is_true(*index, walk.state())
+                };
+                let named = self.claims().iter().position(|claim| claim.name == violation.property);
+                found[(0..self.claims().len()).find(is_it).or(named).unwrap_or_default()] =
+                    Some(violation.actions);
                 cut = Some(Cut::Found);
+            } else if progress.elapsed >= next_look {
+                next_look = progress.elapsed + LOOK;
+                progress.memory = progress.memory.max(memory_held());
+                cut = watcher.limits.look(&progress);
             }
             if cut.is_some() {
                 break;
             }
         }
-        let progress = progress(taken, steps, start);
+        progress.memory = progress.memory.max(memory_held());
         // Walks prove nothing.
-        let cut = cut.or(Some(Cut::Sampled));
-        self.report(Exploration { progress, cut, found, table_bytes: 0 }, |property, actions| {
-            let name = self.claims()[property].name;
-            self.shrink(actions, |state| self.violates(state, name))
-        })
+        Exploration { progress, cut: cut.or(Some(Cut::Sampled)), found, table_bytes: 0 }
     }
-}
-
-/// How far the walks have come. Each step counts as a state, although many are the same.
-fn progress(taken: usize, depth: usize, start: Instant) -> Progress {
-    let (elapsed, memory) = (start.elapsed(), memory_held());
-    Progress { states: taken, unique_states: taken, queue: 0, depth, elapsed, memory, estimate: None }
 }

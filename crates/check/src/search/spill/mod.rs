@@ -26,14 +26,15 @@ use super::level::Level;
 use super::table::Fingerprint;
 use super::tally::Tally;
 use super::ways::way;
-use crate::check::Report;
+use crate::findings::Findings;
 use crate::limits::Limits;
 use crate::space::Space;
+use crate::verify::Searched;
 use blocks::failed;
 use folder::Folder;
 use rounds::Rounds;
 
-/// Where [`Space::check_on_disk`] keeps its states.
+/// Where [`Space::verify_on_disk`] keeps its states.
 #[derive(Clone, Debug)]
 pub struct Spill {
     /// A folder for this search alone. It is created if it does not exist. Delete it when you have the result.
@@ -79,7 +80,7 @@ pub enum SpillError {
 }
 
 impl Space {
-    /// Like [`check`](Self::check), but keeps the states on disk. If a limit or a crash ends the search, call it again
+    /// Like [`verify`](Self::verify), but keeps the states on disk. If a limit or a crash ends the search, call it again
     /// to resume. You may change the limits and the number of threads. The time limit applies to each call.
     ///
     /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
@@ -87,16 +88,19 @@ impl Space {
     ///
     /// # Errors
     /// [`SpillError`] if the folder cannot be used.
-    ///
-    /// # Panics
-    /// If a property or the environment panics.
-    pub fn check_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Report, SpillError> {
+    pub fn verify_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Findings, SpillError> {
+        self.guarded(limits, || self.search_on_disk(limits, spill))
+    }
+
+    fn search_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Findings, SpillError> {
         let space = self.recording();
         let (mut folder, tally) = Folder::open(&spill.folder, &owner(&space, &spill.name)?)?;
+        let is_resumed = tally.is_some();
         let tally = tally.unwrap_or_else(|| Tally::new(space.claims().len()));
         let limits =
             Limits { time: limits.time.map(|time| time.saturating_add(tally.earlier)), ..limits.clone() };
-        let level = Level::new(&space, &limits, tally);
+        let watcher = space.watcher(&limits);
+        let level = Level::new(&space, &watcher.limits, tally);
         let (has_resumed, limit) =
             level.watch(|| match Rounds::resume(&space, &level, &mut folder, spill)? {
                 Some(rounds) => rounds.run().map(|()| true),
@@ -113,14 +117,21 @@ impl Space {
             exploration.cut = level.cut(limit);
             for (index, place) in level.tally.into_inner().found.into_iter().enumerate() {
                 let Some(place) = place else { continue };
-                // Reports don't show how a witness was reached, so skip the slow read.
-                exploration.found[index] = Some(match space.claims()[index].is_witness() {
+                // Reports don't show how a witness was reached, so skip the slow read unless it must be replayed.
+                let is_skipped = space.claims()[index].is_witness() && !space.settings.is_symmetric;
+                exploration.found[index] = Some(match is_skipped {
                     true => Vec::new(),
                     false => way(&space, place, |level, number| folder.reached(level, number))?,
                 });
             }
         }
-        Ok(space.report(exploration, |_, actions| actions))
+        let mut findings = space.conclude(exploration, Searched::Shortest, &watcher);
+        if is_resumed && space.settings.is_symmetric {
+            findings.caveats.push(
+                "symmetry was not tested for all that the history saw before the search was resumed".into(),
+            );
+        }
+        Ok(findings)
     }
 }
 
@@ -131,7 +142,8 @@ fn owner(space: &Space, name: &str) -> Result<String, SpillError> {
     let program = program.and_then(digest).map_err(failed(Path::new("this program")))?;
     let claims = space.claims().iter().enumerate().map(|(index, claim)| (claim.name, space.asks(index)));
     let settings = &space.settings;
-    let shape = (settings.nodes, settings.network as u8, settings.is_symmetric, settings.is_timed);
+    let shape =
+        (settings.nodes, settings.network as u8, settings.is_symmetric, settings.is_timed, settings.copies);
     let mark = Fingerprint::of(&(program, claims.collect::<Vec<_>>(), shape, space.initial()));
     Ok(format!("{name}\n{:016x}\n", u64::from_le_bytes(mark.to_bytes())))
 }

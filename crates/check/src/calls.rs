@@ -1,0 +1,34 @@
+//! Notices when one call of a [`Cluster`](crate::Cluster) undoes another.
+
+#[derive(Default)]
+pub(crate) struct Calls {
+    methods: Vec<&'static str>,
+    /// A sentence for each call that has replaced something.
+    replaced: Vec<String>,
+}
+
+impl Calls {
+    /// Notes a call of a method that replaces what an earlier call has declared.
+    pub(crate) fn add(&mut self, method: &'static str) {
+        if self.has(method) {
+            self.replaced.push(format!("{method}() was called again, and only the last call counts"));
+        }
+        self.methods.push(method);
+    }
+
+    /// Sets a limit. Raising it undoes nothing.
+    pub(crate) fn set(&mut self, method: &str, name: &str, limit: &mut u8, new: u8) {
+        if new < *limit {
+            self.replaced.push(format!("{method}() has lowered {name} from {limit} to {new}"));
+        }
+        *limit = new;
+    }
+
+    pub(crate) fn has(&self, method: &str) -> bool {
+        self.methods.contains(&method)
+    }
+
+    pub(crate) fn replaced(&self) -> &[String] {
+        &self.replaced
+    }
+}

@@ -1,0 +1,79 @@
+//! The property `Contract`: see [`Cluster::new`](crate::Cluster::new).
+
+use std::sync::atomic::Ordering;
+
+use althing::machine::Machine;
+use althing::observe::History;
+use althing::outbox::Op;
+
+use crate::cell::Cell;
+use crate::interpreter::Interpreter;
+use crate::panics::catch;
+use crate::trace::describe_effects;
+
+/// A step with two equally likely outcomes passes this many runs once in 5·10¹¹ checks.
+const MAX_RUNS: usize = 40;
+
+/// The `n`th distinct step of a search runs `RUN_BUDGET / n` times, but at least twice.
+const RUN_BUDGET: usize = 4096;
+
+/// A node after a step or a start, and the operations that it asks for.
+pub(super) type Ran<M> = (Cell<M>, Vec<Op<M>>);
+
+impl<M: Machine, H: History<M>> Interpreter<M, H> {
+    /// Runs a step or a start several times. Its outcome is reused, so it must always be the same.
+    ///
+    /// # Errors
+    /// The panic, or two outcomes that differ.
+    pub(super) fn repeated(&self, run: &dyn Fn() -> Ran<M>) -> Result<Ran<M>, String> {
+        let runs = match self.is_thorough.load(Ordering::Relaxed) {
+            true => (RUN_BUDGET / (self.values.deeds() + 1)).clamp(2, MAX_RUNS),
+            false => 2,
+        };
+        let once = catch(run)?;
+        for _ in 1..runs {
+            let again = catch(run)?;
+            if again != once {
+                return Err(self.difference(&once, &again));
+            }
+        }
+        Ok(once)
+    }
+
+    #[cold]
+    fn difference(&self, once: &Ran<M>, again: &Ran<M>) -> String {
+        let told = |(cell, ops): &Ran<M>| {
+            let effects: Vec<_> = ops.iter().map(|op| self.cluster.codecs.effect(op)).collect();
+            format!("does: {}; now: {:?}", describe_effects(&effects, true), cell.machine)
+        };
+        let mut both = [told(once), told(again)];
+        both.sort();
+        let [one, other] = both;
+        format!(
+            "does something else when it is repeated, as if it used a HashMap, a clock or a random number\n\
+             one run {one}\nanother {other}"
+        )
+    }
+
+    /// What is wrong with these operations, or with the node after them.
+    pub(super) fn broken_contract(&self, after: &Cell<M>, ops: &[Op<M>]) -> Option<String> {
+        let (node, nodes) = (after.node, self.settings.nodes);
+        let foreign = ops.iter().find_map(|op| match op {
+            Op::Send { to, message } if *to == node => Some(format!("{node} sends {message:?} to itself")),
+            Op::Send { to, message } if to.index() >= nodes => {
+                let all = self.cluster.nodes();
+                Some(format!("{node} sends {message:?} to {to}, which does not exist: the nodes are {all:?}"))
+            }
+            Op::Send { .. } | Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => None,
+        });
+        foreign.or_else(|| match catch(|| (after.machine.durable(), after.disk_at_last())) {
+            Ok((durable, disk)) => (durable != disk).then(|| {
+                format!(
+                    "durable() of {node} returns {durable:?}, but its writes leave {disk:?} on the disk; \
+                     change durable state only with Persistent::record"
+                )
+            }),
+            Err(panic) => Some(format!("durable() or Durable::apply {panic}")),
+        })
+    }
+}

@@ -1,0 +1,54 @@
+//! The first start of the nodes, which is judged like any step.
+
+use althing::machine::{Event, Machine};
+use althing::node::NodeId;
+use althing::observe::History;
+
+use crate::claim::CONTRACT;
+use crate::interpreter::Interpreter;
+use crate::panics::catch;
+use crate::space::behaviour::{Causes, Started};
+
+impl<M: Machine, H: History<M>> Interpreter<M, H> {
+    /// # Errors
+    /// The cause, if a node panics. Then there is no initial state.
+    pub(super) fn start_all(&self) -> Result<Started, String> {
+        let (mut starts, mut started) = (Vec::new(), Started::default());
+        for (node, config) in self.cluster.nodes().iter().zip(&self.cluster.configs) {
+            let start = || self.cluster.host.start(node, config.clone(), M::Durable::default());
+            let (cell, ops) = catch(start).map_err(|panic| format!("the first start of {node} {panic}"))?;
+            let mut causes = Causes::default();
+            let unsteady = self.repeated(&start).err().map(|cause| format!("the start {cause}"));
+            if let Some(cause) = unsteady.or_else(|| self.broken_contract(&cell, &ops)) {
+                causes.add(CONTRACT, Some(cause));
+            }
+            self.judge_node(&cell, &mut causes);
+            started.sends.extend(self.sent_by(node, &ops));
+            starts.push((cell, ops, causes));
+        }
+        // Symmetry relies on history 0 being the one that names no node.
+        self.values.histories.intern(H::default());
+        let timer = starts.iter().find_map(|(cell, ..)| cell.timers.first().copied());
+        let event = self.any_event(timer, &started.sends);
+        let (mut history, mut cells) = (H::default(), Vec::new());
+        for (cell, ops, mut causes) in starts {
+            self.show_start(&cell, &ops, event.as_ref(), &mut history, &mut causes);
+            started.causes.add_all(&causes, || self.at_first_start(cell.node, &cell.machine));
+            cells.push(cell);
+        }
+        Ok(Started { nodes: self.intern(cells, history), ..started })
+    }
+
+    fn at_first_start(&self, node: NodeId, machine: &M) -> String {
+        format!("at the first start of {node}, which leads to {}", self.describe_machine(machine))
+    }
+
+    /// Something that can happen in this cluster.
+    fn any_event(&self, timer: Option<M::Timer>, sends: &[u32]) -> Option<Event<M>> {
+        let cluster = &self.cluster;
+        let input = cluster.inputs.first().or(cluster.first.first().map(|(_, input)| input));
+        let message = sends.first().map(|message| &self.values.stimuli.get(*message).event);
+        let other = message.or(cluster.prologue.first().map(|(_, event)| event));
+        input.cloned().map(Event::Input).or(timer.map(Event::Timer)).or(other.cloned())
+    }
+}

@@ -1,0 +1,94 @@
+//! Reconstructs the run behind a missed goal, with the nodes' own names.
+
+use super::calm::{Calm, End, Happens, TICK};
+use super::runs::{Lasso, Runs};
+use crate::limits::Limits;
+use crate::space::Space;
+use crate::space::state::{Action, State};
+use crate::trace::{Trace, describe_event};
+use crate::watch::Watcher;
+
+/// How many rounds of a cycle it may take until the state repeats. Some things grow at first, such as
+/// the set of messages ever sent.
+const ROUNDS: usize = 8;
+
+/// How many lost messages a story names.
+const NAMED_LOSSES: usize = 6;
+
+impl Space {
+    /// Reconstructs a run that misses a goal, or makes it panic, after faults end like this. Under symmetry the nodes
+    /// may have other names. `None` if a limit is reached first.
+    pub(super) fn told_miss(&self, end: &End, goal: usize, watcher: &Watcher) -> Option<Trace> {
+        let (name, _) = self.settings.goals[goal];
+        let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
+        let is_there =
+            |state: &State| self.represented_end(self.end_in(state)) == self.represented_end(end.clone());
+        let limits = Limits { time, watch: None, ..watcher.limits.clone() };
+        let (mut before, mut state) = self.concrete(&self.towards(&is_there, &limits).found.pop()??)?;
+        // From here on with the nodes' own names.
+        let graph = self.calm_graph(&[self.end_in(&state)], watcher).ok()?;
+        let (lasso, panic) = self.judge_goal(&graph, goal).1?;
+        let mut cause = self.told_end(&graph, &lasso, &state, before.len());
+        before.extend(self.told_from(&mut state, &lasso.before));
+        if let Some(panic) = panic {
+            return Some(self.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
+        }
+        // The budgets that timers spend must run out, too.
+        for _ in 0..ROUNDS + self.settings.budgets.finite() {
+            let start = state.clone();
+            let cycle = self.told_from(&mut state, &lasso.cycle);
+            if state == start && !cycle.is_empty() {
+                return Some(self.lasso(&before, &cycle, name).because(&cause));
+            }
+            before.extend(cycle);
+        }
+        if lasso.cycle.is_empty() {
+            cause += "\nat the end, no message is in flight and no timer is armed";
+        }
+        Some(self.trace(&before, name).because(&cause))
+    }
+
+    /// What no step shows: when faults end, what is lost then, and who is down.
+    fn told_end(
+        &self,
+        graph: &Runs<Calm, Happens>,
+        lasso: &Lasso<Happens>,
+        state: &State,
+        steps: usize,
+    ) -> String {
+        let mut text = match steps {
+            0 => "faults end before the first step".to_owned(),
+            _ => format!("faults end after step {steps}"),
+        };
+        let up = graph.state(lasso.start).up;
+        for node in self.nodes().iter().filter(|node| !up.contains(*node)) {
+            text += &format!("\n{node} is down from then on");
+        }
+        let matters = |message: &u32| !self.keeps_messages() && !self.step(state, *message).is_quiet;
+        let lost: Vec<_> = state.network.iter().filter(matters).collect();
+        for message in lost.iter().take(NAMED_LOSSES) {
+            let event = describe_event(&self.behaviour.event(*message));
+            text += &format!("\nlost by then: {event} to {}", self.node_of(*message));
+        }
+        if lost.len() > NAMED_LOSSES {
+            text += &format!("\nand {} more", lost.len() - NAMED_LOSSES);
+        }
+        text
+    }
+
+    /// Turns what happens into actions, and moves on to the state after them. Leaves out what changes
+    /// nothing: ticks, and messages that may have been dropped because they are dead.
+    fn told_from(&self, state: &mut State, happens: &[Happens]) -> Vec<Action> {
+        let mut actions = Vec::new();
+        for stimulus in happens.iter().filter(|happens| **happens != TICK) {
+            let action = Action::Step(*stimulus);
+            if !self.step(state, *stimulus).is_quiet
+                && let Some(next) = self.apply(state, action)
+            {
+                *state = next;
+                actions.push(action);
+            }
+        }
+        actions
+    }
+}

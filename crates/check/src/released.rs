@@ -1,0 +1,50 @@
+//! The checks that return only a report. They give the same verdicts as those that return [`Findings`](crate::Findings).
+
+use althing::machine::Machine;
+use althing::observe::History;
+
+use crate::check::Report;
+use crate::cluster::Cluster;
+use crate::limits::Limits;
+use crate::liveness::LivenessReport;
+use crate::search::{Spill, SpillError};
+use crate::space::Space;
+
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// Like [`verify`](Self::verify), but returns only the report. Caveats go to standard error.
+    pub fn check(self, limits: &Limits) -> Report {
+        self.verify(limits).warn()
+    }
+}
+
+/// The same checks, but they return only the report. Caveats go to standard error.
+impl Space {
+    /// See [`verify`](Self::verify).
+    pub fn check(&self, limits: &Limits) -> Report {
+        self.verify(limits).warn()
+    }
+
+    /// See [`verify_at_random`](Self::verify_at_random).
+    pub fn check_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Report {
+        self.verify_at_random(walks, steps, limits).warn()
+    }
+
+    /// See [`verify_on_disk`](Self::verify_on_disk).
+    ///
+    /// # Errors
+    /// [`SpillError`] if the folder cannot be used.
+    pub fn check_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Report, SpillError> {
+        Ok(self.verify_on_disk(limits, spill)?.warn())
+    }
+
+    /// See [`verify_by_stateright`](Self::verify_by_stateright).
+    #[cfg(feature = "stateright")]
+    pub fn check_by_stateright(&self, limits: &Limits) -> Report {
+        self.verify_by_stateright(limits).warn()
+    }
+
+    /// See [`verify_liveness`](Self::verify_liveness).
+    pub fn check_liveness(&self, limits: &Limits) -> LivenessReport {
+        self.verify_liveness(limits).warn()
+    }
+}

@@ -1,0 +1,118 @@
+//! What a check explores.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use crate::settings::{Faults, Network};
+use crate::space::Space;
+
+/// What a check of a cluster explores. A verdict says nothing about anything else. It prints as a few lines.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Scope {
+    /// How many nodes there are.
+    pub nodes: usize,
+    /// How the network treats messages. In JSON, `monotone` or `in_flight`.
+    #[serde(serialize_with = "network_name")]
+    pub network: Network,
+    /// How many equal messages can be in flight. `None` if a message can arrive any number of times.
+    pub copies: Option<u8>,
+    /// How often each fault may happen.
+    pub faults: Faults,
+    /// How many inputs the application may give.
+    pub inputs: usize,
+    /// How many events come before the initial state: the prologue and the first inputs.
+    pub scripted: usize,
+    /// Whether an [environment](crate::Cluster::environment) limits timers and inputs.
+    pub environment: bool,
+    /// The size of each [budget](crate::Cluster::budgets).
+    pub budgets: Vec<u8>,
+    /// Whether timers expire only within their [windows](crate::Cluster::timed).
+    pub timed: bool,
+    /// Whether states that differ only in the names of the nodes count as one.
+    pub symmetry: bool,
+    /// Whether [dead](crate::Cluster::dead) messages are dropped.
+    pub dead: bool,
+    /// The [only](Space::only) property that is checked.
+    pub only: Option<String>,
+}
+
+fn network_name<S: serde::Serializer>(network: &Network, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(match network {
+        Network::Monotone => "monotone",
+        Network::InFlight => "in_flight",
+    })
+}
+
+impl Space {
+    /// What a check of this space explores.
+    pub fn scope(&self) -> Scope {
+        let settings = &self.settings;
+        Scope {
+            nodes: settings.nodes,
+            network: settings.network,
+            copies: (settings.network == Network::InFlight).then_some(settings.copies),
+            faults: settings.faults,
+            inputs: settings.inputs,
+            scripted: settings.first.len() + settings.prologue.len(),
+            environment: settings.has_environment,
+            budgets: (0..settings.budget_count).map(|budget| settings.budgets.left(budget)).collect(),
+            timed: settings.is_timed,
+            symmetry: settings.is_symmetric,
+            dead: settings.dead_is_dead.is_some(),
+            only: settings.only.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Scope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let network = match self.copies {
+            None => "messages arrive in any order, any number of times or never".into(),
+            Some(1) => "messages arrive in any order; equal messages in flight count as one".into(),
+            Some(copies) => {
+                format!("messages arrive in any order; up to {copies} equal ones can be in flight")
+            }
+        };
+        let mut faults = self.faults;
+        let is_counted = |name: &str| self.copies.is_some() || !["losses", "duplicates"].contains(&name);
+        let faults = faults.named().map(|(name, count)| (name, *count)).into_iter();
+        let faults = faults.filter(|(name, count)| *count > 0 && is_counted(name));
+        let faults = faults.map(|(name, count)| format!("{}: {}", name.replace('_', " "), how_many(count)));
+        let events = [
+            (true, format!("inputs: {}", self.inputs)),
+            (self.scripted > 0, format!("events before the initial state: {}", self.scripted)),
+            (self.environment, "limited by an environment".into()),
+            (self.timed, "timers have windows".into()),
+        ];
+        let reductions = [
+            (self.symmetry, "symmetry".into()),
+            (self.dead, "dead messages are dropped, and assumed to stay dead".into()),
+        ];
+        writeln!(f, "  nodes       {}", self.nodes)?;
+        writeln!(f, "  network     {network}")?;
+        writeln!(
+            f,
+            "  faults      {}",
+            list(faults, if self.copies.is_some() { "none" } else { "no others" })
+        )?;
+        writeln!(f, "  events      {}", list(chosen(events), ""))?;
+        writeln!(f, "  budgets     {}", list(self.budgets.iter().copied().map(how_many), "none"))?;
+        write!(f, "  reductions  {}", list(chosen(reductions), "none"))?;
+        self.only.as_ref().map_or(Ok(()), |name| write!(f, "\n  properties  only {name}"))
+    }
+}
+
+fn how_many(count: u8) -> String {
+    if count == Faults::ENDLESS { "any number".into() } else { count.to_string() }
+}
+
+fn chosen<const N: usize>(items: [(bool, String); N]) -> impl Iterator<Item = String> {
+    items.into_iter().filter_map(|(is_chosen, item)| is_chosen.then_some(item))
+}
+
+fn list(items: impl Iterator<Item = String>, if_empty: &str) -> String {
+    let items: Vec<_> = items.collect();
+    if items.is_empty() { if_empty.into() } else { items.join(", ") }
+}

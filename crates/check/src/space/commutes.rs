@@ -1,0 +1,262 @@
+//! Tests that a symmetric cluster really treats all nodes alike.
+//!
+//! The search explores one representative for all states that differ only in the names of the nodes. That is sound if
+//! renaming commutes with everything that the search asked about representatives: steps, crashes, the environment,
+//! budgets, the history and the properties. By induction on the length of a run, every reachable state is then a renamed
+//! representative with the same verdicts. So after the search, each of these questions is asked again for every renaming.
+//!
+//! Clocks tick alike at all nodes. Dead messages need no test: dropping them is sound whichever are chosen.
+
+use althing::node::NodeId;
+
+use crate::claim::CONTRACT;
+use crate::panics::catch;
+use crate::space::Space;
+use crate::space::behaviour::{Offers, Outcome};
+use crate::space::messages::{Messages, numbers};
+use crate::space::state::Nodes;
+use crate::trace::{describe_effects, describe_event};
+
+/// How many tests lie between two looks at the limits.
+const TESTS_PER_LOOK: u64 = 4096;
+
+/// Runs tests for all renamings, or for an even sample of them.
+pub(crate) struct Tester<'a> {
+    space: &'a Space,
+    /// The most tests of each kind.
+    limit: u64,
+    /// Whether a limit of the check is reached.
+    is_over: &'a dyn Fn() -> bool,
+    /// How many tests were run, and how many there are.
+    pub(crate) done: u64,
+    pub(crate) total: u64,
+}
+
+/// A computed outcome. If it is a crash, with its index among those of the same cell and stimulus.
+pub(crate) type Source<'a> = (Option<usize>, &'a Outcome);
+
+impl<'a> Tester<'a> {
+    pub(crate) fn new(space: &'a Space, limit: u64, is_over: &'a dyn Fn() -> bool) -> Self {
+        Self { space, limit: limit.max(1), is_over, done: 0, total: 0 }
+    }
+
+    /// Tests everything that the space has computed. `properties` are those of states to test, as bits.
+    ///
+    /// # Errors
+    /// The first difference.
+    pub(crate) fn test_space(&mut self, properties: u64) -> Result<(), String> {
+        let (space, tables) = (self.space, &self.space.tables);
+        // The tests compute more, so the lists come first.
+        let steps = tables.steps().filter(|step| space.is_explored(step)).map(|step| (None, step));
+        let sources: Vec<_> =
+            steps.chain(tables.crashes().map(|(point, crash)| (Some(point), crash))).collect();
+        let cells: Vec<_> = tables.cells.iter().filter(|(_, of)| of.offers.get().is_some()).collect();
+        let rows =
+            tables.histories.iter().flat_map(|(history, row)| row.iter().map(move |word| (history, word)));
+        let observed = rows.map(|(history, (word, deeds))| (history, word, deeds.asked()));
+        let observed: Vec<_> = observed.filter(|(.., deeds)| *deeds != 0).collect();
+        let nodes =
+            (0..tables.nodes.len() as u32).filter(|n| properties != 0 && space.nodes_represented(*n).0 == *n);
+        let nodes: Vec<_> = nodes.collect();
+
+        self.each(sources.len(), sources.iter(), |source, r| space.step_commutes(*source, r))?;
+        self.each(cells.len(), cells.iter(), |(cell, _), r| space.offers_commute(*cell, r))?;
+        let mut of_deed = vec![None; sources.iter().map(|(_, it)| it.deed as usize + 1).max().unwrap_or(0)];
+        sources.iter().for_each(|source| of_deed[source.1.deed as usize] = Some(*source));
+        let pairs = observed.iter().flat_map(|(history, word, deeds)| {
+            let sources = numbers(*word, *deeds).filter_map(|deed| *of_deed.get(deed as usize)?);
+            sources.map(|source| (*history, source))
+        });
+        let count = observed.iter().map(|(.., deeds)| deeds.count_ones() as usize).sum::<usize>();
+        self.each(count, pairs, |(history, source), r| space.history_commutes(history, source, r))?;
+        self.each(nodes.len(), nodes.iter(), |nodes, r| {
+            let own = *tables.nodes.get(*nodes);
+            let known =
+                tables.nodes.derived(*nodes).violated.get().filter(|_| properties & space.witnesses == 0);
+            let failing = known.map_or_else(|| space.false_of(&own, properties), |known| known & properties);
+            let differ = failing ^ space.false_of(&space.renamed_nodes(&own, r), properties);
+            numbers(0, differ).next().map_or(Ok(()), |index| Err(space.names_nodes(index as usize, &own, r)))
+        })
+    }
+
+    /// Says so if some tests were left out.
+    pub(crate) fn caveat(&self) -> Option<String> {
+        let Self { done, total, .. } = self;
+        (done < total).then(|| {
+            format!("symmetry passed {done} of {total} tests, and the others did not run; symmetry_tests() allows more")
+        })
+    }
+
+    /// Runs a test for each of about `count` items and each renaming.
+    ///
+    /// # Errors
+    /// The first difference, or a panic.
+    pub(crate) fn each<T: Copy>(
+        &mut self,
+        count: usize,
+        items: impl Iterator<Item = T>,
+        test: impl Fn(T, u16) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let renamings = u64::from(self.space.renamings()) - 1;
+        let mut stride = (count as u64 * renamings).div_ceil(self.limit).max(1);
+        // With a common factor, some renamings would never be tried.
+        while (2..=renamings).any(|factor| renamings % factor == 0 && stride % factor == 0) {
+            stride += 1;
+        }
+        let (mut next, mut is_over) = (0, false);
+        for item in items {
+            self.total += renamings;
+            while next < renamings && !is_over {
+                let renaming = next as u16 + 1;
+                let panicked =
+                    |panic| format!("after renaming {}, the cluster {panic}", self.space.told(renaming));
+                catch(|| test(item, renaming)).map_err(panicked)??;
+                self.done += 1;
+                is_over = self.done.is_multiple_of(TESTS_PER_LOOK) && (self.is_over)();
+                next += stride;
+            }
+            next = next.saturating_sub(renamings);
+        }
+        Ok(())
+    }
+}
+
+impl Space {
+    /// Inputs that only come before the initial state are not renamed by the search, so they may single out a node.
+    fn is_explored(&self, step: &Outcome) -> bool {
+        let is_input = |it: &u32| !self.behaviour.is_timer(*it) && self.behaviour.sender(*it).is_none();
+        let is_scripted = !self.settings.first.is_empty() || !self.settings.prologue.is_empty();
+        let Some(input) = step.stimulus.filter(|it| is_scripted && is_input(it)) else { return true };
+        let offers = self.tables.cells.at(step.before).offers.get();
+        offers.is_some_and(|offers| offers.events.contains(&input) || offers.due == Some(input))
+    }
+
+    /// The outcome of the same step or crash after renaming. `None` if it has no such point to crash.
+    pub(crate) fn renamed_outcome(&self, (point, outcome): Source<'_>, r: u16) -> Option<&Outcome> {
+        let cell = self.renamed_cell(outcome.before, r);
+        match (outcome.stimulus.map(|stimulus| self.renamed_stimulus(stimulus, r)), point) {
+            (Some(stimulus), None) => Some(self.step_of(cell, stimulus)),
+            (Some(stimulus), Some(point)) => self.crashes_of(cell, stimulus).get(point),
+            (None, kept) => self.restarts(cell).get(kept?),
+        }
+    }
+
+    fn step_commutes(&self, source: Source<'_>, r: u16) -> Result<(), String> {
+        let (point, own) = source;
+        let differs = |what: &str, other: Option<&Outcome>| {
+            let other =
+                other.map_or_else(|| "it has no such point to crash".into(), |other| self.told_step(other));
+            format!("{what} after renaming {}\n{}\nrenamed, {other}", self.told(r), self.told_step(own))
+        };
+        let other = self.renamed_outcome(source, r).ok_or_else(|| differs("a step writes less", None))?;
+        let (expected, violated) =
+            (self.renamed_cell(own.after, r), own.causes.violated ^ other.causes.violated);
+        if other.after != expected {
+            let mut states = [expected, other.after].map(|cell| self.behaviour.describe_fully(cell));
+            if states[0] == states[1] {
+                states = [expected, other.after].map(|cell| self.behaviour.debug(cell));
+            }
+            let ([expected, found], step) = (states, differs("a step leads to another state", Some(other)));
+            return Err(format!("{step}\nexpected: {expected}\nfound:    {found}"));
+        }
+        if other.sends != self.renamed_network(&own.sends, r) || violated >> CONTRACT & 1 == 1 {
+            return Err(differs("a step sends other messages", Some(other)));
+        }
+        if let Some(index) = numbers(0, violated).next() {
+            let name = self.claims()[index as usize].name;
+            return Err(differs(&format!("{name} judges a step differently"), Some(other)));
+        }
+        let more = own.crashes.get().filter(|_| point.is_none()).map(|crashes| (Some(crashes.len()), own));
+        match more.and_then(|more| self.renamed_outcome(more, r)) {
+            Some(_) => Err(differs("a step writes more", Some(other))),
+            None => Ok(()),
+        }
+    }
+
+    fn offers_commute(&self, cell: u32, r: u16) -> Result<(), String> {
+        let renamed = self.renamed_cell(cell, r);
+        let lists = |Offers { events, due, late, overdue }: &Offers| -> [Messages; 4] {
+            [&events[..], due.as_slice(), late, overdue].map(|list| list.iter().copied().collect())
+        };
+        let told = |stimulus, cell| {
+            let event = describe_event(&self.behaviour.event(stimulus));
+            format!("{event} at {} in the state {}", self.node_of(stimulus), self.behaviour.describe(cell))
+        };
+        for (own, other) in lists(self.offers(cell)).iter().zip(lists(self.offers(renamed))) {
+            let expected = self.renamed_network(own, r);
+            let missing = expected.iter().find(|it| !other.contains(*it)).map(|it| (it, "is not allowed"));
+            let extra = other.iter().find(|it| !expected.contains(*it)).map(|it| (it, "is allowed"));
+            if let Some((stimulus, verdict)) = missing.or(extra) {
+                let (event, renaming) = (told(stimulus, renamed), self.told(r));
+                return Err(format!(
+                    "the environment or the inputs single out a node\n{event} {verdict}, unlike before renaming {renaming}"
+                ));
+            }
+        }
+        let Offers { events, late, .. } = self.offers(cell);
+        let is_dearer = |it: &&u32| self.spent_by(**it) != self.spent_by(self.renamed_stimulus(**it, r));
+        match events.iter().chain(late).find(|it| self.settings.has_budgets && is_dearer(it)) {
+            Some(it) => {
+                Err(format!("{} spends another budget after renaming {}", told(*it, cell), self.told(r)))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn history_commutes(&self, history: u32, source: Source<'_>, r: u16) -> Result<(), String> {
+        let Some(other) = self.renamed_outcome(source, r) else { return self.step_commutes(source, r) };
+        let expected = self.renamed_history(self.observed(history, source.1.deed), r);
+        let found = self.observed(self.renamed_history(history, r), other.deed);
+        if found == expected {
+            return Ok(());
+        }
+        self.step_commutes(source, r)?;
+        let [expected, found] = [expected, found].map(|history| self.behaviour.describe_history(history));
+        let (renaming, step) = (self.told(r), self.told_step(source.1));
+        Err(format!(
+            "the history records a step differently after renaming {renaming}\n{step}\nexpected: {expected}\nfound:    {found}"
+        ))
+    }
+
+    /// Tests that a witness is also true after every renaming of a state where it is true.
+    pub(crate) fn witness_commutes(
+        &self,
+        index: usize,
+        nodes: &Nodes,
+        network: &Messages,
+    ) -> Result<(), String> {
+        let is_false = |r: &u16| {
+            self.evaluate(index, &self.renamed_nodes(nodes, *r), &self.renamed_network(network, *r))
+                != Ok(true)
+        };
+        (1..self.renamings()).find(is_false).map_or(Ok(()), |r| Err(self.names_nodes(index, nodes, r)))
+    }
+
+    fn names_nodes(&self, property: usize, nodes: &Nodes, r: u16) -> String {
+        self.judges_differently(self.claims()[property].name, nodes, r)
+    }
+
+    pub(crate) fn judges_differently(&self, name: &str, nodes: &Nodes, r: u16) -> String {
+        let told = |(node, cell): (NodeId, u32)| format!("\n{node}: {}", self.behaviour.describe(cell));
+        let state: String = self.nodes().iter().zip(nodes.cells).map(told).collect();
+        format!("{name} judges this state differently after renaming {}{state}", self.told(r))
+    }
+
+    /// A renaming in words.
+    pub(crate) fn told(&self, r: u16) -> String {
+        let pairs = self.nodes().iter().map(|node| (node, self.renamed_node(node, r)));
+        let moved = pairs.filter(|(old, new)| old != new).map(|(old, new)| format!("{old} to {new}"));
+        moved.collect::<Vec<_>>().join(", ")
+    }
+
+    /// A step in words.
+    pub(crate) fn told_step(&self, outcome: &Outcome) -> String {
+        let event = outcome.stimulus.map(|stimulus| describe_event(&self.behaviour.event(stimulus)));
+        let (node, event) = (outcome.node, event.unwrap_or_else(|| "crash and restart".into()));
+        let [before, after] = [outcome.before, outcome.after].map(|cell| self.behaviour.describe(cell));
+        let effects = describe_effects(&self.behaviour.effects(outcome.deed), true);
+        let breach =
+            outcome.causes.of(CONTRACT).map_or_else(String::new, |cause| format!("\n  but:  {cause}"));
+        format!("{node}: {event}\n  does: {effects}\n  was:  {before}\n  now:  {after}{breach}")
+    }
+}

@@ -1,0 +1,95 @@
+//! The initial state: the first start, the prologue and the first inputs.
+
+use crate::settings::Network;
+use crate::space::Space;
+use crate::space::behaviour::{Causes, Started};
+use crate::space::copies::repeats;
+use crate::space::messages::{Change, Messages};
+use crate::space::state::State;
+use crate::space::transition::Effect;
+use crate::trace::describe_event;
+
+/// The most messages that may follow from one event of a prologue.
+const LONGEST_PROLOGUE: usize = 10_000;
+
+/// The initial state, and what has happened on the way there.
+pub(crate) struct Beginning {
+    state: State,
+    /// Why the initial state violates invariants of single steps.
+    pub(crate) causes: Causes,
+    /// Whether messages of the prologue have arrived and are gone.
+    pub(crate) has_used_messages: bool,
+}
+
+impl Space {
+    /// The initial state: every node has started, the [prologue](crate::Cluster::prologue) is over, and each node has
+    /// handled its [first](crate::Cluster::first) inputs.
+    ///
+    /// # Panics
+    /// If a node panics at its first start, or the messages of the prologue never end. A check reports that instead.
+    pub fn initial(&self) -> State {
+        match self.beginning() {
+            Ok(beginning) => beginning.state.clone(),
+            Err(cause) => panic!("{cause}"),
+        }
+    }
+
+    /// # Errors
+    /// The cause, if a node panics at its first start.
+    pub(crate) fn beginning(&self) -> &Result<Beginning, String> {
+        self.tables.beginning.get_or_init(|| {
+            let Started { nodes, sends, causes } = self.behaviour.start()?;
+            let state = State {
+                nodes: self.tables.nodes.intern(nodes),
+                network: self.first_messages(&sends),
+                violated: causes.violated & self.asked,
+                left: self.settings.faults,
+                budgets: self.settings.budgets,
+                cut: 0,
+            };
+            let mut beginning = Beginning { state, causes, has_used_messages: false };
+            self.play_prologue(&mut beginning);
+            self.behaviour.first().into_iter().for_each(|input| self.play(&mut beginning, input, false));
+            Ok(beginning)
+        })
+    }
+
+    fn first_messages(&self, sends: &[u32]) -> Messages {
+        let (sent, mut copies): (Messages, _) = (sends.iter().copied().collect(), Change::default());
+        if self.settings.network == Network::InFlight {
+            sent.words()
+                .for_each(|word| self.add_copies(&Messages::default(), word, &repeats(sends), &mut copies));
+        }
+        sent.after(&copies)
+    }
+
+    fn play_prologue(&self, beginning: &mut Beginning) {
+        let mut delivered = Messages::default();
+        for stimulus in self.behaviour.prologue() {
+            self.play(beginning, stimulus, false);
+            for count in 0.. {
+                let Some(message) = beginning.state.network.iter().next() else { break };
+                assert!(count < LONGEST_PROLOGUE, "the messages of the prologue never end");
+                delivered.insert(message);
+                self.play(beginning, message, true);
+            }
+        }
+        if self.settings.repeats_prologue {
+            delivered.iter().for_each(|message| beginning.state.network.insert(message));
+        } else {
+            beginning.has_used_messages = delivered != Messages::default();
+        }
+    }
+
+    /// Takes a step whatever the environment and the budgets say. `used` removes the message from the network.
+    fn play(&self, Beginning { state, causes, .. }: &mut Beginning, stimulus: u32, used: bool) {
+        let (outcome, mut effect) = (self.step(state, stimulus), Effect::none(state));
+        self.advance(state, outcome, used, &mut effect);
+        causes.add_all(&outcome.causes, || {
+            let event = describe_event(&self.behaviour.event(stimulus));
+            format!("before the initial state, in this step of {}: {event}", outcome.node)
+        });
+        let next = effect.on(state);
+        *state = State { violated: state.violated | next.violated, ..next };
+    }
+}

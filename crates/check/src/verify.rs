@@ -1,0 +1,277 @@
+//! Runs a search, and makes sure that its result can be trusted before it is reported.
+
+use std::convert::Infallible;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use crate::check::{PropertyReport, Report, Status};
+use crate::claim::{About, CONTRACT};
+use crate::findings::Findings;
+use crate::flaw::Flaw;
+use crate::limits::{Cut, Limits, Progress};
+use crate::panics::describe;
+use crate::search::{Exploration, search};
+use crate::space::Space;
+use crate::space::commutes::Tester;
+use crate::space::state::{Action, State};
+use crate::trace::Trace;
+use crate::watch::Watcher;
+
+/// What kind of search an exploration comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Searched {
+    /// Its ways lead from one representative to the next, and are as short as possible.
+    Shortest,
+    /// The same, but its ways can be shortened.
+    #[cfg(feature = "stateright")]
+    Unordered,
+    /// Random walks, without symmetry. Their ways can be shortened.
+    AtRandom,
+}
+
+impl Space {
+    /// Explores every reachable state and reports which properties hold. Counterexamples are as short
+    /// as possible. They are the same in every run, unless a limit ends the search early. Each is replayed with the
+    /// nodes' own names before it is reported.
+    ///
+    /// Two more properties appear in the report only if they are violated. Then no other property counts as true.
+    ///
+    /// | property | is violated if |
+    /// |---|---|
+    /// | `Declaration` | no step is possible; [`only`](Self::only), a budget or a node does not exist; or a function such as the environment panics |
+    /// | `Symmetry` | a [symmetric](crate::Cluster::symmetric) cluster does not treat all nodes alike |
+    ///
+    /// A property that panics is violated. [`Trace::cause`] says what has happened.
+    pub fn verify(&self, limits: &Limits) -> Findings {
+        let Ok(findings) = self.guarded(limits, || {
+            let watcher = self.watcher(limits);
+            let exploration = search(self, &watcher.limits);
+            let mut findings = None;
+            if exploration.cut == Some(Cut::Found) && limits.threads() > 1 && self.has_violation(&exploration)
+            {
+                findings = self.search_alone(&exploration, &watcher);
+            }
+            let conclude = || self.conclude(exploration, Searched::Shortest, &watcher);
+            Ok::<_, Infallible>(findings.unwrap_or_else(conclude))
+        });
+        findings
+    }
+
+    fn has_violation(&self, exploration: &Exploration<Action>) -> bool {
+        self.claims().iter().zip(&exploration.found).any(|(claim, way)| !claim.is_witness() && way.is_some())
+    }
+
+    /// With several threads, chance decides which of the shortest counterexamples is found. To report the same one
+    /// every time, a single thread searches again from the beginning.
+    fn search_alone(&self, first: &Exploration<Action>, watcher: &Watcher) -> Option<Findings> {
+        let (anew, limits) = (self.anew(), &watcher.limits);
+        anew.behaviour.be_thorough();
+        let time = limits.time.map(|limit| limit.saturating_sub(first.progress.elapsed));
+        let again = search(&anew, &Limits { threads: 1, time, watch: None, ..limits.clone() });
+        let progress = Progress { elapsed: watcher.elapsed(), ..first.progress };
+        let again = Exploration { progress, table_bytes: first.table_bytes, ..again };
+        (again.cut == Some(Cut::Found)).then(|| anew.conclude(again, Searched::Shortest, watcher))
+    }
+
+    /// Runs a check unless the cluster is declared wrongly. A panic of the user's code becomes a report.
+    pub(crate) fn guarded<E>(
+        &self,
+        limits: &Limits,
+        check: impl FnOnce() -> Result<Findings, E>,
+    ) -> Result<Findings, E> {
+        let only = self.settings.only.as_deref().and_then(|name| self.unknown_property(name));
+        let checked = match only {
+            Some(cause) => Err(Flaw::of_declaration(format!("only() checks nothing: {cause}"))),
+            None => self.unless_flawed(limits, check),
+        };
+        let start = Instant::now();
+        checked.unwrap_or_else(|flaw| {
+            let progress = Progress { elapsed: start.elapsed(), ..Progress::default() };
+            let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
+            let mut report = self.report(&nothing);
+            self.blame(&mut report, &flaw);
+            Ok(Findings { report, scope: self.scope(), caveats: self.settings.replaced.clone() })
+        })
+    }
+
+    /// # Errors
+    /// The flaw that keeps the check from beginning, or the one that makes it panic.
+    pub(crate) fn unless_flawed<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
+        self.behaviour.be_thorough();
+        self.misdeclared()?;
+        let start = Instant::now();
+        catch_unwind(AssertUnwindSafe(check)).map_err(|panic| {
+            let time = limits.time.map(|limit| limit.saturating_sub(start.elapsed()));
+            let watcher = self.watcher(&Limits { time, ..limits.clone() });
+            self.locate_panic(&watcher.limits, &describe(&*panic)).unwrap_or_else(|| resume_unwind(panic))
+        })
+    }
+
+    /// Turns the result of a search into findings.
+    pub(crate) fn conclude(
+        &self,
+        exploration: Exploration<Action>,
+        searched: Searched,
+        watcher: &Watcher,
+    ) -> Findings {
+        let (mut report, mut scope) = (self.report(&exploration), self.scope());
+        scope.symmetry &= searched != Searched::AtRandom;
+        report.symmetry = scope.symmetry;
+        let mut caveats = self.caveats(exploration.cut, watcher);
+        caveats.extend(self.unchecked(&watcher.limits));
+        let (mut unconfirmed, mut properties) = (None, self.invariants());
+        let asked = (0..self.claims().len()).filter(|index| self.asks(*index));
+        for (index, property) in asked.zip(&mut report.properties) {
+            match exploration.found[index].as_ref().map(|way| self.confirm(index, way, searched)) {
+                Some(Ok(trace)) => property.trace = trace,
+                Some(Err(flaw)) => {
+                    (property.status, unconfirmed) = (Status::Unknown, unconfirmed.or(Some(flaw)));
+                    properties |= self.witnesses() & 1 << index;
+                }
+                // It may be true only of states that a representative stands for.
+                None if property.status == Status::Unwitnessed => properties |= 1 << index,
+                None => {}
+            }
+        }
+        let mut trusted = self.overspent();
+        if trusted.is_ok() && report.is_complete() {
+            trusted = self.idle();
+        }
+        if trusted.is_ok() && scope.symmetry {
+            // If a run is not real, some test must fail.
+            let limit = if unconfirmed.is_some() { u64::MAX } else { self.settings.symmetry_tests };
+            let is_over = || watcher.is_over(&exploration.progress);
+            let mut tester = Tester::new(self, limit, &is_over);
+            trusted = tester.test_space(properties).map_err(Flaw::of_symmetry);
+            caveats.extend(trusted.is_ok().then(|| tester.caveat()).flatten());
+            report.progress.elapsed = report.progress.elapsed.max(watcher.elapsed());
+        }
+        if let Some(flaw) = trusted.err().or(unconfirmed) {
+            self.blame(&mut report, &flaw);
+        } else if exploration.found[CONTRACT].is_some() {
+            doubt(&mut report);
+        }
+        Findings { report, scope, caveats }
+    }
+
+    /// The report without traces.
+    fn report(&self, exploration: &Exploration<Action>) -> Report {
+        let Exploration { progress, cut, ref found, table_bytes } = *exploration;
+        let claims = self.claims().iter().enumerate().filter(|(index, _)| self.asks(*index));
+        let properties = claims.map(|(index, claim)| {
+            let is_witness = claim.is_witness();
+            let status = match (found.get(index).is_some_and(Option::is_some), is_witness) {
+                (true, true) => Status::Witnessed,
+                (true, false) => Status::Violated,
+                (false, _) if cut.is_some() => Status::Unknown,
+                (false, true) => Status::Unwitnessed,
+                (false, false) => Status::Holds,
+            };
+            PropertyReport { name: claim.name, is_witness, status, trace: None }
+        });
+        Report {
+            progress,
+            cut,
+            symmetry: self.settings.is_symmetric,
+            table_bytes,
+            properties: properties.collect(),
+            transitions_uncovered: self.uncovered(),
+        }
+    }
+
+    /// Replays the way to a state that decides a property, without symmetry. Returns the trace of a counterexample.
+    ///
+    /// # Errors
+    /// A flaw if the way is not possible, or decides nothing.
+    pub(crate) fn confirm(
+        &self,
+        index: usize,
+        way: &[Action],
+        searched: Searched,
+    ) -> Result<Option<Trace>, Flaw> {
+        let (claim, is_reduced) =
+            (self.claims()[index], self.settings.is_symmetric && searched != Searched::AtRandom);
+        if claim.is_witness() && !is_reduced {
+            return Ok(None);
+        }
+        let is_true = |state: &State| match claim.about {
+            About::Steps => self.is_true(index, state),
+            About::States | About::Recovery | About::Witness => {
+                self.evaluate(index, self.tables.nodes.get(state.nodes), &state.network) == Ok(true)
+            }
+        };
+        let run =
+            if is_reduced { self.concrete(way) } else { self.follow(way).map(|end| (way.to_vec(), end)) };
+        let Some((mut actions, end)) = run.filter(|(_, end)| is_true(end) == claim.is_witness()) else {
+            let cause = format!("the run that decides {} is not confirmed when it is replayed", claim.name);
+            return Err(match is_reduced {
+                true => Flaw::of_symmetry(format!("{cause} with the nodes' own names")),
+                false => {
+                    Flaw::of_declaration(format!("{cause}: does the property always give the same answer?"))
+                }
+            });
+        };
+        if claim.is_witness() {
+            let commutes = self.witness_commutes(index, self.tables.nodes.get(end.nodes), &end.network);
+            return commutes.map(|()| None).map_err(Flaw::of_symmetry);
+        }
+        if searched != Searched::Shortest {
+            actions = self.shrink(actions, |state| !is_true(state));
+        }
+        Ok(Some(self.counterexample(index, &actions)))
+    }
+
+    /// Reports a flaw as a violated property.
+    fn blame(&self, report: &mut Report, flaw: &Flaw) {
+        doubt(report);
+        report.cut = Some(Cut::Found);
+        let (name, status, trace) = (flaw.property, Status::Violated, Some(flaw.trace(self)));
+        match report.properties.iter_mut().find(|property| property.name == name) {
+            Some(property) => (property.status, property.trace) = (status, trace),
+            None => report.properties.push(PropertyReport { name, is_witness: false, status, trace }),
+        }
+    }
+
+    /// The caveats of every kind of check.
+    pub(crate) fn caveats(&self, cut: Option<Cut>, watcher: &Watcher) -> Vec<String> {
+        let mut caveats = self.settings.replaced.clone();
+        caveats.extend(self.behaviour.caveats());
+        if self.beginning().as_ref().is_ok_and(|beginning| beginning.has_used_messages) {
+            caveats.push(
+                "each message of the prologue arrived once, and never again; repeat_prologue() lifts this"
+                    .into(),
+            );
+        }
+        if self.tables.has_merged.load(Ordering::Relaxed) {
+            let (copies, more) = (self.settings.copies, u16::from(self.settings.copies) + 1);
+            caveats.push(format!(
+                "more equal messages were sent than can be in flight ({copies}), and the others never arrived; \
+                 copies({more}) allows one more"
+            ));
+        }
+        if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
+            caveats.extend(watcher.hint());
+        }
+        caveats
+    }
+
+    /// What the user has declared, but a check of safety does not look at.
+    fn unchecked(&self, limits: &Limits) -> impl Iterator<Item = String> {
+        let goals: Vec<_> = self.settings.goals.iter().map(|(name, _)| *name).collect();
+        let goals = (!goals.is_empty() && self.settings.only.is_none()).then(|| {
+            format!("the liveness goals were not checked ({}); verify_liveness() does that", goals.join(", "))
+        });
+        let until = limits.until.and_then(|name| self.unknown_property(name));
+        goals.into_iter().chain(until.map(|cause| format!("Limits::until never ends the search: {cause}")))
+    }
+}
+
+/// Takes back every verdict that rests on having seen all states.
+fn doubt(report: &mut Report) {
+    for property in &mut report.properties {
+        if matches!(property.status, Status::Holds | Status::Unwitnessed) {
+            property.status = Status::Unknown;
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Watches a running check: shows its progress, and notices what keeps growing.
+
+use std::io::{Write, stderr};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use althing::node::NodeId;
+use parking_lot::Mutex;
+
+use crate::limits::{Limits, Progress, memory_held};
+use crate::space::Space;
+use crate::space::behaviour::Behaviour;
+
+/// The first line of progress comes after this time. The pauses double until they are `LONGEST_PAUSE`.
+const FIRST_PAUSE: Duration = Duration::from_secs(2);
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+
+/// How many characters of a state a hint shows.
+const SHOWN_CHARS: usize = 300;
+
+pub(crate) struct Watcher {
+    /// The user's limits, with a `watch` that also serves this watcher.
+    pub(crate) limits: Limits,
+    growth: Arc<Growth>,
+    start: Instant,
+}
+
+/// How the numbers of cells and histories have grown.
+struct Growth {
+    behaviour: Arc<dyn Behaviour>,
+    /// Times, each a tenth later than the one before, with the numbers then.
+    samples: Mutex<Vec<(Duration, (usize, usize))>>,
+}
+
+impl Space {
+    /// Begins a check.
+    pub(crate) fn watcher(&self, limits: &Limits) -> Watcher {
+        let growth = Arc::new(Growth { behaviour: self.behaviour.clone(), samples: Mutex::default() });
+        let (own, shared, start) = (limits.watch.clone(), growth.clone(), Instant::now());
+        let next_line = Mutex::new(FIRST_PAUSE);
+        let watch = move |progress: &Progress| {
+            let elapsed = start.elapsed();
+            shared.sample(elapsed);
+            match &own {
+                Some(watch) => watch(progress),
+                None if elapsed >= *next_line.lock() => {
+                    *next_line.lock() = elapsed + elapsed.min(LONGEST_PAUSE);
+                    show(progress, shared.hint());
+                }
+                None => {}
+            }
+        };
+        Watcher { limits: Limits { watch: Some(Arc::new(watch)), ..limits.clone() }, growth, start }
+    }
+}
+
+impl Watcher {
+    /// Whether a limit is reached, for work after the search. `progress` is what the search has done.
+    pub(crate) fn is_over(&self, progress: &Progress) -> bool {
+        let elapsed = self.start.elapsed().max(progress.elapsed);
+        self.limits.look(&Progress { elapsed, memory: memory_held(), ..*progress }).is_some()
+    }
+
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.start.elapsed()
+    }
+
+    /// Why the search may not end.
+    pub(crate) fn hint(&self) -> Option<String> {
+        self.growth.hint()
+    }
+}
+
+impl Growth {
+    fn sample(&self, elapsed: Duration) {
+        let mut samples = self.samples.lock();
+        if samples.last().is_none_or(|(time, _)| elapsed >= *time + *time / 10) {
+            samples.push((elapsed, self.behaviour.counts()));
+        }
+    }
+
+    /// Names the node that got the most new states in the second half of the time. `None` if nothing has grown.
+    fn hint(&self) -> Option<String> {
+        let (old_cells, old_histories) = {
+            let samples = self.samples.lock();
+            let half = samples.last().map_or(Duration::ZERO, |(time, _)| *time / 2);
+            samples.iter().rfind(|(time, _)| *time <= half).map_or((0, 1), |(_, counts)| *counts)
+        };
+        let (cells, histories) = self.behaviour.counts();
+        let of = |node: NodeId, from: usize| {
+            (from as u32..cells as u32).filter(move |cell| self.behaviour.owner(*cell) == Some(node))
+        };
+        let nodes = (0..crate::MAX_NODES as u8).rev().filter_map(|number| NodeId::new(number).ok());
+        let advice =
+            "If that has no end, bound it: see Cluster::environment, Cluster::budgets and Liveness::within";
+        let node = nodes.max_by_key(|node| of(*node, old_cells).count())?;
+        if let Some(latest) = of(node, old_cells).next_back() {
+            let (count, latest) = (of(node, 0).count(), shortened(&self.behaviour.describe(latest)));
+            return Some(format!(
+                "{node} has had {count} states and keeps getting new ones, such as {latest}. {advice}"
+            ));
+        }
+        (histories > old_histories)
+            .then(|| format!("the history has had {histories} states and keeps growing. {advice}"))
+    }
+}
+
+fn shortened(text: &str) -> String {
+    text.char_indices()
+        .nth(SHOWN_CHARS)
+        .map_or_else(|| text.to_owned(), |(end, _)| format!("{} ...", &text[..end]))
+}
+
+/// Writes past the test harness, which would keep the lines until a test that never ends has ended.
+fn show(progress: &Progress, hint: Option<String>) {
+    let Progress { unique_states, depth, elapsed, memory, .. } = progress;
+    let memory = memory.map_or_else(String::new, |bytes| format!(", {} MB", bytes / 1_000_000));
+    let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
+    let seconds = elapsed.as_secs();
+    // A log that cannot be written is no reason to give up the search.
+    let _ =
+        writeln!(stderr(), "althing-check: {unique_states} states, depth {depth}, {seconds} s{memory}{hint}");
+}

@@ -3,6 +3,7 @@
 use std::io::{Write, stdout};
 use std::path::PathBuf;
 
+use althing_check::Findings;
 use althing_check::trace::{Header, Trace};
 use clap::Args;
 use serde_json::Value;
@@ -69,6 +70,13 @@ impl OutputArgs {
         }
         Ok(())
     }
+}
+
+/// Prints what a check has explored, and its caveats.
+pub fn tell_scope<R>(title: &str, findings: &Findings<R>) -> std::io::Result<()> {
+    let mut out = stdout();
+    writeln!(out, "{title} explored:\n{}", findings.scope())?;
+    findings.caveats().iter().try_for_each(|caveat| writeln!(out, "  note: {caveat}"))
 }
 
 /// The lines of the trace file as a JSON list.

@@ -13,6 +13,7 @@ mod json;
 mod parallel;
 mod selection;
 mod session;
+mod symmetry;
 mod table;
 mod text;
 mod verdict;

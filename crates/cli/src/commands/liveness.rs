@@ -2,11 +2,11 @@
 
 use std::io::{Write, stdout};
 
-use althing_check::Model;
 use althing_check::check::Status;
 use althing_check::liveness::{GoalReport, LivenessReport};
 use althing_check::model::Mutant;
 use althing_check::trace::Header;
+use althing_check::{Findings, Model};
 use clap::Args;
 use comfy_table::Cell;
 use serde_json::{Value, json};
@@ -15,6 +15,7 @@ use crate::counterexample::{self, OutputArgs};
 use crate::error::CommandError;
 use crate::selection;
 use crate::session::{LimitArgs, Session};
+use crate::symmetry::SymmetryArgs;
 use crate::table::{right, table};
 use crate::text::grouped;
 use crate::verdict::Verdict;
@@ -41,6 +42,8 @@ pub struct LivenessArgs {
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
     #[command(flatten)]
+    symmetry: SymmetryArgs,
+    #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
     output: OutputArgs,
@@ -66,19 +69,20 @@ pub fn run(args: &LivenessArgs) -> Result<Verdict, CommandError> {
         let Case { model, name, bounds, mutant } = case;
         let space = mutant.map_or_else(|| model.space(bounds), Mutant::space);
         let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
-        let report = session.explore(name, |limits| space.check_liveness(limits));
+        let space = args.symmetry.apply(space);
+        let report = session.explore(name, |limits| space.verify_liveness(limits));
         let verdict = case.verdict(&report);
         worst = worst.max(verdict);
         if args.output.json {
             writeln!(stdout(), "{}", case.to_json(&report, verdict))?;
         }
         table.add_row(case.row(&report, verdict));
-        for goal in report.goals {
-            let Some(trace) = goal.trace else { continue };
-            args.output.save(&format!("{}-{name}-{}", model.name, goal.name), &trace, &case.header())?;
-            if mutant.is_none() || args.mutant.is_some() {
-                stories.push((format!("{name} ({})", selection::brief(model, bounds)), trace));
-            }
+        for goal in &report.goals {
+            let Some(trace) = &goal.trace else { continue };
+            args.output.save(&format!("{}-{name}-{}", model.name, goal.name), trace, &case.header())?;
+        }
+        if verdict != Verdict::Good || cases.len() == 1 {
+            stories.push((format!("{name} ({})", selection::brief(model, bounds)), report));
         }
         if session.is_interrupted() {
             worst = worst.max(Verdict::Incomplete);
@@ -89,8 +93,11 @@ pub fn run(args: &LivenessArgs) -> Result<Verdict, CommandError> {
         writeln!(stdout(), "nothing to check: {}", who_has_goals())?;
     } else if !args.output.json {
         writeln!(stdout(), "{table}")?;
-        for (title, trace) in &stories {
-            args.output.tell(title, trace)?;
+        for (title, report) in &stories {
+            for trace in report.goals.iter().filter_map(|goal| goal.trace.as_ref()) {
+                args.output.tell(title, trace)?;
+            }
+            counterexample::tell_scope(title, report)?;
         }
     }
     Ok(worst)
@@ -159,7 +166,7 @@ impl Case<'_> {
         ]
     }
 
-    fn to_json(&self, report: &LivenessReport, verdict: Verdict) -> Value {
+    fn to_json(&self, report: &Findings<LivenessReport>, verdict: Verdict) -> Value {
         let goal = |goal: &GoalReport| {
             let mut value = json!({
                 "name": goal.name, "status": goal.status.name(), "states_without": goal.missing,
@@ -167,6 +174,7 @@ impl Case<'_> {
             if let Some(trace) = &goal.trace {
                 value["steps"] = trace.lines.len().into();
                 value["cycle"] = trace.cycle.into();
+                value["cause"] = trace.cause().into();
                 value["trace"] = counterexample::to_json(trace, &self.header());
             }
             value
@@ -185,6 +193,8 @@ impl Case<'_> {
             "complete": report.cut.is_none(),
             "incomplete": report.cut.map(|cut| cut.to_string()),
             "goals": report.goals.iter().map(goal).collect::<Value>(),
+            "scope": report.scope(),
+            "caveats": report.caveats(),
             "ok": verdict == Verdict::Good,
         })
     }
@@ -193,6 +203,7 @@ impl Case<'_> {
 fn describe(goal: &GoalReport) -> String {
     let name = goal.name;
     match (goal.status, &goal.trace) {
+        (Status::Violated, _) if goal.missing == 0 => format!("{name} violated"),
         (Status::Violated, None) => format!("{name} missed"),
         (Status::Violated, Some(trace)) => match trace.cycle {
             Some(cycle) => {

@@ -114,6 +114,7 @@ fn to_json(model: &Model, mutant: &Mutant, report: &Report) -> serde_json::Value
         "mutant": mutant.name,
         "model": model.name,
         "bounds": mutant.bounds,
+        "scope": mutant.space().ok().map(|space| space.only(mutant.expected).scope()),
         "rule": mutant.rule,
         "expected": mutant.expected,
         "caught_by": trace.map(|_| mutant.expected).or(other.map(|property| property.name)),

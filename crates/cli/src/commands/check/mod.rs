@@ -7,7 +7,7 @@ mod print;
 use std::path::{Path, PathBuf};
 
 use althing_check::check::Status;
-use althing_check::{Limits, Report, Space, Spill};
+use althing_check::{Findings, Limits, Report, Space, Spill};
 use bytesize::ByteSize;
 use clap::{Args, ValueEnum};
 
@@ -15,6 +15,7 @@ use crate::counterexample::OutputArgs;
 use crate::error::CommandError;
 use crate::selection::{self, Selected};
 use crate::session::{LimitArgs, Session};
+use crate::symmetry::SymmetryArgs;
 use crate::verdict::Verdict;
 use agreement::{Agreement, compare};
 
@@ -23,6 +24,7 @@ Models and bounds:
   A model is a protocol together with what can happen to it, such as crashes and lost messages. Bounds
   limit it, for example the number of servers or terms. A profile is a set of bounds with a name. The
   quick profiles take seconds each, the full ones minutes. `althing check --list` shows all of them.
+  If you check a single profile, the report also says what it has explored and what it has left out.
 
 Verdicts:
   COMPLETE     every state was explored and every property holds
@@ -72,6 +74,8 @@ pub struct CheckArgs {
     /// folder when you have the result. Avoid /tmp if your system keeps it in memory.
     #[arg(long, value_name = "DIR", verbatim_doc_comment)]
     spill: Option<PathBuf>,
+    #[command(flatten)]
+    symmetry: SymmetryArgs,
     #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
@@ -124,10 +128,10 @@ impl Engine {
         }
     }
 
-    fn check(self, space: &Space, limits: &Limits) -> Report {
+    fn check(self, space: &Space, limits: &Limits) -> Findings {
         match self {
-            Self::Althing => space.check(limits),
-            Self::Stateright => space.check_by_stateright(limits),
+            Self::Althing => space.verify(limits),
+            Self::Stateright => space.verify_by_stateright(limits),
         }
     }
 
@@ -155,7 +159,7 @@ impl Engine {
 /// The results for one profile, from one engine or from two that are compared.
 struct Explored<'a> {
     selected: &'a Selected<'a>,
-    runs: Vec<(Engine, Report)>,
+    runs: Vec<(Engine, Findings)>,
     agreement: Option<Agreement>,
 }
 
@@ -239,10 +243,11 @@ impl<'a> Explored<'a> {
         for &engine in args.engine.engines() {
             let space = model.space(bounds);
             let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
+            let space = args.symmetry.apply(space);
             let name = if profile == "custom" { model.name } else { profile };
             let title = format!("{name} ({})", engine.name());
             let report = session.explore(&title, |limits| match &args.spill {
-                Some(folder) => space.check_on_disk(limits, &spill(folder, selected)),
+                Some(folder) => space.verify_on_disk(limits, &spill(folder, selected)),
                 None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() })),
             });
             runs.push((engine, report?));

@@ -4,16 +4,16 @@ use std::io::{Write, stdout};
 use std::path::Path;
 use std::time::Duration;
 
-use althing_check::Report;
 use althing_check::check::{PropertyReport, Status};
 use althing_check::limits::Cut;
+use althing_check::{Findings, Report};
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Cell, Table};
 use serde_json::{Value, json};
 
 use super::agreement::{Agreement, Difference};
 use super::{Engine, Explored, verdict};
-use crate::counterexample::{OutputArgs, to_json};
+use crate::counterexample::{OutputArgs, tell_scope, to_json};
 use crate::error::CommandError;
 use crate::selection::{Selected, brief};
 use crate::table::{right, table};
@@ -46,13 +46,14 @@ impl Explored<'_> {
         Ok(())
     }
 
-    fn to_json(&self, engine: Engine, report: &Report) -> Value {
+    fn to_json(&self, engine: Engine, report: &Findings) -> Value {
         let header = self.selected.model.header(&self.selected.bounds, None);
         let property = |property: &PropertyReport| {
             let kind = if property.is_witness { "sometimes" } else { "always" };
             let mut value = json!({ "name": property.name, "kind": kind, "status": property.status.name() });
             if let Some(trace) = &property.trace {
                 value["trace"] = to_json(trace, &header);
+                value["cause"] = json!(trace.cause());
             }
             value
         };
@@ -74,6 +75,8 @@ impl Explored<'_> {
             "collision_bound": report.collision_bound(),
             "properties": report.properties.iter().map(property).collect::<Value>(),
             "transitions_uncovered": report.transitions_uncovered,
+            "scope": report.scope(),
+            "caveats": report.caveats(),
             "ok": report.is_ok(),
         });
         if let Some(Agreement { agrees, differences }) = &self.agreement {
@@ -102,9 +105,9 @@ pub fn report(
         let engine = is_compared.then(|| Cell::new(engine.name()));
         table.add_row(names.into_iter().chain(engine).chain(row(report)));
     }
-    print_coloured(&table, runs().map(|(_, (_, report))| report))?;
+    print_coloured(&table, runs().map(|(_, (_, report))| &**report))?;
     for explored in all {
-        explain(explored, output)?;
+        explain(explored, planned == 1, output)?;
     }
     let seconds = time.as_secs_f64();
     let is_ok = |explored: &&Explored| explored.runs.iter().all(|(_, report)| report.is_ok());
@@ -191,8 +194,9 @@ fn print_coloured<'a>(table: &Table, reports: impl Iterator<Item = &'a Report>) 
     Ok(())
 }
 
-/// Prints every problem of one profile, with its counterexample if there is one.
-fn explain(explored: &Explored, output: &OutputArgs) -> Result<(), CommandError> {
+/// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if there
+/// is a problem, or no other profile.
+fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(), CommandError> {
     let mut out = stdout();
     let Selected { model, profile, bounds } = &explored.selected;
     let title = format!("{} {profile} ({})", model.name, brief(model, bounds));
@@ -223,6 +227,9 @@ fn explain(explored: &Explored, output: &OutputArgs) -> Result<(), CommandError>
                 "{title}: these transitions never happened: {}",
                 report.transitions_uncovered.join("; ")
             )?;
+        }
+        if is_alone || !report.is_ok() {
+            tell_scope(&title, report)?;
         }
     }
     for difference in explored.agreement.iter().flat_map(|agreement| &agreement.differences) {

@@ -1,0 +1,27 @@
+//! The option that says how thoroughly symmetry is tested.
+
+use althing_check::Space;
+use clap::Args;
+
+#[derive(Args, Default)]
+pub struct SymmetryArgs {
+    /// With symmetry=1, the most tests of each kind that servers are alike: a number, or `all` [default: 4000]
+    ///
+    /// A test repeats one step or verdict with renamed servers. If there are more, an even sample runs.
+    #[arg(long, value_name = "N", value_parser = parse_tests, verbatim_doc_comment)]
+    symmetry_tests: Option<u64>,
+}
+
+fn parse_tests(text: &str) -> Result<u64, &'static str> {
+    let number = if text == "all" { Some(u64::MAX) } else { text.parse().ok() };
+    number.filter(|tests| *tests > 0).ok_or("expected a number from 1, or `all`")
+}
+
+impl SymmetryArgs {
+    pub fn apply(&self, space: Space) -> Space {
+        match self.symmetry_tests {
+            Some(limit) => space.symmetry_tests(limit),
+            None => space,
+        }
+    }
+}

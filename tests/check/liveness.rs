@@ -167,12 +167,14 @@ fn a_node_without_an_answer_asks_for_ever() {
     }
 }
 
-/// The only question is lost when faults end, so no answer ever comes.
+/// The only question is lost, so no answer ever comes.
 #[test]
 fn a_node_that_asks_only_once_may_wait_for_ever() {
     for (faults, network) in FAULTS {
         for goal in ["Answered", "AnsweredAtLast"] {
-            assert_eq!(missed(Kind::AsksOnce, goal, faults, network), (1, None));
+            // Where losses are counted, the loss is a step.
+            let steps = if network == Network::InFlight { 2 } else { 1 };
+            assert_eq!(missed(Kind::AsksOnce, goal, faults, network), (steps, None));
         }
     }
 }

@@ -5,6 +5,7 @@ mod audit;
 mod behind;
 mod budgets;
 mod clocks;
+mod differential;
 mod graphs;
 mod history;
 mod late_timers;
@@ -12,6 +13,7 @@ mod liveness;
 mod prologue;
 mod published;
 mod time;
+mod traps;
 mod two_phase_commit;
 
 use std::collections::HashSet;

@@ -1,0 +1,203 @@
+//! Checks the checker. Random machines with random declarations must get the same verdicts, and counterexamples of the
+//! same length, from the kit and from a naive explorer that shares no code with it.
+//!
+//! `PROPTEST_CASES` sets the number of cases, and `PROPTEST_RNG_SEED` fixes them.
+
+mod case;
+mod machine;
+mod naive;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use althing::observe::{History, Step};
+use althing::relabel::Relabel;
+use althing::{Event, NodeSet, Op};
+use althing_check::time::Window;
+use althing_check::{Cluster, Faults, Limits, Network, Report, Status};
+use proptest::prelude::*;
+use proptest::test_runner::{TestCaseResult, TestRunner};
+
+use crate::NEVER;
+use case::{Case, budget_of, may_send};
+use machine::{Config, Node, Program, RETIRED, node};
+use naive::{CONTRACT, Explored, NAMES, WITNESS, explore};
+
+const CASES: u32 = 1000;
+
+#[test]
+fn the_kit_agrees_with_a_naive_explorer() {
+    let cases = std::env::var("PROPTEST_CASES").map_or(CASES, |cases| cases.parse().expect("a number"));
+    let config = ProptestConfig {
+        cases,
+        failure_persistence: None,
+        max_global_rejects: 2 * cases.max(100),
+        ..Default::default()
+    };
+    let met = RefCell::new(BTreeMap::<_, u32>::new());
+    let count = |kind| *met.borrow_mut().entry(kind).or_default() += 1;
+    let result = TestRunner::new(config).run(&case::case(), |case| compare(&case, &count));
+    result.unwrap_or_else(|failure| panic!("{failure}"));
+    let met = met.into_inner();
+    println!("{cases} cases: {met:?}");
+    for kind in
+        ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"]
+    {
+        assert!(met.get(kind).copied().unwrap_or(0) >= cases / 500, "too few cases are `{kind}`: {met:?}");
+    }
+}
+
+fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
+    let explored = explore(case, false);
+    if explored == Explored::TooLarge {
+        count("too large, and replaced");
+        return Err(TestCaseError::reject("too large"));
+    }
+    let space = cluster(case).into_space();
+    let until = NEVER.filter(|_| case.search.is_exhaustive);
+    let limits = Limits { threads: case.search.threads, until, ..Limits::default() };
+    let Explored::Complete(shortest, is_active) = explored else {
+        let report = space.verify(&limits);
+        prop_assert!(is_violated(&report, "Contract") || is_violated(&report, "Declaration"), "{report}");
+        return Ok(());
+    };
+    if let Some(steps) = shortest[CONTRACT] {
+        // The naive explorer does not follow a broken machine any further.
+        let report = space.verify(&Limits { until: Some("Contract"), ..limits });
+        count("breach");
+        let is_asymmetric = is_violated(&report, "Symmetry") && case.names_a_node();
+        let is_endless =
+            steps == 0 && !case.events.prologue.is_empty() && is_violated(&report, "Declaration");
+        prop_assert!(
+            is_asymmetric || is_endless || length(&report, "Contract") == Some(steps),
+            "{steps}: {report}"
+        );
+        return Ok(());
+    }
+    let report = space.verify(&limits);
+    if is_violated(&report, "Symmetry") {
+        count("asymmetric");
+        prop_assert!(case.names_a_node(), "{report}");
+        return is_sound(&report, &shortest);
+    }
+    let first = shortest[..WITNESS].iter().flatten().min().copied().filter(|_| !case.search.is_exhaustive);
+    if !is_active && first.is_none() {
+        count("idle");
+        prop_assert!(is_violated(&report, "Declaration"), "{report}");
+        return is_sound(&report, &shortest);
+    }
+    prop_assert_eq!(report.properties.len(), NAMES.len() + usize::from(case.search.dead), "{}", report);
+    prop_assert!(!is_violated(&report, "DeadIsDead"), "{report}");
+    for (index, property) in report.properties.iter().take(NAMES.len()).enumerate() {
+        let steps = shortest[index].filter(|steps| first.is_none_or(|first| *steps <= first));
+        let expected = match (steps, first, index == WITNESS) {
+            (Some(_), _, true) => (Status::Witnessed, None),
+            (Some(_), _, false) => (Status::Violated, steps),
+            (None, Some(_), _) => (Status::Unknown, None),
+            (None, None, true) => (Status::Unwitnessed, None),
+            (None, None, false) => (Status::Holds, None),
+        };
+        prop_assert_eq!(
+            (property.status, length(&report, property.name)),
+            expected,
+            "{}: {}",
+            property.name,
+            report
+        );
+        count(expected.0.name());
+        expected.1.filter(|steps| *steps >= 5).inspect(|_| count("deep"));
+        expected.1.filter(|steps| *steps == 0).inspect(|_| count("at the start"));
+    }
+    if case.is_symmetric() && report.progress.unique_states > 10 {
+        count("reduced by symmetry");
+    }
+    // The monotone network leaves out crashes between two messages. That may lengthen a run, but changes no verdict.
+    let skips_crashes = case.faults.copies.is_none() && case.faults.crashes > 0;
+    if let Some(Explored::Complete(all, _)) = skips_crashes.then(|| explore(case, true)) {
+        prop_assert_eq!(all.map(|it| it.is_some()), shortest.map(|it| it.is_some()));
+    }
+    is_sound(&space.verify_at_random(3, 20, &limits), &shortest)
+}
+
+/// Nothing is said to hold, and whatever is found exists.
+fn is_sound(report: &Report, shortest: &[Option<usize>]) -> TestCaseResult {
+    for (property, shortest) in report.properties.iter().zip(shortest) {
+        let is_found = matches!(property.status, Status::Violated | Status::Witnessed);
+        let is_real =
+            shortest.is_some_and(|steps| length(report, property.name).is_none_or(|found| found >= steps));
+        prop_assert!(
+            if is_found { is_real } else { property.status == Status::Unknown },
+            "{}: {report}",
+            property.name
+        );
+    }
+    Ok(())
+}
+
+fn is_violated(report: &Report, name: &str) -> bool {
+    length(report, name).is_some()
+}
+
+fn length(report: &Report, name: &str) -> Option<usize> {
+    Some(report.properties.iter().find(|property| property.name == name)?.trace.as_ref()?.lines.len())
+}
+
+/// The nodes whose disk has ever had a 1.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Relabel)]
+struct Writers(NodeSet);
+
+impl History<Node> for Writers {
+    fn observe(&mut self, step: &Step<'_, Node>) {
+        if step.performed.contains(&Op::Write(1)) {
+            self.0 = self.0.with(step.node);
+        }
+    }
+}
+
+fn cluster(case: &Case) -> Cluster<Node, Writers> {
+    let (program, shared) = (Program(Arc::new(case.table.clone())), Arc::new(case.clone()));
+    let mut cluster =
+        Cluster::new((0..case.table.nodes).map(|id| Config { id: node(id), program: program.clone() }));
+    for (index, name) in NAMES[1..6].iter().enumerate() {
+        let case = shared.clone();
+        cluster = cluster.always(name, move |view: &althing_check::property::View<'_, Node, Writers>| {
+            case.invariants(&view.machines().collect::<Vec<_>>(), view.history().0.len())[index]
+        });
+    }
+    let [a, b, c] = [(); 3].map(|()| shared.clone());
+    let case::Faults { copies, crashes, losses, duplicates, cuts, late_timers } = case.faults;
+    let events = &case.events;
+    cluster = cluster
+        .each_node("EachNode", move |cell| a.each_node(&cell.machine))
+        .each_step("EachSend", |step| step.sends().all(|(disk, _, message)| may_send(*message, disk.0)))
+        .sometimes("witness", move |view| b.witness(&view.machines().collect::<Vec<_>>()))
+        .environment(move |machine, _| c.allows(machine))
+        .inputs(0..events.inputs)
+        .first(events.first.iter().map(|(id, input)| (node(*id), *input)))
+        .prologue(events.prologue.iter().map(|(id, input)| (node(*id), Event::Input(*input))))
+        .crashes(crashes)
+        .faults(Faults { crashes: 0, losses, duplicates, cuts, late_timers });
+    if let Some(copies) = copies {
+        cluster = cluster.network(Network::InFlight).copies(copies);
+    }
+    if let Some(budgets) = events.budgets {
+        cluster = cluster.budgets(budgets, budget_of);
+    }
+    if let Some(windows) = events.windows {
+        cluster = cluster.timed(move |_, timer| match windows[usize::from(*timer)] {
+            (earliest, Some(slack)) => Window::between(earliest, earliest + slack),
+            (earliest, None) => Window::from(earliest),
+        });
+    }
+    let options: [(bool, fn(Cluster<Node, Writers>) -> Cluster<Node, Writers>); 5] = [
+        (events.repeats_prologue, Cluster::repeat_prologue),
+        (events.crashes_spend, |cluster| cluster.crashes_spend(|_| Some(0))),
+        (case.search.dead, |cluster| cluster.dead(|_, _, receiver| receiver.disk.0 == RETIRED)),
+        (case.search.notes, |cluster| cluster.notes(|()| true)),
+        (case.is_symmetric(), Cluster::symmetric),
+    ];
+    options
+        .into_iter()
+        .fold(cluster, |cluster, (is_on, option)| if is_on { option(cluster) } else { cluster })
+}

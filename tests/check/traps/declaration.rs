@@ -1,0 +1,140 @@
+//! Declarations that check less than they seem to.
+
+use althing_check::{Faults, Network};
+
+use super::*;
+
+#[test]
+fn faults_and_crashes_add_up_in_any_order() {
+    let late = Faults { late_timers: 1, ..Faults::default() };
+    let lock = lock::<0, false>;
+    for cluster in [lock().faults(late).crashes(1), lock().crashes(1).faults(late)] {
+        let findings = verify(cluster);
+        violation(&findings, "OneHolder");
+        assert_eq!(findings.scope().faults, Faults { crashes: 1, ..late });
+        assert!(findings.caveats().is_empty(), "{findings}");
+    }
+    let both = lock().faults(late).faults(Faults { losses: 2, ..Faults::default() });
+    assert_eq!(both.into_space().scope().faults, Faults { losses: 2, ..late });
+}
+
+#[test]
+fn a_call_that_undoes_another_says_so() {
+    let lock = lock::<0, false>;
+    for (cluster, words) in [
+        (lock().crashes(1).crashes(0), "crashes() has lowered crashes from 1 to 0"),
+        (
+            lock().crashes(2).faults(Faults { crashes: 1, ..Faults::default() }),
+            "faults() has lowered crashes from 2 to 1",
+        ),
+        (lock().inputs([()]), "inputs() was called again"),
+        (lock().environment(|_, _| true).environment(|_, _| true), "environment() was called again"),
+        (lock().first([]).first([]), "first() was called again"),
+        (lock().prologue([]).prologue([]), "prologue() was called again"),
+        (lock().budgets([], |_| None).budgets([], |_| None), "budgets() was called again"),
+        (lock().network(Network::Monotone).network(Network::InFlight), "network() was called again"),
+    ] {
+        let findings = verify(cluster);
+        assert!(notes(&findings, words), "{findings}");
+    }
+}
+
+#[test]
+fn a_misspelt_property_fails_with_the_valid_names() {
+    let (space, limits) = (|| counters().into_space(), Limits::default());
+    let misspelt = space().only("Smal");
+    for report in [
+        misspelt.check(&limits),
+        misspelt.check_by_stateright(&limits),
+        misspelt.check_at_random(1, 1, &limits),
+    ] {
+        fails(&report, "Declaration", &["`Smal` is not a property", "`Contract`, `Small`"]);
+    }
+    violation(&space().only("Small").check(&limits), "Small");
+    // The search then explores everything, so its verdict is right.
+    let findings = space().verify(&Limits { until: Some("Smal"), ..limits });
+    assert!(findings.is_violated() && notes(&findings, "`Smal` is not a property"), "{findings}");
+}
+
+#[test]
+fn a_budget_that_was_never_declared_fails() {
+    let words = ["`input ()` spends budget 1, which does not exist", "the only budget is 0"];
+    fails(&verify(counters().budgets([9], |_| Some(1))), "Declaration", &words);
+    fails(
+        &verify(counters().budgets([9, 9], |_| Some(usize::MAX))),
+        "Declaration",
+        &["the budgets are 0 to 1"],
+    );
+    let crashes = lock::<0, false>().crashes(1).crashes_spend(|_| Some(0));
+    fails(&verify(crashes), "Declaration", &["`a crash of n0` spends budget 0", "budgets() declares none"]);
+}
+
+#[test]
+fn a_cluster_where_nothing_can_happen_fails() {
+    for cluster in [below(3, toys(2, COUNT)), below(3, toys(2, COUNT)).crashes(2)] {
+        fails(&verify(cluster), "Declaration", &["no step is possible", "there are no inputs()"]);
+    }
+    for cluster in
+        [counters().budgets([0], |_| Some(0)), toys(2, |_, _, out| out.arm(())).environment(|_, _| false)]
+    {
+        fails(&verify(cluster), "Declaration", &["no step is possible", "forbid every input and timer"]);
+    }
+    fails(&verify(Cluster::recorded()), "Declaration", &["no nodes"]);
+}
+
+#[test]
+fn a_cluster_may_be_driven_by_a_script_or_by_crashes_alone() {
+    let counts_starts = toys(1, |toy, _, out| toy.disk.record(toy.disk.0 + 1, out)).crashes(2);
+    let still = || below(3, toys(2, COUNT));
+    for cluster in [still().first([(n(0), ())]), still().prologue([(n(1), Event::Input(()))]), counts_starts]
+    {
+        let findings = verify(cluster);
+        assert!(findings.is_ok(), "{findings}");
+    }
+}
+
+#[test]
+fn a_script_that_cannot_run_fails() {
+    fails(&verify(counters().first([(n(7), ())])), "Declaration", &["first() names n7", "{n0, n1}"]);
+    fails(&verify(counters().prologue([(n(2), Event::Input(()))])), "Declaration", &["prologue() names n2"]);
+    let echo =
+        toys(2, |toy, event, out| event.into_iter().for_each(|_| out.send(n(u8::from(toy.id == n(0))), 0)));
+    fails(&verify(echo.prologue([(n(0), Event::Input(()))])), "Declaration", &["never end"]);
+}
+
+#[test]
+fn a_message_that_is_not_dead_is_named() {
+    let findings = verify(lock::<0, false>().dead(|message, _, _| *message == 1));
+    assert!(
+        violation(&findings, "DeadIsDead").cause().is_some_and(|it| it.contains("1 from n0")),
+        "{findings}"
+    );
+}
+
+#[test]
+fn a_report_states_what_it_explored() {
+    let plain = "
+Explored:
+  nodes       3
+  network     messages arrive in any order, any number of times or never
+  faults      no others
+  events      inputs: 1
+  budgets     none
+  reductions  none";
+    let text = verify(lock::<0, false>()).to_string();
+    assert!(text.ends_with(plain), "{text}");
+    let cluster = counters()
+        .network(Network::InFlight)
+        .faults(Faults { crashes: 1, losses: Faults::ENDLESS, late_timers: 2, ..Faults::default() })
+        .first([(n(0), ())])
+        .budgets([3, 255], |_| None)
+        .dead(|_, _, _| false);
+    let full = "  nodes       2
+  network     messages arrive in any order; equal messages in flight count as one
+  faults      crashes: 1, losses: any number, late timers: 2
+  events      inputs: 1, events before the initial state: 1, limited by an environment
+  budgets     3, any number
+  reductions  dead messages are dropped, and assumed to stay dead
+  properties  only Small";
+    assert_eq!(cluster.into_space().only("Small").scope().to_string(), full);
+}

@@ -1,0 +1,134 @@
+//! Goals that are not checked, or checked under other faults than the user has declared.
+
+use althing_check::liveness::LivenessReport;
+use althing_check::trace::Happening;
+use althing_check::{Faults, Goal, How, Liveness, Network};
+
+use super::*;
+
+fn goal(reached: fn(&[&Toy]) -> bool) -> Liveness<Toy> {
+    let (goals, within) = (vec![Goal { name: "Done", how: How::AtLast, reached }], Box::new(|_: &Toy| true));
+    Liveness { expires: |(), _| 1, may_be_first: |_, _| true, may_be_down: |_| false, within, goals }
+}
+
+fn live(cluster: Cluster<Toy>) -> Findings<LivenessReport> {
+    cluster.into_space().verify_liveness(&Limits::default())
+}
+
+/// Checks that something is violated, and that the report prints these words.
+#[track_caller]
+fn missed<'a>(report: &'a LivenessReport, name: &str, words: &str) -> &'a Trace {
+    assert!(!report.is_ok() && report.to_string().contains(words), "{report}");
+    let goal = report.goals.iter().find(|goal| goal.name == name && goal.status == Status::Violated);
+    goal.and_then(|goal| goal.trace.as_ref()).unwrap_or_else(|| panic!("{name} is not violated: {report}"))
+}
+
+#[test]
+fn a_check_of_safety_says_that_it_leaves_out_the_goals() {
+    let findings = verify(lock::<0, false>().live(goal(|_| false)));
+    assert!(findings.is_ok() && notes(&findings, "the liveness goals were not checked (Done)"), "{findings}");
+    let only = lock::<0, false>().live(goal(|_| false)).into_space().only("Done").check(&Limits::default());
+    fails(&only, "Declaration", &["`Done` is a liveness goal"]);
+}
+
+#[test]
+fn a_check_of_liveness_without_goals_is_not_ok() {
+    for cluster in [counters(), counters().live(Liveness { goals: Vec::new(), ..goal(|_| true) })] {
+        let report = cluster.into_space().check_liveness(&Limits::default());
+        assert!(!report.is_ok() && report.to_string().contains("declares no goals"), "{report}");
+    }
+}
+
+/// n0 sends one message at its start, and the goal is that it arrives.
+fn greeting(liveness: fn(Liveness<Toy>) -> Liveness<Toy>) -> Cluster<Toy> {
+    let cluster = toys(2, |toy, event, out| match event {
+        None if toy.id == n(0) => out.send(n(1), 7),
+        None => {}
+        Some(_) => toy.x = 1,
+    });
+    cluster.live(liveness(goal(|toys| toys.iter().any(|toy| toy.x == 1))))
+}
+
+#[test]
+fn a_network_without_losses_loses_nothing() {
+    let counted = |liveness| greeting(liveness).network(Network::InFlight);
+    for faults in [Faults::default(), Faults { cuts: 1, duplicates: 1, ..Faults::default() }] {
+        let findings = live(counted(|same| same).faults(faults));
+        assert!(findings.is_ok(), "{findings}");
+    }
+    let findings = live(counted(|it| Liveness { may_be_down: |node| node == n(1), ..it }));
+    missed(&findings, "Done", "n1 is down from then on");
+    let findings = live(counted(|it| Liveness { may_be_first: |_, _| false, ..it }));
+    assert!(!findings.is_ok() && findings.to_string().contains("shows nothing"), "{findings}");
+}
+
+#[test]
+fn a_story_shows_the_loss() {
+    let findings = live(
+        greeting(|same| same).network(Network::InFlight).faults(Faults { losses: 1, ..Faults::default() }),
+    );
+    let lines = &missed(&findings, "Done", "lost: 7 from n0 to n1").lines;
+    assert!(matches!(lines[..], [ref only] if matches!(only.input, Happening::Lose(_))), "{findings}");
+    missed(&live(greeting(|same| same)), "Done", "lost by then: 7 from n0 to n1");
+}
+
+#[test]
+fn copies_arrive_after_faults_have_ended() {
+    let rule: Rule = |toy, event, out| match event {
+        None if toy.id == n(0) => out.arm(()),
+        Some(Event::Timer(())) => [1, 1].into_iter().for_each(|it| out.send(n(1), it)),
+        Some(_) => toy.x += 1,
+        None => {}
+    };
+    let cluster = || {
+        toys(2, rule).environment(|_, _| false).network(Network::InFlight).live(goal(|toys| toys[1].x == 1))
+    };
+    assert!(live(cluster()).is_ok());
+    assert_eq!(missed(&live(cluster().copies(2)), "Done", "no timer is armed").lines.len(), 3);
+}
+
+/// Counts to 2, one tick after another.
+const CLIMBS: Rule = |toy, event, out| {
+    toy.x += u32::from(event.is_some());
+    if toy.x < 2 {
+        out.arm(());
+    }
+};
+
+fn all_arrive(toys: &[&Toy]) -> bool {
+    toys.iter().all(|toy| toy.x == 2)
+}
+
+#[test]
+fn no_goal_is_reached_by_a_machine_that_panics() {
+    let rule: Rule = |toy, event, out| {
+        assert!(!matches!(event, Some(Event::Input(()))), "no inputs");
+        CLIMBS(toy, event, out);
+    };
+    assert!(live(toys(1, rule).live(goal(all_arrive))).is_ok());
+    let findings = live(toys(1, rule).inputs([()]).live(goal(all_arrive)));
+    assert_eq!(missed(&findings, "Contract", "no inputs").lines.len(), 1);
+    assert_eq!(findings.goals[0].status, Status::Unknown);
+}
+
+#[test]
+fn a_goal_that_panics_is_reported_with_the_run_that_leads_there() {
+    let findings = live(toys(1, CLIMBS).live(goal(|toys| [false, false][toys[0].x as usize])));
+    assert_eq!(missed(&findings, "Done", "the goal panics at ").lines.len(), 2);
+    let findings =
+        live(toys(1, CLIMBS).live(Liveness { expires: |(), _| panic!("no duration"), ..goal(all_arrive) }));
+    missed(&findings, "Declaration", "no duration");
+}
+
+#[test]
+fn liveness_that_names_a_node_is_not_symmetric() {
+    let climbers = |liveness| toys(3, CLIMBS).live(liveness).symmetric();
+    assert!(live(climbers(goal(all_arrive))).is_ok());
+    for (liveness, words) in [
+        (goal(|toys| toys[0].x == 2), "Done judges this state differently"),
+        (Liveness { may_be_down: |node| node == n(2), ..goal(all_arrive) }, "`may_be_down` judges"),
+        (Liveness { within: Box::new(|toy| toy.id != n(0) || toy.x < 2), ..goal(all_arrive) }, "`within`"),
+    ] {
+        missed(&live(climbers(liveness)), "Symmetry", words);
+    }
+}

@@ -1,0 +1,58 @@
+//! Messages that arrive only once although the user expects them twice.
+
+use althing_check::{Faults, Network};
+
+use super::*;
+
+/// n0 sends the same message twice, at its start or after each input. n1 counts them.
+fn twice<const AT_START: bool>() -> Cluster<Toy> {
+    let cluster = toys(2, |toy, event, out| match event {
+        Some(Event::Message { .. }) => toy.x += 1,
+        _ if toy.id == n(0) && event.is_none() == AT_START => {
+            [1, 1].into_iter().for_each(|it| out.send(n(1), it))
+        }
+        _ => {}
+    });
+    cluster.network(Network::InFlight).inputs([()]).budgets([1], |_| Some(0))
+}
+
+#[test]
+fn equal_messages_in_flight_are_one_unless_copies_allows_more() {
+    for twice in [twice::<true>, twice::<false>] {
+        let merged = verify(below(2, twice()));
+        assert!(merged.is_ok() && notes(&merged, "copies(2) allows one more"), "{merged}");
+        assert!(merged.to_string().contains("equal messages in flight count as one"));
+        violation(&verify(below(2, twice()).copies(2)), "Small");
+        let exact = verify(below(3, twice()).copies(2));
+        assert!(exact.is_ok() && exact.caveats().is_empty(), "{exact}");
+        let duplicated = below(3, twice()).copies(2).faults(Faults { duplicates: 1, ..Faults::default() });
+        violation(&verify(duplicated), "Small");
+    }
+}
+
+#[test]
+fn copies_have_the_same_numbers_when_a_search_on_disk_is_resumed() {
+    let (folder, limits) = (tempfile::tempdir().unwrap(), Limits::default());
+    let spill =
+        althing_check::Spill { folder: folder.path().into(), name: "copies".into(), buffer: Some(1 << 20) };
+    for _ in 0..2 {
+        let report =
+            below(2, twice::<false>()).copies(2).into_space().check_on_disk(&limits, &spill).unwrap();
+        assert_eq!(violation(&report, "Small").lines.len(), 3);
+    }
+}
+
+#[test]
+fn messages_of_a_prologue_arrive_once_unless_it_is_repeated() {
+    let once: Rule = |toy, event, out| match event {
+        Some(Event::Input(())) => out.send(n(1), 1),
+        Some(_) => toy.x += 1,
+        None => {}
+    };
+    let cluster = || below(2, toys(2, once)).prologue([(n(0), Event::Input(()))]);
+    let findings = verify(cluster());
+    assert!(findings.is_ok() && notes(&findings, "repeat_prologue()"), "{findings}");
+    for network in [Network::Monotone, Network::InFlight] {
+        assert_eq!(violation(&verify(cluster().network(network).repeat_prologue()), "Small").lines.len(), 1);
+    }
+}

@@ -1,0 +1,46 @@
+//! Random walks, and searches without an end.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use althing_check::limits::Cut;
+
+use super::*;
+
+#[test]
+fn random_walks_count_each_state_once_and_find_witnesses() {
+    let holds = |count| {
+        move |view: &althing_check::property::Scene<'_, Toy, ()>| {
+            view.machines().filter(|toy| toy.x == 2).count() == count
+        }
+    };
+    let space = lock::<0, false>().sometimes("held", holds(1)).sometimes("held twice", holds(2)).into_space();
+    let report = space.check_at_random(1000, 20, &Limits::default());
+    assert_eq!((report.progress.unique_states, report.progress.depth), (12, 4), "{report}");
+    assert_eq!(space.check(&Limits::default()).progress.unique_states, 12);
+    let statuses: Vec<_> = report.properties.iter().map(|property| property.status).collect();
+    assert_eq!(statuses, [Status::Unknown, Status::Unknown, Status::Witnessed, Status::Unknown]);
+    assert!(!report.is_ok());
+}
+
+/// Walks use the nodes' own names, so their runs must not be translated.
+#[test]
+fn random_walks_ignore_symmetry() {
+    let report = lock::<0, true>().symmetric().into_space().check_at_random(1000, 20, &Limits::default());
+    assert_eq!((violation(&report, "OneHolder").lines.len(), report.symmetry), (6, false));
+}
+
+#[test]
+fn a_search_without_an_end_names_the_node_that_keeps_growing() {
+    let rule: Rule = |toy, event, _| {
+        toy.x = (toy.x + u32::from(event.is_some())).min(if toy.id == n(1) { u32::MAX } else { 2 })
+    };
+    let interrupt = Arc::new(AtomicBool::new(false));
+    let flag = interrupt.clone();
+    let watch =
+        move |progress: &althing_check::limits::Progress| flag.store(progress.depth > 100, Ordering::Relaxed);
+    let limits = Limits { interrupt: Some(interrupt), watch: Some(Arc::new(watch)), ..Limits::default() };
+    let findings = toys(3, rule).inputs([()]).verify(&limits);
+    assert_eq!(findings.cut, Some(Cut::Interrupt));
+    assert!(notes(&findings, "n1 has had ") && notes(&findings, "Cluster::environment"), "{findings}");
+}

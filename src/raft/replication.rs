@@ -162,7 +162,7 @@ impl<T: Command, R: Rules> Raft<T, R> {
                     self.try_commit(out);
                 }
                 if latest {
-                    self.hand_over_if_ready(from, out);
+                    self.hand_over_if_ready(from, news, out);
                 }
             }
             Answer::Lacks { prev, hint } => {

@@ -169,6 +169,20 @@ pub trait Rules: election::Rules {
         matched == last
     }
 
+    /// Thesis 3.10: once the target is `told` to stand for election, it will depose the leader. So the transfer
+    /// is no longer cancelled or redirected, unless the target is unreachable. After one more entry or with a
+    /// rival, the target could lose that election, and nobody would lead until a timer expires.
+    fn may_withdraw_transfer(&self, told: bool, reachable: bool) -> bool {
+        !told || !reachable
+    }
+
+    /// Thesis 3.10: a leader gives up a transfer after an election timeout. That timeout starts again when the
+    /// target is first told to stand for election. Otherwise, the leader could give up a moment later, and accept
+    /// an entry that the target lacks.
+    fn restarts_transfer_timeout(&self, is_first_request: bool) -> bool {
+        is_first_request
+    }
+
     /// Thesis 6.4: a leader does not know everything that is committed until it has committed an entry of its
     /// own term. `committed` is the term of the last entry that it knows to be committed.
     fn may_read(&self, committed: Option<Term>, current: Term) -> bool {

@@ -44,7 +44,8 @@ pub enum Input<T> {
     Change(Membership),
     /// Transfer the leadership to this voter (thesis 3.10). Until this has succeeded or failed, the leader
     /// accepts no commands and no membership changes. To redirect the transfer, name another voter. To cancel
-    /// it, name the leader. If the first voter has already been asked to stand for election, it may still win.
+    /// it, name the leader. Once the voter has been asked to stand for election, both are refused with
+    /// [`Refusal::Transferring`], unless you have reported it as [`Input::Unreachable`]. Then it may still win.
     Transfer(NodeId),
     /// Check that this server is still the leader, so that a read can be answered. The number identifies the
     /// request in [`Output::Read`]. It means nothing to the server, and you can use it again.

@@ -1,4 +1,11 @@
 //! Leadership transfer (thesis 3.10).
+//!
+//! A transfer has two phases. Each may take an election timeout; then the leader gives up.
+//!
+//! 1. The leader brings the target up to date. The host can still cancel or redirect the transfer.
+//! 2. The leader has sent [`Message::TimeoutNow`], and cannot take that back. It refuses to cancel or redirect
+//!    the transfer, unless the host has reported the target as
+//!    [unreachable](crate::raft::Input::Unreachable) since its last answer.
 
 use crate::node::NodeId;
 use crate::outbox::Effects;
@@ -6,6 +13,7 @@ use crate::raft::ballot::Term;
 use crate::raft::election::{Role, Timer};
 use crate::raft::entry::Command;
 use crate::raft::message::Message;
+use crate::raft::progress::{Mode, Progress};
 use crate::raft::refusal::{Refusal, Request};
 use crate::raft::rules::Rules;
 use crate::raft::server::{ForPart, Raft};
@@ -13,8 +21,8 @@ use crate::raft::server::{ForPart, Raft};
 impl<T: Command, R: Rules> Raft<T, R> {
     /// Thesis 3.10, 1: the leader accepts no commands and no changes, and brings the target up to date. If this
     /// takes longer than an election timeout, which [`Timer::Quorum`] measures, the leader gives up and returns
-    /// to normal work. Another request redirects the transfer, which gets no more time by that. If it names the
-    /// leader itself, the leader stays.
+    /// to normal work. Another request redirects the transfer, which gets no more time to catch up by that. If
+    /// it names the leader itself, the leader stays.
     pub(super) fn transfer_leadership(&mut self, to: NodeId, out: &mut impl Effects<Self>) {
         if let Some(why) = self.reason_against_transfer(to) {
             return self.refuse(Request::Transfer(to), why, out);
@@ -22,11 +30,12 @@ impl<T: Command, R: Rules> Raft<T, R> {
         if to == self.config.id {
             return self.end_transfer(Refusal::Cancelled, out);
         }
-        match self.leading.as_mut().and_then(|leading| leading.transfer.replace(to)) {
+        let before = self.leading.as_mut().and_then(|leading| leading.transfer.replace(to));
+        match before {
             Some(before) => self.refuse(Request::Transfer(before), Refusal::Cancelled, out),
             None => out.arm(Timer::Quorum),
         }
-        self.hand_over_if_ready(to, out);
+        self.hand_over_if_ready(to, before.is_some(), out);
     }
 
     fn reason_against_transfer(&self, to: NodeId) -> Option<Refusal> {
@@ -38,22 +47,38 @@ impl<T: Command, R: Rules> Raft<T, R> {
         } else {
             self.rules().may_take_over(to, self.membership().voters())
         };
-        match leading.transfer {
-            _ if !may_lead => Some(Refusal::NotAVoter(to)),
-            Some(target) if target == to => Some(Refusal::Transferring { to }),
-            Some(_) | None => None,
+        if !may_lead {
+            return Some(Refusal::NotAVoter(to));
         }
+        let target = leading.transfer?;
+        let told = self.ready_target(target);
+        // A follower with the complete log is probed only after it was reported as unreachable.
+        let is_reachable = told.is_some_and(|progress| progress.mode == Mode::Replicate);
+        let may_withdraw = self.rules().may_withdraw_transfer(told.is_some(), is_reachable);
+        (target == to || !may_withdraw).then_some(Refusal::Transferring { to: target })
     }
 
     /// Thesis 3.10, 3: once the target has the complete log, the leader tells it to stand for election.
-    pub(super) fn hand_over_if_ready(&mut self, to: NodeId, out: &mut impl Effects<Self>) {
-        let (term, last, rules) = (self.term(), self.log.last().index, self.rules());
-        let Some(leading) = &mut self.leading else { return };
-        let Some(progress) = leading.followers.get(to) else { return };
-        if leading.transfer == Some(to) && rules.may_hand_over(progress.matched, last) {
+    /// `is_new` is false if the message is only repeated, or if the transfer's timer has just been armed.
+    pub(super) fn hand_over_if_ready(&mut self, to: NodeId, is_new: bool, out: &mut impl Effects<Self>) {
+        let (term, rules) = (self.term(), self.rules());
+        if self.ready_target(to).is_some()
+            && let Some(leading) = &mut self.leading
+        {
             leading.handed_over = true;
+            if rules.restarts_transfer_timeout(is_new) {
+                out.arm(Timer::Quorum);
+            }
             out.send(to, Message::TimeoutNow { term });
         }
+    }
+
+    /// The progress of this server, if it is the target of the transfer and has the complete log. The log does
+    /// not grow during a transfer, so between two steps this means that it has been told to stand for election.
+    fn ready_target(&self, node: NodeId) -> Option<&Progress> {
+        let leading = self.leading.as_ref().filter(|leading| leading.transfer == Some(node))?;
+        let (progress, last) = (leading.followers.get(node)?, self.log.last().index);
+        self.rules().may_hand_over(progress.matched, last).then_some(progress)
     }
 
     /// Ends a transfer that has not succeeded. A membership change that has waited for it goes on.

@@ -50,6 +50,64 @@ fn a_transfer_can_be_redirected_and_cancelled() {
     assert_eq!(leader.last(), at(1, 3));
 }
 
+/// Thesis 3.10: the leader cannot take `TimeoutNow` back, so it neither cancels nor redirects the transfer. A report
+/// that the target is unreachable lifts this until the target answers again.
+#[test]
+fn a_transfer_stands_once_the_target_is_told() {
+    let mut leader = Subject::leader(plain(3));
+    let stands = |leader: &mut Subject| {
+        for to in [0, 2] {
+            leader.ask(Input::Transfer(node(to)));
+            leader.refused(Request::Transfer(node(to)), Refusal::Transferring { to: node(1) });
+        }
+    };
+    leader.ask(Input::Transfer(node(1)));
+    stands(&mut leader);
+    leader.ask(Input::Unreachable(node(2)));
+    stands(&mut leader);
+    leader.ask(Input::Unreachable(node(1)));
+    leader.hear(1, reply(1, matches(1)));
+    stands(&mut leader);
+    leader.ask(Input::Unreachable(node(1)));
+    leader.ask(Input::Transfer(node(0)));
+    leader.refused(Request::Transfer(node(1)), Refusal::Cancelled);
+}
+
+/// Thesis 3.10: a dead target holds the leader up for one timeout. The next transfer can be cancelled as usual.
+#[test]
+fn a_dead_target_does_not_bind_the_next_transfer() {
+    let mut leader = Subject::leader(plain(3));
+    leader.ask(Input::Transfer(node(1)));
+    leader.expire(Timer::Quorum);
+    leader.refused(Request::Transfer(node(1)), Refusal::TimedOut);
+    leader.ask(propose(&[7]));
+    leader.ask(Input::Transfer(node(2)));
+    leader.ask(Input::Transfer(node(0)));
+    leader.refused(Request::Transfer(node(2)), Refusal::Cancelled);
+}
+
+/// Thesis 3.10: if the timeout came right after `TimeoutNow`, it would undo the transfer like a cancellation. So it
+/// starts again with the first such message, but not with a repeated one, or the transfer might never end.
+#[test]
+fn a_slow_target_has_a_full_timeout_for_its_election() {
+    let restarts = |leader: &Subject, to| {
+        assert!(leader.sent().contains(&(to, now(1))));
+        leader.ops.contains(&Op::Arm(Timer::Quorum))
+    };
+    let mut leader = leader_ahead();
+    leader.ask(Input::Transfer(node(1)));
+    leader.hear(1, reply(1, matches(2)));
+    assert!(restarts(&leader, 1));
+    leader.hear(1, reply(1, matches(2)));
+    assert!(!restarts(&leader, 1));
+
+    let mut leader = leader_ahead();
+    leader.hear(2, reply(1, matches(2)));
+    leader.ask(Input::Transfer(node(1)));
+    leader.ask(Input::Transfer(node(2)));
+    assert!(restarts(&leader, 2), "a redirected transfer needs the time too");
+}
+
 /// Thesis 3.10 (2, 3): the leader first brings the target's log up to date, and then tells it to start an
 /// election.
 #[test]

@@ -108,6 +108,10 @@ const RULES = [
     'leader-counts-unwritten late-report-of-disk'],
   [OURS, 'A leader hands over only to a server that stays a voter.',
     'handed-to-a-leaving-voter'],
+  [OURS, 'Once a leader has told its successor to stand for election, it no longer cancels or redirects the transfer.',
+    'cancelled-too-late'],
+  [OURS, 'Once a leader has told its successor to stand for election, it waits a full election timeout before it gives up.',
+    'no-time-to-take-over'],
   [OURS, 'A leader that is removed tells another server to take over.',
     'successor-not-told'],
   [OURS, 'A follower that lacks an entry which it has confirmed tells the leader that it has lost its disk.',
@@ -168,5 +172,6 @@ export const DISASTERS = {
   StateMachineSafety: 'two servers commit different entries at the same place',
   TellsLeader: 'the application doesn’t know who leads',
   TimersRun: 'a server waits for a timer that isn’t running',
+  TransferSucceeds: 'the handover can now be called off halfway, and then nobody leads',
   VoteOnce: 'a server’s one vote in a term is no longer binding',
 };

@@ -35,6 +35,7 @@ pub mod mutants;
 mod profiles;
 mod properties;
 mod reduce;
+mod transfer;
 pub mod transitions;
 mod walks;
 
@@ -167,6 +168,9 @@ pub fn cluster<R: Rules>(
         cluster = cluster.acknowledges(|write: &Write<Content>| write.last().map(Input::Persisted));
     }
     cluster = properties::witnesses(properties::invariants(cluster), bounds).live(liveness::liveness(bounds));
+    if bounds.transfers && bounds.nodes > 1 && bounds.terms > 1 {
+        cluster = transfer::properties(cluster);
+    }
     if bounds.reduce {
         // A leader forgets the progress of a follower that is removed. If the follower is added again in the
         // same term, its old answers count again, so they must be kept.

@@ -14,15 +14,16 @@ use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Cluster, Model};
 
 use super::mutants::{MEMBERSHIP_MUTANTS, MUTANTS, Mutant};
-use super::{Bounds, cluster, liveness, walks};
+use super::{Bounds, cluster, liveness, transfer, walks};
 
 /// The model `raft`.
 pub fn model() -> Model {
     let about = "Raft's replicated log: elections, replication, snapshots, reads, transfer, crashes";
-    of("raft", about, &MUTANTS, liveness::MUTANTS)
+    let model = of("raft", about, &MUTANTS, liveness::MUTANTS)
         .profiles(log::QUICK, log::FULL)
         .live(liveness::PROFILES)
-        .walks(walks::draw)
+        .walks(walks::draw);
+    transfer::with_mutants(model)
 }
 
 /// The model `raft-membership`.

@@ -19,7 +19,7 @@
 //! | `transitions.rs` | the transitions of the protocol; a check fails if it never takes one that its bounds allow |
 //! | `mutants.rs` | deliberate bugs, each with the invariant that must catch it |
 //! | `profiles.rs` | the bounds that `althing check` explores |
-//! | `liveness.rs` | goals that every run must reach once faults end, and mutants that miss them; only for the election |
+//! | `liveness.rs` | goals that every run must reach once faults end, and mutants that miss them |
 //!
 //! A large model keeps its properties, or the messages that the checker may forget, in files of their own.
 #![forbid(unsafe_code)]

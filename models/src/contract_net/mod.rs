@@ -58,7 +58,22 @@
 //! | | `BestWins`: nobody has made a better bid than the winner |
 //! | | `AwardFits`: the winner has room, its price is within the reserve, and nobody works on what the task touches |
 //! | liveness | `Recoverability`: once faults end, all tasks end, and no contractor has work or reports left |
+//!
+//! # Liveness
+//!
+//! The model has one bound that is not in [`Bounds`]: `live_rounds`. With it, each task has that many rounds, of
+//! which faults can use up only the first `rounds`, and hosts bid and work by themselves. Once faults end, every
+//! fair run must then reach three goals, even if a contractor is down for good. The invariants above are checked
+//! without this bound.
+//!
+//! | goal | what must happen |
+//! |---|---|
+//! | `TasksDone` | every task is done, unless it or a task that it depends on was cancelled |
+//! | `TasksPaid` | the price of every accepted result is in the ledger, and its contractor has been told |
+//! | `ContractorsIdle` | no contractor has an award, work or a report left |
 
+mod hosted;
+mod liveness;
 pub mod mutants;
 mod profiles;
 pub(crate) mod properties;
@@ -80,8 +95,9 @@ use althing::contract_net::participant::{Config, Input, Output, Participant, Tim
 use althing::contract_net::{
     AgentId, Bid, BidId, Digest, Money, Published, Ratio, Round, Rules, TaskId, Terms,
 };
-use althing::machine::Event;
+use althing::machine::{Event, Machine};
 use althing::node::NodeId;
+use althing::observe::History;
 
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::Tamper;
@@ -150,6 +166,25 @@ pub fn cluster<R: Rules>(
     rules: R,
     tamper: Tamper<Node<R>>,
 ) -> Result<Cluster<Node<R>, Chronicle>, BoundsError> {
+    let mut cluster = setting(Cluster::new(configs(bounds, rules)?), bounds, begin(bounds))?
+        .tamper(tamper)
+        .environment(environment(bounds))
+        .transitions(transitions::expected(bounds), transitions::name)
+        .describe(describe)
+        .traceable();
+    cluster = properties::witnesses(properties::invariants(cluster), bounds);
+    if bounds.reduce {
+        cluster = cluster.dead(is_dead);
+    }
+    Ok(cluster)
+}
+
+/// Adds the inputs and the faults. The inputs in `begin` add the contractors and tasks.
+fn setting<M: Machine<Input = Input, Output = Output>, H: History<M>>(
+    mut cluster: Cluster<M, H>,
+    bounds: &Bounds,
+    begin: Vec<manager::Input>,
+) -> Result<Cluster<M, H>, BoundsError> {
     let crashes = [bounds.manager_crashes, bounds.contractor_crashes];
     let surroundings = Surroundings {
         faults: Faults {
@@ -167,30 +202,20 @@ pub fn cluster<R: Rules>(
     if bounds.other_rounds > bounds.rounds {
         return Err(BoundsError::Contradiction("other_rounds must be at most rounds"));
     }
-    let begin = begin(bounds).into_iter().map(Input::Manager);
+    let begin = begin.into_iter().map(Input::Manager);
     let mut inputs = inputs(bounds);
-    let mut cluster = Cluster::new(configs(bounds, rules)?);
     if bounds.created {
         cluster = cluster.first(begin.map(|input| (node(MANAGER), input)));
     } else {
         inputs.extend(begin);
     }
     cluster = cluster
-        .tamper(tamper)
         .inputs(inputs)
-        .environment(environment(bounds))
         .budgets(crashes, |_| None)
         .crashes_spend(|node| {
             Some(if node.get() == u32::from(MANAGER) { OF_MANAGER } else { OF_CONTRACTORS })
         })
-        .notes(is_note)
-        .transitions(transitions::expected(bounds), transitions::name)
-        .describe(describe)
-        .traceable();
-    cluster = properties::witnesses(properties::invariants(cluster), bounds);
-    if bounds.reduce {
-        cluster = cluster.dead(is_dead);
-    }
+        .notes(is_note);
     Ok(surroundings.around(cluster))
 }
 
@@ -256,7 +281,7 @@ fn terms(bounds: &Bounds, task: TaskId) -> Terms {
 }
 
 /// What contractors bid.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 struct Bids {
     contractors: u64,
     /// Whether all first bids cost the same.

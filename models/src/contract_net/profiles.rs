@@ -8,22 +8,31 @@ use althing::contract_net::Published;
 use althing_check::cell::Tamper;
 use althing_check::{Cluster, Model};
 
+use super::liveness::{self, LiveBounds};
 use super::mutants::MUTANTS;
 use super::{Bounds, cluster, walks};
 
 /// The model `contract-net`.
 pub fn model() -> Model {
     let about = "the contract net, without clocks: bids, awards, leases and reports";
-    Model::new("contract-net", about, |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+    let model = Model::new("contract-net", about, |bounds: &LiveBounds| match bounds.live_rounds {
+        0 => cluster(&bounds.faults, Published, Tamper::default()).map(Cluster::into_space),
+        _ => liveness::space(bounds, Published, Tamper::default()),
     })
+    .live(liveness::PROFILES)
+    .endless(liveness::endless)
     .profiles(QUICK, FULL)
     .walks(walks::draw)
-    .mutants(
+    .mutants(liveness::space, &[], liveness::MUTANTS);
+    // The two kinds of mutants run different machines, and each call of `mutants` replaces both lists.
+    let liveness_mutants = model.liveness_mutants.clone();
+    let mut model = model.mutants(
         |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
         &MUTANTS,
         &[],
-    )
+    );
+    model.liveness_mutants = liveness_mutants;
+    model
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

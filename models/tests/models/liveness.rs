@@ -6,16 +6,21 @@ use althing_check::trace::{Replay, read_header};
 use althing_check::{Limits, Model, Space, Status};
 
 /// Profiles and mutants that take too long without optimisation.
-const LARGE: [&str; 8] = [
+const LARGE: [&str; 9] = [
     "pre-vote",
     "both",
     "four-servers-check-quorum",
     "two-terms",
     "transfer",
+    "two-tasks",
     "stale-leader-not-told",
     "leader-does-not-step-down",
     "transfer-never-given-up",
 ];
+
+/// Mutants with a run that ends because no timer is left. The runs of all others end in a cycle.
+const STANDSTILLS: [&str; 4] =
+    ["nobody-times-out", "lease-never-renewed", "payment-never-confirmed", "slot-never-freed"];
 
 fn is_small(name: &str) -> bool {
     !cfg!(debug_assertions) || !LARGE.contains(&name)
@@ -71,7 +76,7 @@ fn a_mutant_misses_the_goal_named_for_it() {
             let replay = replay(model, &file);
             assert!(replay.misses_goal, "{name}: {}", trace.story());
             assert_eq!((replay.cycle, replay.steps), (trace.cycle, trace.lines.len() as u64), "{name}");
-            assert_eq!(trace.cycle.is_none(), name == "nobody-times-out", "{name}: {}", trace.story());
+            assert_eq!(trace.cycle.is_none(), STANDSTILLS.contains(&name), "{name}: {}", trace.story());
         }
     });
 }

@@ -1,0 +1,291 @@
+//! What users of a contract net notice, as liveness goals: once faults end, every task that someone can do is
+//! done and paid.
+//!
+//! A task is given up after its last round, and faults can use up any number of rounds. So the goals need rounds
+//! that the faults have left over: a task has `live_rounds` in all, and nobody bids after the first `rounds`
+//! until faults have ended.
+
+use std::num::NonZeroU32;
+use std::sync::LazyLock;
+
+use althing::contract_net::contractor::{self, Contractor};
+use althing::contract_net::ledger::{Agent, Ledger, Phase, UnallocatedReason};
+use althing::contract_net::participant::{self, Input};
+use althing::contract_net::{AgentId, Round, Rules, TaskId, manager};
+use althing::machine::Event;
+
+use althing_check::bounds::{BoundsError, Key, NamedBounds, Number};
+use althing_check::cell::Tamper;
+use althing_check::model::Mutation;
+use althing_check::{Cluster, Goal, How, Liveness, Space};
+
+use super::hosted::{Answer, Hosted, Timer};
+use super::mutants::Broken;
+use super::{Bids, Bounds, MANAGER, MAX_ROUNDS, configs, is_dead, node, setting, terms};
+
+/// [`Bounds`] and the one bound that liveness adds. `Bounds` is public and exhaustive, so it cannot gain a field.
+#[derive(Clone, Copy, Default)]
+pub(super) struct LiveBounds {
+    /// What can happen before faults end.
+    pub(super) faults: Bounds,
+    pub(super) live_rounds: u8,
+}
+
+const LIVE_ROUNDS: Key = Key::new(
+    "for liveness only: all rounds of a task, of which faults use up the first `rounds`; 0: no goals",
+    0,
+    MAX_ROUNDS,
+    0,
+)
+.named("live_rounds");
+
+impl NamedBounds for LiveBounds {
+    fn keys() -> &'static [Key] {
+        static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| [Bounds::KEYS, &[LIVE_ROUNDS]].concat());
+        &KEYS
+    }
+
+    fn numbers(&self) -> Vec<u64> {
+        self.faults.numbers().into_iter().chain([self.live_rounds.into()]).collect()
+    }
+
+    fn set(&mut self, name: &str, value: u64) {
+        if name == LIVE_ROUNDS.name {
+            self.live_rounds = Number::of(value);
+        } else {
+            self.faults.set(name, value);
+        }
+    }
+
+    /// Without goals, this is a text that [`Bounds`] can parse.
+    fn text(&self) -> String {
+        match self.live_rounds {
+            0 => self.faults.text(),
+            rounds => format!("{},{}={rounds}", self.faults.text(), LIVE_ROUNDS.name),
+        }
+    }
+}
+
+/// Runs are followed up to this claim. The published rules never need as many.
+const MAX_CLAIMS: u8 = 20;
+
+/// The bounds within which a run after the end of the faults can be replayed.
+pub(super) fn endless(bounds: LiveBounds) -> LiveBounds {
+    let LiveBounds { faults, live_rounds } = bounds;
+    if live_rounds == 0 {
+        return bounds;
+    }
+    let faults = Bounds { rounds: live_rounds, other_rounds: 0, claims: MAX_CLAIMS.into(), ..faults };
+    LiveBounds { faults: Bounds { lapses: true, expiries: true, lost_leases: true, ..faults }, live_rounds }
+}
+
+/// The states of a cluster with goals.
+pub(super) fn space<R: Rules>(
+    bounds: &LiveBounds,
+    rules: R,
+    tamper: Tamper<Hosted<R>>,
+) -> Result<Space, BoundsError> {
+    let LiveBounds { faults, live_rounds } = bounds;
+    let rounds = NonZeroU32::new((*live_rounds).into()).filter(|_| faults.rounds <= *live_rounds);
+    let rounds = rounds.ok_or(BoundsError::Contradiction("rounds must be at most live_rounds"))?;
+    let mut begin = super::begin(faults);
+    for input in &mut begin {
+        if let manager::Input::Create { terms, .. } = input {
+            terms.rounds = rounds;
+        }
+    }
+    let configs = configs(faults, rules)?.into_iter().map(|config| (config, Bids::new(faults)));
+    let mut cluster = setting(Cluster::<Hosted<R>>::new(configs), faults, begin)?
+        .tamper(tamper)
+        .environment(environment(*faults))
+        .describe(|it| super::describe(&it.node))
+        .traceable()
+        .each_node("Sound", |it| super::properties::is_sound(&it.machine.node))
+        .live(liveness());
+    if faults.reduce {
+        cluster = cluster.dead(|message, from, receiver| is_dead(message, from, &receiver.node));
+    }
+    Ok(cluster.into_space())
+}
+
+/// The model's usual environment, which also keeps faults from using up the later rounds.
+fn environment<R: Rules>(bounds: Bounds) -> impl Fn(&Hosted<R>, &Event<Hosted<R>>) -> bool {
+    let allows = super::environment(&bounds);
+    let is_early = move |task, round: Round| round.get() <= terms(&bounds, task).rounds.get();
+    move |it, event| {
+        let may_close = |task: &TaskId| {
+            let auction = it.node.manager().and_then(|manager| manager.auction(*task));
+            auction.is_none_or(|auction| is_early(*task, auction.round()))
+        };
+        it.translate(event).is_none_or(|event| {
+            allows(&it.node, &event)
+                && match &event {
+                    Event::Timer(participant::Timer::Manager(manager::Timer::Bids(task))) => may_close(task),
+                    Event::Input(Input::Manager(manager::Input::Clear(tasks))) => tasks.iter().all(may_close),
+                    Event::Input(Input::Contractor(contractor::Input::Bid { task, round, .. })) => {
+                        is_early(*task, *round)
+                    }
+                    _ => true,
+                }
+        })
+    }
+}
+
+/// Once faults end, all of these goals must be reached for good, even if one contractor is down for good.
+fn liveness<R: Rules>() -> Liveness<Hosted<R>> {
+    let goal = |name, reached| Goal { name, how: How::AtLast, reached };
+    Liveness {
+        expires: |timer, _| ticks(timer),
+        // All clocks are alike, so it does not matter who is first.
+        may_be_first: |nodes, first| first == node(MANAGER) && has_member(nodes),
+        may_be_down: |down| down != node(MANAGER),
+        within: Box::new(|it| {
+            let mut works = it.node.contractor().into_iter().flat_map(Contractor::works);
+            works.all(|(_, work)| work.latest.number <= MAX_CLAIMS.into())
+        }),
+        goals: vec![
+            goal("TasksDone", are_done),
+            goal("TasksPaid", are_paid),
+            goal("ContractorsIdle", are_idle),
+        ],
+    }
+}
+
+/// How long a timer runs. The work takes longer than a lease, so the contractor must renew it. The manager's lease
+/// is the contractor's, plus the time to stop.
+fn ticks(timer: Timer) -> u8 {
+    match timer {
+        Timer::Host(Answer::Bids(_) | Answer::Stops(_)) => 1,
+        Timer::Host(Answer::Finishes(_)) => 4,
+        Timer::Participant(participant::Timer::Manager(timer)) => match timer {
+            manager::Timer::Resend(_) => 1,
+            manager::Timer::Bids(_) => 3,
+            manager::Timer::Lease(..) => 4,
+        },
+        Timer::Participant(participant::Timer::Contractor(timer)) => match timer {
+            contractor::Timer::Claim(_) | contractor::Timer::Report(_) => 1,
+            contractor::Timer::Bid(_) | contractor::Timer::Lease(..) => 3,
+        },
+    }
+}
+
+fn ledger<'a, R: Rules>(nodes: &[&'a Hosted<R>]) -> &'a Ledger {
+    nodes.iter().find_map(|it| it.node.manager()).expect("the manager is never down").ledger()
+}
+
+fn contractors<'a, R: Rules>(nodes: &[&'a Hosted<R>]) -> impl Iterator<Item = &'a Contractor<R>> {
+    nodes.iter().filter_map(|it| it.node.contractor())
+}
+
+/// Whether someone can do the tasks: a contractor that is up and has not left.
+fn has_member<R: Rules>(nodes: &[&Hosted<R>]) -> bool {
+    contractors(nodes).any(|it| ledger(nodes).agent(AgentId::from(it.id())).is_some_and(|it| it.is_member))
+}
+
+/// Whether every task is done that is still wanted. A task that was given up misses the goal, unless a task that
+/// it depends on is to blame.
+fn are_done<R: Rules>(nodes: &[&Hosted<R>]) -> bool {
+    ledger(nodes).tasks().all(|(_, task)| {
+        matches!(
+            task.phase,
+            Phase::Done | Phase::Cancelled | Phase::Unallocated(UnallocatedReason::Dependency(_))
+        )
+    })
+}
+
+/// Whether each agent has earned the prices of its accepted results, and has been told of them if it is up.
+fn are_paid<R: Rules>(nodes: &[&Hosted<R>]) -> bool {
+    let ledger = ledger(nodes);
+    let done_by = |agent| {
+        let done = ledger.tasks().filter(|(_, task)| task.phase == Phase::Done);
+        done.filter_map(move |(id, task)| Some((id, task.award.filter(|award| award.agent == agent)?.price)))
+    };
+    let has_earned = |(agent, known): (AgentId, &Agent)| {
+        known.earned == done_by(agent).map(|(_, price)| u128::from(price.get())).sum()
+    };
+    let is_told = |it: &Contractor<R>| {
+        done_by(it.id().into())
+            .all(|(task, _)| it.promises().get(task).is_some_and(|promise| promise.settled))
+    };
+    ledger.agents().all(has_earned) && contractors(nodes).all(is_told)
+}
+
+/// Whether no contractor has an award, work or a report left.
+fn are_idle<R: Rules>(nodes: &[&Hosted<R>]) -> bool {
+    contractors(nodes)
+        .all(|it| it.works().next().is_none() && it.promises().iter().all(|(_, promise)| promise.settled))
+}
+
+const fn live(faults: Bounds) -> LiveBounds {
+    LiveBounds { faults, live_rounds: MAX_ROUNDS as u8 }
+}
+
+const ONE: Bounds = Bounds { contractors: 1, rounds: 1, ..Bounds::DEFAULT };
+const TWO: Bounds = Bounds { contractors: 2, ..ONE };
+const TWO_TASKS: Bounds = Bounds { tasks: 2, lapses: false, lost_leases: false, ..ONE };
+
+/// The profiles in which all goals are reached. With two contractors, they must be reached while either is down.
+pub(super) const PROFILES: &[(&str, LiveBounds)] = &[
+    (
+        "one-contractor",
+        live(Bounds { rounds: 2, manager_crashes: 1, contractor_crashes: 1, cancels: 1, ..ONE }),
+    ),
+    ("idempotent", live(Bounds { claims: 2, idempotent: true, contractor_crashes: 1, ..ONE })),
+    ("two-contractors", live(Bounds { manager_crashes: 1, contractor_crashes: 1, cancels: 1, ..TWO })),
+    ("three-contractors", live(Bounds { contractors: 3, lapses: false, lost_leases: false, ..ONE })),
+    ("second-price", live(Bounds { bids: 2, second_price: true, ..TWO })),
+    ("created-late", live(Bounds { created: false, manager_crashes: 1, ..TWO })),
+    ("unwilling", live(Bounds { passes: true, failures: true, leaves: true, lapses: false, ..TWO })),
+    ("two-tasks-one-contractor", live(Bounds { windows: true, ..TWO_TASKS })),
+    ("two-tasks", live(Bounds { contractors: 2, expiries: false, ..TWO_TASKS })),
+    ("fan-in", live(Bounds { tasks: 3, last_waits: true, expiries: false, ..TWO_TASKS })),
+    ("chain", live(Bounds { chain: true, cancels: 1, manager_crashes: 1, ..TWO_TASKS })),
+    ("touches", live(Bounds { capacity: 2, touches: true, ..TWO_TASKS })),
+];
+
+type Mutant = Mutation<LiveBounds, Broken, Hosted<Broken>>;
+
+/// Mutants that each miss a goal.
+pub(super) const MUTANTS: &[Mutant] = &[
+    Mutant::of_host(
+        "dead-contractor-keeps-task",
+        "the manager's lease never expires, so a task stays with a contractor that is down",
+        || Tamper { ignores: ignores_manager_leases, ..Tamper::default() },
+        "TasksDone",
+        live(Bounds { reduce: false, ..TWO }),
+    ),
+    Mutant::of_host(
+        "lease-never-renewed",
+        "a contractor never renews its lease, so a long task fails in every round",
+        || Tamper { ignores: ignores_claim_timers, ..Tamper::default() },
+        "TasksDone",
+        live(Bounds { reduce: false, ..ONE }),
+    ),
+    Mutant::of_rules(
+        "payment-never-confirmed",
+        "a report is never repeated, so a contractor never learns that it is paid (resends)",
+        Broken::Resends,
+        "TasksPaid",
+        live(Bounds { reduce: false, ..ONE }),
+    ),
+    Mutant::of_host(
+        "slot-never-freed",
+        "a host never confirms that it has stopped, so a cancelled task occupies its slot for ever",
+        || Tamper { ignores: ignores_stops, ..Tamper::default() },
+        "ContractorsIdle",
+        live(Bounds { cancels: 1, reduce: false, ..ONE }),
+    ),
+];
+
+fn ignores_manager_leases(_: &Hosted<Broken>, event: &Event<Hosted<Broken>>) -> bool {
+    matches!(event, Event::Timer(Timer::Participant(participant::Timer::Manager(manager::Timer::Lease(..)))))
+}
+
+fn ignores_claim_timers(_: &Hosted<Broken>, event: &Event<Hosted<Broken>>) -> bool {
+    use contractor::Timer::Claim;
+    matches!(event, Event::Timer(Timer::Participant(participant::Timer::Contractor(Claim(_)))))
+}
+
+fn ignores_stops(_: &Hosted<Broken>, event: &Event<Hosted<Broken>>) -> bool {
+    matches!(event, Event::Timer(Timer::Host(Answer::Stops(_))))
+}

@@ -145,8 +145,11 @@ impl<T: Command, R: Rules> History<Raft<T, R>> for Chronicle {
                     self.told.insert(id, *index);
                     self.commits(step.after, *index, voters);
                 }
-                Op::Write(Write::Log(LogWrite::Append { batch: Batch::Change(next), .. })) => {
-                    voters = next.voters();
+                Op::Write(Write::Log(LogWrite::Append { after, term, batch: Batch::Change(next) })) => {
+                    // A write of an earlier step may only now reach the disk. That changes no voters.
+                    if step.before.log().term_at(after.next()) != Some(*term) {
+                        voters = next.voters();
+                    }
                 }
                 Op::Output(Output::Restore(snapshot)) => {
                     let known = self.get(snapshot.last.index).map(|entry| entry.term);

@@ -1,5 +1,7 @@
 //! Thesis 10.2.1: the leader writes to its disk while its followers write to theirs.
 
+use althing::observe::{Cause, History, Step};
+use althing::raft::invariants::Chronicle;
 use althing::raft::{Batch, Config, Input, LogWrite, Options, Output, Position, Timer, Write};
 use althing::{Event, Machine, Op, Outbox};
 
@@ -158,4 +160,32 @@ fn a_cluster_that_writes_behind_commits() {
     cluster.lead(2);
     let last = cluster.server(2).log().last().index.get();
     cluster.agree(&[1, 2, 3], last);
+}
+
+/// Thesis 4.3, 10.2.1: a joint membership may reach the leader's disk after the leader has left it. The invariants
+/// must not demand a majority of the old voters for what is committed then.
+#[test]
+fn a_late_write_does_not_bring_the_old_voters_back() {
+    let mut leader = Subject::leader(behind(3));
+    leader.ask(Input::Change(members(&[1], &[])));
+    leader.ask(propose(&[7]));
+    leader.hear(1, reply(1, matches(3)));
+    leader.hear(2, reply(1, matches(2)));
+    assert_eq!((leader.commit(), leader.machine.membership()), (2, members(&[1], &[])));
+    let (before, disk) = (leader.machine.clone(), leader.disk.clone());
+    leader.ask(Input::Persisted(at(1, 2)));
+    assert_eq!(leader.commit(), 3);
+    let mut performed = vec![Op::Write(writes(1, 1, Batch::Change(joint(&[0, 1, 2], &[1], &[]))))];
+    performed.extend(leader.ops.iter().cloned());
+    let mut chronicle = Chronicle::default();
+    chronicle.observe(&Step {
+        node: node(0),
+        cause: Cause::Event(&Event::Input(Input::Persisted(at(1, 2)))),
+        before: &before,
+        disk: &disk,
+        performed: &performed,
+        after: &leader.machine,
+        crashed: false,
+    });
+    assert_eq!(chronicle.committed()[2].voters, members(&[1], &[]).voters());
 }

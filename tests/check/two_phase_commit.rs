@@ -18,7 +18,7 @@ fn two_phase_commit_is_explored_completely_and_everything_holds() {
     let always = |name: &str| ("always".to_owned(), name.to_owned(), "holds".to_owned());
     let sometimes = |name: &str| ("sometimes".to_owned(), name.to_owned(), "witnessed".to_owned());
     assert_eq!(
-        report.lines().skip(1).map(property).collect::<Vec<_>>(),
+        report.lines().skip(1).take_while(|line| !line.is_empty()).map(property).collect::<Vec<_>>(),
         [
             always("Contract"),
             always("Agreement"),

@@ -314,7 +314,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Which messages can be dropped from the network, to have fewer states. The arguments are the
     /// message, its sender and the receiver. Return `true` if the message would change nothing now, and
     /// never will. The property `DeadIsDead` checks the first half for each message that is dropped;
-    /// the second half is your promise.
+    /// the second half is your promise. A check also follows some of the receivers further, and adds a
+    /// [caveat](crate::Findings::caveats) if a dropped message seems to matter again.
     #[must_use]
     pub fn dead(mut self, dead: impl Fn(&M::Message, NodeId, &M) -> bool + Send + Sync + 'static) -> Self {
         self.dead = Some(Box::new(dead));
@@ -498,6 +499,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             prologue: self.prologue.iter().map(|(node, _)| *node).collect(),
             repeats_prologue: self.repeats_prologue,
             has_environment: self.calls.has("environment"),
+            has_notes: self.calls.has("notes"),
             budgets: self.budgets,
             budget_count: self.budget_count,
             has_budgets: self.spends.is_some(),

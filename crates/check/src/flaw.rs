@@ -95,16 +95,35 @@ impl Space {
 
     /// Why a name is not that of a property. `None` if it is.
     pub(crate) fn unknown_property(&self, name: &str) -> Option<String> {
+        if self.claims().iter().any(|claim| claim.name == name) {
+            return None;
+        }
         let names: Vec<_> = self.claims().iter().map(|claim| format!("`{}`", claim.name)).collect();
         let what = if self.is_goal(name) { "a liveness goal, not a property" } else { "not a property" };
-        let is_known = self.claims().iter().any(|claim| claim.name == name);
-        (!is_known).then(|| format!("`{name}` is {what}; the properties are {}", names.join(", ")))
+        Some(format!("`{name}` is {what}; the properties are {}", names.join(", ")))
+    }
+
+    /// Whether [`only`](Self::only) has left nothing to check.
+    pub(crate) fn misnamed(&self) -> Result<(), Flaw> {
+        let cause = self.settings.only.as_deref().and_then(|name| self.unknown_property(name));
+        cause.map_or(Ok(()), |cause| Err(Flaw::of_declaration(format!("only() checks nothing: {cause}"))))
+    }
+
+    /// The flaw that a walk can see in this state.
+    pub(crate) fn flaw_in(&self, state: &State) -> Result<(), Flaw> {
+        self.misnamed()?;
+        self.overspent_by(self.cells(state)[..self.settings.nodes].iter().map(|cell| self.offers(*cell)))
     }
 
     /// Whether an event that the search was offered spends a budget that was not declared.
     pub(crate) fn overspent(&self) -> Result<(), Flaw> {
-        let cells = self.tables.cells.iter().filter(|_| self.settings.has_budgets);
-        let offers = cells.filter_map(|(_, cell)| cell.offers.get());
+        self.overspent_by(self.tables.cells.iter().filter_map(|(_, cell)| cell.offers.get()))
+    }
+
+    fn overspent_by<'a>(&self, offers: impl Iterator<Item = &'a Offers>) -> Result<(), Flaw> {
+        if !self.settings.has_budgets {
+            return Ok(());
+        }
         for stimulus in offers.flat_map(|Offers { events, late, .. }| events.iter().chain(late)) {
             if let Some(budget) = self.spent_by(*stimulus).filter(|it| *it >= self.settings.budget_count) {
                 return Err(self.no_such_budget(&describe_event(&self.behaviour.event(*stimulus)), budget));

@@ -34,6 +34,8 @@ pub struct Scope {
     pub symmetry: bool,
     /// Whether [dead](crate::Cluster::dead) messages are dropped.
     pub dead: bool,
+    /// Whether steps that only emit [notes](crate::Cluster::notes) are skipped.
+    pub notes: bool,
     /// The [only](Space::only) property that is checked.
     pub only: Option<String>,
 }
@@ -61,6 +63,7 @@ impl Space {
             timed: settings.is_timed,
             symmetry: settings.is_symmetric,
             dead: settings.dead_is_dead.is_some(),
+            notes: settings.has_notes,
             only: settings.only.clone(),
         }
     }
@@ -89,6 +92,7 @@ impl fmt::Display for Scope {
         let reductions = [
             (self.symmetry, "symmetry".into()),
             (self.dead, "dead messages are dropped, and assumed to stay dead".into()),
+            (self.notes, "steps that only emit notes are skipped".into()),
         ];
         writeln!(f, "  nodes       {}", self.nodes)?;
         writeln!(f, "  network     {network}")?;

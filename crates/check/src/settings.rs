@@ -101,6 +101,7 @@ pub(crate) struct Settings {
     /// Whether the messages of the prologue stay in the network.
     pub(crate) repeats_prologue: bool,
     pub(crate) has_environment: bool,
+    pub(crate) has_notes: bool,
     pub(crate) budgets: Budgets,
     /// How many budgets were declared.
     pub(crate) budget_count: usize,

@@ -80,13 +80,8 @@ impl Space {
         limits: &Limits,
         check: impl FnOnce() -> Result<Findings, E>,
     ) -> Result<Findings, E> {
-        let only = self.settings.only.as_deref().and_then(|name| self.unknown_property(name));
-        let checked = match only {
-            Some(cause) => Err(Flaw::of_declaration(format!("only() checks nothing: {cause}"))),
-            None => self.unless_flawed(limits, check),
-        };
         let start = Instant::now();
-        checked.unwrap_or_else(|flaw| {
+        self.misnamed().and_then(|()| self.unless_flawed(limits, check)).unwrap_or_else(|flaw| {
             let progress = Progress { elapsed: start.elapsed(), ..Progress::default() };
             let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
             let mut report = self.report(&nothing);
@@ -146,6 +141,9 @@ impl Space {
             trusted = tester.test_space(properties).map_err(Flaw::of_symmetry);
             caveats.extend(trusted.is_ok().then(|| tester.caveat()).flatten());
             report.progress.elapsed = report.progress.elapsed.max(watcher.elapsed());
+        }
+        if report.is_complete() {
+            caveats.extend(self.revival());
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
             self.blame(&mut report, &flaw);

@@ -88,7 +88,8 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
         return is_sound(&report, &shortest);
     }
     prop_assert_eq!(report.properties.len(), NAMES.len() + usize::from(case.search.dead), "{}", report);
-    prop_assert!(!is_violated(&report, "DeadIsDead"), "{report}");
+    let doubts_dead = report.caveats().iter().any(|caveat| caveat.starts_with("dead()"));
+    prop_assert!(!is_violated(&report, "DeadIsDead") && !doubts_dead, "{report}");
     for (index, property) in report.properties.iter().take(NAMES.len()).enumerate() {
         let steps = shortest[index].filter(|steps| first.is_none_or(|first| *steps <= first));
         let expected = match (steps, first, index == WITNESS) {

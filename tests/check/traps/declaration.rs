@@ -1,5 +1,6 @@
 //! Declarations that check less than they seem to.
 
+use althing::observe::{History, Step};
 use althing_check::{Faults, Network};
 
 use super::*;
@@ -109,6 +110,40 @@ fn a_message_that_is_not_dead_is_named() {
         violation(&findings, "DeadIsDead").cause().is_some_and(|it| it.contains("1 from n0")),
         "{findings}"
     );
+}
+
+#[test]
+fn a_message_that_is_only_early_is_pointed_out() {
+    // n1 ignores the greeting until it has had two inputs.
+    let rule: Rule = |toy, event, out| match event {
+        Some(Event::Input(())) if toy.id == n(0) => out.send(n(1), 7),
+        Some(Event::Input(())) => toy.x = (toy.x + 1).min(2),
+        Some(_) if toy.x == 2 => toy.x = 9,
+        _ => {}
+    };
+    let cluster =
+        || below(9, toys(2, rule)).first([(n(0), ())]).inputs([()]).environment(|toy, _| toy.id == n(1));
+    violation(&verify(cluster()), "Small");
+    let findings = verify(cluster().dead(|_, _, toy| toy.x == 0));
+    assert!(notes(&findings, "dead() may hide runs") && notes(&findings, "n1: 7 from n0"), "{findings}");
+}
+
+#[test]
+fn a_history_that_looks_at_notes_is_pointed_out() {
+    #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+    struct Heard(bool);
+
+    impl History<Toy> for Heard {
+        fn observe(&mut self, step: &Step<'_, Toy>) {
+            self.0 |= !step.performed.is_empty();
+        }
+    }
+
+    let cluster = Cluster::<Toy, Heard>::new(configs(1, |_, event, out| {
+        event.into_iter().for_each(|_| out.output(()))
+    }));
+    let findings = cluster.inputs([()]).notes(|()| true).verify(&Limits::default());
+    assert!(notes(&findings, "the history depends on notes"), "{findings}");
 }
 
 #[test]

@@ -31,6 +31,22 @@ fn random_walks_ignore_symmetry() {
 }
 
 #[test]
+fn a_walk_does_not_pass_a_faulty_declaration() {
+    for (space, words) in [
+        (counters().into_space().only("Smal"), "`Smal` is not a property"),
+        (counters().budgets([9], |_| Some(1)).into_space(), "spends budget 1"),
+        (counters().crashes(1).crashes_spend(|_| Some(0)).into_space(), "spends budget 0"),
+    ] {
+        let violation = althing_check::walk::Walk::new(&space).wander(1, 10, || false).unwrap_err();
+        assert!(
+            violation.property == "Declaration" && violation.story(&space).contains(words),
+            "{violation}"
+        );
+        fails(&space.check_at_random(1, 10, &Limits::default()), "Declaration", &[words]);
+    }
+}
+
+#[test]
 fn a_search_without_an_end_names_the_node_that_keeps_growing() {
     let rule: Rule = |toy, event, _| {
         toy.x = (toy.x + u32::from(event.is_some())).min(if toy.id == n(1) { u32::MAX } else { 2 })

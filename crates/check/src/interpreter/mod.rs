@@ -77,6 +77,10 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         self.cluster.renamer.as_ref().expect("only symmetric clusters are renamed")
     }
 
+    fn note(&self, caveat: &str) {
+        self.caveats.lock().insert(caveat.to_owned());
+    }
+
     fn describe_machine(&self, machine: &M) -> String {
         catch(|| (self.cluster.describe)(machine)).unwrap_or_else(|panic| format!("(describe {panic})"))
     }

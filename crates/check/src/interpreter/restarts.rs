@@ -107,8 +107,4 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             (_, _) => {}
         }
     }
-
-    fn note(&self, caveat: &str) {
-        self.caveats.lock().insert(caveat.to_owned());
-    }
 }

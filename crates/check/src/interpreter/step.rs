@@ -5,12 +5,13 @@ use std::sync::OnceLock;
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
-use althing::observe::History;
+use althing::observe::{Cause, History, Step};
 use althing::outbox::Op;
 
 use crate::cell::{Cell, Stimulus};
 use crate::claim::CONTRACT;
 use crate::interpreter::Interpreter;
+use crate::interpreter::contract::RUN_BUDGET;
 use crate::panics::catch;
 use crate::property::Condition;
 use crate::settings::Network;
@@ -198,12 +199,16 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             Op::Output(output) => (self.cluster.is_note)(output),
             Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
         });
+        let is_quiet = deed.before == deed.after && is_silent && deed.crashed.is_none();
+        if is_quiet && !deed.performed.is_empty() && self.values.deeds() < RUN_BUDGET {
+            self.note_if_observed(&deed);
+        }
         Outcome {
             node: self.values.cells.get(deed.before).node,
             before: deed.before,
             stimulus: deed.stimulus,
             after: deed.after,
-            is_quiet: deed.before == deed.after && is_silent && deed.crashed.is_none(),
+            is_quiet,
             sends: sends.iter().copied().collect(),
             repeats: repeats(sends),
             causes,
@@ -211,6 +216,21 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             deed: self.values.add(deed),
             crashes: OnceLock::new(),
         }
+    }
+
+    /// A step that only emits notes is skipped, which is wrong if the history looks at them. Only early steps are tested.
+    fn note_if_observed(&self, deed: &Deed<M>) {
+        self.values.each_step(deed, |step| {
+            let observed = |performed| {
+                let mut history = H::default();
+                let cause =
+                    if let Cause::Event(event) = step.cause { Cause::Event(event) } else { Cause::Restart };
+                catch(|| history.observe(&Step { performed, cause, ..*step })).map(|()| history)
+            };
+            if observed(step.performed) != observed(&[]) {
+                self.note("the history depends on notes, but it does not see steps that emit nothing else");
+            }
+        });
     }
 
     /// The messages among these operations of a node, as stimuli of their receivers.

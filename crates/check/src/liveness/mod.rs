@@ -11,7 +11,7 @@
 //! If the network can lose any number of messages, those in flight are lost when faults end. That is no restriction: if
 //! an old message arrives later, then faults end later. It is only assumed that one day the last old message is gone.
 //! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`](crate::Network::InFlight),
-//! the messages in flight arrive.
+//! the messages in flight arrive. If a node crashes before it has done anything with a message, that counts as a loss.
 
 mod calm;
 mod commutes;

@@ -215,6 +215,11 @@ impl Answers {
         self.asked.load(Ordering::Acquire)
     }
 
+    /// The messages for which the answer was yes.
+    pub(crate) fn affirmed(&self) -> u64 {
+        self.yes.load(Ordering::Relaxed)
+    }
+
     /// The messages among `bits` for which the answer is yes. Asks only what is not known yet.
     pub(crate) fn yes(&self, word: usize, bits: u64, mut ask: impl FnMut(u32) -> bool) -> u64 {
         let unknown = bits & !self.asked.load(Ordering::Acquire);

@@ -12,6 +12,7 @@ mod fingerprints;
 pub(crate) mod initial;
 pub(crate) mod messages;
 pub(crate) mod numbering;
+mod revival;
 pub(crate) mod state;
 mod symmetry;
 pub(crate) mod tables;

@@ -30,6 +30,12 @@ impl OfCell {
     pub(crate) fn known(&self, word: usize) -> &Known {
         if word == 0 { &self.first } else { self.others.get_or_init(Box::default).at(word - 1) }
     }
+
+    /// What is known so far, each with its argument of [`Self::known`].
+    pub(crate) fn words(&self) -> impl Iterator<Item = (usize, &Known)> {
+        let others = self.others.get().into_iter().flat_map(|others| others.iter());
+        std::iter::once((0, &self.first)).chain(others.map(|(word, known)| (word + 1, known)))
+    }
 }
 
 /// What follows from a cell and one word of stimuli.

@@ -17,6 +17,9 @@ use crate::search::{Graph, MAX_PROPERTIES};
 pub use searched::{Engine, Unsupported};
 
 /// A graph as a [`stateright::Model`].
+///
+/// Stateright's checkers trust the declaration and the symmetry of a [`Space`](crate::Space).
+/// [`verify_by_stateright`](crate::Space::verify_by_stateright) tests them.
 pub struct Checked<G> {
     /// The graph.
     pub graph: G,

@@ -55,7 +55,7 @@ pub struct Walk<'a> {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{property} is violated after {} steps", .actions.len())]
 pub struct Violation {
-    /// The name of the invariant.
+    /// The name of the invariant, or [`Declaration`](Space::verify).
     pub property: &'static str,
     /// Every step up to the violation.
     pub actions: Vec<Action>,
@@ -154,6 +154,7 @@ impl<'a> Walk<'a> {
     /// violates it. Recoverability is checked only every 64 steps.
     pub fn step(&mut self, choice: u32) -> Result<Option<Action>, Violation> {
         if self.actions.is_empty() {
+            self.space.misdeclared().map_err(|flaw| self.violation(flaw.property))?;
             self.judge(self.space.violated_safety(&self.state))?;
         }
         let Some((kind, action)) = self.choose(choice) else { return Ok(None) };
@@ -186,9 +187,13 @@ impl<'a> Walk<'a> {
 
     fn judge(&self, violated: Vec<&'static str>) -> Result<(), Violation> {
         match violated.first() {
-            Some(property) => Err(Violation { property, actions: self.actions.clone() }),
-            None => Ok(()),
+            Some(property) => Err(self.violation(property)),
+            None => self.space.flaw_in(&self.state).map_err(|flaw| self.violation(flaw.property)),
         }
+    }
+
+    fn violation(&self, property: &'static str) -> Violation {
+        Violation { property, actions: self.actions.clone() }
     }
 
     /// Draws the kind of step first, and then one of the steps of that kind.
@@ -302,6 +307,12 @@ impl<'a> Walk<'a> {
 impl Violation {
     /// The violation as a trace with only the steps that are needed. Finding them takes a while.
     pub fn trace(&self, space: &Space) -> Trace {
+        let in_state = || space.follow(&self.actions).map_or(Ok(()), |end| space.flaw_in(&end));
+        if let Err(flaw) = space.misdeclared().and_then(|()| in_state())
+            && flaw.property == self.property
+        {
+            return flaw.trace(space);
+        }
         let actions = space.shrink(self.actions.clone(), |state| space.violates(state, self.property));
         let is_it = |(_, claim): &(usize, &Claim)| claim.name == self.property && !claim.is_witness();
         match space.claims().iter().enumerate().find(is_it) {

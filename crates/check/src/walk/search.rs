@@ -60,16 +60,13 @@ impl Space {
             progress.depth = progress.depth.max(walk.actions().len());
             (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
             if let Some(violation) = violation {
-                // Several properties may have the same name.
-                let is_it = |index: &usize| {
-                    let claim = self.claims()[*index];
-                    claim.name == violation.property
-                        && !claim.is_witness()
-                        && !self.is_true(*index, walk.state())
-                };
-                let named = self.claims().iter().position(|claim| claim.name == violation.property);
-                found[(0..self.claims().len()).find(is_it).or(named).unwrap_or_default()] =
-                    Some(violation.actions);
+                // Several properties may have the same name. A flaw has the name of none, and is found again later.
+                let named = self.claims().iter().enumerate();
+                let named =
+                    named.filter(|(_, claim)| claim.name == violation.property && !claim.is_witness());
+                if let Some((index, _)) = named.min_by_key(|(index, _)| self.is_true(*index, walk.state())) {
+                    found[index] = Some(violation.actions);
+                }
                 cut = Some(Cut::Found);
             } else if progress.elapsed >= next_look {
                 next_look = progress.elapsed + LOOK;

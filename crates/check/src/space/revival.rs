@@ -1,0 +1,60 @@
+//! Looks for a message that was dropped as dead, but would matter again later.
+
+use std::collections::{HashSet, VecDeque};
+
+use rustc_hash::FxBuildHasher;
+
+use crate::panics::catch;
+use crate::space::Space;
+use crate::space::messages::numbers;
+
+/// The most pairs of a cell and a message to look at.
+const MAX_VISITS: usize = 20_000;
+
+impl Space {
+    /// Follows the receivers of dropped messages through the steps that they are known to take. The rest of the cluster may
+    /// never allow these steps in a row, so the result is only a caveat.
+    pub(crate) fn revival(&self) -> Option<String> {
+        self.settings.dead_is_dead?;
+        let outcomes = self.tables.steps().chain(self.tables.crashes().map(|(_, crash)| crash));
+        let mut edges: Vec<_> = outcomes.map(|it| (it.before, it.after)).filter(|(a, b)| a != b).collect();
+        edges.extend(self.tables.cells.iter().filter_map(|(cell, of)| Some((cell, *of.ticked.get()?))));
+        edges.sort_unstable();
+        let mut open: VecDeque<_> =
+            self.dropped().take(MAX_VISITS / 4).map(|(cell, it)| (cell, it, cell)).collect();
+        let mut seen = HashSet::with_hasher(FxBuildHasher);
+        while let Some((cell, message, dropped_at)) = open.pop_front().filter(|_| seen.len() < MAX_VISITS) {
+            if !seen.insert((cell, message)) {
+                continue;
+            }
+            // The cluster may never show this message to this cell, so a panic means nothing.
+            let step = || (!self.behaviour.is_dead(message, cell)).then(|| self.step_of(cell, message));
+            if let Ok(Some(step)) = catch(step)
+                && !step.is_quiet
+            {
+                let (node, before) = (step.node, self.behaviour.describe(dropped_at));
+                return Some(format!(
+                    "dead() may hide runs: it dropped a message when {node} was {before}, but later that message would \
+                     do this\n{}",
+                    self.told_step(step)
+                ));
+            }
+            let next = edges[edges.partition_point(|(before, _)| *before < cell)..].iter();
+            open.extend(
+                next.take_while(|(before, _)| *before == cell)
+                    .map(|(_, after)| (*after, message, dropped_at)),
+            );
+        }
+        None
+    }
+
+    /// Each cell with the messages that were dropped there.
+    fn dropped(&self) -> impl Iterator<Item = (u32, u32)> {
+        self.tables.cells.iter().flat_map(move |(cell, of)| {
+            let node = self.behaviour.owner(cell).unwrap_or_default().index();
+            let words =
+                of.words().map(move |(nth, known)| (nth * self.settings.nodes + node, known.dead.affirmed()));
+            words.flat_map(|(word, bits)| numbers(word, bits)).map(move |message| (cell, message))
+        })
+    }
+}

@@ -6,7 +6,7 @@
 //! use althing_check::Limits;
 //!
 //! let election = althing_models::election::model();
-//! let report = election.space("nodes=2,terms=1")?.check(&Limits::default());
+//! let report = election.space("nodes=2,terms=1")?.verify(&Limits::default());
 //! assert!(report.is_ok(), "{report}");
 //! # Ok::<(), althing_check::bounds::BoundsError>(())
 //! ```

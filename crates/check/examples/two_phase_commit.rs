@@ -25,7 +25,7 @@ fn main() -> ExitCode {
 
 /// Returns whether all is well, and the printed report.
 pub(crate) fn check<const HASTY: bool>() -> (bool, String) {
-    let report = cluster::<HASTY>().check(&Limits::default());
+    let report = cluster::<HASTY>().verify(&Limits::default());
     (report.is_ok(), report.to_string())
 }
 

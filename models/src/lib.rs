@@ -28,6 +28,7 @@ pub mod contract_net;
 pub mod contract_net_timed;
 mod deprecated;
 pub mod election;
+mod extended;
 pub mod paxos;
 pub mod raft;
 pub mod replicated;

@@ -4,6 +4,7 @@
 //! # What they cover
 //!
 //! - **Duelling proposers**, which interrupt each other at any moment.
+//! - **Requests to a participant that is busy**, and proposals from a node of another group.
 //! - **Faults.** Messages are lost, repeated, delayed and reordered, and participants crash between any two effects.
 //!
 //! # What is bounded, and how
@@ -18,6 +19,8 @@
 //! | `P2c`: a proposal has the value of the latest one that some majority has accepted, if there is any | Made Simple, 2.2 | both |
 //! | `OneChange`: a proposed state is the latest accepted one, or that with one change, which is not applied again | CASPaxos, appendix A | `register` |
 //! | `Linearizable`: the answers could come from a single register | CASPaxos, 2.2 | `register` |
+//! | `ServedInOrder`: a participant works on the oldest request that it has not answered | [`Register`](althing::paxos::Register) | `register` |
+//! | `TimerRuns`: while an attempt is under way, the timer for the next one runs | Made Simple, 2.4 | both |
 //! | `Chosen`: once faults end and a participant is left alone, its second attempt succeeds at the latest | Made Simple, 2.4 | `paxos` |
 
 mod mutants;
@@ -31,12 +34,14 @@ pub use proposals::Proposals;
 
 use althing::observe::History;
 use althing::paxos::{Ballot, Config, Message, Participant, Proposal, Rules, Timer};
-use althing::{Event, NodeSet};
+use althing::{Event, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, Surroundings};
 use althing_check::{Cluster, Faults, bounds};
+
+use crate::extended::{Extended, extends};
 
 pub use register::model as register_model;
 pub use synod::model;
@@ -59,12 +64,23 @@ bounds! {
     }
 }
 
-/// A cluster without properties. `inputs` are what participants may be asked, each any number of times within the bounds.
+bounds! {
+    /// Further bounds of both models.
+    struct More {
+        busy: bool = Key::new("1: participants also get requests while they work on another one", 0, 1, 0),
+        stranger: bool = Key::new("1: a node of another group proposes to the first participant", 0, 1, 0),
+    }
+}
+extends!(More, Bounds);
+
+/// A cluster with the properties that both models share. `inputs` are what participants may be asked, each any number of
+/// times within the bounds. `foreign` is what a stranger proposes.
 fn cluster<P: Proposal, R: Rules, H: History<Participant<P, R>>>(
-    bounds: &Bounds,
+    Extended(bounds, more): &Extended<Bounds, More>,
     rules: R,
     tamper: Tamper<Participant<P, R>>,
     inputs: Vec<(u64, P)>,
+    foreign: P,
 ) -> Result<Cluster<Participant<P, R>, H>, BoundsError> {
     let Bounds {
         nodes,
@@ -83,10 +99,12 @@ fn cluster<P: Proposal, R: Rules, H: History<Participant<P, R>>>(
     let surroundings = Surroundings { faults, in_flight: bounds.in_flight, symmetry: false };
     surroundings.validate(nodes)?;
     let members = NodeSet::first(nodes);
-    let config = |id| Config::new(id, members).expect("it is a member").with_rules(rules);
-    let mut cluster = Cluster::new(members.iter().map(config))
+    let (busy, stranger) = (more.busy, NodeId::new(nodes).ok().filter(|_| more.stranger));
+    let config = |id, members| Config::new(id, members).expect("it is a member").with_rules(rules);
+    let of_stranger = stranger.map(|id| config(id, NodeSet::first(1).with(id)));
+    let mut cluster = Cluster::new(members.iter().map(|id| config(id, members)).chain(of_stranger))
         .tamper(tamper)
-        .inputs(inputs)
+        .inputs(inputs.into_iter().chain(stranger.map(|_| (nodes.into(), foreign))))
         .budgets([wishes, reads], |event| match event {
             Event::Input((_, proposal)) => Some(usize::from(proposal.is_read())),
             Event::Message { .. } | Event::Timer(_) => None,
@@ -95,12 +113,20 @@ fn cluster<P: Proposal, R: Rules, H: History<Participant<P, R>>>(
             Event::Message { .. } => true,
             Event::Timer(Timer) => node.latest().is_none_or(|latest| latest.round < rounds),
             Event::Input((number, _)) => {
-                let is_own =
-                    number % 10 == u64::from(node.id().get()) && node.id().get() < u32::from(proposers);
-                is_own && node.attempt().is_none() && node.latest().is_none_or(|latest| latest.round < rounds)
+                let proposes = node.id().get() < u32::from(proposers) || Some(node.id()) == stranger;
+                number % 10 == u64::from(node.id().get())
+                    && proposes
+                    && (busy || node.attempt().is_none())
+                    && node.latest().is_none_or(|latest| latest.round < rounds)
             }
         })
+        .each_node("TimerRuns", |node| node.machine.attempt().is_none() || node.timers.contains(&Timer))
         .describe(describe);
+    if stranger.is_some() {
+        cluster = cluster.sometimes("a stranger proposes", |view| {
+            view.machines().last().is_some_and(|stranger| stranger.attempt().is_some())
+        });
+    }
     if bounds.reduce {
         cluster = cluster.dead(|message, _, node| is_dead(message, node));
     }

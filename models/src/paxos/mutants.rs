@@ -89,6 +89,12 @@ fn no_timers(mut ops: Vec<Op<OfSynod>>) -> Vec<Op<OfSynod>> {
     ops
 }
 
+/// Never answers a client.
+fn no_answers(mut ops: Vec<Op<OfRegister>>) -> Vec<Op<OfRegister>> {
+    ops.retain(|op| !matches!(op, Op::Output(_)));
+    ops
+}
+
 /// Which messages are dead depends on the rules.
 const MUTANT: Bounds = Bounds { reduce: false, ..Bounds::DEFAULT };
 
@@ -149,6 +155,13 @@ pub(super) const SYNOD: &[Mutation<Bounds, Broken, OfSynod>] = &[
         "Chosen",
         MUTANT,
     ),
+    Mutation::of_host(
+        "timer-never-started",
+        "the host never starts the timer",
+        || Tamper { performs: no_timers, ..Tamper::default() },
+        "TimerRuns",
+        MUTANT,
+    ),
 ];
 
 pub(super) const REGISTER: &[Mutation<Bounds, Broken, OfRegister>] = &[
@@ -165,5 +178,12 @@ pub(super) const REGISTER: &[Mutation<Bounds, Broken, OfRegister>] = &[
         Broken::IsNew,
         "OneChange",
         Bounds { rounds: 3, ..MUTANT },
+    ),
+    Mutation::of_host(
+        "request-never-answered",
+        "the host never passes on an answer",
+        || Tamper { performs: no_answers, ..Tamper::default() },
+        "ServedInOrder",
+        MUTANT,
     ),
 ];

@@ -11,18 +11,19 @@ use althing_check::history::{Call, Specification, Verdict, judge};
 use althing_check::{Cluster, Model};
 
 use super::mutants::REGISTER;
-use super::{Bounds, Proposals, walks};
+use super::{Bounds, More, Proposals, walks};
+use crate::extended::{self, Extended};
 
 /// The model `register`.
 pub fn model() -> Model {
     Model::new("register", "a value that changes without a leader", |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+        extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
-    .profiles(QUICK, FULL)
+    .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
     .walks(walks::draw)
     .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        REGISTER,
+        |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
+        &extended::mutants(REGISTER, &[]),
         &[],
     )
 }
@@ -33,6 +34,15 @@ const QUICK: Profiles = &[
     ("two-participants", Bounds { nodes: 2, reads: 1, crashes: 1, ..Bounds::DEFAULT }),
     ("two-changes", Bounds::DEFAULT),
     ("two-changes-crash", Bounds { rounds: 1, reads: 1, crashes: 1, ..Bounds::DEFAULT }),
+];
+
+const MORE_QUICK: &[(&str, Bounds, More)] = &[
+    (
+        "busy",
+        Bounds { nodes: 2, proposers: 1, reads: 1, crashes: 1, rounds: 3, ..Bounds::DEFAULT },
+        More { busy: true, ..More::DEFAULT },
+    ),
+    ("busy-duel", Bounds { nodes: 2, reads: 1, ..Bounds::DEFAULT }, More { busy: true, ..More::DEFAULT }),
 ];
 
 const FULL: Profiles = &[
@@ -60,6 +70,8 @@ struct Heard {
     start: u64,
     request: Change<u8>,
     answer: Option<(u64, Outcome<u8>)>,
+    /// Whether the participant has crashed before it answered.
+    is_lost: bool,
 }
 
 /// What a register should do.
@@ -83,8 +95,8 @@ impl Specification for Value {
 }
 
 /// The first proposer writes. The others replace a value, or set the first one.
-fn cluster<R: Rules>(
-    bounds: &Bounds,
+fn extended_cluster<R: Rules>(
+    all @ Extended(bounds, more): &Extended<Bounds, More>,
     rules: R,
     tamper: Tamper<Register<u8, R>>,
 ) -> Result<Cluster<Register<u8, R>, Clients>, BoundsError> {
@@ -97,12 +109,18 @@ fn cluster<R: Rules>(
     };
     let of = |node: u8| change(node).into_iter().chain([Change::Read]).map(move |it| (u64::from(node), it));
     let inputs = (0..bounds.proposers).flat_map(of).collect();
-    let cluster: Cluster<_, Clients> = super::cluster(bounds, rules, tamper, inputs)?;
+    let cluster: Cluster<_, Clients> = super::cluster(all, rules, tamper, inputs, Change::Write(u8::MAX))?;
     let mut cluster = cluster
         .traceable()
         .always("P2c", |view| !view.history().proposals.is_wrong)
         .always("OneChange", |view| !view.history().is_repeated)
         .always("Linearizable", |view| !view.history().is_contradiction)
+        .always("ServedInOrder", |view| {
+            view.nodes().all(|(id, node)| {
+                let oldest = view.history().calls.iter().find(|call| call.waits_for(id));
+                node.attempt().map(|attempt| attempt.proposal()) == oldest.map(|call| &call.request)
+            })
+        })
         .sometimes("a client has an answer", |view| {
             view.history().calls.iter().any(|call| call.answer.is_some())
         });
@@ -122,6 +140,12 @@ fn cluster<R: Rules>(
                 .any(|it| it.latest().is_some_and(|(_, state)| state.changes.contains(&it.id())))
         });
     }
+    if more.busy && nodes > 1 && rounds > 1 && wishes + reads > 1 {
+        cluster = cluster.sometimes("a request waits for its turn", |view| {
+            let waiting = |id| view.history().calls.iter().filter(|call| call.waits_for(id)).count();
+            view.nodes().any(|(id, _)| waiting(id) > 1)
+        });
+    }
     Ok(cluster)
 }
 
@@ -132,7 +156,10 @@ impl<R: Rules> History<Register<u8, R>> for Clients {
         if let Cause::Event(Event::Input((_, request))) = step.cause {
             self.time += 1;
             let (node, start, request) = (step.node, self.time, request.clone());
-            self.calls.push(Heard { node, start, request, answer: None });
+            self.calls.push(Heard { node, start, request, answer: None, is_lost: false });
+        }
+        if let Cause::Restart = step.cause {
+            self.calls.iter_mut().for_each(|call| call.is_lost |= call.waits_for(step.node));
         }
         for op in step.performed {
             if let Op::Output((_, outcome)) = op {
@@ -142,13 +169,16 @@ impl<R: Rules> History<Register<u8, R>> for Clients {
     }
 }
 
-/// Whether this state is the latest accepted one, or that with one change.
+/// Whether this state is the latest accepted one, or that with one change. It replaces the earlier change of the same node,
+/// and no other.
 fn follows(new: &State<u8>, latest: Option<&State<u8>>) -> bool {
     let before = latest.map_or(&[][..], |latest| &latest.changes);
-    let added = new.changes.iter().filter(|change| !before.contains(change)).count();
-    match added {
-        0 => new.value == latest.and_then(|latest| latest.value) && new.changes.len() == before.len(),
-        _ => added == 1,
+    match new.changes.iter().find(|change| !before.contains(change)) {
+        None => new.value == latest.and_then(|latest| latest.value) && new.changes.len() == before.len(),
+        Some(added) => {
+            let kept = new.changes.iter().filter(|change| *change != added);
+            kept.eq(before.iter().filter(|change| change.node != added.node))
+        }
     }
 }
 
@@ -169,11 +199,17 @@ fn repeats<R: Rules>(step: &Step<'_, Register<u8, R>>) -> bool {
     })
 }
 
+impl Heard {
+    fn waits_for(&self, node: NodeId) -> bool {
+        self.node == node && self.answer.is_none() && !self.is_lost
+    }
+}
+
 impl Clients {
-    /// An answer of this participant belongs to its latest call, because it answers one after another.
+    /// An answer of this participant belongs to the oldest call that waits for it, because it answers one after another.
     fn hear(&mut self, node: NodeId, outcome: Outcome<u8>) {
         self.time += 1;
-        if let Some(call) = self.calls.iter_mut().rev().find(|call| call.node == node) {
+        if let Some(call) = self.calls.iter_mut().find(|call| call.waits_for(node)) {
             call.answer = Some((self.time, outcome));
         }
         let calls = self.calls.iter().map(|call| Call {

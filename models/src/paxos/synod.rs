@@ -12,18 +12,19 @@ use althing_check::cell::Tamper;
 use althing_check::{Cluster, Model, Recovery};
 
 use super::mutants::SYNOD;
-use super::{Bounds, Proposals, walks};
+use super::{Bounds, More, Proposals, walks};
+use crate::extended::{self, Extended};
 
 /// The model `paxos`.
 pub fn model() -> Model {
     Model::new("paxos", "agreement on one value without a leader", |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+        extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
-    .profiles(QUICK, FULL)
+    .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
     .walks(walks::draw)
     .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        SYNOD,
+        |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
+        &extended::mutants(SYNOD, &[]),
         &[],
     )
 }
@@ -34,6 +35,12 @@ const QUICK: Profiles = &[
     ("two-participants", Bounds { nodes: 2, rounds: 3, crashes: 1, ..Bounds::DEFAULT }),
     ("duel", Bounds { crashes: 1, ..Bounds::DEFAULT }),
 ];
+
+const MORE_QUICK: &[(&str, Bounds, More)] = &[(
+    "stranger",
+    Bounds { nodes: 2, proposers: 1, late_timers: 1, ..Bounds::DEFAULT },
+    More { stranger: true, ..More::DEFAULT },
+)];
 
 const FULL: Profiles = &[
     ("duel-two-crashes", Bounds { crashes: 2, ..Bounds::DEFAULT }),
@@ -60,15 +67,15 @@ impl<R: Rules> History<Synod<u8, R>> for Decisions {
 }
 
 /// Each proposer wishes for its own number.
-fn cluster<R: Rules>(
-    bounds: &Bounds,
+fn extended_cluster<R: Rules>(
+    all @ Extended(bounds, _): &Extended<Bounds, More>,
     rules: R,
     tamper: Tamper<Synod<u8, R>>,
 ) -> Result<Cluster<Synod<u8, R>, Decisions>, BoundsError> {
     let Bounds { proposers, nodes, .. } = *bounds;
     let inputs = (0..proposers).map(|node| (node.into(), Wish(node))).collect();
     let members = NodeSet::first(nodes);
-    let cluster: Cluster<_, Decisions> = super::cluster(bounds, rules, tamper, inputs)?;
+    let cluster: Cluster<_, Decisions> = super::cluster(all, rules, tamper, inputs, Wish(u8::MAX))?;
     let mut cluster = cluster
         .traceable()
         .always("Validity", move |view| view.history().proposals.values().all(|value| *value < proposers))
@@ -97,12 +104,14 @@ fn cluster<R: Rules>(
 }
 
 /// Each participant in turn is left alone with its proposal. Its timer expires twice: the first attempt may be refused, but
-/// then it knows which number to exceed.
+/// then it knows which number to exceed. A stranger never succeeds.
 fn left_alone<R: Rules>() -> Recovery<Synod<u8, R>> {
     Recovery {
         rounds: 1,
         schedule: |_, nodes| nodes.iter().flat_map(|node| [(Timer, NodeSet::only(node)); 2]).collect(),
         answers: |_| None,
-        goal: |nodes| nodes.iter().all(|node| node.attempt().is_none()),
+        goal: |nodes| {
+            nodes.iter().all(|node| node.attempt().is_none() || !nodes[0].members().contains(node.id()))
+        },
     }
 }

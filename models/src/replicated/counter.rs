@@ -1,5 +1,5 @@
 //! A small machine to replicate. Each write says on which number it was decided, so that it shows if it is applied to
-//! another one. The state travels in two parts, so that it shows if they don't fit together.
+//! another one. The state travels in two parts, or in three if it is large, so that it shows if they don't fit together.
 
 use althing::{Durable, Event, Machine, Outbox, Persistent};
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,9 @@ pub struct Total {
     /// Whether a write was applied to another number than the one that it was decided on.
     pub is_wrong: bool,
 }
+
+/// A total of at least this much travels in three parts. Only a batch of requests gets that far.
+pub(super) const LARGE: u8 = 21;
 
 impl Total {
     /// How often something was counted.
@@ -31,9 +34,14 @@ impl Durable for Total {
     }
 
     fn part_after(&self, before: Option<&Self>) -> Option<Self> {
+        // The third part has one of each kind.
+        let third = u8::from(self.number() >= LARGE);
         match before {
-            None => Some(Self { even: 0, ..*self }),
-            Some(part) if part.odd > 0 => Some(Self { odd: 0, ..*self }),
+            None => Some(Self { odd: self.odd - third, even: 0, ..*self }),
+            Some(part) if part.odd > 0 && part.even == 0 => {
+                Some(Self { odd: 0, even: self.even - third, ..*self })
+            }
+            Some(part) if part.odd == 0 && third > 0 => Some(Self { odd: 1, even: 1, ..*self }),
             Some(_) => None,
         }
     }
@@ -77,6 +85,8 @@ pub struct Counter {
     /// Answers since the last restart.
     pub answers: u8,
     is_waiting: bool,
+    /// Whether a message has arrived.
+    has_heard: bool,
     /// Whether a timer has expired that was never started. No host may do this.
     pub is_surprised: bool,
 }
@@ -90,7 +100,8 @@ impl Machine for Counter {
     type Output = Answer;
 
     fn restart((): (), disk: Total, _: &mut Outbox<Self>) -> Self {
-        Self { total: Persistent::restored(disk), answers: 0, is_waiting: false, is_surprised: false }
+        let total = Persistent::restored(disk);
+        Self { total, answers: 0, is_waiting: false, has_heard: false, is_surprised: false }
     }
 
     fn durable(&self) -> Total {
@@ -115,7 +126,10 @@ impl Machine for Counter {
                 self.is_waiting = false;
                 return self.total.record(before, out);
             }
-            Event::Message { .. } => return,
+            Event::Message { .. } => {
+                self.has_heard = true;
+                return;
+            }
         }
         self.answers += 1;
         let number = self.total.number();

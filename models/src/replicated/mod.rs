@@ -4,7 +4,9 @@
 //!
 //! - **Failover.** Leaders of several terms run the counter one after another, and sometimes at the same time.
 //! - **Requests** that write once, write twice in a step, write later, or write nothing.
-//! - **Snapshots** that travel in two parts, and a leader that takes another one meanwhile.
+//! - **Snapshots** that travel in two or three parts, and a leader that takes another one meanwhile.
+//! - **Limits and refusals:** a leader that is busy, a log that is too long or too large, a state of another version, and
+//!   messages that no replica sends.
 //! - **Transfers** of the leadership, and a change of the members, while the counter runs.
 //! - **Faults** as in the model `raft`: messages are lost, repeated, delayed and reordered, and replicas crash between
 //!   any two effects.
@@ -14,22 +16,23 @@
 //! - **What the log does on its own**, such as pre-vote, heartbeats and how members change. The models `raft` and
 //!   `raft-membership` cover that.
 //! - **Large machines.** Nothing in `Replicated` depends on what the machine does.
+//! - **Writes that are too large**, because each write of the counter has one byte. The model `task-market` covers them.
 
 mod counter;
 mod liveness;
 pub mod mutants;
 mod outside;
 mod profiles;
+mod steps;
 mod walks;
 
 pub use counter::{Ask, Counter};
 pub use outside::Outside;
 pub use profiles::model;
 
-use althing::observe::Step;
-use althing::raft::{self, Index, LogWrite, Membership};
+use althing::raft::{self, Index, Membership};
 use althing::replicated::{
-    Config, Input, Limits, Message, Output, Published, Replicated, Rules, Timer, Write,
+    Config, Input, Limits, Message, Offer, Output, Published, Replicated, Rules, Timer,
 };
 use althing::{Event, NodeId, NodeSet, Op};
 
@@ -37,6 +40,8 @@ use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::{Cell, Tamper};
 use althing_check::surroundings::{self, ENDLESS_TERMS, Surroundings};
 use althing_check::{Cluster, Faults, MAX_NODES, bounds};
+
+use crate::extended::{Extended, extends};
 
 /// The machine that is checked.
 pub type Replica<R = Published> = Replicated<Counter, R>;
@@ -67,6 +72,27 @@ bounds! {
     }
 }
 
+bounds! {
+    /// Further bounds of the model.
+    struct More {
+        batches: bool = Key::new("1: each request of add_two is a batch that makes the state three parts large", 0, 1, 0),
+        waiting_bytes: u64 = Key::new("bytes that may wait for a commit; each write has one", 1, 1_000, 1_000),
+        log_bytes: u64 = Key::new("committed bytes at which a replica shortens its log", 1, 1_000, 1_000),
+        patience: u8 = Key::new("heartbeats after which a leader sends a part again", 1, 9, 1),
+        zeros: bool = Key::new("1: limits of 1 are configured as 0, which means the same", 0, 1, 0),
+        upgraded: u8 = Key::new("replicas whose state has a newer version, as bits", 0, 255, 0),
+        unreachable: bool = Key::new("1: leaders may be told that the last replica is unreachable", 0, 1, 0),
+        strays: bool = Key::new("1: hosts also send proposals, bare snapshots and messages to the machine", 0, 1, 0),
+    }
+}
+extends!(More, Bounds);
+
+impl More {
+    fn version(&self, node: NodeId) -> u32 {
+        NodeSet::from_bits(self.upgraded.into()).contains(node).into()
+    }
+}
+
 impl Bounds {
     fn surroundings(&self) -> Surroundings {
         let Self { crashes, losses, duplicates, cuts, late_timers, in_flight, .. } = *self;
@@ -84,15 +110,20 @@ pub fn cluster<R: Rules>(
     rules: R,
     tamper: Tamper<Replica<R>>,
 ) -> Result<Cluster<Replica<R>, Outside>, BoundsError> {
+    extended_cluster(&Extended(*bounds, More::DEFAULT), rules, tamper)
+}
+
+fn extended_cluster<R: Rules>(
+    Extended(bounds, more): &Extended<Bounds, More>,
+    rules: R,
+    tamper: Tamper<Replica<R>>,
+) -> Result<Cluster<Replica<R>, Outside>, BoundsError> {
     bounds.surroundings().validate(bounds.nodes)?;
     let Bounds { terms, candidates, heartbeats, .. } = *bounds;
-    let asks = [Ask::Add, Ask::AddTwo, Ask::Look, Ask::AddLater].into_iter().map(Input::one);
-    let change = members(bounds)?.map(Input::Change);
-    let transfers = NodeSet::first(bounds.nodes).iter().filter(|_| bounds.transfers).map(Input::Transfer);
     let candidates = if candidates == 0 { NodeId::LIMIT } else { candidates };
-    let mut cluster = Cluster::new(configs(bounds, rules))
-        .tamper(tamper)
-        .inputs(asks.chain(change).chain(transfers))
+    let mut cluster = Cluster::new(configs(bounds, more, rules))
+        .tamper(if more.strays { Tamper { performs: with_strays, ..tamper } } else { tamper })
+        .inputs(inputs(bounds, more)?)
         .budgets([bounds.add, bounds.add_two, bounds.look, bounds.add_later], |event| match event {
             Event::Input(Input::Machine(asked)) => asked.first().map(|ask| *ask as usize),
             Event::Input(_) | Event::Message { .. } | Event::Timer(_) => None,
@@ -112,9 +143,9 @@ pub fn cluster<R: Rules>(
             Event::Timer(_) | Event::Message { .. } => true,
         })
         .notes(|output| matches!(output, Output::Refused(..) | Output::Returned(..)))
-        .transitions(transitions(bounds), transition)
+        .transitions(steps::transitions(bounds, more), steps::transition)
         .describe(describe)
-        .live(liveness::liveness(bounds.terms))
+        .live(liveness::liveness(bounds, more))
         .traceable();
     if bounds.reduce {
         cluster = cluster.dead(|message, from, replica| match message {
@@ -122,7 +153,42 @@ pub fn cluster<R: Rules>(
             Message::Machine(()) | Message::Part { .. } | Message::Received { .. } => false,
         });
     }
-    Ok(bounds.surroundings().around(witnesses(invariants(cluster), bounds)))
+    let cluster = steps::invariants(invariants(cluster), *bounds, *more);
+    Ok(bounds.surroundings().around(witnesses(cluster, bounds)))
+}
+
+fn inputs(bounds: &Bounds, more: &More) -> Result<Vec<Input<Ask>>, BoundsError> {
+    let batch = Input::Machine([Ask::AddTwo, Ask::Add].repeat(counter::LARGE.div_ceil(3).into()).into());
+    let add_two = if more.batches { batch } else { Input::one(Ask::AddTwo) };
+    let asks = [Input::one(Ask::Add), add_two, Input::one(Ask::Look), Input::one(Ask::AddLater)];
+    let change = members(bounds)?.map(Input::Change);
+    let all = NodeSet::first(bounds.nodes);
+    let transfers = all.iter().filter(|_| bounds.transfers).map(Input::Transfer);
+    let unreachable = all.iter().last().filter(|_| more.unreachable).map(Input::Unreachable);
+    Ok(asks.into_iter().chain(change).chain(transfers).chain(unreachable).collect())
+}
+
+/// Adds what a plain Raft server or a node outside might send: a snapshot without its state, a forwarded proposal, and a
+/// message to the machine.
+fn with_strays<R: Rules>(mut ops: Vec<Op<Replica<R>>>) -> Vec<Op<Replica<R>>> {
+    let mut strays = Vec::new();
+    for op in &ops {
+        let Op::Send { to, message } = op else { continue };
+        let mut send = |message| strays.push(Op::Send { to: *to, message });
+        match *message {
+            Message::Part { offer: Offer { term, snapshot, round }, .. } => {
+                send(Message::Raft(raft::Message::Snapshot { term, snapshot, round }));
+            }
+            Message::Raft(raft::Message::AppendReply { term, .. }) => {
+                let commands = [u8::MAX].into_iter().collect();
+                send(Message::Raft(raft::Message::Propose { term, commands }));
+                send(Message::Machine(()));
+            }
+            Message::Raft(_) | Message::Machine(()) | Message::Received { .. } => {}
+        }
+    }
+    ops.append(&mut strays);
+    ops
 }
 
 /// The members after the change, if there is one.
@@ -134,7 +200,7 @@ fn members(bounds: &Bounds) -> Result<Option<Membership>, BoundsError> {
     Ok(Membership::new(voters, NodeSet::EMPTY).ok())
 }
 
-fn configs<R: Rules>(bounds: &Bounds, rules: R) -> Vec<Config<Counter, R>> {
+fn configs<R: Rules>(bounds: &Bounds, more: &More, rules: R) -> Vec<Config<Counter, R>> {
     let all = NodeSet::first(bounds.nodes);
     let members = Membership::new(all, NodeSet::EMPTY).expect("every replica is a voter");
     let options = raft::Options {
@@ -145,8 +211,17 @@ fn configs<R: Rules>(bounds: &Bounds, rules: R) -> Vec<Config<Counter, R>> {
     };
     let of_messages = raft::Limits { message_entries: bounds.message, ..raft::Limits::default() };
     let raft = |id| raft::Config::new(id, members).with_options(options).with_limits(of_messages);
-    let limits = Limits { log: bounds.log, waiting: bounds.waiting, patience: 1, ..Limits::default() };
-    all.iter().map(|id| Config::new(raft(id), ()).with_limits(limits).with_rules(rules)).collect()
+    let limit = |limit: u64| if more.zeros && limit == 1 { 0 } else { limit };
+    let limits = Limits {
+        log: limit(bounds.log),
+        log_bytes: limit(more.log_bytes),
+        waiting: limit(bounds.waiting),
+        waiting_bytes: limit(more.waiting_bytes),
+        write_bytes: limit(1),
+        patience: limit(more.patience.into()) as u32,
+    };
+    let config = |id| Config::new(raft(id), ()).with_limits(limits).with_version(more.version(id));
+    all.iter().map(|id| config(id).with_rules(rules)).collect()
 }
 
 fn invariants<R: Rules>(cluster: Cluster<Replica<R>, Outside>) -> Cluster<Replica<R>, Outside> {
@@ -186,28 +261,12 @@ fn witnesses<R: Rules>(
     if bounds.add + bounds.add_two > 0 {
         cluster = cluster.sometimes("something is counted", |view| view.history().most > 0);
     }
+    if bounds.nodes > 2 && bounds.log == 1 && bounds.heartbeats && bounds.add > 0 {
+        cluster = cluster.sometimes("the log stays long for a follower", |view| {
+            view.machines().any(|replica| steps::committed_entries(replica) > 0)
+        });
+    }
     cluster
-}
-
-/// What must happen to the state of a replica, besides what the log does.
-fn transitions(bounds: &Bounds) -> Vec<&'static str> {
-    let is_sent = bounds.nodes > 2 && bounds.log < 3;
-    let names = [
-        ("log shortened", bounds.log < 3),
-        ("first part received", is_sent && bounds.add > 0),
-        ("state installed", is_sent),
-    ];
-    names.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect()
-}
-
-fn transition<R: Rules>(step: &Step<'_, Replica<R>>) -> &'static str {
-    let name = step.performed.iter().rev().find_map(|op| match op {
-        Op::Write(Write::Raft(raft::Write::Log(LogWrite::Compact(_)))) => Some("log shortened"),
-        Op::Write(Write::Raft(raft::Write::Log(LogWrite::Install(_)))) => Some("state installed"),
-        Op::Write(Write::Receive { is_last: false, .. }) => Some("first part received"),
-        _ => None,
-    });
-    name.unwrap_or_default()
 }
 
 fn describe<R: Rules>(replica: &Replica<R>) -> String {

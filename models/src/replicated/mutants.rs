@@ -1,11 +1,14 @@
 //! Deliberate bugs of a replica, each with the invariant that must catch it.
 
-use althing::raft::{Command, Index, Raft, Term};
-use althing::replicated::{Incarnation, Published, Rules};
+use althing::raft::{self, Command, Index, LogWrite, Raft, Term};
+use althing::replicated::{Incarnation, Message, Output, Published, Rules, Timer, Write};
+use althing::{Event, Op};
 
+use althing_check::cell::Tamper;
 use althing_check::model::{Missing, Mutation};
 
-use super::{Bounds, Replica};
+use super::profiles::SNAPSHOT;
+use super::{Bounds, More, Replica};
 
 /// The published rules with one of them broken.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -160,4 +163,89 @@ pub(super) const MUTANTS: &[Mutant] = &[
         "SameState",
         Bounds { terms: 1, candidates: 1, add: 2, log: 1, heartbeats: true, ..Bounds::DEFAULT },
     ),
+    Mutant::of_host(
+        "refusals-not-reported",
+        "the host never says that a request was returned",
+        || Tamper { performs: no_returns, ..Tamper::default() },
+        "TakenOrReturned",
+        Bounds { nodes: 2, terms: 1, add: 2, waiting: 1, ..Bounds::DEFAULT },
+    ),
+    Mutant::of_host(
+        "timers-never-expire",
+        "the host hides the timers of the machine",
+        || Tamper { ignores: is_timer_of_machine, ..Tamper::default() },
+        "NoTimerLost",
+        Bounds { nodes: 1, add_later: 1, ..Bounds::DEFAULT },
+    ),
+    Mutant::of_host(
+        "ends-not-reported",
+        "the host never says that an incarnation has ended",
+        || Tamper { performs: no_ends, ..Tamper::default() },
+        "IncarnationsReported",
+        Bounds { nodes: 2, ..Bounds::DEFAULT },
+    ),
+    Mutant::of_host(
+        "log-never-compacted",
+        "the host never compacts the log on its disk",
+        || Tamper { performs: no_compactions, ..Tamper::default() },
+        "CompactsAtLimit",
+        Bounds { nodes: 1, ..SNAPSHOT },
+    ),
+    Mutant::of_host(
+        "parts-misnumbered",
+        "the host sends every part as the first one",
+        || Tamper { performs: only_first_parts, ..Tamper::default() },
+        "PartsInOrder",
+        Bounds { add: 1, ..SNAPSHOT },
+    ),
 ];
+
+pub(super) const MORE_MUTANTS: &[(Mutant, More)] = &[(
+    Mutant::of_host(
+        "version-left-out",
+        "the host sends parts without their version",
+        || Tamper { performs: no_versions, ..Tamper::default() },
+        "OwnVersion",
+        Bounds { add: 1, ..SNAPSHOT },
+    ),
+    More { upgraded: 0b001, ..More::DEFAULT },
+)];
+
+type Ops = Vec<Op<Replica<Broken>>>;
+
+fn no_returns(mut ops: Ops) -> Ops {
+    ops.retain(|op| !matches!(op, Op::Output(Output::Returned(..))));
+    ops
+}
+
+fn is_timer_of_machine(_: &Replica<Broken>, event: &Event<Replica<Broken>>) -> bool {
+    matches!(event, Event::Timer(Timer::Machine(..)))
+}
+
+fn no_ends(mut ops: Ops) -> Ops {
+    ops.retain(|op| !matches!(op, Op::Output(Output::Ended(_))));
+    ops
+}
+
+fn no_compactions(mut ops: Ops) -> Ops {
+    ops.retain(|op| !matches!(op, Op::Write(Write::Raft(raft::Write::Log(LogWrite::Compact(_))))));
+    ops
+}
+
+fn only_first_parts(mut ops: Ops) -> Ops {
+    for op in &mut ops {
+        if let Op::Send { message: Message::Part { number, .. }, .. } = op {
+            *number = 0;
+        }
+    }
+    ops
+}
+
+fn no_versions(mut ops: Ops) -> Ops {
+    for op in &mut ops {
+        if let Op::Send { message: Message::Part { version, .. }, .. } = op {
+            *version = 0;
+        }
+    }
+    ops
+}

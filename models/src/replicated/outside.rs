@@ -18,7 +18,7 @@ pub struct Outside {
     /// The greatest number that anybody was told.
     pub most: u8,
     /// The numbers that were told to those who counted something, as bits.
-    counted: u32,
+    counted: u128,
     /// An answer belongs to a step that happened after a later incarnation had begun (R1).
     pub is_late: bool,
     /// An answer was released before an earlier one, or before its writes were committed (R2).

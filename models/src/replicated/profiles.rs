@@ -5,22 +5,25 @@ use althing_check::cell::Tamper;
 use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Cluster, Model};
 
-use super::mutants::MUTANTS;
-use super::{Bounds, cluster, liveness, walks};
+use super::mutants::{MORE_MUTANTS, MUTANTS};
+use super::{Bounds, More, extended_cluster, liveness, walks};
+use crate::extended::{self, Extended};
 
 /// The model `replicated`.
 pub fn model() -> Model {
     Model::new("replicated", "any machine, kept alive by a majority of its replicas", |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+        extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
-    .profiles(QUICK, FULL)
+    .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
     .live(liveness::PROFILES)
     .walks(walks::draw)
-    .endless(|bounds| Bounds { terms: ENDLESS_TERMS, candidates: 0, heartbeats: true, ..bounds })
+    .endless(|Extended(bounds, more): Extended<Bounds, More>| {
+        Extended(Bounds { terms: ENDLESS_TERMS, candidates: 0, heartbeats: true, ..bounds }, more)
+    })
     .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        MUTANTS,
-        liveness::MUTANTS,
+        |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
+        &extended::mutants(MUTANTS, MORE_MUTANTS),
+        &extended::mutants(liveness::MUTANTS, &[]),
     )
 }
 
@@ -44,13 +47,44 @@ const QUICK: Profiles = &[
     ("leader-removed-write", Bounds { terms: 1, add: 1, change: 0b110, ..TRANSFER }),
     ("leader-removed-read", Bounds { terms: 1, look: 1, change: 0b110, ..TRANSFER }),
     ("busy", Bounds { nodes: 2, add: 2, look: 1, waiting: 1, ..Bounds::DEFAULT }),
+    ("leads-again", Bounds { nodes: 2, terms: 3, add_later: 1, ..Bounds::DEFAULT }),
+    ("transfer-timer", Bounds { nodes: 2, add: 1, add_later: 1, waiting: 1, transfers: true, ..TRANSFER }),
+];
+
+const MORE_QUICK: &[(&str, Bounds, More)] = &[
+    (
+        "busy-messages",
+        Bounds { nodes: 2, terms: 1, add: 1, look: 1, waiting: 1, log: 1, ..TRANSFER },
+        More { strays: true, zeros: true, ..More::DEFAULT },
+    ),
+    (
+        "byte-limits",
+        Bounds { nodes: 2, terms: 1, add: 4, ..TRANSFER },
+        More { waiting_bytes: 1, log_bytes: 2, ..More::DEFAULT },
+    ),
+    ("three-parts", Bounds { add_two: 1, ..SNAPSHOT }, More { batches: true, ..More::DEFAULT }),
+    (
+        "snapshot-outdated",
+        Bounds { add: 1, add_two: 1, ..SNAPSHOT },
+        More { batches: true, log_bytes: 1, ..More::DEFAULT },
+    ),
+    (
+        "snapshot-unreachable",
+        Bounds { heartbeats: true, ..SNAPSHOT },
+        More { unreachable: true, patience: 2, ..More::DEFAULT },
+    ),
+    (
+        "snapshot-strays",
+        Bounds { add: 1, ..SNAPSHOT },
+        More { upgraded: 0b011, strays: true, ..More::DEFAULT },
+    ),
 ];
 
 /// Only the first replica stands for election of its own accord.
 const TRANSFER: Bounds = Bounds { candidates: 1, ..Bounds::DEFAULT };
 
 /// A follower that is behind needs the leader's state.
-const SNAPSHOT: Bounds = Bounds { terms: 1, candidates: 1, log: 1, ..Bounds::DEFAULT };
+pub(super) const SNAPSHOT: Bounds = Bounds { terms: 1, candidates: 1, log: 1, ..Bounds::DEFAULT };
 
 /// Explored with `--bounds full`, in minutes.
 const FULL: Profiles = &[

@@ -5,6 +5,7 @@
 //!
 //! - **Requests** come at any moment, in any order, and any number of times. So their answers may have been lost. Agents
 //!   deliver late, for awards that are over, and for awards of others.
+//! - **Readers** and watchers, and **mistakes**: requests that are beyond a limit, or name what doesn't exist.
 //! - **Crashes** at any moment. Whoever waits then has to ask again.
 //! - **Timers** expire at any moment. So nothing here depends on how long a lease lasts.
 //!
@@ -28,30 +29,38 @@
 //! | `NobodyWaitsInVain` | no agent waits while there is a task that it could be given |
 //! | `Answered` | every request has an answer, or waits for one |
 //! | `TimersRun` | an agent that is silent or takes too long loses its task, and whoever waits gets an answer |
+//! | `ViewsTrue` | readers and watchers see the tasks that they have asked for as they are, and a true reason why one waits |
+//! | `WatchersTold` | no watcher waits after a task has changed |
+//! | `MistakesRefused` | a request that is beyond a limit or makes no sense is refused, and writes nothing |
 
+mod mistakes;
 pub mod mutants;
 mod outside;
 mod profiles;
 mod properties;
+mod readers;
 mod walks;
 
 pub use outside::Outside;
 pub use profiles::model;
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use althing::contract_net::award::Pricing;
 use althing::contract_net::ids::{BidId, Epoch, Money, TaskId};
 use althing::contract_net::{Published, Rules};
 use althing::task_market::{
-    Answer, Ask, Config, Holding, Posting, Request, TaskMarket, TaskRef, Text, Timer,
+    Answer, Ask, Config, Holding, Posting, Request, TaskList, TaskMarket, TaskRef, Text, Timer,
 };
-use althing::{Event, NodeId};
+use althing::{Durable, Event, NodeId};
 
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::Tamper;
 use althing_check::surroundings;
 use althing_check::{Cluster, Faults, bounds};
+
+use crate::extended::{Extended, extends};
 
 /// The machine that is checked.
 pub type List<R = Published> = TaskMarket<R>;
@@ -82,6 +91,24 @@ bounds! {
     }
 }
 
+bounds! {
+    /// Further bounds of the model.
+    struct More {
+        shared: u8 = Key::new("all tasks need the same capability; 1: all agents have it; 2: only the last one", 0, 2, 0),
+        keys: bool = Key::new("1: tasks have keys; 0: they have only numbers, which needs posted=1", 0, 1, 1),
+        impatient: bool = Key::new("1: the last agent doesn't wait for work", 0, 1, 0),
+        failures: bool = Key::new("1: agents give tasks back because they have failed; 0: they decline", 0, 1, 0),
+        readers: bool = Key::new("1: tasks are read, listed and watched", 0, 1, 0),
+        mistakes: bool = Key::new("1: some requests are beyond a limit or make no sense", 0, 1, 0),
+        parts: bool = Key::new("1: each task fills a part of the state, and a restart puts the parts together", 0, 1, 0),
+    }
+}
+extends!(More, Bounds);
+
+/// The size of a task that fills a part of the state.
+const PART_BYTES: usize = 1 << 20;
+/// The capability that all tasks need.
+const SHARED: &str = "shared";
 /// The thing that all tasks touch.
 const THING: &str = "thing";
 /// The capability that few agents have.
@@ -96,26 +123,54 @@ pub fn cluster<R: Rules>(
     rules: R,
     tamper: Tamper<List<R>>,
 ) -> Result<Cluster<List<R>, Outside>, BoundsError> {
-    let Config { tasks, bytes, .. } = Config::default();
+    extended_cluster(&Extended(*bounds, More::DEFAULT), rules, tamper)
+}
+
+fn extended_cluster<R: Rules>(
+    Extended(bounds, more): &Extended<Bounds, More>,
+    rules: R,
+    tamper: Tamper<List<R>>,
+) -> Result<Cluster<List<R>, Outside>, BoundsError> {
+    if !more.keys && !bounds.posted {
+        return Err(BoundsError::Contradiction(
+            "keys=0 needs posted=1, or each repeated request adds a task",
+        ));
+    }
+    if more.impatient && bounds.agents < 2 {
+        return Err(BoundsError::Contradiction("impatient=1 needs a second agent, which waits"));
+    }
+    let (tasks, bytes) = match (more.mistakes, more.parts) {
+        (false, false) => (Config::default().tasks, Config::default().bytes),
+        (false, true) => (Config::default().tasks, 2 * PART_BYTES),
+        (true, false) => (mistakes::most_tasks(bounds), mistakes::BYTES),
+        (true, true) => return Err(BoundsError::Contradiction("mistakes=1 needs parts=0")),
+    };
     let pricing = if bounds.second { Pricing::SecondPrice } else { Pricing::AsBid };
     let config = Config { pricing, windows: bounds.windows, tasks, bytes, keep: 1, rules };
-    let posts = (1..=bounds.tasks).map(|task| post(bounds, task));
+    let posts = (1..=bounds.tasks).map(|task| post(bounds, more, task));
+    let tamper = if more.parts { Tamper { reads: from_parts, ..tamper } } else { tamper };
     let mut cluster = Cluster::new([config]).tamper(tamper);
     cluster = if bounds.posted {
-        cluster.first(posts.map(|post| (NodeId::default(), post)))
+        cluster.first(posts.map(|post| (NodeId::default(), post))).inputs(requests(bounds, more))
     } else {
-        cluster.inputs(posts.chain(requests(bounds)))
+        cluster.inputs(posts.chain(requests(bounds, more)))
     };
-    if bounds.posted {
-        cluster = cluster.inputs(requests(bounds));
-    }
     let cluster = cluster
         .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
         .environment(environment(bounds))
         .notes(|(_, answer)| matches!(answer, Answer::Refused(_)))
         .describe(describe)
         .traceable();
-    Ok(properties::witnesses(properties::invariants(cluster, *bounds), bounds))
+    let cluster = properties::witnesses(properties::invariants(cluster, *bounds), bounds);
+    Ok(properties::transitions(cluster, more))
+}
+
+/// The list as a replica would receive it. If it differs from the disk, the restart violates `Contract`.
+fn from_parts(disk: TaskList) -> TaskList {
+    let mut list = TaskList::default();
+    let parts = std::iter::successors(disk.part_after(None), |part| disk.part_after(Some(part)));
+    parts.for_each(|part| list.add_part(part));
+    list
 }
 
 /// A request with its number. The number says what was requested, so that the answer can be judged.
@@ -140,15 +195,19 @@ fn name_of_call(agent: u64, call: u64) -> u64 {
     agent * 10 + call
 }
 
-fn post(bounds: &Bounds, task: u8) -> (u64, Request) {
+/// The names of the capabilities that apply.
+fn capabilities(skill: bool, shared: bool) -> BTreeSet<Text> {
+    skill.then_some(SKILL).into_iter().chain(shared.then_some(SHARED)).map(Text::from).collect()
+}
+
+fn post(bounds: &Bounds, more: &More, task: u8) -> (u64, Request) {
+    let key = |task: u8| more.keys.then(|| task.to_string().into());
+    let name = |task: u8| key(task).map_or(TaskRef::Number(TaskId::new(task.into())), TaskRef::Key);
     let posting = Posting {
-        key: Some(task.to_string().into()),
-        needs: if bounds.skills && task == 1 { [SKILL.into()].into() } else { [].into() },
-        after: if bounds.chain && task > 1 {
-            vec![TaskRef::Key((task - 1).to_string().into())]
-        } else {
-            vec![]
-        },
+        key: key(task),
+        input: "x".repeat(if more.parts { PART_BYTES } else { 0 }).into(),
+        needs: capabilities(bounds.skills && task == 1, more.shared > 0),
+        after: if bounds.chain && task > 1 { vec![name(task - 1)] } else { vec![] },
         touches: if bounds.touches { [THING.into()].into() } else { [].into() },
         limit: (bounds.costs && task == bounds.tasks)
             .then_some(1)
@@ -162,17 +221,17 @@ fn post(bounds: &Bounds, task: u8) -> (u64, Request) {
 }
 
 /// Everything that agents may request, over and over again.
-fn requests(bounds: &Bounds) -> Vec<(u64, Request)> {
+fn requests(bounds: &Bounds, more: &More) -> Vec<(u64, Request)> {
     let mut requests = Vec::new();
     for agent in 1..=bounds.agents {
         let calls = if bounds.calls > 0 { 1..=bounds.calls } else { 0..=0 };
         for (id, call) in (1..=bounds.asks).flat_map(|id| calls.clone().map(move |call| (id, call))) {
             let ask = Ask {
                 id: BidId::new(id.into()),
-                can: if agent == 1 { [SKILL.into()].into() } else { [].into() },
+                can: capabilities(agent == 1, more.shared == 1 || more.shared == 2 && agent == bounds.agents),
                 cost: cost(bounds, &name(agent)),
                 capacity: NonZeroU32::new(bounds.capacity.into()).unwrap_or(NonZeroU32::MIN),
-                seconds: 1,
+                seconds: u32::from(!more.impatient || agent < bounds.agents),
                 call: (call > 0).then(|| name_of_call(agent.into(), call.into())),
                 ..Ask::new(&name(agent), 0)
             };
@@ -190,7 +249,8 @@ fn requests(bounds: &Bounds) -> Vec<(u64, Request)> {
                     epoch: Epoch::new(epoch.into()),
                 };
                 let result = format!("by {agent}").into();
-                let give_back = Request::GiveBack { holding: holding.clone(), failed: false, why: "".into() };
+                let give_back =
+                    Request::GiveBack { holding: holding.clone(), failed: more.failures, why: "".into() };
                 requests.push(numbered(
                     DELIVER,
                     agent,
@@ -209,6 +269,12 @@ fn requests(bounds: &Bounds) -> Vec<(u64, Request)> {
         let cancel = |task: u8| numbered(6, 0, task, 0, Request::Cancel(TaskId::new(task.into())));
         requests.extend((1..=bounds.tasks).map(cancel));
     }
+    if more.readers {
+        requests.extend(readers::requests(bounds));
+    }
+    if more.mistakes {
+        requests.extend(mistakes::requests(bounds));
+    }
     requests
 }
 
@@ -217,6 +283,8 @@ fn requests(bounds: &Bounds) -> Vec<(u64, Request)> {
 fn environment<R: Rules>(bounds: &Bounds) -> impl Fn(&List<R>, &Event<List<R>>) -> bool + use<R> {
     let Bounds { renewals, leaves, tidy, .. } = *bounds;
     move |list, event| match event {
+        Event::Input((number, _)) if mistakes::contains(*number) => mistakes::is_mistake(list, *number),
+        Event::Input((_, Request::Watch { since, .. })) => [0, list.list().version()].contains(since),
         Event::Input((_, Request::Renew(holding))) => {
             let may_renew = list.lease(holding.task).is_none_or(|claim| claim.number < renewals.into());
             may_renew && exists(list, holding)

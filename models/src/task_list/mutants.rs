@@ -4,12 +4,12 @@
 use althing::contract_net::Money;
 use althing::contract_net::ledger::Command;
 use althing::outbox::Op;
-use althing::task_market::{Timer, Write};
+use althing::task_market::{Answer, Timer, Write};
 
 use althing_check::cell::Tamper;
 use althing_check::model::Mutation;
 
-use super::{Bounds, List};
+use super::{Bounds, List, More};
 use crate::contract_net::mutants::Broken;
 
 type Mutant = Mutation<Bounds, Broken, List<Broken>>;
@@ -78,6 +78,26 @@ fn no_leases(mut ops: Ops) -> Ops {
 /// Loses answers of its own accord.
 fn no_answers(mut ops: Ops) -> Ops {
     ops.retain(|op| !matches!(op, Op::Output(_)));
+    ops
+}
+
+/// Leaves the last task out of each list.
+fn short_lists(mut ops: Ops) -> Ops {
+    for op in &mut ops {
+        if let Op::Output((_, Answer::Tasks { tasks, .. })) = op {
+            tasks.pop();
+        }
+    }
+    ops
+}
+
+/// Reports success instead of a refusal.
+fn no_refusals(mut ops: Ops) -> Ops {
+    for op in &mut ops {
+        if let Op::Output((_, answer @ Answer::Refused(_))) = op {
+            *answer = Answer::Posted(Vec::new());
+        }
+    }
     ops
 }
 
@@ -228,5 +248,38 @@ pub(super) const MUTANTS: &[Mutant] = &[
         || Tamper { performs: no_answers, ..Tamper::default() },
         "Answered",
         Bounds::DEFAULT,
+    ),
+];
+
+pub(super) const MORE_MUTANTS: &[(Mutant, More)] = &[
+    (
+        Mutant::of_host(
+            "list-hides-tasks",
+            "the host leaves the last task out of each list",
+            || Tamper { performs: short_lists, ..Tamper::default() },
+            "ViewsTrue",
+            Bounds::DEFAULT,
+        ),
+        More { readers: true, ..More::DEFAULT },
+    ),
+    (
+        Mutant::of_host(
+            "list-forgets-watchers",
+            "the host never answers a watcher",
+            || Tamper { performs: no_answers, ..Tamper::default() },
+            "WatchersTold",
+            Bounds::DEFAULT,
+        ),
+        More { readers: true, ..More::DEFAULT },
+    ),
+    (
+        Mutant::of_host(
+            "list-hides-refusals",
+            "the host reports success instead of a refusal",
+            || Tamper { performs: no_refusals, ..Tamper::default() },
+            "MistakesRefused",
+            Bounds::DEFAULT,
+        ),
+        More { mistakes: true, ..More::DEFAULT },
     ),
 ];

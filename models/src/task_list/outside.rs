@@ -10,6 +10,7 @@ use althing::observe::{Cause, History, Step};
 use althing::outbox::Op;
 use althing::task_market::{Answer, Request, Timer, Write};
 
+use super::readers::WATCH;
 use super::{DELIVER, List, name_of_call};
 
 /// What has happened.
@@ -21,6 +22,8 @@ pub struct Outside {
     told: BTreeMap<(TaskId, Epoch), u64>,
     /// The calls in which an agent was told that it has a task, if agents may hang up.
     heard: BTreeMap<(TaskId, Epoch), BTreeSet<u64>>,
+    /// The version of the list that the watcher knows, while it waits for a change.
+    pub(super) watched: Option<u64>,
     /// The award under which a result was accepted.
     pub accepted: BTreeMap<TaskId, (Epoch, AgentId)>,
     /// A task was awarded while another agent had it.
@@ -36,6 +39,11 @@ pub struct Outside {
 
 impl<R: Rules> History<List<R>> for Outside {
     fn observe(&mut self, step: &Step<'_, List<R>>) {
+        match step.cause {
+            Cause::Event(Event::Input((_, Request::Watch { since, .. }))) => self.watched = Some(*since),
+            Cause::Restart => self.watched = None,
+            Cause::Event(_) => {}
+        }
         for op in step.performed {
             match op {
                 Op::Write(Write::Command(Command::Award { task, epoch, agent, .. })) => {
@@ -56,6 +64,7 @@ impl<R: Rules> History<List<R>> for Outside {
                     self.is_paid_wrongly |= self.held.remove(task) != Some(award);
                     self.is_paid_wrongly |= self.accepted.insert(*task, award).is_some();
                 }
+                Op::Output((WATCH, _)) => self.watched = None,
                 Op::Output((number, answer)) => self.hear(*number, answer),
                 Op::Write(
                     Write::Post { .. } | Write::Join { .. } | Write::Command(_) | Write::Tidy { .. },

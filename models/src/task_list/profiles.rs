@@ -4,19 +4,20 @@ use althing::contract_net::Published;
 use althing_check::cell::Tamper;
 use althing_check::{Cluster, Model};
 
-use super::mutants::MUTANTS;
-use super::{Bounds, cluster, walks};
+use super::mutants::{MORE_MUTANTS, MUTANTS};
+use super::{Bounds, More, extended_cluster, walks};
+use crate::extended;
 
 /// The model `task-list`.
 pub fn model() -> Model {
     Model::new("task-list", "a list of tasks from which agents ask for work", |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+        extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
-    .profiles(QUICK, FULL)
+    .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
     .walks(walks::draw)
     .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        MUTANTS,
+        |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
+        &extended::mutants(MUTANTS, MORE_MUTANTS),
         &[],
     )
 }
@@ -43,7 +44,41 @@ const QUICK: Profiles = &[
     ("hang-ups", Bounds { calls: 2, ..Bounds::DEFAULT }),
     ("agents-missed", Bounds { leaves: true, crashes: 1, ..Bounds::DEFAULT }),
     ("tidy", Bounds { tidy: 3, leaves: true, attempts: 1, ..Bounds::DEFAULT }),
+    ("busy-agent", Bounds { agents: 1, asks: 2, calls: 1, ..ONCE }),
+    ("late-timers", Bounds { agents: 1, timed: true, renewals: 2, late_timers: 1, ..Bounds::DEFAULT }),
 ];
+
+const MORE_QUICK: &[(&str, Bounds, More)] = &[
+    (
+        "shared-skill",
+        Bounds { agents: 1, tasks: 2, skills: true, tidy: 2, ..ONCE },
+        More { shared: 1, failures: true, ..More::DEFAULT },
+    ),
+    (
+        "tidy-chain",
+        Bounds { agents: 1, tasks: 2, chain: true, tidy: 2, ..ONCE },
+        More { keys: false, ..More::DEFAULT },
+    ),
+    ("impatient", Bounds { tasks: 2, windows: true, ..ONCE }, More { impatient: true, ..More::DEFAULT }),
+    ("readers", Bounds { tasks: 2, costs: true, touches: true, ..ONCE }, More { impatient: true, ..READERS }),
+    ("readers-chain", Bounds { agents: 1, tasks: 2, chain: true, crashes: 1, ..ONCE }, READERS),
+    ("readers-skills", Bounds { tasks: 2, skills: true, ..ONCE }, More { shared: 2, ..READERS }),
+    (
+        "mistakes",
+        Bounds { agents: 1, second: true, cancels: true, ..ONCE },
+        More { mistakes: true, ..More::DEFAULT },
+    ),
+    (
+        "parts",
+        Bounds { agents: 1, tasks: 2, chain: true, crashes: 1, ..ONCE },
+        More { parts: true, ..More::DEFAULT },
+    ),
+];
+
+/// Each task is awarded at most once.
+const ONCE: Bounds = Bounds { attempts: 1, ..Bounds::DEFAULT };
+
+const READERS: More = More { readers: true, ..More::DEFAULT };
 
 /// Explored with `--bounds full`, in minutes.
 const FULL: Profiles = &[

@@ -4,13 +4,13 @@ use althing::contract_net::ledger::{Command, Phase, Task, UnallocatedReason};
 use althing::contract_net::{AgentId, Money, Rules, TaskId};
 use althing::observe::{Cause, Step};
 use althing::outbox::Op;
-use althing::task_market::{TaskList, Timer, Write};
+use althing::task_market::{Answer, Request, TaskList, Timer, Write};
 use althing::{Durable, Event};
 
 use althing_check::Cluster;
 use althing_check::cell::Cell;
 
-use super::{Bounds, List, Outside};
+use super::{Bounds, List, More, Outside, mistakes, readers};
 
 type Model<R> = Cluster<List<R>, Outside>;
 
@@ -43,6 +43,11 @@ pub(super) fn invariants<R: Rules>(mut cluster: Model<R>, bounds: Bounds) -> Mod
         })
         .each_step("Answered", is_answered)
         .each_node("TimersRun", timers_run)
+        .each_step("ViewsTrue", readers::views_true)
+        .always("WatchersTold", |view| {
+            view.history().watched.is_none_or(|since| view.machines().all(|it| it.list().version() == since))
+        })
+        .each_step("MistakesRefused", mistakes::are_refused)
 }
 
 /// Whether the agent could be given this task at this price, if it were open.
@@ -121,10 +126,12 @@ fn nobody_waits_in_vain<R: Rules>(list: &List<R>) -> bool {
 }
 
 fn is_answered<R: Rules>(step: &Step<'_, List<R>>) -> bool {
-    let Cause::Event(Event::Input((number, _))) = step.cause else { return true };
+    let Cause::Event(Event::Input((number, request))) = step.cause else { return true };
     let answers = |op: &Op<List<R>>| matches!(op, Op::Output((answered, _)) if answered == number);
+    let waits = |op: &Op<List<R>>| matches!(op, Op::Arm(Timer::Patience(of, _)) if of == number);
     step.crashed
         || step.performed.iter().any(answers)
+        || matches!(request, Request::Watch { .. }) && step.performed.iter().any(waits)
         || step.after.asking().any(|(_, _, request)| request == *number)
 }
 
@@ -139,7 +146,29 @@ fn timers_run<R: Rules>(node: &Cell<List<R>>) -> bool {
     };
     runs(&Timer::Tidy)
         && in_progress(list.list()).all(lease)
-        && list.asking().all(|(_, _, request)| waits(request))
+        && list
+            .asking()
+            .all(|(_, ask, request)| if ask.seconds > 0 { waits(request) } else { runs(&Timer::Window) })
+}
+
+/// Steps that must occur. Readers and mistakes change nothing, so no state shows that they were there.
+pub(super) fn transitions<R: Rules>(cluster: Model<R>, more: &More) -> Model<R> {
+    let names = [
+        ("a task is read", more.readers),
+        ("a watcher hears of a change", more.readers),
+        ("a mistake is refused", more.mistakes),
+    ];
+    let names = names.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect();
+    cluster.transitions(names, |step| {
+        let name = step.performed.iter().find_map(|op| match op {
+            Op::Output((_, Answer::Task(_))) => Some("a task is read"),
+            Op::Output((readers::WATCH, _)) if step.after.list().version() > step.before.list().version() => {
+                Some("a watcher hears of a change")
+            }
+            _ => mistakes::is_refusal(op).then_some("a mistake is refused"),
+        });
+        name.unwrap_or_default()
+    })
 }
 
 /// Situations that must occur, or the invariants would say little.

@@ -7,6 +7,7 @@
 //!   run beside the replicas, and must always be equal to the one that runs there.
 //! - **Clocks.** So T1 must hold too: at most one agent works on a task at any time. The leases are those of the model
 //!   [`contract-net-timed`](crate::contract_net_timed::clocks). Other timers expire whenever they like.
+//! - **Writes that are too large.** The manager restarts instead of making them.
 //! - **Faults** of any kind, in any number, in random walks.
 //!
 //! # How it is explored
@@ -16,6 +17,7 @@
 //! walks. What lets you generalise from them is that the parts are explored completely on their own: the contract net
 //! with crashes of its manager, and [`Replicated`](althing::replicated::Replicated) with a counter inside.
 
+mod large_writes;
 pub mod member;
 pub mod mutants;
 pub mod one_manager;
@@ -39,6 +41,7 @@ use althing_check::{Cluster, Faults, MAX_NODES, bounds};
 
 use crate::contract_net;
 use crate::contract_net_timed::{self, clocks};
+use crate::extended::{Extended, extends};
 
 use member::{Asked, Config, Member, Output, Replica, Timer};
 use properties::Past;
@@ -88,6 +91,14 @@ bounds! {
         late_timers: u8 = surroundings::LATE_TIMERS,
     }
 }
+
+bounds! {
+    /// Further bounds of the model.
+    struct More {
+        large_writes: u8 = Key::new("requests in each term that lead to a write above the limit", 0, 9, 0),
+    }
+}
+extends!(More, Bounds);
 
 /// The name by which the contractors know the manager. It is also that of the first replica.
 const MANAGER: NodeId = match NodeId::new(0) {
@@ -150,6 +161,14 @@ pub fn cluster<R: Rules>(
     rules: R,
     tamper: Tamper<Member<R>>,
 ) -> Result<Cluster<Member<R>, History>, BoundsError> {
+    extended_cluster(&Extended(*bounds, More::DEFAULT), rules, tamper)
+}
+
+fn extended_cluster<R: Rules>(
+    Extended(bounds, more): &Extended<Bounds, More>,
+    rules: R,
+    tamper: Tamper<Member<R>>,
+) -> Result<Cluster<Member<R>, History>, BoundsError> {
     if usize::from(bounds.replicas + bounds.contractors) > MAX_NODES {
         return Err(BoundsError::Contradiction("replicas and contractors together must be at most 9"));
     }
@@ -161,30 +180,42 @@ pub fn cluster<R: Rules>(
         participant::Input::Manager(_) => Asked::Replica(Input::one(input)),
         participant::Input::Contractor(_) => Asked::Contractor(input),
     });
-    let mut cluster = Cluster::new(configs(bounds, rules)?)
-        .tamper(tamper)
-        .timed(move |_, timer| match timer {
-            Timer::Replica(replicated::Timer::Raft(raft::Timer::Heartbeat)) => Window::from(patience.min(1)),
-            Timer::Replica(replicated::Timer::Raft(_)) => Window::from(patience),
-            Timer::Replica(replicated::Timer::Machine(
-                _,
-                participant::Timer::Manager(manager::Timer::Bids(_)),
-            )) => Window::from(patience),
-            Timer::Replica(replicated::Timer::Machine(_, timer)) | Timer::Contractor(timer) => {
-                clocks.window(*timer)
-            }
-        })
-        .inputs(inputs)
-        .prologue(prologue(bounds))
-        .environment(environment(bounds))
-        .budgets([bounds.repeats], repeats)
-        .notes(is_note)
-        .describe(describe)
-        .traceable();
+    let (large_writes, allows) = (more.large_writes, environment(bounds));
+    let large = Asked::Replica(large_writes::request());
+    let configs = configs(bounds, rules)?.into_iter();
+    let mut cluster =
+        Cluster::new(configs.map(|it| if large_writes > 0 { large_writes::limit(it) } else { it }))
+            .tamper(tamper)
+            .timed(move |_, timer| match timer {
+                Timer::Replica(replicated::Timer::Raft(raft::Timer::Heartbeat)) => {
+                    Window::from(patience.min(1))
+                }
+                Timer::Replica(replicated::Timer::Raft(_)) => Window::from(patience),
+                Timer::Replica(replicated::Timer::Machine(
+                    _,
+                    participant::Timer::Manager(manager::Timer::Bids(_)),
+                )) => Window::from(patience),
+                Timer::Replica(replicated::Timer::Machine(_, timer)) | Timer::Contractor(timer) => {
+                    clocks.window(*timer)
+                }
+            })
+            .inputs(inputs.chain((large_writes > 0).then(|| large.clone())))
+            .prologue(prologue(bounds))
+            .environment(move |member, event| match event {
+                Event::Input(asked) if *asked == large => member
+                    .replica()
+                    .and_then(Replica::incarnation)
+                    .is_some_and(|it| it.number <= large_writes.into()),
+                _ => allows(member, event),
+            })
+            .budgets([bounds.repeats], repeats)
+            .notes(is_note)
+            .describe(describe)
+            .traceable();
     if bounds.reduce {
         cluster = cluster.dead(is_dead);
     }
-    Ok(bounds.surroundings().around(properties::add(cluster, bounds)))
+    Ok(bounds.surroundings().around(properties::add(cluster, bounds, more)))
 }
 
 /// The configurations of the replicas and the contractors.

@@ -4,19 +4,20 @@ use althing::replicated::Published;
 use althing_check::cell::Tamper;
 use althing_check::{Cluster, Faults, Model};
 
-use super::mutants::MUTANTS;
-use super::{Bounds, cluster, walks};
+use super::mutants::{MORE_MUTANTS, MUTANTS};
+use super::{Bounds, More, extended_cluster, walks};
+use crate::extended;
 
 /// The model `task-market`.
 pub fn model() -> Model {
     Model::new("task-market", "a contract net whose manager is replicated", |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+        extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
-    .profiles(QUICK, FULL)
+    .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
     .walks(walks::draw)
     .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        MUTANTS,
+        |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
+        &extended::mutants(MUTANTS, MORE_MUTANTS),
         &[],
     )
 }
@@ -35,6 +36,12 @@ const QUICK: Profiles = &[
     ("takeover", Bounds { begin: 1, replicas: 2, contractors: 1, rounds: 1, ..SMALL }),
     ("two-agents", Bounds { begin: 2, replicas: 1, crashes: 1, ..SMALL }),
 ];
+
+const MORE_QUICK: &[(&str, Bounds, More)] = &[(
+    "large-write",
+    Bounds { begin: 2, replicas: 1, contractors: 1, rounds: 1, ..SMALL },
+    More { large_writes: 1 },
+)];
 
 /// Explored with `--bounds full`, in minutes.
 const FULL: Profiles = &[("two-replicas-two-agents", Bounds { begin: 2, replicas: 2, terms: 1, ..SMALL })];

@@ -1,11 +1,11 @@
 //! The invariants of a task market. They are those of a contract net with a single manager, and a few more.
 
-use althing::Op;
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::participant;
 use althing::contract_net::{Phase, contractor, ledger, manager};
-use althing::observe::{History as Observer, Step};
-use althing::replicated::{Output as Reported, Rules, Timer as Expired};
+use althing::observe::{Cause, History as Observer, Step};
+use althing::replicated::{Message, Output as Reported, Refusal, Rules, Timer as Expired};
+use althing::{Event, Op};
 
 use althing_check::Cluster;
 use althing_check::cell::Cell;
@@ -14,7 +14,7 @@ use crate::contract_net::Node;
 use crate::contract_net::properties::{OF_PAST, is_sound, of_steps};
 
 use super::member::{Member, Output, Replica, Timer};
-use super::{Bounds, History};
+use super::{Bounds, History, MANAGER, More, large_writes};
 
 /// What has happened to the contractors and to a single manager, and which properties of steps were violated.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -38,6 +38,7 @@ impl Observer<Node> for Past {
 pub(super) fn add<R: Rules>(
     mut cluster: Cluster<Member<R>, History>,
     bounds: &Bounds,
+    more: &More,
 ) -> Cluster<Member<R>, History> {
     cluster = cluster
         .always("ExclusiveExecution", |view| {
@@ -62,8 +63,9 @@ pub(super) fn add<R: Rules>(
         })
         .each_node("Sound", |cell| participant(&cell.machine).is_none_or(is_sound))
         .each_node("CompareAndSet", |cell| participant(&cell.machine).is_none_or(invariants::compare_and_set))
-        .each_node("TimersRun", timers_run);
-    cluster.transitions(transitions(bounds), transition)
+        .each_node("TimersRun", timers_run)
+        .each_step("WritesFit", large_writes::writes_fit);
+    cluster.transitions(transitions(bounds, more), transition)
 }
 
 /// The contractor, or the manager if it runs here.
@@ -86,7 +88,7 @@ fn timers_run<R: Rules>(cell: &Cell<Member<R>>) -> bool {
 }
 
 /// What must happen within these bounds.
-fn transitions(bounds: &Bounds) -> Vec<&'static str> {
+fn transitions(bounds: &Bounds, more: &More) -> Vec<&'static str> {
     let fails_over = bounds.crashes > 0 || bounds.terms > 1 && bounds.replicas > 1;
     let names = [
         ("an agent starts", bounds.begin < 2),
@@ -95,6 +97,8 @@ fn transitions(bounds: &Bounds) -> Vec<&'static str> {
         ("another manager finds a task that is open for bids", fails_over && bounds.begin < 2),
         ("another manager finds an awarded task", fails_over),
         ("another manager finds a task that is done", fails_over),
+        ("a contractor reaches another replica", bounds.terms > 1 && bounds.replicas > 1),
+        ("a write is too large", more.large_writes > 0),
     ];
     names.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect()
 }
@@ -112,9 +116,14 @@ fn transition<R: Rules>(step: &Step<'_, Member<R>>) -> &'static str {
             _ => None,
         },
         Op::Output(Output::Replica(Reported::Begun(_))) => found(step.after),
+        Op::Output(Output::Replica(Reported::Refused(_, Refusal::LargeWrite(_)))) => {
+            Some("a write is too large")
+        }
         _ => None,
     });
-    name.unwrap_or_default()
+    let is_heard = matches!(step.cause, Cause::Event(Event::Message { message: Message::Machine(_), .. }));
+    let is_other = step.node != MANAGER && step.before.replica().is_some_and(|it| it.machine().is_some());
+    name.or((is_heard && is_other).then_some("a contractor reaches another replica")).unwrap_or_default()
 }
 
 /// What a new manager finds. If it has several tasks, the first one decides.

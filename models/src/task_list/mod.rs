@@ -100,7 +100,7 @@ bounds! {
         failures: bool = Key::new("1: agents give tasks back because they have failed; 0: they decline", 0, 1, 0),
         readers: bool = Key::new("1: tasks are read, listed and watched", 0, 1, 0),
         mistakes: bool = Key::new("1: some requests are beyond a limit or make no sense", 0, 1, 0),
-        parts: bool = Key::new("1: each task fills a part of the state, and a restart puts the parts together", 0, 1, 0),
+        parts: u8 = Key::new("1: a restart puts the list together from its parts; 2: and each task fills a part", 0, 2, 0),
     }
 }
 extends!(More, Bounds);
@@ -139,16 +139,16 @@ fn extended_cluster<R: Rules>(
     if more.impatient && bounds.agents < 2 {
         return Err(BoundsError::Contradiction("impatient=1 needs a second agent, which waits"));
     }
-    let (tasks, bytes) = match (more.mistakes, more.parts) {
+    let (tasks, bytes) = match (more.mistakes, more.parts == 2) {
         (false, false) => (Config::default().tasks, Config::default().bytes),
         (false, true) => (Config::default().tasks, 2 * PART_BYTES),
         (true, false) => (mistakes::most_tasks(bounds), mistakes::BYTES),
-        (true, true) => return Err(BoundsError::Contradiction("mistakes=1 needs parts=0")),
+        (true, true) => return Err(BoundsError::Contradiction("mistakes=1 needs parts=0 or 1")),
     };
     let pricing = if bounds.second { Pricing::SecondPrice } else { Pricing::AsBid };
     let config = Config { pricing, windows: bounds.windows, tasks, bytes, keep: 1, rules };
     let posts = (1..=bounds.tasks).map(|task| post(bounds, more, task));
-    let tamper = if more.parts { Tamper { reads: from_parts, ..tamper } } else { tamper };
+    let tamper = if more.parts > 0 { Tamper { reads: from_parts, ..tamper } } else { tamper };
     let mut cluster = Cluster::new([config]).tamper(tamper);
     cluster = if bounds.posted {
         cluster.first(posts.map(|post| (NodeId::default(), post))).inputs(requests(bounds, more))
@@ -205,7 +205,7 @@ fn post(bounds: &Bounds, more: &More, task: u8) -> (u64, Request) {
     let name = |task: u8| key(task).map_or(TaskRef::Number(TaskId::new(task.into())), TaskRef::Key);
     let posting = Posting {
         key: key(task),
-        input: "x".repeat(if more.parts { PART_BYTES } else { 0 }).into(),
+        input: "x".repeat(if more.parts == 2 { PART_BYTES } else { 0 }).into(),
         needs: capabilities(bounds.skills && task == 1, more.shared > 0),
         after: if bounds.chain && task > 1 { vec![name(task - 1)] } else { vec![] },
         touches: if bounds.touches { [THING.into()].into() } else { [].into() },

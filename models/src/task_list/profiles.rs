@@ -56,12 +56,16 @@ const MORE_QUICK: &[(&str, Bounds, More)] = &[
     ),
     (
         "tidy-chain",
-        Bounds { agents: 1, tasks: 2, chain: true, tidy: 2, ..ONCE },
-        More { keys: false, ..More::DEFAULT },
+        Bounds { agents: 1, tasks: 2, chain: true, tidy: 2, crashes: 1, ..ONCE },
+        More { keys: false, parts: 1, ..More::DEFAULT },
     ),
     ("impatient", Bounds { tasks: 2, windows: true, ..ONCE }, More { impatient: true, ..More::DEFAULT }),
     ("readers", Bounds { tasks: 2, costs: true, touches: true, ..ONCE }, More { impatient: true, ..READERS }),
-    ("readers-chain", Bounds { agents: 1, tasks: 2, chain: true, crashes: 1, ..ONCE }, READERS),
+    (
+        "readers-chain",
+        Bounds { agents: 1, tasks: 2, chain: true, windows: true, crashes: 1, ..ONCE },
+        READERS,
+    ),
     ("readers-skills", Bounds { tasks: 2, skills: true, ..ONCE }, More { shared: 2, ..READERS }),
     (
         "mistakes",
@@ -71,7 +75,7 @@ const MORE_QUICK: &[(&str, Bounds, More)] = &[
     (
         "parts",
         Bounds { agents: 1, tasks: 2, chain: true, crashes: 1, ..ONCE },
-        More { parts: true, ..More::DEFAULT },
+        More { parts: 2, ..More::DEFAULT },
     ),
 ];
 

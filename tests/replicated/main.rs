@@ -1,6 +1,7 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
 mod cluster;
+mod members;
 mod snapshots;
 mod steady;
 mod store;

@@ -71,6 +71,23 @@ fn a_budget_that_was_never_declared_fails() {
 }
 
 #[test]
+fn a_step_and_its_crash_cannot_both_spend_the_last_of_a_budget() {
+    let rule: Rule = |toy, event, out| {
+        if event.is_some() {
+            out.output(());
+            toy.disk.record(1, out);
+        }
+    };
+    let cluster = |budget| {
+        let spending = toys(1, rule).inputs([()]).crashes(1).budgets([budget], |_| Some(0));
+        spending.crashes_spend(|_| Some(0)).each_step("Whole", |step| !step.crashed)
+    };
+    assert!(verify(cluster(1)).is_ok());
+    assert!(!cluster(1).into_space().check_at_random(200, 5, &Limits::default()).is_violated());
+    violation(&verify(cluster(2)), "Whole");
+}
+
+#[test]
 fn a_cluster_where_nothing_can_happen_fails() {
     for cluster in [below(3, toys(2, COUNT)), below(3, toys(2, COUNT)).crashes(2)] {
         fails(&verify(cluster), "Declaration", &["no step is possible", "there are no inputs()"]);

@@ -83,7 +83,7 @@ impl Space {
     fn enabled_crashes(&self, state: &State, start: usize, actions: &mut Vec<Action>) {
         for i in start..actions.len() {
             if let Action::Step(stimulus) = actions[i] {
-                if !self.is_crash_paid_for(state, self.node_of(stimulus)) {
+                if !self.can_interrupt(state, stimulus) {
                     continue;
                 }
                 let points = (0..=u8::MAX).take(self.crashes(state, stimulus).len());
@@ -200,6 +200,13 @@ impl Space {
     /// Whether the budgets still allow this node to crash.
     pub(crate) fn is_crash_paid_for(&self, state: &State, node: NodeId) -> bool {
         (self.settings.crash_spends)(node).is_none_or(|budget| state.budgets.left(budget) > 0)
+    }
+
+    /// Whether the budgets still allow a crash in the middle of this step, which may spend the same budget.
+    pub(crate) fn can_interrupt(&self, state: &State, stimulus: u32) -> bool {
+        let Some(budget) = (self.settings.crash_spends)(self.node_of(stimulus)) else { return true };
+        let mut paid = state.but_network();
+        self.pay_for(stimulus, &mut paid).is_some() && paid.budgets.left(budget) > 0
     }
 
     /// Counts a crash as a fault, and charges it to the node's budget. Returns `None` if no crash is left.

@@ -254,7 +254,11 @@ impl<'a> Walk<'a> {
 
     /// A crash in the middle of a step or, if it has no middle, before it.
     fn crash(&self, step: u32, fraction: &mut Fraction) -> Option<Action> {
-        let points = self.space.crashes(&self.state, step).len();
+        let points = if self.space.can_interrupt(&self.state, step) {
+            self.space.crashes(&self.state, step).len()
+        } else {
+            0
+        };
         match fraction.pick(points as u32) {
             Some(point) => Some(Action::StepThenCrash(step, point as u8)),
             None => self.restart(self.space.node_of(step), fraction),

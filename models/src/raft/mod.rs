@@ -47,9 +47,7 @@ use althing::machine::Event;
 use althing::node::{NodeId, NodeSet};
 use althing::raft::election::Timer;
 use althing::raft::invariants::Chronicle;
-use althing::raft::{
-    Config, Index, Input, Limits, Membership, Message, Options, Published, Raft, Rules, Write,
-};
+use althing::raft::{Config, Index, Input, Limits, Membership, Options, Published, Raft, Rules, Write};
 
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::Tamper;
@@ -172,13 +170,7 @@ pub fn cluster<R: Rules>(
         cluster = transfer::properties(cluster);
     }
     if bounds.reduce {
-        // A leader forgets the progress of a follower that is removed. If the follower is added again in the
-        // same term, its old answers count again, so they must be kept.
-        let returns = bounds.second > 0;
-        cluster = cluster.dead(move |message, from, receiver| {
-            let counts = returns && receiver.is_leader() && message.term() == receiver.term();
-            !(counts && matches!(message, Message::AppendReply { .. })) && is_dead(message, from, receiver)
-        });
+        cluster = cluster.dead(is_dead);
     }
     Ok(bounds.surroundings().around_alike(cluster).symmetry_tests(crate::SYMMETRY_TESTS))
 }

@@ -5,6 +5,7 @@ mod client_history;
 mod contract_net;
 mod contract_net_timed;
 mod estimate;
+mod late_refusal;
 mod liveness;
 mod liveness_limits;
 mod mutants;

@@ -97,11 +97,14 @@ impl fmt::Display for Report {
     /// no newline at the end.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Progress { states, unique_states, depth, elapsed, .. } = self.progress;
-        write!(
-            f,
-            "{unique_states} distinct states ({states} generated), depth {depth}, {:.2} s: ",
-            elapsed.as_secs_f64()
-        )?;
+        let seconds = elapsed.as_secs_f64();
+        match unique_states {
+            0 => write!(f, "stopped after {seconds:.2} s: ")?,
+            _ => write!(
+                f,
+                "{unique_states} distinct states ({states} generated), depth {depth}, {seconds:.2} s: "
+            )?,
+        }
         match self.cut {
             None => write!(f, "complete")?,
             Some(_) if self.is_violated() => write!(f, "violated")?,

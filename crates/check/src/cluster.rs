@@ -221,7 +221,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// Inputs that nodes receive before anything else can happen, one after another. Messages that they
     /// send in response are in the network of the initial state. The environment and the budgets do not
-    /// apply.
+    /// apply. These steps are judged, but invariants of states apply only after the last of them.
     #[must_use]
     pub fn first(self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
         Self { first: inputs.into_iter().collect(), ..self.called("first") }

@@ -35,8 +35,9 @@ impl Flaw {
     }
 
     pub(crate) fn of_symmetry(difference: String) -> Self {
-        let advice = "symmetric() needs a cluster that treats all nodes alike. Put special roles into the Config, let \
-                      Relabel rename every node in every field, and keep nodes in sets, not in lists.";
+        let advice = "symmetric() needs a cluster that treats all nodes alike.\n\
+                      Put special roles into the Config, and let the machine, the environment and the properties read them there.\n\
+                      Let Relabel rename every node in every field. With timed(), give all nodes the same windows.";
         Self::new(SYMMETRY, format!("{difference}\n{advice}"))
     }
 
@@ -138,7 +139,7 @@ impl Space {
             1 => "the only budget is 0".into(),
             count => format!("the budgets are 0 to {}", count - 1),
         };
-        Flaw::of_declaration(format!("`{spender}` spends budget {budget}, which does not exist: {valid}"))
+        Flaw::of_declaration(format!("{spender} spends budget {budget}, which does not exist: {valid}"))
     }
 
     /// Whether a complete search has found nothing to do: no node has handled an event, or was changed by a crash.
@@ -161,6 +162,18 @@ impl Space {
             }
         };
         Err(Flaw::of_declaration(format!("no step is possible, so nothing was checked: {why}")))
+    }
+
+    /// Caveats for a complete search in which less has happened than the declaration suggests.
+    pub(crate) fn inactivity(&self) -> impl Iterator<Item = String> {
+        let mut outcomes = self.tables.steps().chain(self.tables.crashes().map(|(_, crash)| crash));
+        let is_still = outcomes.all(|outcome| outcome.after == outcome.before);
+        let never_crashes = self.settings.faults.crashes > 0 && self.tables.crashes().next().is_none();
+        let still =
+            "no step has changed any node; does the environment forbid the timers and inputs that would?";
+        let caveats =
+            [(is_still, still), (never_crashes, "no crash was possible, because its budget is empty")];
+        caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
     }
 
     /// Finds the shortest run to a state where the user's code panics, after a search has died of it. `None` if the

@@ -4,6 +4,31 @@ use althing::machine::Machine;
 use althing::node::NodeId;
 
 /// What must happen once faults have ended, and how timers behave from then on.
+///
+/// Real protocols break ties with random timeouts. The check stands in for that by letting one node be *first*: its timers
+/// may be shorter than those of the others. Each node that may be first gets its turn. If your protocol needs no luck,
+/// ignore `is_first` and let every node be first.
+///
+/// ```
+/// # use althing::{NodeId, NodeSet, raft::election::{Config, Election, Timer}};
+/// # use althing_check::{Cluster, Goal, How, Limits, Liveness};
+/// # let configs = [0, 1].map(|i| Config::new(NodeId::new(i).unwrap(), NodeSet::first(2)).unwrap());
+/// let reached = |nodes: &[&Election]| nodes.iter().any(|node| node.is_leader());
+/// let liveness = Liveness {
+///     expires: |timer, is_first| match timer {
+///         Timer::Heartbeat => 1,
+///         _ if is_first => 3,
+///         _ => 5,
+///     },
+///     may_be_first: |_, _| true,
+///     may_be_down: |_| false,
+///     within: Box::new(|node: &Election| node.term().get() < 9),
+///     goals: vec![Goal { name: "SomeoneLeads", how: How::AtLast, reached }],
+/// };
+/// let cluster = Cluster::new(configs).crashes(1).environment(|node: &Election, _| node.term().get() < 1);
+/// let findings = cluster.live(liveness).into_space().verify_liveness(&Limits::default());
+/// assert!(findings.is_ok(), "{findings}");
+/// ```
 pub struct Liveness<M: Machine> {
     /// How many ticks a timer runs, at the node that is first and at the others. At least 1: with 0, a
     /// node that keeps arming the timer would stop time.

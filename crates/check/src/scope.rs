@@ -99,7 +99,7 @@ impl fmt::Display for Scope {
         writeln!(
             f,
             "  faults      {}",
-            list(faults, if self.copies.is_some() { "none" } else { "no others" })
+            list(faults, if self.copies.is_some() { "none" } else { "only those of the network" })
         )?;
         writeln!(f, "  events      {}", list(chosen(events), ""))?;
         writeln!(f, "  budgets     {}", list(self.budgets.iter().copied().map(how_many), "none"))?;

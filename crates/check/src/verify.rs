@@ -142,8 +142,8 @@ impl Space {
             caveats.extend(trusted.is_ok().then(|| tester.caveat()).flatten());
             report.progress.elapsed = report.progress.elapsed.max(watcher.elapsed());
         }
-        if report.is_complete() {
-            caveats.extend(self.revival());
+        if trusted.is_ok() && report.is_complete() {
+            caveats.extend(self.inactivity().chain(self.revival()));
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
             self.blame(&mut report, &flaw);

@@ -79,12 +79,13 @@ impl Growth {
         }
     }
 
-    /// Names the node that got the most new states in the second half of the time. `None` if nothing has grown.
+    /// Names the node that got the most new states in the second half of the time. `None` if nothing has grown, or
+    /// it is too early to tell.
     fn hint(&self) -> Option<String> {
         let (old_cells, old_histories) = {
             let samples = self.samples.lock();
             let half = samples.last().map_or(Duration::ZERO, |(time, _)| *time / 2);
-            samples.iter().rfind(|(time, _)| *time <= half).map_or((0, 1), |(_, counts)| *counts)
+            samples.iter().rfind(|(time, _)| *time <= half)?.1
         };
         let (cells, histories) = self.behaviour.counts();
         let of = |node: NodeId, from: usize| {

@@ -10,10 +10,12 @@ mod naive;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use althing::observe::{History, Step};
 use althing::relabel::Relabel;
 use althing::{Event, NodeSet, Op};
+use althing_check::limits::{Cut, Progress};
 use althing_check::time::Window;
 use althing_check::{Cluster, Faults, Limits, Network, Report, Status};
 use proptest::prelude::*;
@@ -56,7 +58,12 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
     }
     let space = cluster(case).into_space();
     let until = NEVER.filter(|_| case.search.is_exhaustive);
-    let limits = Limits { threads: case.search.threads, until, ..Limits::default() };
+    // A false symmetry can lead to far more states than there are.
+    let stop = Arc::new(AtomicBool::new(false));
+    let flag = stop.clone();
+    let watch = move |progress: &Progress| flag.store(progress.unique_states > 100_000, Ordering::Relaxed);
+    let (interrupt, threads) = (Some(stop), case.search.threads);
+    let limits = Limits { threads, until, interrupt, watch: Some(Arc::new(watch)), ..Limits::default() };
     let Explored::Complete(shortest, is_active) = explored else {
         let report = space.verify(&limits);
         prop_assert!(is_violated(&report, "Contract") || is_violated(&report, "Declaration"), "{report}");
@@ -66,7 +73,7 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
         // The naive explorer does not follow a broken machine any further.
         let report = space.verify(&Limits { until: Some("Contract"), ..limits });
         count("breach");
-        let is_asymmetric = is_violated(&report, "Symmetry") && case.names_a_node();
+        let is_asymmetric = is_refused(&report) && case.names_a_node();
         let is_endless =
             steps == 0 && !case.events.prologue.is_empty() && is_violated(&report, "Declaration");
         prop_assert!(
@@ -76,7 +83,7 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
         return Ok(());
     }
     let report = space.verify(&limits);
-    if is_violated(&report, "Symmetry") {
+    if is_refused(&report) {
         count("asymmetric");
         prop_assert!(case.names_a_node(), "{report}");
         return is_sound(&report, &shortest);
@@ -134,6 +141,11 @@ fn is_sound(report: &Report, shortest: &[Option<usize>]) -> TestCaseResult {
         );
     }
     Ok(())
+}
+
+/// Whether the symmetry was found to be false, or has led the search astray.
+fn is_refused(report: &Report) -> bool {
+    is_violated(report, "Symmetry") || report.symmetry && report.cut == Some(Cut::Interrupt)
 }
 
 fn is_violated(report: &Report, name: &str) -> bool {

@@ -108,7 +108,9 @@ fn a_broken_contract_has_a_cause() {
         ),
     ];
     for (rule, words) in cases {
-        assert_eq!(fails(&verify(toys(2, rule).inputs([()])), "Contract", words), 1);
+        let findings = verify(toys(2, rule).inputs([()]));
+        assert_eq!(fails(&findings, "Contract", words), 1);
+        assert!(!findings.to_string().contains("does: nothing"), "{findings}");
     }
     let cannot_recover: Rule = |toy, event, out| match event {
         Some(_) => toy.disk.record(1, out),

@@ -59,7 +59,7 @@ fn a_misspelt_property_fails_with_the_valid_names() {
 
 #[test]
 fn a_budget_that_was_never_declared_fails() {
-    let words = ["`input ()` spends budget 1, which does not exist", "the only budget is 0"];
+    let words = ["input () spends budget 1, which does not exist", "the only budget is 0"];
     fails(&verify(counters().budgets([9], |_| Some(1))), "Declaration", &words);
     fails(
         &verify(counters().budgets([9, 9], |_| Some(usize::MAX))),
@@ -67,7 +67,7 @@ fn a_budget_that_was_never_declared_fails() {
         &["the budgets are 0 to 1"],
     );
     let crashes = lock::<0, false>().crashes(1).crashes_spend(|_| Some(0));
-    fails(&verify(crashes), "Declaration", &["`a crash of n0` spends budget 0", "budgets() declares none"]);
+    fails(&verify(crashes), "Declaration", &["a crash of n0 spends budget 0", "budgets() declares none"]);
 }
 
 #[test]
@@ -98,6 +98,14 @@ fn a_cluster_where_nothing_can_happen_fails() {
         fails(&verify(cluster), "Declaration", &["no step is possible", "forbid every input and timer"]);
     }
     fails(&verify(Cluster::recorded()), "Declaration", &["no nodes"]);
+}
+
+#[test]
+fn a_cluster_where_nothing_changes_or_crashes_is_pointed_out() {
+    let findings = verify(below(3, toys(2, |_, _, _| {})).inputs([()]));
+    assert!(findings.is_ok() && notes(&findings, "no step has changed any node"), "{findings}");
+    let findings = verify(lock::<0, false>().crashes(1).budgets([0], |_| None).crashes_spend(|_| Some(0)));
+    assert!(findings.is_ok() && notes(&findings, "no crash was possible"), "{findings}");
 }
 
 #[test]
@@ -169,7 +177,7 @@ fn a_report_states_what_it_explored() {
 Explored:
   nodes       3
   network     messages arrive in any order, any number of times or never
-  faults      no others
+  faults      only those of the network
   events      inputs: 1
   budgets     none
   reductions  none";

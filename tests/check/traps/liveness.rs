@@ -52,7 +52,7 @@ fn greeting(liveness: fn(Liveness<Toy>) -> Liveness<Toy>) -> Cluster<Toy> {
 #[test]
 fn a_network_without_losses_loses_nothing() {
     let counted = |liveness| greeting(liveness).network(Network::InFlight);
-    for faults in [Faults::default(), Faults { cuts: 1, duplicates: 1, ..Faults::default() }] {
+    for faults in [Faults::default(), Faults { duplicates: 1, ..Faults::default() }] {
         let findings = live(counted(|same| same).faults(faults));
         assert!(findings.is_ok(), "{findings}");
     }
@@ -69,6 +69,13 @@ fn a_story_shows_the_loss() {
     );
     let lines = &missed(&findings, "Done", "lost: 7 from n0 to n1").lines;
     assert!(matches!(lines[..], [ref only] if matches!(only.input, Happening::Lose(_))), "{findings}");
+    let cut =
+        greeting(|same| same).network(Network::InFlight).faults(Faults { cuts: 1, ..Faults::default() });
+    let findings = live(cut);
+    let lines = &missed(&findings, "Done", "lost by then: 7 from n0 to n1").lines;
+    assert!(
+        matches!(lines[..], [ref cut, ref heal] if matches!(cut.input, Happening::Cut(_)) && heal.input == Happening::Heal)
+    );
     missed(&live(greeting(|same| same)), "Done", "lost by then: 7 from n0 to n1");
 }
 
@@ -109,6 +116,19 @@ fn no_goal_is_reached_by_a_machine_that_panics() {
     let findings = live(toys(1, rule).inputs([()]).live(goal(all_arrive)));
     assert_eq!(missed(&findings, "Contract", "no inputs").lines.len(), 1);
     assert_eq!(findings.goals[0].status, Status::Unknown);
+}
+
+#[test]
+fn a_check_of_liveness_says_what_it_leaves_out() {
+    let cluster = || below(1, toys(1, CLIMBS)).live(goal(all_arrive));
+    let findings = live(cluster());
+    assert!(
+        findings.is_ok() && notes(&findings, "the invariants and witnesses were not checked"),
+        "{findings}"
+    );
+    let only = |name| cluster().into_space().only(name).check_liveness(&Limits::default());
+    assert!(only("Done").is_ok());
+    missed(&only("Don"), "Declaration", "`Don` is not a property");
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! Random walks, and searches without an end.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::time::Duration;
 
 use althing_check::limits::Cut;
 
@@ -47,14 +48,26 @@ fn a_walk_does_not_pass_a_faulty_declaration() {
 }
 
 #[test]
+fn a_limit_ends_a_walk_that_has_no_end() {
+    let space = toys(1, |toy, _, _| toy.x ^= 1).inputs([()]).into_space();
+    let findings = space.verify_at_random(
+        1,
+        usize::MAX,
+        &Limits { time: Some(Duration::from_millis(200)), ..Limits::default() },
+    );
+    assert_eq!((findings.cut, findings.progress.unique_states), (Some(Cut::Time), 2));
+}
+
+#[test]
 fn a_search_without_an_end_names_the_node_that_keeps_growing() {
     let rule: Rule = |toy, event, _| {
         toy.x = (toy.x + u32::from(event.is_some())).min(if toy.id == n(1) { u32::MAX } else { 2 })
     };
     let interrupt = Arc::new(AtomicBool::new(false));
-    let flag = interrupt.clone();
-    let watch =
-        move |progress: &althing_check::limits::Progress| flag.store(progress.depth > 100, Ordering::Relaxed);
+    let (flag, looks) = (interrupt.clone(), AtomicU32::new(0));
+    let watch = move |progress: &althing_check::limits::Progress| {
+        flag.store(progress.depth > 100 && looks.fetch_add(1, Ordering::Relaxed) > 4, Ordering::Relaxed)
+    };
     let limits = Limits { interrupt: Some(interrupt), watch: Some(Arc::new(watch)), ..Limits::default() };
     let findings = toys(3, rule).inputs([()]).verify(&limits);
     assert_eq!(findings.cut, Some(Cut::Interrupt));

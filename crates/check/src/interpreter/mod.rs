@@ -299,7 +299,8 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         let cell = self.values.cells.get(cell);
         let mut words = format!("{}: {}", cell.node, self.describe_machine(&cell.machine));
         let armed: Vec<_> = cell.timers.iter().map(|timer| format!("{timer:?}")).collect();
-        words += &format!(" [disk {:?}; timers {}]", cell.disk, armed.join(", "));
+        let armed = if armed.is_empty() { "none".into() } else { armed.join(", ") };
+        words += &format!(" [disk {:?}; timers {armed}]", cell.disk);
         if !cell.clocks.is_empty() {
             words += &format!("\n  clocks, in ticks: {:?}", cell.clocks);
         }

@@ -49,7 +49,7 @@ pub(super) struct Calm {
 pub(super) struct End {
     pub(super) cells: [u32; MAX_NODES],
     /// The messages that will arrive, in ascending order.
-    flight: SmallVec<[u32; 6]>,
+    pub(super) flight: SmallVec<[u32; 6]>,
 }
 
 impl End {
@@ -81,13 +81,18 @@ impl Space {
         self.settings.network == Network::InFlight && self.settings.faults.losses != Faults::ENDLESS
     }
 
-    pub(super) fn end_in(&self, state: &State) -> End {
-        let mut end = End::without_messages(*self.cells(state));
-        if self.keeps_messages() {
-            end.flight = state.network.iter().map(|message| self.copy(message, 0)).collect();
-            end.flight.sort_unstable();
-        }
-        end
+    /// How faults can end in this state. A cut may have delayed the messages across it, or dropped them.
+    pub(super) fn ends_in(&self, state: &State) -> impl Iterator<Item = End> {
+        let end = move |is_dropped: bool| {
+            let mut end = End::without_messages(*self.cells(state));
+            if self.keeps_messages() {
+                let kept = state.network.iter().filter(|message| !is_dropped || self.passes(state, *message));
+                end.flight = kept.map(|message| self.copy(message, 0)).collect();
+                end.flight.sort_unstable();
+            }
+            end
+        };
+        [false, true].into_iter().take(1 + usize::from(state.cut != 0)).map(end)
     }
 
     /// A symmetric cluster keeps no messages, so only the cells are renamed.

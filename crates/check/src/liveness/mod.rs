@@ -11,7 +11,8 @@
 //! If the network can lose any number of messages, those in flight are lost when faults end. That is no restriction: if
 //! an old message arrives later, then faults end later. It is only assumed that one day the last old message is gone.
 //! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`](crate::Network::InFlight),
-//! the messages in flight arrive. If a node crashes before it has done anything with a message, that counts as a loss.
+//! the messages in flight arrive, except that a cut may drop those across it. A crash drops none: if it can in your
+//! system, allow losses.
 
 mod calm;
 mod commutes;
@@ -34,6 +35,7 @@ use crate::goal::How;
 use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
 use crate::panics::catch;
 use crate::space::Space;
+use crate::space::behaviour::Outcome;
 use crate::space::commutes::Tester;
 use crate::space::state::{Nodes, State};
 use crate::watch::Watcher;
@@ -68,7 +70,11 @@ impl Space {
         let unknown = |&(name, _)| GoalReport { name, status: Status::Unknown, missing: 0, trace: None };
         findings.report.goals = self.settings.goals.iter().map(unknown).collect();
         let watcher = space.watcher(limits);
-        let checked = space.unless_flawed(limits, || space.explore_calm(&mut findings, &watcher));
+        let is_of_goal = self.settings.only.as_deref().is_some_and(|name| self.is_goal(name));
+        let checked = if is_of_goal { Ok(()) } else { self.misnamed() };
+        let checked = checked
+            .and_then(|()| space.unless_flawed(limits, || space.explore_calm(&mut findings, &watcher)));
+        findings.caveats.extend(space.liveness_caveats(findings.report.cut));
         let report = &mut findings.report;
         if let Err(flaw) = checked.and_then(|trusted| trusted) {
             for goal in report.goals.iter_mut().filter(|goal| goal.trace.is_none()) {
@@ -80,6 +86,24 @@ impl Space {
         }
         report.elapsed = watcher.elapsed();
         findings
+    }
+
+    fn liveness_caveats(&self, cut: Option<Cut>) -> impl Iterator<Item = String> {
+        let caveats = [
+            (
+                (0..self.claims().len()).any(|index| !self.asks(index)),
+                "the invariants and witnesses were not checked; verify() does that",
+            ),
+            (
+                self.settings.is_timed,
+                "once faults have ended, timers follow Liveness::expires, not the windows of timed()",
+            ),
+            (
+                cut == Some(Cut::Restless),
+                "no time passes: either nodes answer each other for ever, or Liveness::expires returns 0",
+            ),
+        ];
+        caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
     }
 
     /// Fills in the findings.
@@ -133,6 +157,7 @@ impl Space {
             self.test_calm(&graph, &ends, &mut tester).map_err(Flaw::of_symmetry)?;
             caveats.extend(tester.caveat());
         }
+        caveats.extend(self.revival());
         Ok(())
     }
 
@@ -146,7 +171,7 @@ impl Space {
         };
         let see = |state: &State| {
             if self.keeps_messages() {
-                add(self.end_in(state));
+                self.ends_in(state).for_each(add);
             }
             false
         };
@@ -176,8 +201,10 @@ impl Space {
         let flaw = run
             .and_then(|(actions, _)| Some(Flaw::new(name, self.cause(CONTRACT, &actions)?).after(actions)));
         // The environment may allow no run to this step.
-        Err(flaw
-            .unwrap_or_else(|| Flaw::new(name, step.map(|step| self.told_step(step)).unwrap_or_default())))
+        let told = |step: &Outcome| {
+            format!("{}\n{}", step.causes.of(CONTRACT).unwrap_or_default(), self.told_step(step))
+        };
+        Err(flaw.unwrap_or_else(|| Flaw::new(name, step.map(told).unwrap_or_default())))
     }
 
     fn calm_graph(&self, ends: &[End], watcher: &Watcher) -> Result<Runs<Calm, Happens>, Cut> {

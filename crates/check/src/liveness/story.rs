@@ -21,18 +21,25 @@ impl Space {
     pub(super) fn told_miss(&self, end: &End, goal: usize, watcher: &Watcher) -> Option<Trace> {
         let (name, _) = self.settings.goals[goal];
         let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
-        let is_there =
-            |state: &State| self.represented_end(self.end_in(state)) == self.represented_end(end.clone());
+        let wanted = self.represented_end(end.clone());
+        let end_in =
+            |state: &State| self.ends_in(state).find(|end| self.represented_end(end.clone()) == wanted);
+        let is_there = |state: &State| end_in(state).is_some();
         let limits = Limits { time, watch: None, ..watcher.limits.clone() };
         let (mut before, mut state) = self.concrete(&self.towards(&is_there, &limits).found.pop()??)?;
         // From here on with the nodes' own names.
-        let graph = self.calm_graph(&[self.end_in(&state)], watcher).ok()?;
+        let graph = self.calm_graph(&[end_in(&state)?], watcher).ok()?;
         let (lasso, panic) = self.judge_goal(&graph, goal).1?;
+        if state.cut != 0 {
+            state = self.apply(&state, Action::Heal)?;
+            before.push(Action::Heal);
+        }
         let mut cause = self.told_end(&graph, &lasso, &state, before.len());
         before.extend(self.told_from(&mut state, &lasso.before));
         if let Some(panic) = panic {
             return Some(self.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
         }
+        cause = format!("the goal is missed although {cause}");
         // The budgets that timers spend must run out, too.
         for _ in 0..ROUNDS + self.settings.budgets.finite() {
             let start = state.clone();
@@ -64,7 +71,9 @@ impl Space {
         for node in self.nodes().iter().filter(|node| !up.contains(*node)) {
             text += &format!("\n{node} is down from then on");
         }
-        let matters = |message: &u32| !self.keeps_messages() && !self.step(state, *message).is_quiet;
+        let flight = graph.state(lasso.start).end().flight;
+        let matters =
+            |message: &u32| !flight.contains(&self.copy(*message, 0)) && !self.step(state, *message).is_quiet;
         let lost: Vec<_> = state.network.iter().filter(matters).collect();
         for message in lost.iter().take(NAMED_LOSSES) {
             let event = describe_event(&self.behaviour.event(*message));

@@ -179,7 +179,7 @@ impl Causes {
     /// Adds the violations of a step that no trace shows, and says when it happened.
     pub(crate) fn add_all(&mut self, others: &Self, when: impl Fn() -> String) {
         for property in numbers(0, others.violated).map(|bit| bit as usize) {
-            let cause = others.of(property).unwrap_or("it is false");
+            let cause = others.of(property).unwrap_or("the property is false");
             self.add(
                 property,
                 Some(format!(

@@ -149,6 +149,9 @@ impl Space {
             format!("{what} after renaming {}\n{}\nrenamed, {other}", self.told(r), self.told_step(own))
         };
         let other = self.renamed_outcome(source, r).ok_or_else(|| differs("a step writes less", None))?;
+        if let (None, Some(breach)) = (own.causes.of(CONTRACT), other.causes.of(CONTRACT)) {
+            return Err(format!("{}\n{breach}", differs("a step violates Contract", Some(other))));
+        }
         let (expected, violated) =
             (self.renamed_cell(own.after, r), own.causes.violated ^ other.causes.violated);
         if other.after != expected {
@@ -255,8 +258,6 @@ impl Space {
         let (node, event) = (outcome.node, event.unwrap_or_else(|| "crash and restart".into()));
         let [before, after] = [outcome.before, outcome.after].map(|cell| self.behaviour.describe(cell));
         let effects = describe_effects(&self.behaviour.effects(outcome.deed), true);
-        let breach =
-            outcome.causes.of(CONTRACT).map_or_else(String::new, |cause| format!("\n  but:  {cause}"));
-        format!("{node}: {event}\n  does: {effects}\n  was:  {before}\n  now:  {after}{breach}")
+        format!("{node}: {event}\n  does: {effects}\n  was:  {before}\n  now:  {after}")
     }
 }

@@ -7,7 +7,6 @@ use crate::space::copies::repeats;
 use crate::space::messages::{Change, Messages};
 use crate::space::state::State;
 use crate::space::transition::Effect;
-use crate::trace::describe_event;
 
 /// The most messages that may follow from one event of a prologue.
 const LONGEST_PROLOGUE: usize = 10_000;
@@ -86,8 +85,7 @@ impl Space {
         let (outcome, mut effect) = (self.step(state, stimulus), Effect::none(state));
         self.advance(state, outcome, used, &mut effect);
         causes.add_all(&outcome.causes, || {
-            let event = describe_event(&self.behaviour.event(stimulus));
-            format!("before the initial state, in this step of {}: {event}", outcome.node)
+            format!("before the initial state, in the step {}", self.told_step(outcome))
         });
         let next = effect.on(state);
         *state = State { violated: state.violated | next.violated, ..next };

@@ -122,7 +122,7 @@ impl Space {
     }
 
     /// Whether no cut separates the sender of a message from its receiver.
-    fn passes(&self, state: &State, message: u32) -> bool {
+    pub(crate) fn passes(&self, state: &State, message: u32) -> bool {
         if state.cut == 0 {
             return true;
         }

@@ -82,8 +82,10 @@ impl Space {
     pub(crate) fn cause(&self, index: usize, actions: &[Action]) -> Option<String> {
         if self.claims()[index].about != About::Steps {
             let end = self.follow(actions)?;
-            let panic = self.evaluate(index, self.tables.nodes.get(end.nodes), &end.network).err()?;
-            return Some(format!("the property {panic}"));
+            let panic = self.evaluate(index, self.tables.nodes.get(end.nodes), &end.network).err();
+            let stuck = "faults end here and all messages are lost, but the recovery does not reach its goal in its rounds";
+            let stuck = (self.claims()[index].about == About::Recovery).then(|| stuck.into());
+            return panic.map(|panic| format!("the property {panic}")).or(stuck);
         }
         if self.settings.dead_is_dead == Some(index) {
             let end = self.follow(actions)?;

@@ -32,7 +32,11 @@ impl Trace {
                 Some(node) => writeln!(text, "{:>3}. {node}: {happening}", line.step),
                 None => writeln!(text, "{:>3}. {happening}", line.step),
             };
-            if line.actor().is_some() {
+            // The operations of a step that has panicked, or is not always the same, are unknown.
+            let is_last = index + 1 == self.lines.len();
+            let is_unknown =
+                is_last && line.effects.is_empty() && self.property == "Contract" && self.cause().is_some();
+            if line.actor().is_some() && !is_unknown {
                 let _ = writeln!(text, "       does: {}", describe_effects(&line.effects, false));
             }
             if let Some((before, after)) = line.change(&mut words) {

@@ -18,6 +18,9 @@ use crate::verify::Searched;
 use crate::walk::Walk;
 use crate::watch::Watcher;
 
+/// The clock is read only once in this many steps.
+const STEPS_PER_LOOK: usize = 64;
+
 impl Space {
     /// Takes up to this many random walks, until an invariant is violated. Use it if a complete search would take too
     /// long to find the violation. It finds the same one each time, unless a limit ends it early. The counterexample has
@@ -52,13 +55,18 @@ impl Space {
                         found[index as usize] = Some(way.to_vec());
                     }
                 }
-                false
+                progress.states += 1;
+                progress.depth = progress.depth.max(way.len());
+                if progress.states % STEPS_PER_LOOK == 1 && watcher.elapsed() >= next_look {
+                    (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
+                    next_look = progress.elapsed + LOOK;
+                    progress.memory = progress.memory.max(memory_held());
+                    cut = cut.or(watcher.limits.look(&progress));
+                }
+                cut.is_some()
             };
             let violation = walk.wander_seeing(seed, steps, &mut see).err();
             see(walk.state(), walk.actions());
-            progress.states += walk.actions().len() + 1;
-            progress.depth = progress.depth.max(walk.actions().len());
-            (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
             if let Some(violation) = violation {
                 // Several properties may have the same name. A flaw has the name of none, and is found again later.
                 let named = self.claims().iter().enumerate();
@@ -68,15 +76,12 @@ impl Space {
                     found[index] = Some(violation.actions);
                 }
                 cut = Some(Cut::Found);
-            } else if progress.elapsed >= next_look {
-                next_look = progress.elapsed + LOOK;
-                progress.memory = progress.memory.max(memory_held());
-                cut = watcher.limits.look(&progress);
             }
             if cut.is_some() {
                 break;
             }
         }
+        (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
         progress.memory = progress.memory.max(memory_held());
         // Walks prove nothing.
         Exploration { progress, cut: cut.or(Some(Cut::Sampled)), found, table_bytes: 0 }

@@ -41,6 +41,11 @@ impl Flaw {
         Self::new(SYMMETRY, format!("{difference}\n{advice}"))
     }
 
+    /// Adds a line to the cause.
+    pub(crate) fn with(self, more: &str) -> Self {
+        Self { cause: format!("{}\n{more}", self.cause), ..self }
+    }
+
     pub(crate) fn after(self, actions: Vec<Action>) -> Self {
         Self { actions, ..self }
     }
@@ -166,7 +171,7 @@ impl Space {
 
     /// Caveats for a complete search in which less has happened than the declaration suggests.
     pub(crate) fn inactivity(&self) -> impl Iterator<Item = String> {
-        let mut outcomes = self.tables.steps().chain(self.tables.crashes().map(|(_, crash)| crash));
+        let mut outcomes = self.tables.outcomes();
         let is_still = outcomes.all(|outcome| outcome.after == outcome.before);
         let never_crashes = self.settings.faults.crashes > 0 && self.tables.crashes().next().is_none();
         let still =

@@ -25,7 +25,7 @@ use althing::node::NodeId;
 ///     within: Box::new(|node: &Election| node.term().get() < 9),
 ///     goals: vec![Goal { name: "SomeoneLeads", how: How::AtLast, reached }],
 /// };
-/// let cluster = Cluster::new(configs).crashes(1).environment(|node: &Election, _| node.term().get() < 1);
+/// let cluster = Cluster::<Election>::new(configs).crashes(1).environment(|node, _| node.term().get() < 1);
 /// let findings = cluster.live(liveness).into_space().verify_liveness(&Limits::default());
 /// assert!(findings.is_ok(), "{findings}");
 /// ```

@@ -1,5 +1,6 @@
 //! Goals that are not checked, or checked under other faults than the user has declared.
 
+use althing_check::cell::Tamper;
 use althing_check::liveness::LivenessReport;
 use althing_check::trace::Happening;
 use althing_check::{Faults, Goal, How, Liveness, Network};
@@ -116,6 +117,18 @@ fn no_goal_is_reached_by_a_machine_that_panics() {
     let findings = live(toys(1, rule).inputs([()]).live(goal(all_arrive)));
     assert_eq!(missed(&findings, "Contract", "no inputs").lines.len(), 1);
     assert_eq!(findings.goals[0].status, Status::Unknown);
+}
+
+/// Such a host breaks the contract on purpose, and the runs are still what would happen.
+#[test]
+fn a_goal_can_be_reached_on_a_host_that_loses_its_disk() {
+    let rule: Rule = |toy, event, out| {
+        event.iter().for_each(|_| toy.disk.record(1, out));
+        CLIMBS(toy, event, out);
+    };
+    let forgetful = Tamper { reads: |_| Disk(0), ..Tamper::default() };
+    let findings = live(toys(1, rule).crashes(1).tamper(forgetful).live(goal(all_arrive)));
+    assert!(findings.is_ok() && notes(&findings, "a step violates Contract"), "{findings}");
 }
 
 #[test]

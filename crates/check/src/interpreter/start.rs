@@ -19,6 +19,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             let (cell, ops) = catch(start).map_err(|panic| format!("the first start of {node} {panic}"))?;
             let mut causes = Causes::default();
             let unsteady = self.repeated(&start).err().map(|cause| format!("the start {cause}"));
+            causes.has_no_outcome = unsteady.is_some();
             if let Some(cause) = unsteady.or_else(|| self.broken_contract(&cell, &ops)) {
                 causes.add(CONTRACT, Some(cause));
             }

@@ -158,6 +158,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let deed = Deed { before, stimulus, after: before, performed: Vec::new(), seen: None, crashed: None };
         let mut causes = Causes::default();
         causes.add(CONTRACT, Some(cause));
+        causes.has_no_outcome = true;
         // Its operations are unknown, so it can't be interrupted.
         Outcome { crashes: OnceLock::from(Box::default()), ..self.store(deed, &[], causes, 0) }
     }

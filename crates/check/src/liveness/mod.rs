@@ -35,7 +35,7 @@ use crate::goal::How;
 use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
 use crate::panics::catch;
 use crate::space::Space;
-use crate::space::behaviour::Outcome;
+use crate::space::behaviour::Causes;
 use crate::space::commutes::Tester;
 use crate::space::state::{Nodes, State};
 use crate::watch::Watcher;
@@ -49,7 +49,7 @@ type Miss = (Lasso<Happens>, Option<String>);
 impl Space {
     /// Explores every reachable state, lets faults end in each of them, and reports which goals of
     /// [`Cluster::live`](crate::Cluster::live) every fair run reaches from there. Without goals, the
-    /// report is empty and not ok. It checks no invariant but `Contract`.
+    /// report is empty and not ok. It checks no invariants, but fails if a step panics or is not deterministic.
     ///
     /// It uses a single thread, whatever the limits say. Once faults have ended, timers expire even if
     /// the environment forbids it. So a run that misses a goal may only be possible in a cluster with a
@@ -89,7 +89,13 @@ impl Space {
     }
 
     fn liveness_caveats(&self, cut: Option<Cut>) -> impl Iterator<Item = String> {
+        let beginning = self.tables.beginning.get().into_iter().flatten().map(|beginning| &beginning.causes);
+        let mut causes = self.tables.outcomes().map(|outcome| &outcome.causes).chain(beginning);
         let caveats = [
+            (
+                cut != Some(Cut::Found) && causes.any(|causes| causes.of(CONTRACT).is_some()),
+                "a step violates Contract; verify() shows how",
+            ),
             (
                 (0..self.claims().len()).any(|index| !self.asks(index)),
                 "the invariants and witnesses were not checked; verify() does that",
@@ -186,25 +192,33 @@ impl Space {
         ends
     }
 
-    /// Whether a step has violated `Contract`. The search has then gone on as if it had done nothing.
+    /// Whether a step has panicked or is not deterministic. The search has then gone on as if it had done nothing.
     fn breach(&self, watcher: &Watcher) -> Result<(), Flaw> {
-        let mut outcomes = self.tables.steps().chain(self.tables.crashes().map(|(_, crash)| crash));
-        let step = outcomes.find(|outcome| outcome.causes.of(CONTRACT).is_some());
-        let violates = |state: &State| !self.is_true(CONTRACT, state);
-        if step.is_none() && !violates(&self.initial()) {
-            return Ok(());
-        }
-        let name = self.claims()[CONTRACT].name;
-        let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
-        let way = self.towards(&violates, &Limits { time, ..watcher.limits.clone() }).found.pop().flatten();
-        let run = way.and_then(|way| self.concrete(&way));
-        let flaw = run
-            .and_then(|(actions, _)| Some(Flaw::new(name, self.cause(CONTRACT, &actions)?).after(actions)));
-        // The environment may allow no run to this step.
-        let told = |step: &Outcome| {
-            format!("{}\n{}", step.causes.of(CONTRACT).unwrap_or_default(), self.told_step(step))
+        let flaw = |causes: &Causes| {
+            Flaw::new(self.claims()[CONTRACT].name, causes.of(CONTRACT).unwrap_or_default().into())
         };
-        Err(flaw.unwrap_or_else(|| Flaw::new(name, step.map(told).unwrap_or_default())))
+        if let Some(beginning) = self.beginning().iter().find(|it| it.causes.has_no_outcome) {
+            return Err(flaw(&beginning.causes));
+        }
+        let Some(step) = self.tables.outcomes().find(|outcome| outcome.causes.has_no_outcome) else {
+            return Ok(());
+        };
+        let failing = |state: &State| {
+            let mut actions = Vec::new();
+            self.enabled(state, &mut actions);
+            let mut steps =
+                actions.into_iter().filter_map(|action| Some((action, self.outcome(state, action)?)));
+            steps.find(|(_, outcome)| outcome.causes.has_no_outcome)
+        };
+        let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
+        let mut search =
+            self.towards(&|state| failing(state).is_some(), &Limits { time, ..watcher.limits.clone() });
+        let run = search.found.pop().flatten().and_then(|way| self.concrete(&way));
+        Err(match run.and_then(|(actions, end)| Some((actions, failing(&end)?))) {
+            Some((actions, (last, step))) => flaw(&step.causes).after([actions, vec![last]].concat()),
+            // The environment allows no run to this step.
+            None => flaw(&step.causes).with(&self.told_step(step)),
+        })
     }
 
     fn calm_graph(&self, ends: &[End], watcher: &Watcher) -> Result<Runs<Calm, Happens>, Cut> {

@@ -156,6 +156,8 @@ impl Outcome {
 pub(crate) struct Causes {
     /// Bit `i`: property `i` is violated.
     pub(crate) violated: u64,
+    /// Whether a step has panicked or is not deterministic, so that nobody knows what follows it.
+    pub(crate) has_no_outcome: bool,
     /// The index of a property, and the cause if there is more to say than that it is false.
     texts: Box<[(usize, String)]>,
 }
@@ -178,6 +180,7 @@ impl Causes {
 
     /// Adds the violations of a step that no trace shows, and says when it happened.
     pub(crate) fn add_all(&mut self, others: &Self, when: impl Fn() -> String) {
+        self.has_no_outcome |= others.has_no_outcome;
         for property in numbers(0, others.violated).map(|bit| bit as usize) {
             let cause = others.of(property).unwrap_or("the property is false");
             self.add(

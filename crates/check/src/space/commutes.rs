@@ -100,7 +100,8 @@ impl<'a> Tester<'a> {
         let renamings = u64::from(self.space.renamings()) - 1;
         let mut stride = (count as u64 * renamings).div_ceil(self.limit).max(1);
         // With a common factor, some renamings would never be tried.
-        while (2..=renamings).any(|factor| renamings % factor == 0 && stride % factor == 0) {
+        while (2..=renamings).any(|factor| renamings.is_multiple_of(factor) && stride.is_multiple_of(factor))
+        {
             stride += 1;
         }
         let (mut next, mut is_over) = (0, false);

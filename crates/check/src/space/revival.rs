@@ -16,7 +16,7 @@ impl Space {
     /// never allow these steps in a row, so the result is only a caveat.
     pub(crate) fn revival(&self) -> Option<String> {
         self.settings.dead_is_dead?;
-        let outcomes = self.tables.steps().chain(self.tables.crashes().map(|(_, crash)| crash));
+        let outcomes = self.tables.outcomes();
         let mut edges: Vec<_> = outcomes.map(|it| (it.before, it.after)).filter(|(a, b)| a != b).collect();
         edges.extend(self.tables.cells.iter().filter_map(|(cell, of)| Some((cell, *of.ticked.get()?))));
         edges.sort_unstable();

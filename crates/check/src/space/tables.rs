@@ -115,6 +115,11 @@ impl Tables {
         crashes.filter_map(OnceLock::get).flat_map(|outcomes| outcomes.iter().enumerate())
     }
 
+    /// The outcomes of all steps and crashes so far.
+    pub(crate) fn outcomes(&self) -> impl Iterator<Item = &Outcome> {
+        self.steps().chain(self.crashes().map(|(_, crash)| crash))
+    }
+
     /// Stores an outcome and returns its number.
     pub(crate) fn add_outcome(&self, outcome: Outcome) -> u32 {
         self.cover(&outcome);

@@ -172,8 +172,8 @@ fn a_node_without_an_answer_asks_for_ever() {
 fn a_node_that_asks_only_once_may_wait_for_ever() {
     for (faults, network) in FAULTS {
         for goal in ["Answered", "AnsweredAtLast"] {
-            // Where losses are counted, the loss is a step.
-            let steps = if network == Network::InFlight { 2 } else { 1 };
+            // Where losses are counted, the network is cut and healed.
+            let steps = if network == Network::InFlight { 3 } else { 1 };
             assert_eq!(missed(Kind::AsksOnce, goal, faults, network), (steps, None));
         }
     }

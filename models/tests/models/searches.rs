@@ -25,7 +25,10 @@ const SMALL: [(&str, &[&str]); 8] = [
         "raft",
         &["one-server", "one-server-behind", "reads-crash", "pre-vote", "counted-faults", "five-servers"],
     ),
-    ("raft-membership", &["one-to-two", "away-and-back", "replace-one", "replace-all", "add-learner"]),
+    (
+        "raft-membership",
+        &["two-to-three-crash", "away-and-back", "replace-one", "replace-all", "add-learner"],
+    ),
     ("replicated", &["one-replica", "two-replicas"]),
     ("contract-net", &["three-contractors", "room-for-two", "chain"]),
     ("contract-net-timed", &["exact-clocks"]),

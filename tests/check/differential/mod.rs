@@ -57,13 +57,7 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
         return Err(TestCaseError::reject("too large"));
     }
     let space = cluster(case).into_space();
-    let until = NEVER.filter(|_| case.search.is_exhaustive);
-    // A false symmetry can lead to far more states than there are.
-    let stop = Arc::new(AtomicBool::new(false));
-    let flag = stop.clone();
-    let watch = move |progress: &Progress| flag.store(progress.unique_states > 100_000, Ordering::Relaxed);
-    let (interrupt, threads) = (Some(stop), case.search.threads);
-    let limits = Limits { threads, until, interrupt, watch: Some(Arc::new(watch)), ..Limits::default() };
+    let limits = limits(case);
     let Explored::Complete(shortest, is_active) = explored else {
         let report = space.verify(&limits);
         prop_assert!(is_violated(&report, "Contract") || is_violated(&report, "Declaration"), "{report}");
@@ -120,12 +114,27 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
     if case.is_symmetric() && report.progress.unique_states > 10 {
         count("reduced by symmetry");
     }
-    // The monotone network leaves out crashes between two messages. That may lengthen a run, but changes no verdict.
+    needs_no_other_crashes(case, &shortest)?;
+    is_sound(&space.verify_at_random(3, 20, &limits), &shortest)
+}
+
+/// The monotone network leaves out crashes between two messages. That may lengthen a run, but changes no verdict.
+fn needs_no_other_crashes(case: &Case, shortest: &[Option<usize>; NAMES.len()]) -> TestCaseResult {
     let skips_crashes = case.faults.copies.is_none() && case.faults.crashes > 0;
     if let Some(Explored::Complete(all, _)) = skips_crashes.then(|| explore(case, true)) {
         prop_assert_eq!(all.map(|it| it.is_some()), shortest.map(|it| it.is_some()));
     }
-    is_sound(&space.verify_at_random(3, 20, &limits), &shortest)
+    Ok(())
+}
+
+fn limits(case: &Case) -> Limits {
+    let until = NEVER.filter(|_| case.search.is_exhaustive);
+    // A false symmetry can lead to far more states than there are.
+    let stop = Arc::new(AtomicBool::new(false));
+    let flag = stop.clone();
+    let watch = move |progress: &Progress| flag.store(progress.unique_states > 100_000, Ordering::Relaxed);
+    let (interrupt, threads) = (Some(stop), case.search.threads);
+    Limits { threads, until, interrupt, watch: Some(Arc::new(watch)), ..Limits::default() }
 }
 
 /// Nothing is said to hold, and whatever is found exists.

@@ -75,7 +75,7 @@ fn a_trace_without_a_next_step_misses_its_goal() {
     let replay = run(&["replay", path]);
     assert_eq!(replay.status.code(), Some(1));
     let shown = text(&replay.stdout);
-    assert!(shown.ends_with("2 steps conform; TimersRun, Recoverability violated after step 1\n"), "{shown}");
+    assert!(shown.ends_with("2 steps conform; Recoverability violated after step 0\n"), "{shown}");
 }
 
 #[test]

@@ -11,7 +11,6 @@
 
 use std::collections::VecDeque;
 use std::mem::take;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
@@ -33,9 +32,7 @@ const DELIVERIES: usize = 10_000;
 pub(super) fn properties<R: Rules>(cluster: Cluster<Server<R>, Chronicle>) -> Cluster<Server<R>, Chronicle> {
     cluster
         .always("TransferSucceeds", |view| {
-            let succeeds =
-                |leader| catch_unwind(AssertUnwindSafe(|| succeeds(view, leader))).unwrap_or(false);
-            undisturbed_transfer(view).is_none_or(succeeds)
+            undisturbed_transfer(view).is_none_or(|leader| succeeds(view, leader))
         })
         .sometimes("a transfer is undisturbed", |view| undisturbed_transfer(view).is_some())
 }

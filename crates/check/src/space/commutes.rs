@@ -9,7 +9,7 @@
 
 use althing::node::NodeId;
 
-use crate::claim::CONTRACT;
+use crate::claim::{About, CONTRACT};
 use crate::panics::catch;
 use crate::space::Space;
 use crate::space::behaviour::{Offers, Outcome};
@@ -237,7 +237,13 @@ impl Space {
     }
 
     fn names_nodes(&self, property: usize, nodes: &Nodes, r: u16) -> String {
-        self.judges_differently(self.claims()[property].name, nodes, r)
+        let claim = self.claims()[property];
+        let mut text = self.judges_differently(claim.name, nodes, r);
+        if claim.about == About::Recovery {
+            text += "\nThe schedule of a recovery goes by the numbers of the nodes, so the protocol may be at fault. \
+                     Check without symmetric() to see the run.";
+        }
+        text
     }
 
     pub(crate) fn judges_differently(&self, name: &str, nodes: &Nodes, r: u16) -> String {

@@ -333,7 +333,8 @@ fn after_a_time_limit_there_are_partial_results_and_exit_3() {
 /// With `--force`, a check that would be refused starts, and stops soon after the memory limit.
 #[test]
 fn after_a_memory_limit_the_exit_code_is_3() {
-    const LIMIT: u64 = 30_000_000;
+    // Without optimisation, the program takes about 26 MB before it has any states.
+    const LIMIT: u64 = 40_000_000;
     let limit = LIMIT.to_string();
     let args = ["check", "raft-election", "--bounds", "four-terms", "--memory-limit", &limit, "--json"];
     for engine in ["althing", "stateright"] {

@@ -1,7 +1,10 @@
 //! More bounds for a model whose `Bounds` is released. A new field would break the programs that construct it, so new keys
-//! go into a second, private struct.
+//! go into a second, private struct. New mutants may need a private type too.
+
+use std::mem::take;
 
 use althing::Machine;
+use althing_check::Model;
 use althing_check::bounds::{Key, NamedBounds};
 use althing_check::model::Mutation;
 
@@ -75,4 +78,13 @@ pub(crate) fn mutants<B: Copy, X: Copy + Default, R: Copy, M: Machine>(
         at_random,
     })
     .collect()
+}
+
+/// Adds the mutants that `declare` gives to the model. [`Model::mutants`] alone would replace the earlier ones.
+pub(crate) fn add_mutants(mut model: Model, declare: impl FnOnce(Model) -> Model) -> Model {
+    let (mutants, liveness_mutants) = (take(&mut model.mutants), take(&mut model.liveness_mutants));
+    let mut model = declare(model);
+    model.mutants.splice(..0, mutants);
+    model.liveness_mutants.splice(..0, liveness_mutants);
+    model
 }

@@ -6,7 +6,6 @@
 //! until faults have ended.
 
 use std::num::NonZeroU32;
-use std::sync::LazyLock;
 
 use althing::contract_net::contractor::{self, Contractor};
 use althing::contract_net::ledger::{Agent, Ledger, Phase, UnallocatedReason};
@@ -14,69 +13,38 @@ use althing::contract_net::participant::{self, Input};
 use althing::contract_net::{AgentId, Round, Rules, TaskId, manager};
 use althing::machine::Event;
 
-use althing_check::bounds::{BoundsError, Key, NamedBounds, Number};
+use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::Tamper;
 use althing_check::model::Mutation;
-use althing_check::{Cluster, Goal, How, Liveness, Space};
+use althing_check::{Cluster, Goal, How, Liveness, Space, bounds};
 
 use super::hosted::{Answer, Hosted, Timer};
 use super::mutants::Broken;
 use super::{Bids, Bounds, MANAGER, MAX_ROUNDS, configs, is_dead, node, setting, terms};
+use crate::extended::{Extended, extends};
 
-/// [`Bounds`] and the one bound that liveness adds. `Bounds` is public and exhaustive, so it cannot gain a field.
-#[derive(Clone, Copy, Default)]
-pub(super) struct LiveBounds {
-    /// What can happen before faults end.
-    pub(super) faults: Bounds,
-    pub(super) live_rounds: u8,
-}
-
-const LIVE_ROUNDS: Key = Key::new(
-    "for liveness only: all rounds of a task, of which faults use up the first `rounds`; 0: no goals",
-    0,
-    MAX_ROUNDS,
-    0,
-)
-.named("live_rounds");
-
-impl NamedBounds for LiveBounds {
-    fn keys() -> &'static [Key] {
-        static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| [Bounds::KEYS, &[LIVE_ROUNDS]].concat());
-        &KEYS
-    }
-
-    fn numbers(&self) -> Vec<u64> {
-        self.faults.numbers().into_iter().chain([self.live_rounds.into()]).collect()
-    }
-
-    fn set(&mut self, name: &str, value: u64) {
-        if name == LIVE_ROUNDS.name {
-            self.live_rounds = Number::of(value);
-        } else {
-            self.faults.set(name, value);
-        }
-    }
-
-    /// Without goals, this is a text that [`Bounds`] can parse.
-    fn text(&self) -> String {
-        match self.live_rounds {
-            0 => self.faults.text(),
-            rounds => format!("{},{}={rounds}", self.faults.text(), LIVE_ROUNDS.name),
-        }
+bounds! {
+    /// The bound that liveness adds.
+    pub(super) struct More {
+        live_rounds: u8 = Key::new("for liveness only: all rounds of a task, of which faults use up the first `rounds`; 0: no goals", 0, MAX_ROUNDS, 0),
     }
 }
+extends!(More, Bounds);
+
+/// What can happen before faults end, and how many rounds a task has in all.
+pub(super) type LiveBounds = Extended<Bounds, More>;
 
 /// Runs are followed up to this claim. The published rules never need as many.
 const MAX_CLAIMS: u8 = 20;
 
 /// The bounds within which a run after the end of the faults can be replayed.
 pub(super) fn endless(bounds: LiveBounds) -> LiveBounds {
-    let LiveBounds { faults, live_rounds } = bounds;
+    let Extended(faults, more @ More { live_rounds }) = bounds;
     if live_rounds == 0 {
         return bounds;
     }
     let faults = Bounds { rounds: live_rounds, other_rounds: 0, claims: MAX_CLAIMS.into(), ..faults };
-    LiveBounds { faults: Bounds { lapses: true, expiries: true, lost_leases: true, ..faults }, live_rounds }
+    Extended(Bounds { lapses: true, expiries: true, lost_leases: true, ..faults }, more)
 }
 
 /// The states of a cluster with goals.
@@ -85,7 +53,7 @@ pub(super) fn space<R: Rules>(
     rules: R,
     tamper: Tamper<Hosted<R>>,
 ) -> Result<Space, BoundsError> {
-    let LiveBounds { faults, live_rounds } = bounds;
+    let Extended(faults, More { live_rounds }) = bounds;
     let rounds = NonZeroU32::new((*live_rounds).into()).filter(|_| faults.rounds <= *live_rounds);
     let rounds = rounds.ok_or(BoundsError::Contradiction("rounds must be at most live_rounds"))?;
     let mut begin = super::begin(faults);
@@ -217,7 +185,7 @@ fn are_idle<R: Rules>(nodes: &[&Hosted<R>]) -> bool {
 }
 
 const fn live(faults: Bounds) -> LiveBounds {
-    LiveBounds { faults, live_rounds: MAX_ROUNDS as u8 }
+    Extended(faults, More { live_rounds: MAX_ROUNDS as u8 })
 }
 
 const ONE: Bounds = Bounds { contractors: 1, rounds: 1, ..Bounds::DEFAULT };

@@ -11,28 +11,25 @@ use althing_check::{Cluster, Model};
 use super::liveness::{self, LiveBounds};
 use super::mutants::MUTANTS;
 use super::{Bounds, cluster, walks};
+use crate::extended::add_mutants;
 
 /// The model `contract-net`.
 pub fn model() -> Model {
     let about = "the contract net, without clocks: bids, awards, leases and reports";
-    let model = Model::new("contract-net", about, |bounds: &LiveBounds| match bounds.live_rounds {
-        0 => cluster(&bounds.faults, Published, Tamper::default()).map(Cluster::into_space),
+    let model = Model::new("contract-net", about, |bounds: &LiveBounds| match bounds.1.live_rounds {
+        0 => cluster(&bounds.0, Published, Tamper::default()).map(Cluster::into_space),
         _ => liveness::space(bounds, Published, Tamper::default()),
     })
     .live(liveness::PROFILES)
     .endless(liveness::endless)
     .profiles(QUICK, FULL)
     .walks(walks::draw)
-    .mutants(liveness::space, &[], liveness::MUTANTS);
-    // The two kinds of mutants run different machines, and each call of `mutants` replaces both lists.
-    let liveness_mutants = model.liveness_mutants.clone();
-    let mut model = model.mutants(
+    .mutants(
         |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
         &MUTANTS,
         &[],
     );
-    model.liveness_mutants = liveness_mutants;
-    model
+    add_mutants(model, |model| model.mutants(liveness::space, &[], liveness::MUTANTS))
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -10,7 +10,6 @@
 //! expires at that moment, unless the leader has restarted it.
 
 use std::collections::VecDeque;
-use std::mem::take;
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
@@ -24,6 +23,7 @@ use althing_check::property::View;
 use althing_check::{Cluster, Model};
 
 use super::{Bounds, Content, Server, cluster, liveness};
+use crate::extended::add_mutants;
 
 /// More deliveries than a sound cluster needs between two timers.
 const DELIVERIES: usize = 10_000;
@@ -142,14 +142,9 @@ const MUTANTS: &[Mutation<Bounds, Broken, Server<Broken>>] = &[
 ];
 
 /// Adds the mutants that the property must catch to those that the model has.
-pub(super) fn with_mutants(mut model: Model) -> Model {
+pub(super) fn with_mutants(model: Model) -> Model {
     let space = |bounds: &Bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space);
-    // `Model::mutants` replaces both lists.
-    let (earlier, of_liveness) = (take(&mut model.mutants), take(&mut model.liveness_mutants));
-    model = model.mutants(space, MUTANTS, &[]);
-    model.mutants.splice(..0, earlier);
-    model.liveness_mutants = of_liveness;
-    model
+    add_mutants(model, |model| model.mutants(space, MUTANTS, &[]))
 }
 
 /// The published rules with a rule of transfers broken. [`super::mutants::Broken`] is public and exhaustive, so it

@@ -94,6 +94,19 @@ fn a_write_behind_that_survives_a_crash_is_seen() {
 }
 
 #[test]
+fn a_property_that_cannot_judge_surviving_writes_is_pointed_out() {
+    let rule: Rule = |toy, event, out| {
+        toy.x = event.is_some().into();
+        event.into_iter().for_each(|_| toy.disk.record_behind(1, out));
+    };
+    let cluster = toys(1, rule).first([(n(0), ())]).crashes(1);
+    let findings = verify(
+        cluster.each_step("Forgets", |step| matches!(step.cause, Cause::Event(_)) || step.after.x == 0),
+    );
+    assert!(findings.is_ok() && notes(&findings, "Forgets was not applied to writes behind"), "{findings}");
+}
+
+#[test]
 fn a_broken_contract_has_a_cause() {
     let cases: [(Rule, &[&str]); 4] = [
         (

@@ -1,4 +1,4 @@
-//! Shows two things to properties and histories that are no events and no restarts: the first start, and the writes
+//! Shows properties and histories two things that are neither events nor restarts: the first start, and the writes
 //! behind that survive a crash between two steps.
 //!
 //! A [`Step`] has no cause for them, so both look like restarts. That would mislead code that counts restarts, or expects
@@ -79,10 +79,18 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn judge_survival(&self, deed: &Deed<M>, causes: &mut Causes) {
         let Some([survival, idle]) = self.survival(deed) else { return };
         for (index, property) in self.cluster.properties.iter().enumerate() {
-            if let Condition::Step(holds) = &property.condition
-                && catch(|| holds(&idle)) == Ok(true)
-            {
-                causes.judge(index, catch(|| holds(&survival)));
+            let Condition::Step(holds) = &property.condition else { continue };
+            let verdict = catch(|| holds(&survival));
+            if verdict == Ok(true) {
+                continue;
+            }
+            if catch(|| holds(&idle)) == Ok(true) {
+                causes.judge(index, verdict);
+            } else {
+                self.note(&format!(
+                    "{} was not applied to writes behind that survive a crash: it expects a full restart",
+                    property.name
+                ));
             }
         }
     }

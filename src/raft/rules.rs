@@ -169,9 +169,9 @@ pub trait Rules: election::Rules {
         matched == last
     }
 
-    /// Thesis 3.10: once the target is `told` to stand for election, it will depose the leader. So the transfer
-    /// is no longer cancelled or redirected, unless the target is unreachable. After one more entry or with a
-    /// rival, the target could lose that election, and nobody would lead until a timer expires.
+    /// Thesis 3.10: once the target has been `told` to stand for election, it will depose the leader. So the transfer
+    /// can no longer be cancelled or redirected, unless the target is unreachable. A new entry or a second candidate
+    /// could make the target lose that election, which would leave no leader until the next election timeout.
     fn may_withdraw_transfer(&self, told: bool, reachable: bool) -> bool {
         !told || !reachable
     }

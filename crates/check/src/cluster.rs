@@ -46,7 +46,7 @@ pub use crate::settings::Network;
 /// A step's transition is one bit of a word.
 const MAX_TRANSITIONS: usize = u64::BITS as usize;
 
-/// The default of [`Cluster::symmetry_tests`]. So many take some seconds.
+/// The default of [`Cluster::symmetry_tests`]. A million tests take a few seconds.
 const SYMMETRY_TESTS: u64 = 1_000_000;
 
 /// A cluster to check: nodes that all run the same machine, what may happen to them, and what must
@@ -446,9 +446,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         Self { renamer: Some(Renamer::new()), ..self }
     }
 
-    /// The most tests of [symmetry](Self::symmetric) for each of steps, environment, history and properties. There is a
-    /// test for each renaming, so five nodes need 119 for each distinct step. Beyond the limit, an even sample is tested,
-    /// and a caveat says so. The default is a million; `u64::MAX` tests everything.
+    /// Limits the tests of [symmetry](Self::symmetric). The limit applies separately to steps, the environment, the history
+    /// and the properties. Each item needs one test per renaming, which is 119 with five nodes. Above the limit, the check
+    /// tests an evenly spaced sample and adds a caveat. The default is a million; `u64::MAX` tests everything.
     #[must_use]
     pub fn symmetry_tests(self, limit: u64) -> Self {
         Self { symmetry_tests: limit, ..self }

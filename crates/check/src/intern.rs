@@ -118,7 +118,7 @@ impl<T: Default, const BLOCKS: usize> Places<T, BLOCKS> {
         &self.blocks[block as usize].get_or_init(places)[number + 1 - (1 << block)]
     }
 
-    /// Every element that was used, and some others, each with its number.
+    /// The allocated elements with their indices. Unused ones have the default value.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &T)> {
         let blocks = self.blocks.iter().enumerate();
         blocks.flat_map(|(block, places)| ((1 << block) - 1..).zip(places.get().into_iter().flatten()))
@@ -140,7 +140,7 @@ impl<T: Default> Boxes<T> {
         self.0.at(number as usize).get_or_init(Box::default)
     }
 
-    /// The elements that were used, each with its number.
+    /// The allocated elements with their indices.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &T)> {
         self.0.iter().filter_map(|(number, place)| Some((number as u32, &**place.get()?)))
     }

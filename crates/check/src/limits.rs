@@ -43,6 +43,11 @@ impl Limits {
         }
     }
 
+    /// The same limits after this much time has been used.
+    pub(crate) fn after(&self, elapsed: Duration) -> Self {
+        Self { time: self.time.map(|limit| limit.saturating_sub(elapsed)), ..self.clone() }
+    }
+
     /// Reports the progress to `watch`. Returns the limit that was reached, if any.
     pub(crate) fn look(&self, progress: &Progress) -> Option<Cut> {
         if let Some(watch) = &self.watch {

@@ -1,4 +1,4 @@
-//! Catches panics of the user's code, together with their text and place.
+//! Catches panics of the user's code, together with their message and location.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};

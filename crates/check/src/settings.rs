@@ -91,7 +91,7 @@ pub(crate) struct Settings {
     pub(crate) nodes: usize,
     pub(crate) network: Network,
     pub(crate) faults: Faults,
-    /// How many equal messages can be in flight. 1 with [`Network::Monotone`].
+    /// How many copies of one message can be in flight. Always 1 with [`Network::Monotone`].
     pub(crate) copies: u8,
     /// How many inputs the application may give.
     pub(crate) inputs: usize,

@@ -65,10 +65,9 @@ impl Space {
     /// With several threads, chance decides which of the shortest counterexamples is found. To report the same one
     /// every time, a single thread searches again from the beginning.
     fn search_alone(&self, first: &Exploration<Action>, watcher: &Watcher) -> Option<Findings> {
-        let (anew, limits) = (self.anew(), &watcher.limits);
+        let anew = self.anew();
         anew.behaviour.be_thorough();
-        let time = limits.time.map(|limit| limit.saturating_sub(first.progress.elapsed));
-        let again = search(&anew, &Limits { threads: 1, time, watch: None, ..limits.clone() });
+        let again = search(&anew, &Limits { threads: 1, watch: None, ..watcher.remaining() });
         let progress = Progress { elapsed: watcher.elapsed(), ..first.progress };
         let again = Exploration { progress, table_bytes: first.table_bytes, ..again };
         (again.cut == Some(Cut::Found)).then(|| anew.conclude(again, Searched::Shortest, watcher))
@@ -97,8 +96,7 @@ impl Space {
         self.misdeclared()?;
         let start = Instant::now();
         catch_unwind(AssertUnwindSafe(check)).map_err(|panic| {
-            let time = limits.time.map(|limit| limit.saturating_sub(start.elapsed()));
-            let watcher = self.watcher(&Limits { time, ..limits.clone() });
+            let watcher = self.watcher(&limits.after(start.elapsed()));
             self.locate_panic(&watcher.limits, &describe(&*panic)).unwrap_or_else(|| resume_unwind(panic))
         })
     }

@@ -10,13 +10,11 @@ use parking_lot::Mutex;
 use crate::limits::{Limits, Progress, memory_held};
 use crate::space::Space;
 use crate::space::behaviour::Behaviour;
+use crate::trace::shortened;
 
 /// The first line of progress comes after this time. The pauses double until they are `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_secs(2);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-
-/// How many characters of a state a hint shows.
-const SHOWN_CHARS: usize = 300;
 
 pub(crate) struct Watcher {
     /// The user's limits, with a `watch` that also serves this watcher.
@@ -28,7 +26,7 @@ pub(crate) struct Watcher {
 /// How the numbers of cells and histories have grown.
 struct Growth {
     behaviour: Arc<dyn Behaviour>,
-    /// Times, each a tenth later than the one before, with the numbers then.
+    /// The elapsed time and the counts, sampled whenever the time has grown by 10 %.
     samples: Mutex<Vec<(Duration, (usize, usize))>>,
 }
 
@@ -65,6 +63,11 @@ impl Watcher {
         self.start.elapsed()
     }
 
+    /// The limits for a further search, with the time that is left.
+    pub(crate) fn remaining(&self) -> Limits {
+        self.limits.after(self.elapsed())
+    }
+
     /// Why the search may not end.
     pub(crate) fn hint(&self) -> Option<String> {
         self.growth.hint()
@@ -79,8 +82,8 @@ impl Growth {
         }
     }
 
-    /// Names the node that got the most new states in the second half of the time. `None` if nothing has grown, or
-    /// it is too early to tell.
+    /// Names the node whose states grew most during the second half of the run so far. `None` if nothing grew, or there
+    /// are too few samples.
     fn hint(&self) -> Option<String> {
         let (old_cells, old_histories) = {
             let samples = self.samples.lock();
@@ -96,7 +99,7 @@ impl Growth {
             "If that has no end, bound it: see Cluster::environment, Cluster::budgets and Liveness::within";
         let node = nodes.max_by_key(|node| of(*node, old_cells).count())?;
         if let Some(latest) = of(node, old_cells).next_back() {
-            let (count, latest) = (of(node, 0).count(), shortened(&self.behaviour.describe(latest)));
+            let (count, latest) = (of(node, 0).count(), shortened(self.behaviour.describe(latest)));
             return Some(format!(
                 "{node} has had {count} states and keeps getting new ones, such as {latest}. {advice}"
             ));
@@ -106,13 +109,7 @@ impl Growth {
     }
 }
 
-fn shortened(text: &str) -> String {
-    text.char_indices()
-        .nth(SHOWN_CHARS)
-        .map_or_else(|| text.to_owned(), |(end, _)| format!("{} ...", &text[..end]))
-}
-
-/// Writes past the test harness, which would keep the lines until a test that never ends has ended.
+/// Writes to standard error directly. The test harness captures `eprintln!`, so a hanging test would show nothing.
 fn show(progress: &Progress, hint: Option<String>) {
     let Progress { unique_states, depth, elapsed, memory, .. } = progress;
     let memory = memory.map_or_else(String::new, |bytes| format!(", {} MB", bytes / 1_000_000));

@@ -5,7 +5,7 @@ use clap::Args;
 
 #[derive(Args, Default)]
 pub struct SymmetryArgs {
-    /// With symmetry=1, the most tests of each kind that servers are alike: a number, or `all` [default: 4000]
+    /// With symmetry=1, how many symmetry tests of each kind to run: a number, or `all` [default: 4000]
     ///
     /// A test repeats one step or verdict with renamed servers. If there are more, an even sample runs.
     #[arg(long, value_name = "N", value_parser = parse_tests, verbatim_doc_comment)]

@@ -14,11 +14,10 @@ use crate::audit::{AuditError, Recorded, Violation};
 use crate::cell::Cell;
 use crate::cluster::Cluster;
 use crate::property::{Condition, View};
+use crate::trace::shortened;
 
 /// The disk is cloned after this many writes, which takes less time than applying each of them twice.
 const MANY: usize = 1_000;
-/// How much of a value is shown, in characters.
-const SHOWN: usize = 300;
 
 pub(super) struct Judge<'a, M: Machine, H: History<M>> {
     cluster: &'a Cluster<M, H>,
@@ -233,9 +232,5 @@ fn differ<M: Machine>(event: &dyn Debug, asked: &[Op<M>], performed: &Vec<Op<M>>
 }
 
 fn shown(value: &dyn Debug) -> String {
-    let text = format!("{value:?}");
-    match text.char_indices().nth(SHOWN) {
-        Some((end, _)) => format!("{} ...", &text[..end]),
-        None => text,
-    }
+    shortened(format!("{value:?}"))
 }

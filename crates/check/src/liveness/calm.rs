@@ -72,7 +72,7 @@ impl Calm {
 /// The number of a stimulus, or [`TICK`].
 pub(super) type Happens = u32;
 
-/// No node takes a step: a tick of time passes, the node that is first is chosen, or a message reaches a node that is down.
+/// A transition in which no node takes a step: a clock tick, the choice of the first node, or a message to a node that is down.
 pub(super) const TICK: Happens = u32::MAX;
 
 impl Space {

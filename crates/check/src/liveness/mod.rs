@@ -210,9 +210,7 @@ impl Space {
                 actions.into_iter().filter_map(|action| Some((action, self.outcome(state, action)?)));
             steps.find(|(_, outcome)| outcome.causes.has_no_outcome)
         };
-        let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
-        let mut search =
-            self.towards(&|state| failing(state).is_some(), &Limits { time, ..watcher.limits.clone() });
+        let mut search = self.towards(&|state| failing(state).is_some(), &watcher.remaining());
         let run = search.found.pop().flatten().and_then(|way| self.concrete(&way));
         Err(match run.and_then(|(actions, end)| Some((actions, failing(&end)?))) {
             Some((actions, (last, step))) => flaw(&step.causes).after([actions, vec![last]].concat()),

@@ -20,12 +20,11 @@ impl Space {
     /// may have other names. `None` if a limit is reached first.
     pub(super) fn told_miss(&self, end: &End, goal: usize, watcher: &Watcher) -> Option<Trace> {
         let (name, _) = self.settings.goals[goal];
-        let time = watcher.limits.time.map(|limit| limit.saturating_sub(watcher.elapsed()));
         let wanted = self.represented_end(end.clone());
         let end_in =
             |state: &State| self.ends_in(state).find(|end| self.represented_end(end.clone()) == wanted);
         let is_there = |state: &State| end_in(state).is_some();
-        let limits = Limits { time, watch: None, ..watcher.limits.clone() };
+        let limits = Limits { watch: None, ..watcher.remaining() };
         let (mut before, mut state) = self.concrete(&self.towards(&is_there, &limits).found.pop()??)?;
         // From here on with the nodes' own names.
         let graph = self.calm_graph(&[end_in(&state)?], watcher).ok()?;

@@ -53,9 +53,9 @@ pub(crate) trait Behaviour: Send + Sync {
     /// What the observer remembers after a deed.
     fn observe(&self, history: u32, deed: u32) -> u32;
 
-    /// How many cells and how many histories have a number.
+    /// The number of interned cells, and of interned histories.
     fn counts(&self) -> (usize, usize);
-    /// The node of a cell. `None` if another thread is still numbering it.
+    /// The node that a cell belongs to. `None` while another thread is still interning the cell.
     fn owner(&self, cell: u32) -> Option<NodeId>;
     /// The number of a [copy](super::copies) of a message. Copy 0 is the message itself.
     fn copy(&self, message: u32, nth: u8) -> u32;
@@ -129,7 +129,7 @@ pub(crate) struct Outcome {
     pub(crate) is_quiet: bool,
     /// The messages that were sent, as stimuli for their receivers.
     pub(crate) sends: Messages,
-    /// A message again for each further time that it was sent.
+    /// The duplicates among the sent messages, which `sends` cannot hold because it is a set.
     pub(crate) repeats: Box<[u32]>,
     /// The invariants of single steps that it violates.
     pub(crate) causes: Causes,
@@ -156,7 +156,7 @@ impl Outcome {
 pub(crate) struct Causes {
     /// Bit `i`: property `i` is violated.
     pub(crate) violated: u64,
-    /// Whether a step has panicked or is not deterministic, so that nobody knows what follows it.
+    /// Whether a step has panicked or is not deterministic, so that its successor is unknown.
     pub(crate) has_no_outcome: bool,
     /// The index of a property, and the cause if there is more to say than that it is false.
     texts: Box<[(usize, String)]>,
@@ -183,14 +183,7 @@ impl Causes {
         self.has_no_outcome |= others.has_no_outcome;
         for property in numbers(0, others.violated).map(|bit| bit as usize) {
             let cause = others.of(property).unwrap_or("the property is false");
-            self.add(
-                property,
-                Some(format!(
-                    "{cause}
-{}",
-                    when()
-                )),
-            );
+            self.add(property, Some(format!("{cause}\n{}", when())));
         }
     }
 

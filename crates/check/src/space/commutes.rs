@@ -17,13 +17,13 @@ use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
 use crate::trace::{describe_effects, describe_event};
 
-/// How many tests lie between two looks at the limits.
+/// The limits are checked once every this many tests.
 const TESTS_PER_LOOK: u64 = 4096;
 
 /// Runs tests for all renamings, or for an even sample of them.
 pub(crate) struct Tester<'a> {
     space: &'a Space,
-    /// The most tests of each kind.
+    /// The maximum number of tests of each kind.
     limit: u64,
     /// Whether a limit of the check is reached.
     is_over: &'a dyn Fn() -> bool,
@@ -46,7 +46,7 @@ impl<'a> Tester<'a> {
     /// The first difference.
     pub(crate) fn test_space(&mut self, properties: u64) -> Result<(), String> {
         let (space, tables) = (self.space, &self.space.tables);
-        // The tests compute more, so the lists come first.
+        // The tests add to the tables, so take a snapshot of them first.
         let steps = tables.steps().filter(|step| space.is_explored(step)).map(|step| (None, step));
         let sources: Vec<_> =
             steps.chain(tables.crashes().map(|(point, crash)| (Some(point), crash))).collect();

@@ -1,6 +1,6 @@
 //! Equal messages in flight: see [`Cluster::copies`](crate::Cluster::copies).
 //!
-//! A network is a set, so each further copy of a message has a number of its own. If `n` equal messages are in flight,
+//! A network is a set, so each extra copy of a message has a number of its own. If `n` equal messages are in flight,
 //! the network has copies 0 to `n - 1`. Actions always name copy 0, and remove the last one.
 
 use std::sync::atomic::Ordering;
@@ -10,7 +10,7 @@ use crate::space::messages::{Change, Messages, numbers, split};
 use crate::space::numbering::Question;
 use crate::space::state::State;
 
-/// The messages that were sent before in the same list.
+/// The duplicates in a list of messages: every occurrence after the first.
 pub(crate) fn repeats(sends: &[u32]) -> Box<[u32]> {
     sends.iter().enumerate().filter(|(i, sent)| sends[..*i].contains(sent)).map(|(_, sent)| *sent).collect()
 }
@@ -25,7 +25,7 @@ impl Space {
         self.tables.copies.answer((message, nth), ask)
     }
 
-    /// The messages in the network, without their further copies.
+    /// The messages in the network, without their extra copies.
     pub(super) fn distinct<'a>(&'a self, state: &'a State) -> impl Iterator<Item = u32> + 'a {
         state.network.iter().filter(|message| self.copy(*message, 0) == *message)
     }
@@ -39,7 +39,7 @@ impl Space {
         (0..self.settings.copies).take_while(|nth| network.contains(self.copy(message, *nth))).count() as u8
     }
 
-    /// Adds the further copies of the messages in a word that were sent.
+    /// Adds an extra copy for each sent message that is already in flight or was sent twice. `sent` is one word of bits.
     pub(super) fn add_copies(
         &self,
         network: &Messages,

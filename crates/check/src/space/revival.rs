@@ -8,7 +8,7 @@ use crate::panics::catch;
 use crate::space::Space;
 use crate::space::messages::numbers;
 
-/// The most pairs of a cell and a message to look at.
+/// The maximum number of (cell, message) pairs to visit.
 const MAX_VISITS: usize = 20_000;
 
 impl Space {

@@ -28,7 +28,7 @@ pub(crate) use datum::Codec;
 pub use datum::Datum;
 pub use file::{Header, TraceError, VERSION, read_header, read_lines};
 pub use replay::{Nonconformance, Replay, ReplayError};
-pub(crate) use story::{describe_effects, describe_event};
+pub(crate) use story::{describe_effects, describe_event, shortened};
 
 /// An event that a node handles.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

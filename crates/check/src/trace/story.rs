@@ -196,6 +196,15 @@ pub(crate) fn describe_effects(effects: &[Effect], with_timers: bool) -> String 
     if text.is_empty() { "nothing".into() } else { text }
 }
 
+/// Truncates a long text, and marks the cut.
+pub(crate) fn shortened(text: String) -> String {
+    const MAX_CHARS: usize = 300;
+    match text.char_indices().nth(MAX_CHARS) {
+        Some((end, _)) => format!("{} ...", &text[..end]),
+        None => text,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use crate::trace::sample;

@@ -45,6 +45,14 @@ impl<T> Default for Disk<T> {
     }
 }
 
+#[cfg(feature = "replicated")]
+impl<T> Disk<T> {
+    /// The same disk, with each command converted.
+    pub(crate) fn convert<U>(self, convert: impl FnMut(T) -> U) -> Disk<U> {
+        Disk { ballot: self.ballot, log: self.log.convert(convert) }
+    }
+}
+
 impl<T: Command> Disk<T> {
     /// A disk with these contents.
     ///

@@ -136,6 +136,15 @@ impl<T> Default for Log<T> {
     }
 }
 
+#[cfg(feature = "replicated")]
+impl<T> Log<T> {
+    /// The same log, with each command converted.
+    pub(super) fn convert<U>(self, convert: impl FnMut(T) -> U) -> Log<U> {
+        let Self { snapshot, runs, commands, last } = self;
+        Log { snapshot, runs, commands: commands.into_iter().map(convert).collect(), last }
+    }
+}
+
 impl<T: Command> Log<T> {
     /// The last entry. If there are no entries after the snapshot, this is the last one that it replaced.
     pub fn last(&self) -> Position {

@@ -1,7 +1,7 @@
 //! What a replica keeps on its disk: the log, and the state that the log continues.
 
 use crate::machine::Durable;
-use crate::raft::{self, Applied, Command, Index, Log, LogWrite, Term};
+use crate::raft::{self, Applied, Batch, Command, Index, Log, LogWrite, Term};
 
 /// The disk of a replica.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -48,6 +48,35 @@ pub enum Write<D: Durable> {
         /// Whether this is the last part.
         is_last: bool,
     },
+}
+
+impl<D: Durable> Disk<D> {
+    /// Converts the disk for another version of the machine: its state, and each write in the log. The vote and the members
+    /// stay. Converting and then applying a write must give the same state as applying and then converting it, because
+    /// replicas have shortened their logs at different places.
+    pub fn convert<N: Durable>(
+        self,
+        state: impl Fn(D) -> N,
+        write: impl FnMut(D::Write) -> N::Write,
+    ) -> Disk<N> {
+        let index = self.saved.state.index();
+        // A state that was only partly received is sent again.
+        let saved = Saved { state: Applied::at(index, state(self.saved.state.into_state())), received: None };
+        Disk { raft: self.raft.convert(write), saved }
+    }
+}
+
+impl<D: Durable> Write<D> {
+    /// Whether this contains a write of the machine, or a part of its state, for which the predicate is true.
+    pub fn contains(&self, write: impl Fn(&D::Write) -> bool, part: impl Fn(&D) -> bool) -> bool {
+        match self {
+            Self::Raft(raft::Write::Log(LogWrite::Append { batch: Batch::Commands(writes), .. })) => {
+                writes.iter().any(write)
+            }
+            Self::Raft(_) => false,
+            Self::Receive { part: received, .. } => part(received),
+        }
+    }
 }
 
 impl<D: Durable> Default for Disk<D> {

@@ -21,6 +21,7 @@ const PART: usize = 256 << 10;
 #[must_use = "a checkpoint is only written by `write`"]
 pub struct Checkpoint<D, S: Storage = Folder> {
     pub(super) state: D,
+    pub(super) identity: String,
     /// The segment that continues the state, and its first group.
     pub(super) segment: u64,
     pub(super) first: u64,
@@ -44,12 +45,12 @@ impl<D: Serialize, S: Storage> Checkpoint<D, S> {
     /// # Errors
     /// What went wrong. The journal has stopped, too.
     pub fn write(self) -> Result<(), Error> {
-        let Self { state, segment, first, running } = self;
+        let Self { state, identity, segment, first, running } = self;
         let shared = &*running.0;
         shared.attempt(|| {
             let storage = &shared.storage;
             let name = files::checkpoint(segment);
-            let head = Head::new(&shared.identity, &name, first);
+            let head = Head::new(&identity, &name, first);
             let mut parts =
                 Parts { output: Output::create(storage, &head, 0)?, frame: Frame::new(), error: None };
             let encoded = postcard::serialize_with_flavor(&state, &mut parts);

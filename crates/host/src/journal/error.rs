@@ -38,6 +38,20 @@ pub enum Error {
         /// The version that this program reads and writes.
         supported: u32,
     },
+    /// The machine's data has a version for which there is no [migration](super::Migrations).
+    #[error(
+        "{file} has data of version {found}, but this program reads only version {oldest} to version {current}"
+    )]
+    DataVersion {
+        /// The file.
+        file: String,
+        /// The version of its data.
+        found: u32,
+        /// The oldest version that has a migration.
+        oldest: u32,
+        /// The version that this program writes.
+        current: u32,
+    },
     /// The file is not as it was written, and no power cut explains it.
     #[error("{file} is damaged at byte {offset}: {problem}")]
     Damaged {

@@ -58,13 +58,8 @@ impl Head {
         Ok(bytes)
     }
 
-    /// Reads the head of a file and checks that it is the expected one. Also returns where the frames begin.
-    pub(super) fn decode(
-        bytes: &[u8],
-        file: &str,
-        name: &str,
-        identity: &str,
-    ) -> Result<(Self, usize), Error> {
+    /// Reads the head of a file and checks that it has this name. Also returns where the frames begin.
+    pub(super) fn decode(bytes: &[u8], file: &str, name: &str) -> Result<(Self, usize), Error> {
         let damaged = |problem| Error::Damaged { file: file.to_string(), offset: 0, problem };
         let start = bytes.get(..HEAD).ok_or(damaged("the file is too short"))?;
         if start[..8] != MAGIC || checksum(0, &start[..16]) != u64_at(start, 16) {
@@ -84,10 +79,6 @@ impl Head {
             let (file, offset) = (file.to_string(), HEAD as u64);
             Error::Unreadable { file, offset, source }
         })?;
-        if head.identity != identity {
-            let (found, expected) = (head.identity, identity.to_string());
-            return Err(Error::Identity { file: file.to_string(), found, expected });
-        }
         if head.name != name {
             return Err(damaged("the file was renamed"));
         }

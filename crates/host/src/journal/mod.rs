@@ -62,24 +62,29 @@
 //! `00000007.checkpoint` is a state, and `00000007.journal` has the groups after it. A checkpoint begins a new segment,
 //! so that the journal can go on while the state is being written. Once the checkpoint is durable, all older files are
 //! removed. Files get their names only when they are complete. A segment of 64 MiB is continued by another one.
+//!
+//! # Versions
+//!
+//! The head of each file names the version of the machine's types. [`Migrations`] say how to read earlier ones.
 
 mod checkpoint;
 mod error;
 mod files;
 mod format;
 mod group;
+mod migration;
 mod output;
 mod recovery;
 mod shared;
 pub mod simulated;
 pub mod storage;
 
-use std::marker::PhantomData;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use althing::machine::Durable;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use checkpoint::Checkpoint;
@@ -87,6 +92,8 @@ use checkpoint::Running;
 pub use error::Error;
 use format::Place;
 pub use group::Group;
+pub use migration::Migrations;
+use migration::{IsNew, Owner};
 use output::Output;
 use shared::Shared;
 use storage::{Folder, Storage};
@@ -106,7 +113,12 @@ pub struct Journal<D: Durable, S: Storage = Folder> {
     number: u64,
     /// The size of the earlier segments that a checkpoint would replace.
     earlier_bytes: u64,
-    marker: PhantomData<fn(D)>,
+    /// The identity in the head of new files.
+    identity: String,
+    /// While the folder stays in an earlier version: the identity of the current one, and the writes that need it.
+    deferred: Option<(String, IsNew<D>)>,
+    /// Whether files of an earlier version wait for a checkpoint to replace them.
+    has_old_files: bool,
 }
 
 /// A journal that was opened.
@@ -134,8 +146,8 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned> Journal<D> {
     /// Opens the journal in this folder, or begins one.
     ///
     /// `identity` says whose journal this is, for example the names of the cluster and the node. If the folder belongs
-    /// to someone else, it is refused. Also name a version of the machine's types in it: `postcard` may not notice that a
-    /// type has changed.
+    /// to someone else, it is refused. `postcard` may not notice that a type has changed, so name a version in it, or
+    /// use [`Journal::open_migrating`].
     ///
     /// # Errors
     /// Why the journal can't be used. Nothing in it was changed then, or only what a power cut has left.
@@ -153,12 +165,46 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
     /// # Errors
     /// The same.
     pub fn open_in(storage: S, identity: &str) -> Result<Opened<D, S>, Error> {
+        let owner = Owner { name: identity, version: None, oldest: None };
+        Ok(Self::recover(storage, &owner, Migrations::new())?.0)
+    }
+
+    /// Like [`Journal::open_in`], with the identity `"{owner}, version {version}"`. Data of earlier versions is migrated.
+    ///
+    /// # Errors
+    /// The same, and [`Error::DataVersion`] if there are migrations, but none for the version in the folder.
+    pub fn open_migrating(
+        storage: S,
+        owner: &str,
+        version: u32,
+        migrations: Migrations<D>,
+    ) -> Result<Opened<D, S>, Error>
+    where
+        D: Serialize,
+    {
+        let owner = Owner { name: owner, version: Some(version), oldest: migrations.oldest() };
+        let (mut opened, is_converted) = Self::recover(storage, &owner, migrations)?;
+        if is_converted {
+            // No group may follow files that only the old types can read.
+            opened.journal.checkpoint(opened.state.clone())?.write()?;
+        }
+        Ok(opened)
+    }
+
+    /// Also returns whether the state was converted.
+    fn recover(
+        storage: S,
+        owner: &Owner<'_>,
+        migrations: Migrations<D>,
+    ) -> Result<(Opened<D, S>, bool), Error> {
         let lock = storage.lock().map_err(|source| Error::Io { file: storage.describe("lock"), source })?;
         let _lock = lock.ok_or_else(|| Error::InUse { folder: storage.describe("") })?;
-        let found = recovery::recover(&storage, identity)?;
+        let extension = migrations.extension;
+        let found = recovery::recover(&storage, owner, migrations)?;
+        let ((first, last), current) = (found.versions, owner.current());
+        let version = if found.is_converted { current } else { last };
         let shared = Arc::new(Shared {
             storage,
-            identity: identity.to_string(),
             checkpoint_bytes: AtomicU64::new(found.checkpoint_bytes),
             is_checkpointing: AtomicBool::new(false),
             has_stopped: AtomicBool::new(false),
@@ -169,13 +215,36 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
             segment: found.segment,
             number: found.number,
             earlier_bytes: found.earlier_bytes,
-            marker: PhantomData,
+            identity: owner.identity(version),
+            deferred: extension
+                .filter(|_| version < current)
+                .map(|(_, is_new)| (owner.identity(current), is_new)),
+            has_old_files: first < version,
         };
-        Ok(Opened { state: found.state, journal, dropped: found.dropped })
+        Ok((Opened { state: found.state, journal, dropped: found.dropped }, found.is_converted))
     }
 }
 
 impl<D: Durable, S: Storage> Journal<D, S> {
+    /// Whether the folder is still in the version that the current one [extends](Migrations::extend).
+    pub fn is_in_earlier_version(&self) -> bool {
+        self.deferred.is_some()
+    }
+
+    /// Moves the folder to the current version if this write needs that, and returns whether it has. With
+    /// [`Migrations::extend`], call this for each write before you commit it.
+    ///
+    /// # Errors
+    /// The same as for [`Journal::commit`].
+    pub fn prepare_for(&mut self, write: &D::Write) -> Result<bool, Error> {
+        let Some((identity, _)) = self.deferred.take_if(|(_, is_new)| is_new(write)) else {
+            return Ok(false);
+        };
+        (self.identity, self.has_old_files) = (identity, true);
+        self.begin_segment()?;
+        Ok(true)
+    }
+
     /// Appends the group and waits until it is durable. Then the group is empty, ready for the next writes.
     ///
     /// # Errors
@@ -197,11 +266,12 @@ impl<D: Durable, S: Storage> Journal<D, S> {
 
     /// Whether the journal has become so long that a checkpoint is worthwhile: longer than the latest checkpoint, and
     /// than 64 MiB. If you always write one then, the folder needs a few times the size of the state, and a restart reads
-    /// about twice that size.
+    /// about twice that size. One is also due while there are files of an earlier version.
     pub fn is_checkpoint_due(&self) -> bool {
         let bytes = self.earlier_bytes + self.segment.next().offset;
         let is_running = self.shared.is_checkpointing.load(Ordering::Acquire);
-        !is_running && bytes > SEGMENT.max(self.shared.checkpoint_bytes.load(Ordering::Acquire))
+        let is_long = bytes > SEGMENT.max(self.shared.checkpoint_bytes.load(Ordering::Acquire));
+        !is_running && (is_long || self.has_old_files)
     }
 
     /// Begins a checkpoint. `state` must be the result of all groups so far. Later groups go to a new segment, so you
@@ -217,15 +287,15 @@ impl<D: Durable, S: Storage> Journal<D, S> {
         let running = Running(Arc::clone(&self.shared));
         let first = self.segment.next().number;
         self.begin_segment()?;
-        self.earlier_bytes = 0;
-        Ok(Checkpoint { state, segment: self.number, first, running })
+        (self.earlier_bytes, self.has_old_files) = (0, false);
+        Ok(Checkpoint { state, identity: self.identity.clone(), segment: self.number, first, running })
     }
 
     /// Later groups go to a new segment.
     fn begin_segment(&mut self) -> Result<(), Error> {
         let (shared, number, Place { number: first, offset, .. }) =
             (&self.shared, self.number + 1, self.segment.next());
-        let create = || recovery::new_segment(&shared.storage, &shared.identity, number, first);
+        let create = || recovery::new_segment(&shared.storage, &self.identity, number, first);
         self.segment = shared.attempt(create)?;
         self.number = number;
         self.earlier_bytes += offset;

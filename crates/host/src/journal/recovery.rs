@@ -7,6 +7,7 @@ use crate::journal::Dropped;
 use crate::journal::error::Error;
 use crate::journal::files::{self, Files};
 use crate::journal::format::{Found, Frames, Head, Place, Tail};
+use crate::journal::migration::{self, Migrations, Owner};
 use crate::journal::output::Output;
 use crate::journal::storage::{Storage, StoredFile};
 
@@ -20,10 +21,18 @@ pub(super) struct Recovered<D, F> {
     /// The size of the checkpoint, and of the segments between it and the last one.
     pub checkpoint_bytes: u64,
     pub earlier_bytes: u64,
+    /// The versions of the first file and of the last.
+    pub versions: (u32, u32),
+    /// Whether the state was converted from other types.
+    pub is_converted: bool,
 }
 
 /// Reads the newest checkpoint and the segments after it, and removes all other files.
-pub(super) fn recover<D, S>(storage: &S, identity: &str) -> Result<Recovered<D, S::File>, Error>
+pub(super) fn recover<D, S>(
+    storage: &S,
+    owner: &Owner<'_>,
+    migrations: Migrations<D>,
+) -> Result<Recovered<D, S::File>, Error>
 where
     D: Durable<Write: DeserializeOwned> + DeserializeOwned,
     S: Storage,
@@ -33,7 +42,8 @@ where
     match (newest, files.segments.first()) {
         (None, None) => {
             clean(storage, &files)?;
-            new_segment(storage, identity, 1, 0)?;
+            let version = migrations.extension.map_or(owner.current(), |(version, _)| version);
+            new_segment(storage, &owner.identity(version), 1, 0)?;
             files.segments.insert(1);
         }
         (None, Some(first)) if *first > 1 => {
@@ -41,20 +51,28 @@ where
         }
         _ => {}
     }
-    let mut reader = Reader { storage, identity, state: D::default(), next: 0 };
-    let checkpoint_bytes = newest.map_or(Ok(0), |number| reader.checkpoint(number))?;
-
     let start = newest.unwrap_or(1);
+    let first = File::read(storage, owner, &newest.map_or(files::segment(start), files::checkpoint))?;
+    let oldest = first.version;
+    let mut reader = Reader { owner, data: migrations.reader(oldest, owner.current()), next: 0 };
+    let (checkpoint_bytes, mut file) = match newest {
+        Some(_) => (reader.checkpoint(first)?, File::read(storage, owner, &files::segment(start))?),
+        None => (0, first),
+    };
+
     let number = files.segments.last().copied().unwrap_or(start).max(start);
     let mut earlier_bytes = 0;
-    for number in start..number {
-        earlier_bytes += reader.segment(number, false)?.0.next().offset;
+    for next in start + 1..=number {
+        earlier_bytes += reader.segment(file, false)?.0.next().offset;
+        file = File::read(storage, owner, &files::segment(next))?;
     }
-    let (segment, dropped) = reader.segment(number, true)?;
+    let versions = (oldest, file.version);
+    let (segment, dropped) = reader.segment(file, true)?;
 
     clean(storage, &files)?;
     files.remove_before(storage, start)?;
-    Ok(Recovered { state: reader.state, number, segment, dropped, checkpoint_bytes, earlier_bytes })
+    let (state, is_converted) = (reader.data.replay.finish(), reader.data.converts);
+    Ok(Recovered { state, number, segment, dropped, checkpoint_bytes, earlier_bytes, versions, is_converted })
 }
 
 /// Removes unfinished files, and makes all names durable. An earlier process may have been killed before it could do
@@ -75,21 +93,48 @@ pub(super) fn new_segment<S: Storage>(
     Output::create(storage, &Head::new(identity, &name, first), first)?.publish(storage, &name)
 }
 
-struct Reader<'a, D, S> {
-    storage: &'a S,
-    identity: &'a str,
-    state: D,
+/// A file of the journal, with its content.
+struct File<F> {
+    /// What error messages call it.
+    file: String,
+    handle: F,
+    bytes: Vec<u8>,
+    head: Head,
+    /// Where its frames begin.
+    offset: usize,
+    /// The version of the machine's data.
+    version: u32,
+}
+
+impl<F: StoredFile> File<F> {
+    fn read(storage: &impl Storage<File = F>, owner: &Owner<'_>, name: &str) -> Result<Self, Error> {
+        let opened = storage.open(name).and_then(|mut handle| Ok((handle.read()?, handle)));
+        let file = storage.describe(name);
+        let (bytes, handle) = match opened {
+            Ok(opened) => opened,
+            Err(source) if source.kind() == std::io::ErrorKind::NotFound => {
+                return Err(Error::Missing { file });
+            }
+            Err(source) => return Err(Error::Io { file, source }),
+        };
+        let (head, offset) = Head::decode(&bytes, &file, name)?;
+        let version = owner.version_of(&file, &head.identity)?;
+        Ok(Self { file, handle, bytes, head, offset, version })
+    }
+}
+
+struct Reader<'a, D> {
+    owner: &'a Owner<'a>,
+    data: migration::Reader<D>,
     /// The number of the next group.
     next: u64,
 }
 
-impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Reader<'_, D, S> {
+impl<D> Reader<'_, D> {
     /// Reads a checkpoint and returns its size.
-    fn checkpoint(&mut self, number: u64) -> Result<u64, Error> {
-        let name = files::checkpoint(number);
-        let file = self.storage.describe(&name);
-        let (_, mut bytes) = self.open(&name)?;
-        let (head, offset) = Head::decode(&bytes, &file, &name, self.identity)?;
+    fn checkpoint<F>(&mut self, checkpoint: File<F>) -> Result<u64, Error> {
+        let File { file, mut bytes, head, offset, version, .. } = checkpoint;
+        self.check_version(&file, version)?;
         let mut frames = Frames { bytes: &bytes, offset, salt: head.salt, number: 0 };
         let parts: Vec<Found> = frames.by_ref().collect();
         let end = frames.offset;
@@ -107,22 +152,22 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Reader<
             length += part.content.len();
             bytes.copy_within(part.content, start);
         }
-        let read = postcard::take_from_bytes(&bytes[..length]);
-        let complete = read.and_then(|(state, rest)| match rest {
-            [] => Ok(state),
+        let complete = self.data.replay.restore(&bytes[..length]).and_then(|rest| match rest {
+            [] => Ok(()),
             _ => Err(postcard::Error::DeserializeBadEncoding),
         });
-        self.state = complete.map_err(|source| Error::Unreadable { file, offset: offset as u64, source })?;
+        complete.map_err(|source| Error::Unreadable { file, offset: offset as u64, source })?;
         self.next = head.first;
         Ok(end as u64)
     }
 
     /// Applies the groups of a segment. Only the last group of the last segment may be damaged. It is removed.
-    fn segment(&mut self, number: u64, is_last: bool) -> Result<(Output<S::File>, Option<Dropped>), Error> {
-        let name = files::segment(number);
-        let file = self.storage.describe(&name);
-        let (mut handle, bytes) = self.open(&name)?;
-        let (head, offset) = Head::decode(&bytes, &file, &name, self.identity)?;
+    fn segment<F: StoredFile>(
+        &mut self,
+        segment: File<F>,
+        is_last: bool,
+    ) -> Result<(Output<F>, Option<Dropped>), Error> {
+        let File { file, mut handle, bytes, head, offset, version } = segment;
         let damaged = |offset, problem| Error::Damaged { file: file.clone(), offset: offset as u64, problem };
         if head.first != self.next {
             return Err(damaged(0, "groups are missing between this segment and what comes before it"));
@@ -130,6 +175,8 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Reader<
         let mut frames = Frames { bytes: &bytes, offset, salt: head.salt, number: self.next };
         let mut last = None;
         for group in frames.by_ref() {
+            // An interrupted conversion leaves an empty segment of a later version, so only groups are checked.
+            self.check_version(&file, version)?;
             self.apply(&file, &bytes, &group)?;
             last = Some(group);
         }
@@ -160,23 +207,13 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Reader<
         };
         let mut rest = &bytes[group.content.clone()];
         for _ in 0..group.writes {
-            let (write, after) = postcard::take_from_bytes(rest).map_err(unreadable)?;
-            self.state.apply(&write);
-            rest = after;
+            rest = self.data.replay.apply(rest).map_err(unreadable)?;
         }
         if rest.is_empty() { Ok(()) } else { Err(unreadable(postcard::Error::DeserializeBadEncoding)) }
     }
 
-    fn open(&self, name: &str) -> Result<(S::File, Vec<u8>), Error> {
-        let opened = self.storage.open(name).and_then(|mut file| {
-            let bytes = file.read()?;
-            Ok((file, bytes))
-        });
-        let file = self.storage.describe(name);
-        opened.map_err(|source| match source.kind() {
-            std::io::ErrorKind::NotFound => Error::Missing { file },
-            _ => Error::Io { file, source },
-        })
+    fn check_version(&self, file: &str, version: u32) -> Result<(), Error> {
+        if self.data.versions.contains(&version) { Ok(()) } else { Err(self.owner.refuse(file, version)) }
     }
 }
 

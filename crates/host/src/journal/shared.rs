@@ -6,7 +6,6 @@ use crate::journal::storage::Storage;
 /// What a journal and its checkpoint share.
 pub(super) struct Shared<S: Storage> {
     pub storage: S,
-    pub identity: String,
     /// The size of the latest checkpoint.
     pub checkpoint_bytes: AtomicU64,
     pub is_checkpointing: AtomicBool,

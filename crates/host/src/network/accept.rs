@@ -126,9 +126,8 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
         }
         peer.is_back.notify_one();
         let (shared, batches) = (self.shared.clone(), self.batches.clone());
-        let is_newer = versions.newest > shared.versions.newest;
         let connection = self.connections.spawn(async move {
-            match receive(stream, (from, is_newer), &shared, batches).await {
+            match receive(stream, (from, versions.newest), &shared, batches).await {
                 Ok(()) => {}
                 Err(error @ (Broken::Io(_) | Broken::Silent)) => {
                     tracing::info!(node = %shared.id, peer = %from, "lost the connection from a peer: {error}");
@@ -163,7 +162,7 @@ async fn welcome(
             (Box::new(stream), Some(certificate))
         }
     };
-    let host = Host { versions: shared.versions, cluster: &shared.cluster, id: shared.id, certificate };
+    let host = Host { versions: shared.versions(), cluster: &shared.cluster, id: shared.id, certificate };
     let hello = host.welcome(&mut stream, |node| shared.peer(node).is_some()).await?;
     Ok((stream, hello))
 }

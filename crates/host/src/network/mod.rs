@@ -54,7 +54,7 @@
 //!
 //! - **A new field at the end** of a message, or of a request or an answer of your machine, with `#[serde(default)]`. Older
 //!   nodes ignore it, and newer ones use the default if it is missing.
-//! - **A new variant at the end** of an `enum`. But use it only in the version after that, because older nodes can't read it.
+//! - **A new variant at the end** of an `enum`. But use it only when no older node is left, because those can't read it.
 //!
 //! # Handshake
 //!
@@ -82,7 +82,7 @@ use std::io;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -171,7 +171,9 @@ type Sender = Pin<Box<dyn Future<Output = ()> + Send>>;
 struct Shared {
     cluster: String,
     id: NodeId,
-    versions: Versions,
+    version: u16,
+    /// Whether peers of the previous version are refused.
+    refuses_older: AtomicBool,
     /// Only with certificates.
     identity: Option<Arc<Identity>>,
     peers: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
@@ -183,6 +185,15 @@ struct Shared {
 }
 
 impl Shared {
+    /// The versions of the peers that may connect.
+    fn versions(&self) -> Versions {
+        if self.refuses_older.load(Ordering::Relaxed) {
+            Versions { oldest: self.version, newest: self.version }
+        } else {
+            Versions::of(self.version)
+        }
+    }
+
     fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Arc<Peer>>> {
         crate::lock(&self.peers)
     }
@@ -251,7 +262,8 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         let shared = Arc::new(Shared {
             cluster,
             id,
-            versions,
+            version,
+            refuses_older: AtomicBool::new(false),
             identity,
             peers: Mutex::default(),
             losses: losses.clone(),
@@ -311,6 +323,11 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     /// Adds a peer, or changes its address.
     pub fn connect(&self, node: NodeId, address: &str) {
         self.shared.connect(node, address, false);
+    }
+
+    /// Refuses peers of the previous version from now on. After half a second, nothing is received from them.
+    pub(crate) fn refuse_older_peers(&self) {
+        self.shared.refuses_older.store(true, Ordering::Relaxed);
     }
 
     /// Removes a peer. What is waiting is still sent. After half a second, nothing is received from it.

@@ -28,25 +28,30 @@ pub(super) enum Broken {
     Undecodable(#[from] Undecodable),
 }
 
-/// Receives messages until one side ends the connection. `is_newer` says whether the sender may know fields that this node
+/// Receives messages until one side ends the connection. A sender of a newer version may know fields that this node
 /// doesn't.
 pub(super) async fn receive<T: DeserializeOwned>(
     stream: impl AsyncRead + AsyncWrite,
-    (from, is_newer): (NodeId, bool),
+    (from, version): (NodeId, u16),
     shared: &Shared,
     batches: mpsc::Sender<Batch<T>>,
 ) -> Result<(), Broken> {
     let (from_peer, to_peer) = tokio::io::split(stream);
     tokio::select! {
         biased;
-        ended = read(from_peer, (from, is_newer), batches) => ended,
-        ended = beat(to_peer, from, shared) => ended,
+        ended = read(from_peer, (from, version > shared.version), batches) => ended,
+        ended = beat(to_peer, (from, version), shared) => ended,
     }
 }
 
-/// Shows the peer that this node is alive, even while it is too busy to read. Ends when the node is no longer a peer.
-async fn beat(mut to_peer: impl AsyncWrite + Unpin, to: NodeId, shared: &Shared) -> Result<(), Broken> {
-    while shared.peer(to).is_some() {
+/// Shows the peer that this node is alive, even while it is too busy to read. Ends when the node is no longer a peer, or
+/// its version is too old.
+async fn beat(
+    mut to_peer: impl AsyncWrite + Unpin,
+    (to, version): (NodeId, u16),
+    shared: &Shared,
+) -> Result<(), Broken> {
+    while shared.peer(to).is_some() && version >= shared.versions().oldest {
         to_peer.write_all(&[0]).await?;
         to_peer.flush().await?;
         sleep(BEAT_EVERY).await;

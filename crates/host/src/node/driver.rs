@@ -132,6 +132,7 @@ impl<M: Runnable, S: Storage> Driver<M, S> {
         orders: &mut mpsc::Receiver<Order<M>>,
     ) -> Result<(), journal::Error> {
         self.perform().await?;
+        self.save_if_due()?;
         let mut alarm = pin!(sleep_until(Instant::now()));
         while !self.may_stop() {
             let wake = [self.timers.next(), self.callers.next(), self.stop_by].into_iter().flatten().min();
@@ -287,7 +288,12 @@ impl<M: Runnable, S: Storage> Driver<M, S> {
         let mut must_wait = false;
         for op in out.drain() {
             match op {
-                Op::Write(write) => self.group.push(&write)?,
+                Op::Write(write) => {
+                    if self.journal.prepare_for(&write)? {
+                        self.network.refuse_older_peers();
+                    }
+                    self.group.push(&write)?;
+                }
                 Op::Sync => must_wait = true,
                 effect if must_wait => later.push(effect),
                 effect => self.perform_one(effect),

@@ -114,7 +114,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::journal::storage::{Folder, Storage};
-use crate::journal::{self, Journal};
+use crate::journal::{self, Journal, Migrations};
 use crate::network::{self, Network, Sockets, Tcp};
 use background::Background;
 use callers::Callers;
@@ -162,7 +162,8 @@ pub struct Config<M: Machine> {
     pub patience: Duration,
     /// Determines all random choices. Two runs of a node should not have the same.
     pub seed: u64,
-    /// The version of the machine's types. A journal of another version is refused.
+    /// The version of the machine's types. A journal of another version is refused, unless
+    /// [`Node::start_migrating`] is told how to read it.
     pub version: u32,
     /// Records what the machine sees and does, so that an audit can judge it afterwards.
     pub recorder: Option<Recorder<M>>,
@@ -228,13 +229,27 @@ impl<M: Runnable> Node<M> {
         config: Config<M>,
         machine: M::Config,
     ) -> Result<Self, Error> {
+        Self::start_migrating(open, Migrations::new(), config, machine).await
+    }
+
+    /// Like [`Node::start_in`], and also opens the data of earlier [versions](Config::version).
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn start_migrating<S: Storage>(
+        open: impl FnOnce() -> Result<S, journal::Error> + Send + 'static,
+        migrations: Migrations<M::Durable>,
+        config: Config<M>,
+        machine: M::Config,
+    ) -> Result<Self, Error> {
         let name = format!("node {}", config.network.id);
         let (started, node) = oneshot::channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(Error::Thread)?;
         let post = Post::start();
         let run = async {
-            let prepared = Self::prepare(Background::Thread, post, open, Tcp, config, machine).await;
+            let prepared =
+                Self::prepare(Background::Thread, post, open, migrations, Tcp, config, machine).await;
             let (node, run) = match prepared {
                 Ok((node, run)) => (Ok(node), Some(run)),
                 Err(error) => (Err(error), None),
@@ -263,7 +278,8 @@ impl<M: Runnable> Node<M> {
         config: Config<M>,
         machine: M::Config,
     ) -> Result<(Self, impl Future<Output = ()> + Send), Error> {
-        Self::prepare(Background::Caller, Post::start(), || Ok(storage), sockets, config, machine).await
+        let (open, migrations) = (|| Ok(storage), Migrations::new());
+        Self::prepare(Background::Caller, Post::start(), open, migrations, sockets, config, machine).await
     }
 
     /// Opens the journal and listens. The future runs the machine.
@@ -271,19 +287,23 @@ impl<M: Runnable> Node<M> {
         background: Background,
         post: Post<M>,
         open: impl FnOnce() -> Result<S, journal::Error>,
+        migrations: Migrations<M::Durable>,
         sockets: impl Sockets,
         config: Config<M>,
         machine: M::Config,
     ) -> Result<(Self, impl Future<Output = ()> + Send), Error> {
         let Config { network, timers, patience, seed, version, program, recorder, .. } = config;
-        let identity = format!("{}, {}, version {version}", network.cluster, network.id);
-        let opened = Journal::open_in(open()?, &identity)?;
+        let (owner, extends) = (format!("{}, {}", network.cluster, network.id), migrations.extends());
+        let opened = Journal::open_migrating(open()?, &owner, version, migrations)?;
         let (id, address) = (network.id, network.peers.get(&network.id).cloned());
         let about = Status { cluster: network.cluster.clone(), program, address, ..Status::default() };
         if let Some(dropped) = &opened.dropped {
             tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
         let (network, inbox) = Network::start_with(sockets, network).await?;
+        if extends && !opened.journal.is_in_earlier_version() {
+            network.refuse_older_peers();
+        }
         let (orders, received) = mpsc::channel(ORDERS);
         let (end, ended) = watch::channel(None);
         let mut random = fastrand::Rng::with_seed(seed);

@@ -3,13 +3,17 @@
 //! [`Published`] contains the real rules. They are a trait so that tests can replace one rule and show which
 //! invariant breaks. *State table* means the tables in the [module](crate::contract_net).
 
+use core::time::Duration;
+
 use crate::capabilities::Capabilities;
 use crate::clock::Drift;
 use crate::contract_net::ids::{BidId, Claim, Epoch, Money, Round, TaskId, Tenure};
 use crate::contract_net::lease::{self, LeaseTooLong};
+use crate::contract_net::message::Pricing;
 use crate::contract_net::phase::Phase;
 use crate::contract_net::promises::Promise;
 use crate::machine::Value;
+use crate::node::NodeSet;
 use crate::relabel::Relabel;
 
 #[doc(hidden)]
@@ -37,7 +41,8 @@ pub struct BidTerms {
     pub amount: Money,
 }
 
-/// The rules of a contract net: first those of the manager and its ledger, then those of a contractor.
+/// The rules of a contract net: first those of the manager and its ledger, then those of a contractor, then those
+/// that only the [task list](crate::task_market) has.
 pub trait Rules: Value + Copy {
     /// Smith 1980, 3: a task is open for bids until it is awarded. State table, Bidding: it is not awarded
     /// again while an award is in force. State table, Report Ok: it is not open while it waits for other
@@ -162,6 +167,46 @@ pub trait Rules: Value + Copy {
     /// and Cheriton 1989, 2, on delayed writes).
     fn passes_gate(&self, epoch: Epoch, latest: Epoch) -> bool {
         epoch >= latest
+    }
+
+    /// Gray and Cheriton 1989, 2: a server that recovers honours the leases that it has granted. So a lease keeps the
+    /// length that was recorded with its award, whatever this server is configured with.
+    fn lease_in_force(&self, recorded: Duration, _configured: Duration) -> Duration {
+        recorded
+    }
+
+    /// A task keeps the pricing with which it was posted. Without a price limit it is paid as bid, because a single bidder
+    /// would otherwise be paid the largest number there is.
+    fn pricing_in_force(&self, recorded: Pricing, _configured: Pricing, has_limit: bool) -> Pricing {
+        if has_limit { recorded } else { Pricing::AsBid }
+    }
+
+    /// A task that has ended stays at least for the time with which it was posted. Only a full list may drop it earlier,
+    /// because an operator has no other way to make room.
+    fn may_evict(&self, is_full: bool) -> bool {
+        is_full
+    }
+
+    /// The agent of a cancelled task works on until it hears of that. So the task keeps what it touches until the agent
+    /// confirms, or its lease ends.
+    fn cancelled_task_keeps_touches(&self) -> bool {
+        true
+    }
+
+    /// A cluster switches to a new version of its data when all members can read it.
+    fn may_upgrade(&self, ready: NodeSet, members: NodeSet) -> bool {
+        ready.intersection(members) == members
+    }
+
+    /// Version 1 doesn't record leases. So the tasks that are held at the switch get the longest lease that a member is
+    /// configured with, and at least the default, in case that the flags were changed before.
+    fn lease_at_upgrade(&self, longest: Duration) -> Duration {
+        longest.max(Duration::from_secs(600))
+    }
+
+    /// A report frees the task and what it touches. So a worker reports only when its program is dead.
+    fn may_report(&self, is_running: bool) -> bool {
+        !is_running
     }
 }
 

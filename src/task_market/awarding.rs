@@ -2,21 +2,23 @@
 
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
+use core::time::Duration;
 
 use crate::auction::problem::AssignmentProblem;
 use crate::capabilities::Capabilities;
 use crate::contract_net::award::{self, AwardRule, Choice};
 use crate::contract_net::ids::{AgentId, Claim, Epoch, Money, TaskId, Tenure};
 use crate::contract_net::ledger::{Command, Phase, Task};
-use crate::contract_net::message::Bid;
+use crate::contract_net::message::{Bid, Pricing};
 use crate::contract_net::rules::Rules;
 use crate::contract_net::window::{self, Lot};
-use crate::task_market::{Answer, Ask, Asking, Out, TaskMarket, Text, Timer, Work, Write};
+use crate::task_market::posting::NO_LIMIT;
+use crate::task_market::{Answer, Ask, Asking, Lease, Out, TaskServer, Text, Timer, Work, Write};
 
 /// How many tasks are awarded together at most.
 const LOTS: usize = 1_000;
 
-impl<R: Rules> TaskMarket<R> {
+impl<R: Rules> TaskServer<R> {
     /// An agent asks for work. If it has asked before and the answer was lost, it gets the same task again.
     pub(super) fn ask(&mut self, request: u64, ask: Ask, out: &mut Out<R>) {
         let agent = self.join(&ask, out);
@@ -27,19 +29,19 @@ impl<R: Rules> TaskMarket<R> {
             }
             if let (Some((epoch, _)), Some(claim)) = (self.holder(task), self.lease(task)) {
                 // The agent hears of it only now, so its time begins again.
-                out.arm(Timer::Lease(task, epoch, claim));
+                self.arm(Timer::Lease(task, epoch, claim), out);
                 if claim == Claim::default() {
                     self.time_attempt(task, epoch, out);
                 }
             }
-            out.output((request, self.work(task)));
+            self.hand_over(request, task, out);
             // If the agent has gained capabilities or room, its other requests may now get a task.
             return self.award_open_tasks(out);
         }
-        if !self.config.rules.has_room(held.len() as u32, ask.capacity.get()) {
+        if !self.rules().has_room(held.len() as u32, ask.capacity.get()) {
             held.iter().for_each(|task| _ = self.unheard.remove(task));
             let works = held.into_iter().filter_map(|task| self.describe_work(task)).collect();
-            return out.output((request, Answer::Busy(works)));
+            return self.answer(request, Answer::Busy(works), out);
         }
         let seconds = NonZeroU32::new(ask.seconds);
         let again = self.asking.iter_mut().find(|it| it.agent == agent && it.ask.id == ask.id);
@@ -49,7 +51,7 @@ impl<R: Rules> TaskMarket<R> {
                 let before = core::mem::replace(&mut asking.request, request);
                 asking.ask = ask;
                 if before != request {
-                    out.output((before, Answer::NoWork));
+                    self.answer(before, Answer::NoWork, out);
                 }
             }
             None => self.asking.push_back(Asking { request, agent, ask, offers: self.offers(agent) }),
@@ -57,7 +59,7 @@ impl<R: Rules> TaskMarket<R> {
         self.award_open_tasks(out);
         match seconds {
             _ if !self.asking.iter().any(|asking| asking.request == request) => {} // It has a task.
-            Some(seconds) => out.arm(Timer::Patience(request, seconds)),
+            Some(seconds) => self.arm(Timer::Patience(request, seconds), out),
             None if self.is_collecting => {} // The answer comes when the window ends.
             None => self.stop_waiting(request, out),
         }
@@ -65,17 +67,17 @@ impl<R: Rules> TaskMarket<R> {
 
     /// Makes the agent a member, with what it can do now.
     pub(super) fn join(&mut self, ask: &Ask, out: &mut Out<R>) -> AgentId {
-        let agent = self.list.agent(&ask.agent).unwrap_or_else(|| self.list.next_agent());
-        let capabilities = self.list.skills().numbers(&ask.can);
+        let agent = self.list().agent(&ask.agent).unwrap_or_else(|| self.list().next_agent());
+        let capabilities = self.list().skills().numbers(&ask.can);
         let is_known = self.ledger().agent(agent).is_some_and(|known| {
             known.is_member && known.capabilities == capabilities && known.capacity == ask.capacity
         });
-        if !is_known || self.list.can(agent) != Some(&ask.can) {
+        if !is_known || self.list().can(agent) != Some(&ask.can) {
             let (name, can, capacity) = (ask.agent.clone(), ask.can.clone(), ask.capacity);
-            self.list.record(Write::Join { agent, name, can, capacity }, out);
+            self.record(Write::Join { agent, name, can, capacity }, out);
             self.update_offers(agent);
         }
-        out.arm(Timer::Presence(agent));
+        self.arm(Timer::Presence(agent), out);
         agent
     }
 
@@ -93,7 +95,7 @@ impl<R: Rules> TaskMarket<R> {
 
     fn offers(&self, agent: AgentId) -> Option<Capabilities> {
         let known = self.ledger().agent(agent)?;
-        self.config.rules.has_room(known.load, known.capacity.get()).then_some(known.capabilities)
+        self.rules().has_room(known.load, known.capacity.get()).then_some(known.capabilities)
     }
 
     fn is_award_of(&self, task: TaskId, ask: &Ask) -> bool {
@@ -109,11 +111,11 @@ impl<R: Rules> TaskMarket<R> {
 
     /// Awards tasks for as long as there is one that an agent waits for.
     pub(super) fn award_open_tasks(&mut self, out: &mut Out<R>) {
-        if !self.config.windows {
+        if !self.options.list.windows {
             self.award_one_by_one(out);
         } else if self.first_wanted().is_some() && !self.is_collecting {
             self.is_collecting = true;
-            out.arm(Timer::Window);
+            self.arm(Timer::Window, out);
         }
     }
 
@@ -127,11 +129,19 @@ impl<R: Rules> TaskMarket<R> {
                 bids.retain(|(place, _)| !had_it(*place));
             }
             let bids = bids.iter().map(|(place, bid)| (*place, bid));
-            let Some(choice) = self.config.pricing.choose(bids, known.reserve) else { return };
+            let Some(choice) = self.pricing(task).choose(bids, known.reserve) else { return };
             if !self.award(task, &choice, out) {
                 return;
             }
         }
+    }
+
+    /// How the price of this task depends on the bids.
+    fn pricing(&self, task: TaskId) -> Pricing {
+        let configured = self.options.list.pricing;
+        let recorded = self.state.policy_of(task).map_or(configured, |policy| policy.pricing);
+        let has_limit = self.ledger().task(task).is_some_and(|known| known.reserve != NO_LIMIT);
+        self.rules().pricing_in_force(recorded, configured, has_limit)
     }
 
     /// The first open task that an agent waits for. A task that only its last agent wants comes after all others.
@@ -141,13 +151,13 @@ impl<R: Rules> TaskMarket<R> {
 
     /// The first open tasks that agents wait for. With `again`, the agent that had a task last counts, too.
     fn wanted(&mut self, most: usize, again: bool) -> Vec<TaskId> {
-        let (rules, asking) = (self.config.rules, &self.asking);
-        self.queue.update(&self.list, rules);
+        let (rules, asking, list) = (self.rules(), &self.asking, self.state.list());
+        self.queue.update(list, rules);
         if asking.is_empty() {
             return Vec::new();
         }
         let lowest = |needs| asking.iter().filter(|it| it.can_do(rules, needs)).map(|it| it.ask.cost).min();
-        self.queue.first(most, self.list.ledger(), rules, lowest, |task| {
+        self.queue.first(most, (list.ledger(), &self.reserved), rules, lowest, |task| {
             again || asking.iter().any(|it| it.could_have(rules, task) && !task.was_last_held_by(it.agent))
         })
     }
@@ -155,7 +165,7 @@ impl<R: Rules> TaskMarket<R> {
     /// The bids of all who could do the task within its price limit. An agent is known by its place in the queue. So, of
     /// two equal bids, that of the agent that has waited longer wins.
     fn bids_for(&self, task: &Task) -> impl Iterator<Item = (AgentId, Bid)> {
-        let rules = self.config.rules;
+        let rules = self.rules();
         self.asking
             .iter()
             .zip(0..)
@@ -169,22 +179,22 @@ impl<R: Rules> TaskMarket<R> {
         let (Some(known), Some(asking)) = (self.ledger().task(task), self.asking.get(place)) else {
             return false;
         };
-        let Some(epoch) = known.next_epoch(self.config.rules) else { return false };
+        let Some(epoch) = known.next_epoch(self.rules()) else { return false };
         let (round, bids) = (known.round, self.bids_for(known).collect::<Vec<_>>());
         let bids = award::digest(bids.iter().map(|(place, bid)| (*place, bid)));
         let (agent, bid, price) = (asking.agent, choice.bid, choice.price);
         let command = Command::Award { task, round, epoch, agent, bid, price, bids };
-        if self.ledger().decide(self.config.rules, &command).is_err() {
+        if self.ledger().decide(self.rules(), &command).is_err() {
             return false;
         }
         let Some(asking) = self.asking.remove(place) else { return false };
-        self.list.record(Write::Command(command), out);
+        self.record(Write::Command(command), out);
         if let Some(seconds) = NonZeroU32::new(asking.ask.seconds) {
-            out.disarm(Timer::Patience(asking.request, seconds));
+            self.disarm(Timer::Patience(asking.request, seconds), out);
         }
         self.begin_attempt(task, Tenure { epoch, agent }, out);
         self.unheard.extend(asking.ask.call.map(|call| (task, call)));
-        out.output((asking.request, self.work(task)));
+        self.hand_over(asking.request, task, out);
         true
     }
 
@@ -192,34 +202,31 @@ impl<R: Rules> TaskMarket<R> {
     pub(super) fn begin_attempt(&mut self, task: TaskId, Tenure { epoch, agent }: Tenure, out: &mut Out<R>) {
         self.held.insert((agent, task));
         self.update_offers(agent);
-        self.leases.insert(task, Claim::default());
-        out.arm(Timer::Lease(task, epoch, Claim::default()));
+        self.leases.insert(task, Lease { claim: Claim::default(), length: self.lease_length(task) });
+        self.arm(Timer::Lease(task, epoch, Claim::default()), out);
         self.time_attempt(task, epoch, out);
+    }
+
+    /// The length of the lease that was promised with the task's award.
+    pub(super) fn lease_length(&self, task: TaskId) -> Duration {
+        let configured = self.options.lease;
+        self.rules().lease_in_force(self.state.lease_of(task).unwrap_or(configured), configured)
     }
 
     /// Limits the time of the attempt, if the task says so.
     pub(super) fn time_attempt(&self, task: TaskId, epoch: Epoch, out: &mut Out<R>) {
-        if let Some(seconds) = self.list.entry(task).and_then(|entry| entry.seconds) {
-            out.arm(Timer::Attempt(task, epoch, seconds));
+        if let Some(seconds) = self.list().entry(task).and_then(|entry| entry.seconds) {
+            self.arm(Timer::Attempt(task, epoch, seconds), out);
         }
     }
 
     /// Awards open tasks together, so that their costs are the least in total. Each agent in the queue gets one at most.
     pub(super) fn award_together(&mut self, out: &mut Out<R>) {
-        let tasks = self.wanted(LOTS, true).into_iter();
-        let lot = |task| {
-            let known = self.ledger().task(task)?;
-            Some(Lot { task, reserve: known.reserve, bids: self.bids_for(known).collect() })
-        };
-        let mut lots: Vec<_> = tasks.filter_map(lot).collect();
-        lots.iter_mut().for_each(limit_reserve);
-        let choices = window::clear(&lots, |_| 1, self.config.pricing).unwrap_or_default();
-        let mut chosen: Vec<_> =
-            lots.iter().zip(choices).filter_map(|(lot, it)| Some((lot.task, it?))).collect();
-        // From the end of the queue, so that the places of the others stay the same.
-        chosen.sort_by_key(|(_, choice)| core::cmp::Reverse(choice.agent));
-        for (task, choice) in chosen {
-            self.award(task, &choice, out);
+        // The solver takes one pricing at a time. The one with the oldest task comes first.
+        let mut tasks = self.wanted(LOTS, true);
+        while let Some(pricing) = tasks.first().map(|task| self.pricing(*task)) {
+            let alike = tasks.extract_if(.., |task| self.pricing(*task) == pricing).collect();
+            self.clear_window(alike, pricing, out);
         }
         // The solver gains nothing from a bid that equals the price limit, and may leave it out.
         self.award_one_by_one(out);
@@ -229,18 +236,39 @@ impl<R: Rules> TaskMarket<R> {
         }
     }
 
-    /// What the agent of a task needs to know.
-    fn work(&self, task: TaskId) -> Answer {
-        self.describe_work(task).map_or(Answer::NoWork, |work| Answer::Work(work.into()))
+    fn clear_window(&mut self, tasks: Vec<TaskId>, pricing: Pricing, out: &mut Out<R>) {
+        let lot = |task| {
+            let known = self.ledger().task(task)?;
+            Some(Lot { task, reserve: known.reserve, bids: self.bids_for(known).collect() })
+        };
+        let mut lots: Vec<_> = tasks.into_iter().filter_map(lot).collect();
+        lots.iter_mut().for_each(limit_reserve);
+        let choices = window::clear(&lots, |_| 1, pricing).unwrap_or_default();
+        let mut chosen: Vec<_> =
+            lots.iter().zip(choices).filter_map(|(lot, it)| Some((lot.task, it?))).collect();
+        // From the end of the queue, so that the places of the others stay the same.
+        chosen.sort_by_key(|(_, choice)| core::cmp::Reverse(choice.agent));
+        for (task, choice) in chosen {
+            self.award(task, &choice, out);
+        }
+    }
+
+    /// Tells the agent of a task what it needs to know, and for how long the task is its own.
+    fn hand_over(&self, request: u64, task: TaskId, out: &mut Out<R>) {
+        let Some((work, lease)) = self.describe_work(task).zip(self.leases.get(&task)) else {
+            return self.answer(request, Answer::NoWork, out);
+        };
+        let limit = work.entry.seconds.map_or(Duration::MAX, |limit| Duration::from_secs(limit.get().into()));
+        self.promise(request, Answer::Work(work.into()), Some(lease.length.min(limit)), out);
     }
 
     /// If the results of the tasks before are too long together, the agent has to read the others itself.
     fn describe_work(&self, task: TaskId) -> Option<Work> {
         const RESULTS: usize = 4 << 20;
-        let (known, entry) = (self.ledger().task(task)?, self.list.entry(task)?.clone());
+        let (known, entry) = (self.ledger().task(task)?, self.list().entry(task)?.clone());
         let mut bytes = 0;
         let result = |task: &TaskId| {
-            let result = Text::clone(self.list.entry(*task)?.result.as_ref()?);
+            let result = Text::clone(self.list().entry(*task)?.result.as_ref()?);
             bytes += result.len();
             (bytes <= RESULTS).then_some((*task, result))
         };

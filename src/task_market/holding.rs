@@ -1,30 +1,34 @@
 //! Handles an award until it ends.
 
-use crate::contract_net::ids::{Claim, Epoch, TaskId, Tenure};
+use core::time::Duration;
+
+use crate::contract_net::ids::{AgentId, Claim, Epoch, TaskId, Tenure};
 use crate::contract_net::ledger::{Award, Command, Event, Phase, ReleaseReason};
 use crate::contract_net::rules::Rules;
-use crate::task_market::{Answer, Holding, Out, Refusal, TaskMarket, Text, Timer, Write};
+use crate::task_market::server::Change;
+use crate::task_market::{Answer, Holding, Lease, Out, Refusal, TaskServer, Text, Timer, Write};
 
-impl<R: Rules> TaskMarket<R> {
-    /// The agent is still working, so its lease begins again.
-    pub(super) fn renew(&mut self, holding: &Holding, out: &mut Out<R>) -> Result<Answer, Refusal> {
+impl<R: Rules> TaskServer<R> {
+    /// The agent is still working, so its lease begins again. Returns the length of the lease.
+    pub(super) fn renew(&mut self, holding: &Holding, out: &mut Out<R>) -> Result<Duration, Refusal> {
         let said = self.tenure(holding, out)?;
         let task = holding.task;
         let current = self.holder(task).map(|(epoch, agent)| Tenure { epoch, agent });
-        if current.is_none_or(|current| !self.config.rules.claim_counts(said, current)) {
+        let counts = current.is_some_and(|current| self.rules().claim_counts(said, current));
+        let Some(&Lease { claim: running, length }) = self.leases.get(&task).filter(|_| counts) else {
             return Err(self.over(holding));
-        }
-        let running = self.leases.get(&task).copied().unwrap_or_default();
+        };
+        self.unheard.remove(&task);
         if let Some(next) = running.next() {
-            out.disarm(Timer::Lease(task, said.epoch, running));
-            self.leases.insert(task, next);
-            out.arm(Timer::Lease(task, said.epoch, next));
+            self.disarm(Timer::Lease(task, said.epoch, running), out);
+            self.leases.insert(task, Lease { claim: next, length });
+            self.arm(Timer::Lease(task, said.epoch, next), out);
         }
         if running == Claim::default() {
             // Now the agent has surely begun. It counts the time of the attempt from when it asked for this.
             self.time_attempt(task, said.epoch, out);
         }
-        Ok(Answer::Renewed)
+        Ok(length)
     }
 
     /// Accepts a result. If it was accepted before, the answer is the same, but it is not paid again.
@@ -37,7 +41,7 @@ impl<R: Rules> TaskMarket<R> {
         let (task, tenure) = (holding.task, self.tenure(holding, out)?);
         self.check_length(result.len())?;
         if let Some(award) = self.accepted(task, tenure) {
-            let is_same = self.list.entry(task).is_some_and(|entry| entry.result.as_ref() == Some(&result));
+            let is_same = self.list().entry(task).is_some_and(|entry| entry.result.as_ref() == Some(&result));
             return if is_same {
                 Ok(Answer::Accepted { paid: award.price })
             } else {
@@ -45,10 +49,11 @@ impl<R: Rules> TaskMarket<R> {
             };
         }
         let accept = Command::Accept { task, tenure, result: Default::default() };
-        let Ok(Event::Accepted { paid, .. }) = self.ledger().decide(self.config.rules, &accept) else {
+        let Ok(Event::Accepted { paid, .. }) = self.ledger().decide(self.rules(), &accept) else {
+            self.confirm_stop(task, tenure, out);
             return Err(self.over(holding));
         };
-        self.list.record(Write::Deliver { task, tenure, result }, out);
+        self.record(Write::Deliver { task, tenure, result }, out);
         self.end_attempt(task, tenure, out);
         Ok(Answer::Accepted { paid })
     }
@@ -71,9 +76,11 @@ impl<R: Rules> TaskMarket<R> {
         self.check_length(why.len())?;
         let cause = if failed { ReleaseReason::Failed } else { ReleaseReason::Declined };
         let release = Command::Release { task, tenure, cause };
-        if self.ledger().decide(self.config.rules, &release).is_ok() {
-            self.list.record(Write::GiveBack { task, tenure, cause, why }, out);
+        if self.ledger().decide(self.rules(), &release).is_ok() {
+            self.record(Write::GiveBack { task, tenure, cause, why }, out);
             self.end_attempt(task, tenure, out);
+        } else {
+            self.confirm_stop(task, tenure, out);
         }
         Ok(Answer::GivenBack)
     }
@@ -81,11 +88,13 @@ impl<R: Rules> TaskMarket<R> {
     /// Cancels a task. Its agent hears of it when it renews or delivers.
     pub(super) fn cancel(&mut self, task: TaskId, out: &mut Out<R>) -> Result<Answer, Refusal> {
         let phase = self.ledger().task(task).ok_or(Refusal::UnknownTask(task))?.phase;
-        match self.ledger().decide(self.config.rules, &Command::Cancel { task }) {
+        match self.ledger().decide(self.rules(), &Command::Cancel { task }) {
             Ok(Event::Cancelled { tenure, .. }) => {
-                self.list.record(Write::Command(Command::Cancel { task }), out);
-                if let Some(tenure) = tenure {
-                    self.end_attempt(task, tenure, out);
+                self.record(Write::Command(Command::Cancel { task }), out);
+                match tenure {
+                    Some(tenure) if self.state.is_stopping(task) => self.begin_stopping(task, tenure.agent),
+                    Some(tenure) => self.end_attempt(task, tenure, out),
+                    None => {}
                 }
                 Ok(Answer::Cancelled)
             }
@@ -94,10 +103,36 @@ impl<R: Rules> TaskMarket<R> {
         }
     }
 
+    /// The task was cancelled. Its agent has room for another one, but the lease runs on, and protects what it touches.
+    pub(super) fn begin_stopping(&mut self, task: TaskId, agent: AgentId) {
+        self.held.remove(&(agent, task));
+        self.update_offers(agent);
+        let keeps = self.rules().cancelled_task_keeps_touches();
+        let touches =
+            self.state.list().ledger().task(task).filter(|_| keeps).map(|known| &known.terms.touches);
+        self.reserved.extend(touches.into_iter().flatten().map(|thing| (thing.clone(), task)));
+    }
+
+    /// This award's agent no longer works on the task. If that was cancelled, others can now have what it touches.
+    fn confirm_stop(&mut self, task: TaskId, tenure: Tenure, out: &mut Out<R>) {
+        if self.state.is_stopping(task) && self.lessee(task) == Some(tenure) {
+            self.record(Change::Stopped(task), out);
+            let touches = self.state.list().ledger().task(task).map(|known| &known.terms.touches);
+            touches.into_iter().flatten().for_each(|thing| _ = self.reserved.remove(thing));
+            self.end_attempt(task, tenure, out);
+            self.award_open_tasks(out);
+        }
+    }
+
+    /// The award whose lease runs.
+    pub(super) fn lessee(&self, task: TaskId) -> Option<Tenure> {
+        self.ledger().task(task).filter(|_| self.leases.contains_key(&task))?.tenure()
+    }
+
     /// The agent has given no sign of life.
     pub(super) fn lease_ran_out(&mut self, task: TaskId, epoch: Epoch, claim: Claim, out: &mut Out<R>) {
-        if let (Some((current, _)), Some(running)) = (self.holder(task), self.lease(task))
-            && self.config.rules.expiry_counts((epoch, claim), (current, running))
+        if let (Some(current), Some(running)) = (self.lessee(task), self.lease(task))
+            && self.rules().expiry_counts((epoch, claim), (current.epoch, running))
         {
             self.take_away(task, ReleaseReason::Expired, "the agent gave no sign of life in time", out);
         }
@@ -105,7 +140,7 @@ impl<R: Rules> TaskMarket<R> {
 
     /// The attempt takes longer than the task allows. Its timer names the award, so a late expiry does no harm.
     pub(super) fn attempt_took_too_long(&mut self, task: TaskId, epoch: Epoch, out: &mut Out<R>) {
-        if self.holder(task).is_some_and(|(current, _)| current == epoch) {
+        if self.lessee(task).is_some_and(|current| current.epoch == epoch) {
             self.take_away(task, ReleaseReason::Expired, "the attempt took too long", out);
         }
     }
@@ -126,8 +161,10 @@ impl<R: Rules> TaskMarket<R> {
     fn take_away(&mut self, task: TaskId, cause: ReleaseReason, why: &str, out: &mut Out<R>) {
         if let Some((epoch, agent)) = self.holder(task) {
             let tenure = Tenure { epoch, agent };
-            self.list.record(Write::GiveBack { task, tenure, cause, why: why.into() }, out);
+            self.record(Write::GiveBack { task, tenure, cause, why: why.into() }, out);
             self.end_attempt(task, tenure, out);
+        } else if let Some(tenure) = self.lessee(task) {
+            self.confirm_stop(task, tenure, out);
         }
     }
 
@@ -136,18 +173,19 @@ impl<R: Rules> TaskMarket<R> {
         self.held.remove(&(agent, task));
         self.update_offers(agent);
         self.unheard.remove(&task);
-        if let Some(claim) = self.leases.remove(&task) {
-            out.disarm(Timer::Lease(task, epoch, claim));
+        if let Some(claim) = self.lease(task) {
+            self.disarm(Timer::Lease(task, epoch, claim), out);
+            self.leases.remove(&task);
         }
-        if let Some(seconds) = self.list.entry(task).and_then(|entry| entry.seconds) {
-            out.disarm(Timer::Attempt(task, epoch, seconds));
+        if let Some(seconds) = self.list().entry(task).and_then(|entry| entry.seconds) {
+            self.disarm(Timer::Attempt(task, epoch, seconds), out);
         }
     }
 
     /// The award that the agent speaks of. This is a sign of life, too.
     fn tenure(&self, holding: &Holding, out: &mut Out<R>) -> Result<Tenure, Refusal> {
-        let Some(agent) = self.list.agent(&holding.agent) else { return Err(self.over(holding)) };
-        out.arm(Timer::Presence(agent));
+        let Some(agent) = self.list().agent(&holding.agent) else { return Err(self.over(holding)) };
+        self.arm(Timer::Presence(agent), out);
         Ok(Tenure { epoch: holding.epoch, agent })
     }
 
@@ -161,7 +199,7 @@ impl<R: Rules> TaskMarket<R> {
     }
 
     pub(super) fn check_length(&self, bytes: usize) -> Result<(), Refusal> {
-        let most = self.config.bytes;
+        let most = self.options.list.bytes;
         if bytes > most { Err(Refusal::TooLong { bytes, most }) } else { Ok(()) }
     }
 }

@@ -148,7 +148,7 @@ impl Durable for TaskList {
                 self.command(&Command::Release { task: *task, tenure: *tenure, cause: *cause });
             }
             Write::Command(command) => self.command(command),
-            Write::Tidy { keep } => self.tidy(*keep),
+            Write::Tidy { keep } => self.tidy(|_| Some(*keep)),
         }
     }
 
@@ -253,6 +253,17 @@ impl TaskList {
         self.entries.range((begin, Unbounded)).map(|(task, _)| *task)
     }
 
+    /// Whether the list has a task with one of these numbers.
+    pub(super) fn has_any(&self, tasks: core::ops::Range<TaskId>) -> bool {
+        self.entries.range(tasks).next().is_some()
+    }
+
+    /// A list that no writes lead to: it has changed, but has never had a task. It marks later versions of the encoding.
+    #[cfg(feature = "serde")]
+    pub(super) fn marker() -> Self {
+        Self { version: u64::MAX, ..Self::default() }
+    }
+
     /// The tasks that have changed since, in the order of their latest changes.
     pub(super) fn changes(&self, since: u64) -> impl Iterator<Item = (u64, TaskId)> {
         self.changes.range((Excluded(since), Unbounded)).map(|(version, task)| (*version, *task))
@@ -332,10 +343,11 @@ impl TaskList {
 
     /// Forgets what ended long ago. Tasks that others depend on stay with them, for their results. Later tasks go first,
     /// because only they can depend on others. Then forgets the agents that have left, unless a task still names them.
-    fn tidy(&mut self, keep: u32) {
+    /// `keep` says for how many times of tidying a task stays. With `None`, it stays anyway.
+    pub(super) fn tidy(&mut self, keep: impl Fn(TaskId) -> Option<u32>) {
         self.tidied += 1;
-        let is_old = |since: u64| self.tidied - since > u64::from(keep);
-        let old = self.ended.iter().rev().filter(|(_, since)| is_old(**since));
+        let is_old = |task, since: u64| keep(task).is_some_and(|keep| self.tidied - since > u64::from(keep));
+        let old = self.ended.iter().rev().filter(|(task, since)| is_old(**task, **since));
         for task in old.map(|(task, _)| *task).collect::<alloc::vec::Vec<_>>() {
             if self.ledger.apply(Command::Forget { task }).is_ok() {
                 self.ended.remove(&task);

@@ -2,7 +2,13 @@
 //!
 //! The [contract net](crate::contract_net) is a conversation: the manager asks for bids, and its messages may be lost. Here,
 //! agents come and ask for work instead, as LLM agents and web clients do. Both keep the same [`Ledger`], which guarantees
-//! what matters. A server runs the list as [`Replicated<TaskMarket>`](crate::replicated::Replicated).
+//! what matters.
+//!
+//! | machine | what it is |
+//! |---|---|
+//! | [`TaskServer`] | the list. `althing-market` runs it as [`Replicated<TaskServer>`](crate::replicated::Replicated) |
+//! | [`Worker`] | an agent's side of a lease: until when its program may run |
+//! | [`TaskMarket`] | the same list with the simpler types of version 1. Its host decides how long leases last |
 //!
 //! ```
 //! use althing::contract_net::ids::Money;
@@ -28,6 +34,7 @@
 //! # What agents can rely on
 //!
 //! - A task belongs to one agent at a time, until it delivers, gives the task back, or is silent for too long.
+//! - With a [`TaskServer`], no restart and no other leader changes what was promised: see [`server`].
 //! - A result counts only while the task belongs to the agent. Each award has a new [`Epoch`], so a late one is noticed.
 //! - Every request can be repeated if its answer was lost. It does no harm, and the answer is the same.
 //!
@@ -35,11 +42,14 @@
 //! |---|---|
 //! | what can be requested, and the answers | [`request`] |
 //! | what is on the disk: the ledger, and the texts of the tasks | [`list`] |
+//! | what was promised, the options, and the versions of the data | [`server`] |
 //! | the names of capabilities, as numbers for the ledger | `skills` |
 //! | gives tasks to the agents that wait | `awarding` |
 //! | finds the tasks that they could have | `queue` |
 //! | handles an award until it ends | `holding` |
 //! | adds tasks | `posting` |
+//! | answers readers and watchers | `reading` |
+//! | switches a cluster to version 2 | `upgrade` |
 //! | says why a task waits | [`why`] |
 
 mod awarding;
@@ -47,28 +57,38 @@ mod holding;
 pub mod list;
 mod posting;
 mod queue;
+mod reading;
 pub mod request;
+pub mod server;
 mod skills;
+mod upgrade;
+mod version_1;
 pub mod why;
+pub mod worker;
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
+use core::time::Duration;
 
 use crate::capabilities::Capabilities;
-use crate::contract_net::ids::{AgentId, Claim, Epoch, Money, TaskId};
+use crate::contract_net::ids::{AgentId, Claim, Epoch, TaskId};
 use crate::contract_net::ledger::{Command, Ledger, Phase};
 use crate::contract_net::message::Pricing;
 use crate::contract_net::rules::{Published, Rules};
 use crate::machine::{Event, Machine};
+use crate::node::NodeId;
 use crate::outbox::{Outbox, Persistent};
 use queue::Queue;
+use server::{Announcement, Change, Options, Purpose, State};
 use why::Supplies;
 
 pub use list::{Entry, TaskList, Write};
 pub use request::{Answer, Ask, Holding, Posting, Refusal, Request, TaskRef, View, Work};
+pub use version_1::TaskMarket;
 pub use why::Why;
+pub use worker::Worker;
 
 /// A text that is shared, not copied.
 pub type Text = Arc<str>;
@@ -123,16 +143,18 @@ pub enum Timer {
     Tidy,
 }
 
-/// The list, and those who wait for work.
+/// The list, and those who wait for work. Its types are in [`server`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct TaskMarket<R = Published> {
-    config: Config<R>,
-    list: Persistent<TaskList>,
+pub struct TaskServer<R = Published> {
+    options: Options<R>,
+    state: Persistent<State>,
     queue: Queue,
     /// The awarded tasks of each agent.
     held: BTreeSet<(AgentId, TaskId)>,
-    /// The latest renewal of each awarded task.
-    leases: BTreeMap<TaskId, Claim>,
+    /// The leases that run: those of awarded tasks, and of cancelled ones that are stopping.
+    leases: BTreeMap<TaskId, Lease>,
+    /// The things that cancelled tasks touch until they have stopped.
+    reserved: BTreeMap<Text, TaskId>,
     /// The awarded tasks of which the agent can only know if this call gets its answer.
     unheard: BTreeMap<TaskId, u64>,
     /// Those who wait for work, in the order in which they came.
@@ -141,6 +163,19 @@ pub struct TaskMarket<R = Published> {
     watching: BTreeMap<u64, u64>,
     /// Whether [`Timer::Window`] is running.
     is_collecting: bool,
+    /// Whether tasks were refused for lack of room since the list was last tidied.
+    was_full: bool,
+    /// The servers that can read version 2, while the list is in version 1.
+    announced: BTreeMap<NodeId, Announcement>,
+}
+
+/// A lease that runs.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Lease {
+    /// Its latest renewal.
+    claim: Claim,
+    /// What the agent is told. The timer runs longer.
+    length: Duration,
 }
 
 /// An agent that waits for work.
@@ -154,63 +189,79 @@ struct Asking {
     offers: Option<Capabilities>,
 }
 
-type Out<R> = Outbox<TaskMarket<R>>;
+type Out<R> = Outbox<TaskServer<R>>;
 
-impl<R: Rules> Machine for TaskMarket<R> {
-    type Config = Config<R>;
-    type Durable = TaskList;
-    type Input = (u64, Request);
+impl<R: Rules> Machine for TaskServer<R> {
+    type Config = Options<R>;
+    type Durable = State;
+    type Input = (u64, server::Request);
     type Message = ();
-    type Timer = Timer;
-    type Output = (u64, Answer);
+    type Timer = server::Timer;
+    type Output = (u64, server::Answer);
 
-    fn restart(config: Config<R>, list: TaskList, out: &mut Out<R>) -> Self {
-        let list = Persistent::restored(list);
-        let mut market = Self {
-            config,
-            list,
+    fn restart(options: Options<R>, state: State, out: &mut Out<R>) -> Self {
+        let mut server = Self {
+            options,
+            state: Persistent::restored(state),
             queue: Queue::default(),
             held: BTreeSet::new(),
             leases: BTreeMap::new(),
+            reserved: BTreeMap::new(),
             unheard: BTreeMap::new(),
             asking: VecDeque::new(),
             watching: BTreeMap::new(),
             is_collecting: false,
+            was_full: false,
+            announced: BTreeMap::new(),
         };
-        let awarded = market.ledger().tasks().filter(|(_, task)| task.phase == Phase::Awarded);
-        let awarded: Vec<_> = awarded.filter_map(|(task, known)| Some((task, known.tenure()?))).collect();
-        for (task, tenure) in awarded {
-            market.begin_attempt(task, tenure, out);
+        server.record_policy(out);
+        let is_leased = |task, phase| phase == Phase::Awarded || server.state.is_stopping(task);
+        let leased = server.ledger().tasks().filter(|(task, known)| is_leased(*task, known.phase));
+        let leased: Vec<_> = leased.filter_map(|(task, known)| Some((task, known.tenure()?))).collect();
+        for (task, tenure) in leased {
+            server.begin_attempt(task, tenure, out);
+            if server.state.is_stopping(task) {
+                server.begin_stopping(task, tenure.agent);
+            }
         }
-        market.queue.update(&market.list, market.config.rules);
-        let members = market.ledger().agents().filter(|(_, agent)| agent.is_member);
-        members.for_each(|(agent, _)| out.arm(Timer::Presence(agent)));
-        out.arm(Timer::Tidy);
-        market
+        server.queue.update(server.state.list(), options.list.rules);
+        let members = server.ledger().agents().filter(|(_, agent)| agent.is_member);
+        members.for_each(|(agent, _)| server.arm(Timer::Presence(agent), out));
+        server.arm(Timer::Tidy, out);
+        server
     }
 
-    fn durable(&self) -> TaskList {
-        (*self.list).clone()
+    fn durable(&self) -> State {
+        (*self.state).clone()
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Out<R>) {
-        let before = self.list.version();
+        let before = self.list().version();
         match event {
-            Event::Input((number, request)) => self.handle(number, request, out),
-            Event::Timer(timer) => self.expire(timer, out),
+            Event::Input((number, server::Request { request, more })) => {
+                if let Some(announcement) = more.announcement {
+                    self.hear(*announcement, out);
+                }
+                self.handle(number, request, out);
+            }
+            Event::Timer(timer) => match timer.purpose {
+                Purpose::List(name) if timer == self.timer(name) => self.expire(name, out),
+                Purpose::List(_) => {} // The upgrade has made this lease longer.
+                Purpose::Announcement(node) => drop(self.announced.remove(&node)),
+            },
             Event::Message { .. } => {}
         }
-        if self.list.version() > before {
+        if self.list().version() > before {
             self.award_open_tasks(out);
         }
         self.tell_watchers(out);
     }
 }
 
-impl<R: Rules> TaskMarket<R> {
+impl<R: Rules> TaskServer<R> {
     /// What is on the disk, once every write so far has reached it.
-    pub fn list(&self) -> &TaskList {
-        &self.list
+    pub fn state(&self) -> &State {
+        &self.state
     }
 
     /// The agents that wait for work, what they have asked for, and the number of each request.
@@ -218,20 +269,63 @@ impl<R: Rules> TaskMarket<R> {
         self.asking.iter().map(|asking| (asking.agent, &asking.ask, asking.request))
     }
 
-    /// The latest renewal of an awarded task.
+    /// The latest renewal of a task whose lease runs.
     pub fn lease(&self, task: TaskId) -> Option<Claim> {
-        self.leases.get(&task).copied()
+        self.leases.get(&task).map(|lease| lease.claim)
+    }
+
+    fn list(&self) -> &TaskList {
+        self.state.list()
     }
 
     fn ledger(&self) -> &Ledger {
-        self.list.ledger()
+        self.list().ledger()
+    }
+
+    fn rules(&self) -> R {
+        self.options.list.rules
+    }
+
+    fn record(&mut self, write: impl Into<server::Write>, out: &mut Out<R>) {
+        self.state.record(write.into(), out);
+    }
+
+    /// The timer with its duration. That of a lease is the one that was promised.
+    fn timer(&self, name: Timer) -> server::Timer {
+        let duration = match name {
+            Timer::Lease(task, ..) if let Some(lease) = self.leases.get(&task) => {
+                self.options.with_margin_added(lease.length)
+            }
+            _ => self.options.duration(name),
+        };
+        server::Timer { purpose: Purpose::List(name), duration }
+    }
+
+    fn arm(&self, name: Timer, out: &mut Out<R>) {
+        out.arm(self.timer(name));
+    }
+
+    fn disarm(&self, name: Timer, out: &mut Out<R>) {
+        out.disarm(self.timer(name));
+    }
+
+    fn answer(&self, number: u64, answer: Answer, out: &mut Out<R>) {
+        self.promise(number, answer, None, out);
+    }
+
+    /// Answers, and tells the agent for how long its task is safe.
+    fn promise(&self, number: u64, answer: Answer, lease: Option<Duration>, out: &mut Out<R>) {
+        out.output((number, server::Answer::new(answer, self.state.version(), lease)));
     }
 
     fn handle(&mut self, number: u64, request: Request, out: &mut Out<R>) {
         let answer = match request {
             Request::Post(tasks) => self.post(tasks, out),
             Request::Ask(ask) => return self.ask(number, ask, out),
-            Request::Renew(holding) => self.renew(&holding, out),
+            Request::Renew(holding) => match self.renew(&holding, out) {
+                Ok(lease) => return self.promise(number, Answer::Renewed, Some(lease), out),
+                Err(refusal) => Err(refusal),
+            },
             Request::Deliver(holding, result) => self.deliver(&holding, result, out),
             Request::GiveBack { holding, failed, why } => self.give_back(&holding, failed, why, out),
             Request::HangUp(call) => Ok(self.hang_up(call, out)),
@@ -243,7 +337,8 @@ impl<R: Rules> TaskMarket<R> {
             Request::List { after, most } => Ok(self.page(after, most)),
             Request::Watch { since, seconds } => return self.watch(number, since, seconds, out),
         };
-        out.output((number, answer.unwrap_or_else(Answer::Refused)));
+        self.was_full |= matches!(answer, Err(Refusal::Full(_))) && self.state.version() > 1;
+        self.answer(number, answer.unwrap_or_else(Answer::Refused), out);
     }
 
     fn expire(&mut self, timer: Timer, out: &mut Out<R>) {
@@ -256,100 +351,39 @@ impl<R: Rules> TaskMarket<R> {
                 self.is_collecting = false;
                 self.award_together(out);
             }
-            Timer::Tidy => {
-                self.list.record(Write::Tidy { keep: self.config.keep }, out);
-                out.arm(Timer::Tidy);
-            }
+            Timer::Tidy => self.tidy(out),
         }
+    }
+
+    fn tidy(&mut self, out: &mut Out<R>) {
+        let Config { keep, tasks, .. } = self.options.list;
+        let is_full = core::mem::take(&mut self.was_full) || self.list().len() >= tasks;
+        if self.state.version() > 1 && self.rules().may_evict(is_full) {
+            self.record(Change::Evict(keep), out);
+        } else {
+            self.record(Write::Tidy { keep }, out);
+        }
+        self.arm(Timer::Tidy, out);
     }
 
     /// Whoever made this request waits no longer.
     fn stop_waiting(&mut self, request: u64, out: &mut Out<R>) {
         if let Some(place) = self.asking.iter().position(|asking| asking.request == request) {
             self.asking.remove(place);
-            out.output((request, Answer::NoWork));
+            self.answer(request, Answer::NoWork, out);
         } else if self.watching.remove(&request).is_some() {
-            out.output((request, self.changes(self.list.version())));
+            self.answer(request, self.changes(self.list().version()), out);
         }
     }
 
     /// An agent hasn't been heard of for a while. It keeps what it works on.
     fn miss(&mut self, agent: AgentId, out: &mut Out<R>) {
         if self.asking.iter().any(|asking| asking.agent == agent) {
-            return out.arm(Timer::Presence(agent));
+            return self.arm(Timer::Presence(agent), out);
         }
         let leave = Command::Leave { agent };
-        if self.ledger().decide(self.config.rules, &leave).is_ok() {
-            self.list.record(Write::Command(leave), out);
-        }
-    }
-}
-
-/// What others see of the list.
-impl<R: Rules> TaskMarket<R> {
-    fn view(&self, task: TaskId, supplies: &mut Supplies) -> Option<View> {
-        let (entry, known) = (self.list.entry(task)?.clone(), self.ledger().task(task)?);
-        let holder = known.award.and_then(|award| self.list.name_of(award.agent));
-        Some(View {
-            task,
-            entry,
-            phase: known.phase,
-            epoch: known.epoch,
-            attempts: known.round.get(),
-            terms: known.terms.clone(),
-            agent: holder.cloned(),
-            price: known.award.map_or(Money::default(), |award| award.price),
-            why: self.why(task, supplies),
-        })
-    }
-
-    fn page(&self, after: Option<TaskId>, most: u32) -> Answer {
-        let (mut bytes, mut supplies) = (0, Supplies::new());
-        let later =
-            self.list.after(after).take(most as usize).take_while(|task| self.fits(*task, &mut bytes));
-        Answer::Tasks {
-            tasks: later.filter_map(|task| self.view(task, &mut supplies)).collect(),
-            version: self.list.version(),
-            unfinished: self.list.unfinished(),
-            last: self.list.last(),
-        }
-    }
-
-    /// Waits for a change, unless there is one already.
-    fn watch(&mut self, number: u64, since: u64, seconds: u32, out: &mut Out<R>) {
-        match NonZeroU32::new(seconds) {
-            Some(seconds) if self.list.version() <= since => {
-                self.watching.insert(number, since);
-                out.arm(Timer::Patience(number, seconds));
-            }
-            _ => out.output((number, self.changes(since))),
-        }
-    }
-
-    /// The tasks that have changed since then, as many as fit into an answer.
-    fn changes(&self, since: u64) -> Answer {
-        const MOST: usize = 100;
-        let (mut bytes, mut supplies) = (0, Supplies::new());
-        let changed = self.list.changes(since).take(MOST);
-        let changed: Vec<_> = changed.take_while(|(_, task)| self.fits(*task, &mut bytes)).collect();
-        let version = changed.last().map_or(self.list.version(), |(version, _)| *version);
-        let tasks = changed.into_iter().filter_map(|(_, task)| self.view(task, &mut supplies)).collect();
-        Answer::Tasks { tasks, version, unfinished: self.list.unfinished(), last: self.list.last() }
-    }
-
-    /// Whether another task fits into an answer that has so many bytes already. The first one always does.
-    fn fits(&self, task: TaskId, bytes: &mut usize) -> bool {
-        const MOST: usize = 4 << 20;
-        let is_first = *bytes == 0;
-        *bytes += 1 + self.list.bytes(task);
-        is_first || *bytes <= MOST
-    }
-
-    fn tell_watchers(&mut self, out: &mut Out<R>) {
-        let version = self.list.version();
-        if self.watching.values().any(|since| *since < version) {
-            let told: Vec<_> = self.watching.extract_if(.., |_, since| *since < version).collect();
-            told.into_iter().for_each(|(number, since)| out.output((number, self.changes(since))));
+        if self.ledger().decide(self.rules(), &leave).is_ok() {
+            self.record(Write::Command(leave), out);
         }
     }
 }

@@ -9,19 +9,22 @@ use crate::contract_net::ledger::Phase;
 use crate::contract_net::message::Pricing;
 use crate::contract_net::rules::Rules;
 use crate::contract_net::terms::{Ratio, Terms};
-use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskMarket, TaskRef, Text, Write};
+use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskRef, TaskServer, Text, Write};
 
-impl<R: Rules> TaskMarket<R> {
+/// The reserve of a task without a price limit.
+pub(super) const NO_LIMIT: Money = Money::new(u64::MAX);
+
+impl<R: Rules> TaskServer<R> {
     /// Adds all of these tasks, or none of them. Those that are in the list already stay as they are.
     pub(super) fn post(&mut self, tasks: Vec<Posting>, out: &mut Out<R>) -> Result<Answer, Refusal> {
         let planned = self.plan(&tasks)?;
-        let needs_new = self.list.skills().new_ones(tasks.iter().flat_map(|posting| &posting.needs)) > 0;
+        let needs_new = self.list().skills().new_ones(tasks.iter().flat_map(|posting| &posting.needs)) > 0;
         let mut numbers = Vec::with_capacity(tasks.len());
         for (posting, Planned { task, after, is_new }) in tasks.iter().zip(planned) {
             numbers.push(task);
             if is_new {
                 let terms = self.terms(posting, after);
-                self.list.record(Write::Post { task, terms, entry: Entry::new(posting).into() }, out);
+                self.record(Write::Post { task, terms, entry: Entry::new(posting).into() }, out);
             }
         }
         if needs_new {
@@ -37,10 +40,10 @@ impl<R: Rules> TaskMarket<R> {
     /// Numbers the tasks, and finds those that they depend on.
     fn plan(&self, tasks: &[Posting]) -> Result<Vec<Planned>, Refusal> {
         let (mut planned, mut keys) = (Vec::with_capacity(tasks.len()), BTreeMap::<&str, TaskId>::new());
-        let mut next = self.list.next();
+        let mut next = self.list().next();
         for posting in tasks {
             self.check(posting)?;
-            let find = |key: &str| keys.get(key).copied().or_else(|| self.list.find(key));
+            let find = |key: &str| keys.get(key).copied().or_else(|| self.list().find(key));
             if let Some(task) = posting.key.as_ref().and_then(|key| find(key)) {
                 planned.push(Planned { task, after: BTreeSet::new(), is_new: false });
                 continue;
@@ -50,7 +53,7 @@ impl<R: Rules> TaskMarket<R> {
                     TaskRef::Number(task) => Some(*task),
                     TaskRef::Key(key) => find(key),
                 };
-                let is_planned = |task| (self.list.next()..next).contains(&Some(task));
+                let is_planned = |task| (self.list().next()..next).contains(&Some(task));
                 let unknown =
                     || Refusal::UnknownDependency { title: posting.title.clone(), after: after.clone() };
                 let task = task.ok_or_else(unknown)?;
@@ -64,16 +67,16 @@ impl<R: Rules> TaskMarket<R> {
                 }
             });
             let after = after.collect::<Result<BTreeSet<_>, _>>()?;
-            let task = next.ok_or(Refusal::Full(self.config.tasks))?;
+            let task = next.ok_or(Refusal::Full(self.options.list.tasks))?;
             next = task.next();
             keys.extend(posting.key.as_deref().map(|key| (key, task)));
             planned.push(Planned { task, after, is_new: true });
         }
         let new = planned.iter().filter(|planned| planned.is_new).count();
-        if self.list.len() + new > self.config.tasks {
-            return Err(Refusal::Full(self.config.tasks));
+        if self.list().len() + new > self.options.list.tasks {
+            return Err(Refusal::Full(self.options.list.tasks));
         }
-        let skills = self.list.skills();
+        let skills = self.list().skills();
         if skills.new_ones(tasks.iter().flat_map(|posting| &posting.needs)) > skills.free() {
             return Err(Refusal::TooManyCapabilities(Capabilities::LIMIT));
         }
@@ -85,7 +88,7 @@ impl<R: Rules> TaskMarket<R> {
         self.check_length(
             posting.title.len() + posting.input.len() + names.map(|name| name.len()).sum::<usize>(),
         )?;
-        match self.config.pricing {
+        match self.options.list.pricing {
             Pricing::AsBid => Ok(()),
             Pricing::SecondPrice | Pricing::SecondScore(_) if posting.limit.is_some() => Ok(()),
             Pricing::SecondPrice | Pricing::SecondScore(_) => Err(Refusal::NeedsLimit(posting.title.clone())),
@@ -93,9 +96,9 @@ impl<R: Rules> TaskMarket<R> {
     }
 
     fn terms(&self, posting: &Posting, after: BTreeSet<TaskId>) -> Terms {
-        let mut skills = self.list.skills().clone();
+        let mut skills = self.list().skills().clone();
         skills.need(&posting.needs);
-        let limit = posting.limit.unwrap_or(Money::new(u64::MAX));
+        let limit = posting.limit.unwrap_or(NO_LIMIT);
         Terms::new(limit)
             .offered(limit, Ratio::ONE, posting.attempts)
             .needing(skills.numbers(&posting.needs))

@@ -55,16 +55,17 @@ impl Queue {
     }
 
     /// The first tasks that could be awarded now and are wanted, in ascending order. `lowest` is the lowest cost of the agents
-    /// that meet some needs, if there are any.
+    /// that meet some needs, if there are any. `reserved` are the things that cancelled tasks still touch.
     pub(super) fn first<R: Rules>(
         &mut self,
         most: usize,
-        ledger: &Ledger,
+        (ledger, reserved): (&Ledger, &BTreeMap<Text, TaskId>),
         rules: R,
         lowest: impl Fn(Capabilities) -> Option<Money>,
         is_wanted: impl Fn(&Task) -> bool,
     ) -> Vec<TaskId> {
-        let is_taken = |thing: &Text| !rules.may_touch(ledger.toucher(thing));
+        let is_taken =
+            |thing: &Text| !rules.may_touch(ledger.toucher(thing).or(reserved.get(thing).copied()));
         let (mut found, mut blocked) = (Vec::new(), Vec::new());
         for (lane, tasks) in self.lanes.iter().filter(|(lane, _)| !lane.thing.as_ref().is_some_and(is_taken))
         {

@@ -35,7 +35,7 @@ pub enum Request {
     /// Whoever has asked for work with this [call](Ask::call) is gone, and had no answer. It no longer waits. If its agent got
     /// a task and cannot know of it, another one gets it.
     HangUp(u64),
-    /// Cancel a task, and with it all tasks that depend on it.
+    /// Cancel a task, and with it all tasks that depend on it. Its agent confirms by giving it back.
     Cancel(TaskId),
     /// Read a task.
     Read(TaskId),
@@ -254,7 +254,8 @@ pub enum Refusal {
     },
     /// The award is over.
     #[error(
-        "task {task} no longer belongs to `{agent}` under token {epoch}: it is {phase}. Nothing was changed: stop working on it, and ask for other work"
+        "task {task} no longer belongs to `{agent}` under token {epoch}: it is {phase}. Nothing was changed: stop working on it, {}and ask for other work",
+        if *.phase == Phase::Cancelled { "then give it back so that others can change what it touches, " } else { "" }
     )]
     Over {
         /// The agent.

@@ -7,7 +7,7 @@ use crate::capabilities::Capabilities;
 use crate::contract_net::ids::{Money, TaskId};
 use crate::contract_net::ledger::Phase;
 use crate::contract_net::rules::Rules;
-use crate::task_market::{TaskMarket, Text};
+use crate::task_market::{TaskServer, Text};
 
 /// Why nobody works on a task that has not ended.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -15,7 +15,7 @@ use crate::task_market::{TaskMarket, Text};
 pub enum Why {
     /// Another task must be done first.
     After(TaskId),
-    /// A task is in progress that touches the same thing.
+    /// A task that touches the same thing is in progress, or was cancelled and has not stopped yet.
     Touched {
         /// The thing.
         thing: Text,
@@ -37,7 +37,7 @@ pub enum Why {
 /// What the agents offer for each set of needs. An answer with many tasks works that out only once.
 pub(super) type Supplies = BTreeMap<Capabilities, Result<Money, Why>>;
 
-impl<R: Rules> TaskMarket<R> {
+impl<R: Rules> TaskServer<R> {
     pub(super) fn why(&self, task: TaskId, supplies: &mut Supplies) -> Option<Why> {
         let (ledger, known) = (self.ledger(), self.ledger().task(task)?);
         let is_open = |task: &&TaskId| ledger.task(**task).is_some_and(|it| it.phase != Phase::Done);
@@ -46,12 +46,15 @@ impl<R: Rules> TaskMarket<R> {
             Phase::Bidding => {}
             Phase::Awarded | Phase::Done | Phase::Cancelled | Phase::Unallocated(_) => return None,
         }
-        if let Some(by) = ledger.disturber(self.config.rules, known) {
+        if let Some(by) = ledger.disturber(self.rules(), known) {
             let theirs = &ledger.task(by)?.terms.touches;
             let thing = known.terms.touches.iter().find(|thing| theirs.contains(*thing))?.clone();
             return Some(Why::Touched { thing, by });
         }
-        let needs = &self.list.entry(task)?.needs;
+        if let Some((thing, by)) = known.terms.touches.iter().find_map(|it| self.reserved.get_key_value(it)) {
+            return Some(Why::Touched { thing: thing.clone(), by: *by });
+        }
+        let needs = &self.list().entry(task)?.needs;
         Some(match supplies.entry(known.terms.needs).or_insert_with(|| self.supply(needs)) {
             Ok(cost) if *cost > known.reserve => Why::TooExpensive,
             Ok(_) => Why::Busy,
@@ -62,7 +65,7 @@ impl<R: Rules> TaskMarket<R> {
     /// The lowest cost of the waiting agents that have these capabilities, or why none will come.
     fn supply(&self, needs: &BTreeSet<Text>) -> Result<Money, Why> {
         let members = || self.ledger().agents().filter(|(_, agent)| agent.is_member);
-        let offers = || members().filter_map(|(agent, _)| self.list.can(agent));
+        let offers = || members().filter_map(|(agent, _)| self.list().can(agent));
         if members().next().is_none() {
             return Err(Why::NoAgents);
         }

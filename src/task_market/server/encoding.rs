@@ -1,0 +1,197 @@
+//! How version 2 is stored and sent, in a format without field names such as `postcard`.
+//!
+//! | type | version 1 | version 2 |
+//! |---|---|---|
+//! | [`State`] | a [`TaskList`] | [`TaskList::marker`], the version, the list, a record |
+//! | [`Write`] | the variants 0 to 5 | these, and the variant 6 with a [`Change`](super::Change) |
+//! | a record | | the number of its fields, then these |
+//!
+//! A reader of version 1 fails on version 2, and never misreads it: it knows no variant 6, and in a message between
+//! replicas it takes the version for a `bool`.
+
+use alloc::string::String;
+use core::fmt;
+
+use serde::de::value::EnumAccessDeserializer;
+use serde::de::{
+    self, DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, VariantAccess, Visitor,
+};
+use serde::ser::{SerializeMap, SerializeSeq};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::request::{AnswerExtension, RequestExtension};
+use super::state::Promises;
+use super::{Announcement, Policy, State, VERSION, Write};
+use crate::task_market::{self, TaskList};
+
+/// Encodes a struct so that it can gain fields at its end. Missing fields get their defaults, and last fields that have
+/// their defaults are left out. A field that the reader doesn't know is an error, so nothing is dropped in silence.
+macro_rules! record {
+    ($name:ident { $($field:ident),+ }) => {
+        impl Serialize for $name {
+            fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+                let (Self { $($field),+ }, default) = (self, Self::default());
+                if to.is_human_readable() {
+                    let mut fields = to.serialize_map(None)?;
+                    $(fields.serialize_entry(stringify!($field), $field)?;)+
+                    return fields.end();
+                }
+                let is_set = [$(*$field != default.$field),+];
+                let count = is_set.iter().rposition(|is_set| *is_set).map_or(0, |last| last + 1);
+                let (mut fields, mut written) = (to.serialize_seq(Some(count))?, 0..count);
+                $(if written.next().is_some() {
+                    fields.serialize_element($field)?;
+                })+
+                fields.end()
+            }
+        }
+
+        impl<'de> Deserialize<'de> for $name {
+            fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+                let visitor = Reader(Self::default());
+                if from.is_human_readable() { from.deserialize_map(visitor) } else { from.deserialize_seq(visitor) }
+            }
+        }
+
+        impl<'de> Visitor<'de> for Reader<$name> {
+            type Value = $name;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(stringify!($name))
+            }
+
+            fn visit_seq<A: SeqAccess<'de>>(mut self, mut fields: A) -> Result<$name, A::Error> {
+                $(match fields.next_element()? {
+                    Some(value) => self.0.$field = value,
+                    None => return Ok(self.0),
+                })+
+                fields.next_element::<()>()?.map_or(Ok(self.0), |()| Err(newer_version()))
+            }
+
+            fn visit_map<A: MapAccess<'de>>(mut self, mut fields: A) -> Result<$name, A::Error> {
+                while let Some(name) = fields.next_key::<String>()? {
+                    match &*name {
+                        $(stringify!($field) => self.0.$field = fields.next_value()?,)+
+                        _ => return Err(de::Error::unknown_field(&name, &[$(stringify!($field)),+])),
+                    }
+                }
+                Ok(self.0)
+            }
+        }
+    };
+}
+
+// Never reorder fields, or change their defaults.
+record!(Policy { lease, pricing, keep });
+record!(Promises { policies, leases });
+record!(Announcement { node, version, members, policy });
+record!(RequestExtension { announcement });
+record!(AnswerExtension { version, lease });
+
+/// Reads a value, beginning with this default.
+struct Reader<T>(T);
+
+fn newer_version<E: de::Error>() -> E {
+    E::custom("a newer version has written this")
+}
+
+impl Serialize for State {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match &self.promises {
+            None => (&self.list,).serialize(to),
+            Some(promises) => (TaskList::marker(), VERSION, &self.list, promises).serialize(to),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for State {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_tuple(4, Reader(Self::default()))
+    }
+}
+
+impl<'de> Visitor<'de> for Reader<State> {
+    type Value = State;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a task list")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<State, A::Error> {
+        let missing = |count| de::Error::invalid_length(count, &self);
+        let first: TaskList = parts.next_element()?.ok_or_else(|| missing(0))?;
+        if first != TaskList::marker() {
+            return Ok(first.into());
+        }
+        if parts.next_element()? != Some(VERSION) {
+            return Err(newer_version());
+        }
+        let list = parts.next_element()?.ok_or_else(|| missing(2))?;
+        Ok(State { list, promises: Some(parts.next_element()?.ok_or_else(|| missing(3))?) })
+    }
+}
+
+/// The variants of a write of version 1, then the one that version 2 adds.
+const VARIANTS: &[&str] = &["post", "join", "deliver", "give_back", "command", "tidy", "change"];
+const CHANGE: usize = VARIANTS.len() - 1;
+
+impl Serialize for Write {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::List(write) => write.serialize(to),
+            Self::Change(change) => {
+                to.serialize_newtype_variant("Write", CHANGE as u32, VARIANTS[CHANGE], change)
+            }
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Write {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_enum("Write", VARIANTS, WriteReader)
+    }
+}
+
+struct WriteReader;
+
+#[derive(Deserialize)]
+#[serde(variant_identifier, rename_all = "snake_case")]
+enum Variant {
+    Post,
+    Join,
+    Deliver,
+    GiveBack,
+    Command,
+    Tidy,
+    Change,
+}
+
+impl<'de> Visitor<'de> for WriteReader {
+    type Value = Write;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a write of a task list")
+    }
+
+    fn visit_enum<A: EnumAccess<'de>>(self, write: A) -> Result<Write, A::Error> {
+        match write.variant()? {
+            (Variant::Change, content) => content.newtype_variant().map(Write::Change),
+            (variant, content) => {
+                let again = EnumAccessDeserializer::new(Unread(variant as u32, content));
+                task_market::Write::deserialize(again).map(Write::List)
+            }
+        }
+    }
+}
+
+/// An enum whose variant was read already, for another reader.
+struct Unread<A>(u32, A);
+
+impl<'de, A: VariantAccess<'de>> EnumAccess<'de> for Unread<A> {
+    type Error = A::Error;
+    type Variant = A;
+
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, A), A::Error> {
+        Ok((seed.deserialize(self.0.into_deserializer())?, self.1))
+    }
+}

@@ -1,0 +1,101 @@
+//! What a server is configured with, and how long its timers run.
+
+use core::time::Duration;
+
+use crate::clock::Drift;
+use crate::contract_net::rules::{Published, Rules};
+use crate::node::NodeId;
+use crate::task_market::server::Policy;
+use crate::task_market::{self, Config};
+
+/// No clock gains or loses more than 2.5 %.
+const DRIFT: Drift = match Drift::new(1, 40) {
+    Ok(drift) => drift,
+    Err(_) => unreachable!(),
+};
+/// How long a worker may take to stop its program.
+const SLACK: Duration = Duration::from_secs(1);
+
+/// The configuration of one server. Others in its cluster may have different ones.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Options<R = Published> {
+    pub(in crate::task_market) node: NodeId,
+    pub(in crate::task_market) list: Config<R>,
+    pub(in crate::task_market) lease: Duration,
+    drift: Drift,
+    slack: Duration,
+}
+
+impl<R: Rules> Options<R> {
+    /// The options of the server `node`. `lease` is how long an agent may be silent.
+    ///
+    /// They assume that no clock is off by more than 2.5 %, and that a worker stops within a second.
+    pub fn new(node: NodeId, list: Config<R>, lease: Duration) -> Self {
+        Self { node, list, lease, drift: DRIFT, slack: SLACK }
+    }
+
+    /// Replaces the assumptions about clocks and workers. They must be true of the whole cluster.
+    #[must_use]
+    pub fn with_margin(self, drift: Drift, slack: Duration) -> Self {
+        Self { drift, slack, ..self }
+    }
+
+    /// What this server promises for new tasks and awards while it leads.
+    pub fn policy(&self) -> Policy {
+        Policy { lease: self.lease, pricing: self.list.pricing, keep: self.list.keep }
+    }
+
+    /// How long a timer of a [`TaskMarket`](task_market::TaskMarket) runs with these options.
+    pub fn duration(&self, timer: task_market::Timer) -> Duration {
+        use task_market::Timer::{Attempt, Lease, Patience, Presence, Tidy, Window};
+        match timer {
+            Lease(..) => self.with_margin_added(self.lease),
+            Attempt(_, _, seconds) => self.with_margin_added(Duration::from_secs(seconds.get().into())),
+            Patience(_, seconds) => Duration::from_secs(seconds.get().into()),
+            Presence(_) => Duration::from_secs(600),
+            Window => Duration::from_millis(100),
+            Tidy => Timer::TIDY,
+        }
+    }
+
+    /// How long the server waits if a worker may go on for this long: see [`lease`](crate::contract_net::lease).
+    pub(in crate::task_market) fn with_margin_added(&self, time: Duration) -> Duration {
+        let millis = |time: Duration| u64::try_from(time.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX);
+        let wait = self.list.rules.manager_lease(millis(time), millis(self.slack), self.drift);
+        Duration::from_millis(wait.unwrap_or(u64::MAX))
+    }
+}
+
+/// A timer. It knows how long it runs, because no host may shorten a lease.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct Timer {
+    pub(in crate::task_market) purpose: Purpose,
+    pub(in crate::task_market) duration: Duration,
+}
+
+/// What a timer is for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Purpose {
+    /// A timer of the list.
+    List(task_market::Timer),
+    /// This server hasn't repeated its [announcement](super::Announcement). It may run an older version again.
+    Announcement(NodeId),
+}
+
+impl Timer {
+    /// How often the list is tidied. [`Config::keep`] counts in these intervals.
+    pub const TIDY: Duration = Duration::from_secs(60);
+
+    /// What the timer is for.
+    pub fn purpose(self) -> Purpose {
+        self.purpose
+    }
+
+    /// How long it must run at least.
+    pub fn duration(self) -> Duration {
+        self.duration
+    }
+}

@@ -10,8 +10,9 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Notify, broadcast};
 use tokio::time::sleep;
 
+use crate::backend::Backend;
 use crate::json::Task;
-use crate::market::{LONGEST_WAIT, Market};
+use crate::market::LONGEST_WAIT;
 
 /// How many news a follower may be late before it has to ask the list itself.
 const KEPT: usize = 1_000;
@@ -31,8 +32,8 @@ pub(crate) struct News {
 
 impl News {
     /// Asks the list what has changed, and perhaps waits for it.
-    async fn ask(market: &Market, since: u64, wait: Duration) -> Result<Self, AskError> {
-        let answer = market.request(Request::Watch { since, seconds: wait.as_secs() as u32 }).await?;
+    async fn ask(backend: &Backend, since: u64, wait: Duration) -> Result<Self, AskError> {
+        let answer = backend.request(Request::Watch { since, seconds: wait.as_secs() as u32 }).await?;
         let Answer::Tasks { tasks, version, .. } = answer else { return Err(AskError::Unknown) };
         let tasks: Vec<_> = tasks.iter().map(Task::without_texts).collect();
         let ended = tasks.iter().filter(|task| task.state.has_ended()).map(|task| task.task).collect();
@@ -48,14 +49,14 @@ impl News {
 /// Asks the list for news while anybody wants them.
 #[derive(Clone)]
 pub(crate) struct Feed {
-    market: Market,
+    backend: Backend,
     news: broadcast::Sender<Arc<News>>,
     wanted: Arc<Notify>,
 }
 
 impl Feed {
-    pub(crate) fn start(market: Market) -> Self {
-        let feed = Self { market, news: broadcast::Sender::new(KEPT), wanted: Arc::default() };
+    pub(crate) fn start(backend: Backend) -> Self {
+        let feed = Self { backend, news: broadcast::Sender::new(KEPT), wanted: Arc::default() };
         tokio::spawn(feed.clone().run());
         feed
     }
@@ -68,7 +69,7 @@ impl Feed {
                 // Followers notice that they have missed something, and ask the list.
                 (version, wait) = (u64::MAX, Duration::ZERO);
             }
-            match News::ask(&self.market, version, wait).await {
+            match News::ask(&self.backend, version, wait).await {
                 Ok(news) => {
                     (version, wait) = (news.version, LONGEST_WAIT);
                     let _ = self.news.send(news.into()); // Perhaps the last one has gone.
@@ -82,13 +83,13 @@ impl Feed {
     pub(crate) fn follow(&self, version: u64) -> Follower {
         let news = self.news.subscribe();
         self.wanted.notify_one();
-        Follower { market: self.market.clone(), news, version, is_behind: true }
+        Follower { backend: self.backend.clone(), news, version, is_behind: true }
     }
 }
 
 /// Somebody who follows the list.
 pub(crate) struct Follower {
-    market: Market,
+    backend: Backend,
     news: broadcast::Receiver<Arc<News>>,
     version: u64,
     /// There may be changes that will not be in the news.
@@ -100,7 +101,7 @@ impl Follower {
     pub(crate) async fn next(&mut self) -> Result<Arc<News>, AskError> {
         loop {
             if self.is_behind {
-                let news = News::ask(&self.market, self.version, Duration::ZERO).await?;
+                let news = News::ask(&self.backend, self.version, Duration::ZERO).await?;
                 self.is_behind = news.version > self.version;
                 if self.is_behind {
                     self.version = news.version;

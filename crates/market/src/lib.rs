@@ -2,7 +2,8 @@
 //!
 //! | file | what it does |
 //! |---|---|
-//! | [`market`] | runs the list, or finds the server that leads |
+//! | `replica` | runs the list, or finds the server that leads |
+//! | [`market`], `backend` | the same for a list that stays in version 1, and one interface for both |
 //! | [`service`] | what users and agents can do, the same for all interfaces |
 //! | `feed`, `withdraw` | tell waiting callers what happens, and notice when they have gone |
 //! | [`json`] | what tasks, requests and answers look like |
@@ -14,6 +15,7 @@
 //! | `guard` | kills programs in time, for the command `work` |
 #![forbid(unsafe_code)]
 
+mod backend;
 pub mod client;
 pub mod commands;
 mod connections;
@@ -24,6 +26,7 @@ pub mod http;
 pub mod json;
 pub mod market;
 mod mcp;
+mod replica;
 pub mod serve;
 pub mod service;
 mod threads;

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use althing::raft;
-use althing::replicated::{self, Replicated, Timer as ReplicaTimer};
-use althing::task_market::{Answer, Ask, Config, Request, TaskMarket, Timer};
+use althing::replicated::{self, Replicable, Replicated, Timer};
+use althing::task_market::server::{self, Options};
+use althing::task_market::{Answer, Ask, Config, Request, TaskMarket};
 use althing_host::journal::storage::Storage;
 use althing_host::node::{self, AskError, Node};
 use althing_host::{journal, network};
@@ -15,15 +16,10 @@ use althing_host::{journal, network};
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The longest time that a caller can wait for work or for news.
 pub const LONGEST_WAIT: Duration = Duration::from_secs(60);
-/// When nobody has heard of an agent for this long, tasks no longer wait for it.
-const PRESENCE: Duration = Duration::from_secs(600);
-
-/// How often the list is tidied.
-const TIDY: Duration = Duration::from_secs(60);
 
 /// How often the list is tidied in this time.
 pub(crate) fn tidyings(time: Duration) -> u32 {
-    u32::try_from(time.as_secs() / TIDY.as_secs()).unwrap_or(u32::MAX)
+    u32::try_from(time.as_secs() / server::Timer::TIDY.as_secs()).unwrap_or(u32::MAX)
 }
 
 /// How to run the list.
@@ -42,7 +38,43 @@ pub struct Setup {
     pub list: Config,
 }
 
-/// The task list. Clones are the same list.
+impl Setup {
+    pub(crate) fn options(&self) -> Options {
+        Options::new(self.network.id, self.list, self.lease)
+    }
+
+    /// How to host a list whose timers run this long.
+    pub(crate) fn host<M: Replicable>(
+        &self,
+        duration: impl Fn(M::Timer) -> Duration + Send + 'static,
+    ) -> node::Config<Replicated<M>> {
+        let election_timeout = self.election_timeout;
+        let timers = move |timer| match timer {
+            Timer::Raft(timer) => timer.duration(election_timeout),
+            Timer::Machine(_, timer) => duration(timer)..=duration(timer),
+        };
+        let program = concat!("althing-market ", env!("CARGO_PKG_VERSION")).to_string();
+        let config = node::Config::new(&self.folder, self.network.clone(), timers);
+        node::Config { program, patience: LONGEST_WAIT + PATIENCE, ..config }
+    }
+
+    /// Opens the folder later, with an error that names it.
+    pub(crate) fn opener<S, F: FnOnce(PathBuf) -> io::Result<S>>(
+        &self,
+        open: F,
+    ) -> impl FnOnce() -> Result<S, journal::Error> + use<S, F> {
+        let folder = self.folder.clone();
+        move || {
+            let file = folder.display().to_string();
+            open(folder).map_err(|source| journal::Error::Io { file, source })
+        }
+    }
+}
+
+/// A task list that stays in version 1: a [`TaskMarket`]. Clones are the same list.
+///
+/// It doesn't record leases or the pricing, so give all its servers the same [`Setup::lease`] and [`Setup::list`], at every
+/// start. [`serve`](crate::serve) runs a [`TaskServer`](althing::task_market::TaskServer), which does.
 #[derive(Clone)]
 pub struct Market {
     node: Node<Replicated<TaskMarket>>,
@@ -58,23 +90,10 @@ impl Market {
         setup: Setup,
         open: impl FnOnce(PathBuf) -> io::Result<S> + Send + 'static,
     ) -> Result<Self, node::Error> {
-        let Setup { folder, network, raft, election_timeout, lease, list } = setup;
-        let timers = move |timer| match timer {
-            ReplicaTimer::Raft(timer) => timer.duration(election_timeout),
-            ReplicaTimer::Machine(_, timer) => {
-                let duration = duration(timer, lease);
-                duration..=duration
-            }
-        };
-        let program = concat!("althing-market ", env!("CARGO_PKG_VERSION")).to_string();
-        let config = node::Config::new(&folder, network, timers);
-        let config = node::Config { program, patience: LONGEST_WAIT + PATIENCE, ..config };
-        let open = move || {
-            let file = folder.display().to_string();
-            open(folder).map_err(|source| journal::Error::Io { file, source })
-        };
-        let node = Node::start_in(open, config, replicated::Config::new(raft, list)).await?;
-        Ok(Self { node, lease })
+        let options = setup.options();
+        let (config, open) = (setup.host(move |timer| options.duration(timer)), setup.opener(open));
+        let node = Node::start_in(open, config, replicated::Config::new(setup.raft, setup.list)).await?;
+        Ok(Self { node, lease: setup.lease })
     }
 
     /// How long an agent may be silent until another one gets its task.
@@ -88,27 +107,7 @@ impl Market {
     /// # Errors
     /// If there is no leader for too long, or this server stops.
     pub async fn request(&self, request: Request) -> Result<Answer, AskError> {
-        let wait = match &request {
-            Request::Ask(ask) => ask.seconds,
-            Request::Watch { seconds, .. } => *seconds,
-            _ => 0,
-        };
-        let until = Instant::now() + Duration::from_secs(wait.into()) + PATIENCE;
-        let mut request = request;
-        loop {
-            let left = until.saturating_duration_since(Instant::now());
-            if let Request::Ask(Ask { seconds, .. }) | Request::Watch { seconds, .. } = &mut request {
-                // After a repetition, only the rest of the time is left.
-                *seconds = wait.min(left.saturating_sub(PATIENCE).as_secs_f64().ceil() as u32);
-            }
-            let answer = tokio::time::timeout(left, self.node.ask(request.clone())).await;
-            match answer.unwrap_or(Err(AskError::Unknown)) {
-                Err(AskError::Unknown | AskError::NoLeader) if until > Instant::now() => {
-                    tokio::time::sleep(Duration::from_millis(20)).await;
-                }
-                answer => return answer,
-            }
-        }
+        repeat(request, |request| self.node.ask(request)).await
     }
 
     /// The node that runs the list.
@@ -117,20 +116,30 @@ impl Market {
     }
 }
 
-/// How long a timer runs.
-fn duration(timer: Timer, lease: Duration) -> Duration {
-    match timer {
-        Timer::Lease(..) => longer(lease),
-        Timer::Attempt(_, _, seconds) => longer(Duration::from_secs(seconds.get().into())),
-        Timer::Patience(_, seconds) => Duration::from_secs(seconds.get().into()),
-        Timer::Presence(_) => PRESENCE,
-        Timer::Window => Duration::from_millis(100),
-        Timer::Tidy => TIDY,
+/// Repeats a request until it has an answer, or there has been no leader for too long.
+pub(crate) async fn repeat<A, F: Future<Output = Result<A, AskError>>>(
+    request: Request,
+    ask: impl Fn(Request) -> F,
+) -> Result<A, AskError> {
+    let wait = match &request {
+        Request::Ask(ask) => ask.seconds,
+        Request::Watch { seconds, .. } => *seconds,
+        _ => 0,
+    };
+    let until = Instant::now() + Duration::from_secs(wait.into()) + PATIENCE;
+    let mut request = request;
+    loop {
+        let left = until.saturating_duration_since(Instant::now());
+        if let Request::Ask(Ask { seconds, .. }) | Request::Watch { seconds, .. } = &mut request {
+            // After a repetition, only the rest of the time is left.
+            *seconds = wait.min(left.saturating_sub(PATIENCE).as_secs_f64().ceil() as u32);
+        }
+        let answer = tokio::time::timeout(left, ask(request.clone())).await;
+        match answer.unwrap_or(Err(AskError::Unknown)) {
+            Err(AskError::Unknown | AskError::NoLeader) if until > Instant::now() => {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            answer => return answer,
+        }
     }
-}
-
-/// An agent counts from when it asked, and its clock may be slower. It may also need a moment to stop. So the server waits a
-/// little longer.
-fn longer(time: Duration) -> Duration {
-    time + time / 20 + Duration::from_secs(1)
 }

@@ -18,11 +18,13 @@ use clap::{Args, ValueEnum};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
+use crate::backend::Backend;
 use crate::client::DEFAULT_URL;
 use crate::connections;
 use crate::http::Site;
 use crate::http::access::Access;
-use crate::market::{self, Market, Setup};
+use crate::market::{self, Setup};
+use crate::replica::Replica;
 use crate::service::Service;
 use crate::threads::Threads;
 use crate::tls;
@@ -42,13 +44,13 @@ pub struct Options {
     /// Where to keep the tasks
     #[arg(long, default_value = "althing-data", value_name = "DIR")]
     data: PathBuf,
-    /// How long an agent may be silent until another one gets its task
-    #[arg(long, default_value = "10min", value_parser = humantime::parse_duration, value_name = "DURATION")]
+    /// How long an agent may be silent until another one gets its task. Tasks in progress keep their lease
+    #[arg(long, default_value = "10min", value_parser = read_lease, value_name = "DURATION")]
     lease: Duration,
-    /// How long to keep a task with its result after its end
+    /// How long to keep a task with its result after its end. A shorter time applies to earlier tasks only if the list is full
     #[arg(long, default_value = "7days", value_parser = humantime::parse_duration, value_name = "DURATION")]
     keep: Duration,
-    /// What an agent is paid
+    /// What an agent is paid. Each task keeps the rule with which it was posted
     #[arg(long, default_value = "lowest-cost", value_enum, value_name = "RULE")]
     pricing: Price,
     /// Give tasks out together, ten times a second, so that the sum of all costs is the least possible
@@ -109,6 +111,13 @@ enum Price {
     SecondPrice,
 }
 
+/// Deadlines are told as dates, and those end with the year 9999.
+fn read_lease(text: &str) -> Result<Duration> {
+    let lease = humantime::parse_duration(text)?;
+    ensure!(lease <= humantime::parse_duration("7000years")?, "a lease can last up to 7000 years");
+    Ok(lease)
+}
+
 fn read_number(text: &str) -> Result<NodeId> {
     Ok(NodeId::new(text.parse()?)?)
 }
@@ -142,10 +151,10 @@ impl Options {
         let listener = listener.map_err(|error| anyhow!("cannot listen on {}: {error}", self.listen))?;
         let listen = listener.local_addr()?;
         let measured = Measured::begin()?;
-        let market = Market::start(self.setup(id, files)?, open).await?;
+        let replica = Replica::start(self.setup(id, files)?, open).await?;
 
         let (stop, stopping) = watch::channel(false);
-        let service = Service::new(market.clone(), stopping.clone());
+        let service = Service::with_backend(Backend::Replica(replica.clone()), stopping.clone());
         let site = Site::new(service, Access { listen, names: names.clone(), tokens }, measured);
         self.greet(listen, acceptor.is_some());
         let files = rlimit::increase_nofile_limit(CLIENTS + FILES)?;
@@ -155,12 +164,12 @@ impl Options {
         let serving =
             tokio::spawn(connections::serve(listener, acceptor, site, clients, threads.in_turn(), stopping));
         tokio::select! {
-            ended = market.node().ended() => return ended.map_err(|error| anyhow!("{error}")), // It names its cause.
+            ended = replica.node().ended() => return ended.map_err(|error| anyhow!("{error}")), // It names its cause.
             signal = told_to_stop() => signal?,
         }
         stop.send_replace(true);
         serving.await?;
-        Ok(market.node().shutdown().await?)
+        Ok(replica.node().shutdown().await?)
     }
 
     fn setup(&self, id: NodeId, tls: Option<network::Tls>) -> Result<Setup> {

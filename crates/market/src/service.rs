@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use tokio::task::yield_now;
 use tokio::time::timeout;
 
+use crate::backend::Backend;
 use crate::connections::stopped;
 use crate::feed::{Feed, Follower};
 use crate::json::{self, Ask, Deadline, Posting, Task, Tasks, Work};
@@ -26,7 +27,7 @@ pub const PAGE: u32 = 1_000;
 /// The task list. Clones are the same list.
 #[derive(Clone)]
 pub struct Service {
-    market: Market,
+    backend: Backend,
     feed: Feed,
     /// Whether the server is about to stop.
     stopping: watch::Receiver<bool>,
@@ -115,13 +116,24 @@ impl Caller {
 impl Service {
     /// Serves this list. Once `stopping` is true, nobody waits any more.
     pub fn new(market: Market, stopping: watch::Receiver<bool>) -> Self {
-        let feed = Feed::start(market.clone());
-        Self { market, feed, stopping }
+        Self::with_backend(Backend::Market(market), stopping)
+    }
+
+    pub(crate) fn with_backend(backend: Backend, stopping: watch::Receiver<bool>) -> Self {
+        let feed = Feed::start(backend.clone());
+        Self { backend, feed, stopping }
     }
 
     /// The list itself.
     pub fn market(&self) -> &Market {
-        &self.market
+        match &self.backend {
+            Backend::Market(market) => market,
+            Backend::Replica(_) => unreachable!("only `serve` makes such a service, and never hands it out"),
+        }
+    }
+
+    pub(crate) fn backend(&self) -> &Backend {
+        &self.backend
     }
 
     /// Adds all of these tasks, or none of them, and returns their numbers.
@@ -142,7 +154,7 @@ impl Service {
         let agent = caller.agent(agent)?;
         can.iter().try_for_each(|name| check("name of a capability", name))?;
         let longest = LONGEST_WAIT.as_secs() as u32;
-        let call = Call::new(self.market.clone());
+        let call = Call::new(self.backend.clone());
         let ask = task_market::Ask {
             agent: agent.clone(),
             id: BidId::new(id.unwrap_or_else(|| fastrand::u64(..))),
@@ -152,11 +164,13 @@ impl Service {
             seconds: wait.min(longest),
             call: Some(call.number),
         };
-        let (asked, lease) = (SystemTime::now(), self.market.lease());
-        let answer = tokio::select! {
-            answer = self.request(Request::Ask(ask.clone())) => answer?,
+        let asked = SystemTime::now();
+        let (answer, lease) = tokio::select! {
+            answer = self.request_with_lease(Request::Ask(ask.clone())) => answer?,
             // Whoever repeats a request without waiting has an answer at once.
-            () = self.stopping() => self.request(Request::Ask(task_market::Ask { seconds: 0, ..ask.clone() })).await?,
+            () = self.stopping() => {
+                self.request_with_lease(Request::Ask(task_market::Ask { seconds: 0, ..ask.clone() })).await?
+            }
         };
         let answer = match answer {
             Answer::Work(work) if asked.elapsed().is_ok_and(|time| time < PROMPT) => {
@@ -166,8 +180,8 @@ impl Service {
                 // Perhaps the agent got the task a while ago, and only the answer was late or lost. So it asks once more, and its
                 // time begins now.
                 let asked = SystemTime::now();
-                match self.request(Request::Ask(task_market::Ask { seconds: 0, ..ask })).await? {
-                    Answer::Work(again) => Ok(Some(Work::new(&again, Some((asked, lease))))),
+                match self.request_with_lease(Request::Ask(task_market::Ask { seconds: 0, ..ask })).await? {
+                    (Answer::Work(again), lease) => Ok(Some(Work::new(&again, Some((asked, lease))))),
                     _ => Ok(None),
                 }
             }
@@ -192,9 +206,9 @@ impl Service {
         token: u64,
     ) -> Result<Deadline, Problem> {
         let holding = holding(caller.agent(agent)?, task, token);
-        let until = Deadline::after(SystemTime::now(), self.market.lease());
-        match self.request(Request::Renew(holding)).await? {
-            Answer::Renewed => Ok(until),
+        let asked = SystemTime::now();
+        match self.request_with_lease(Request::Renew(holding)).await? {
+            (Answer::Renewed, lease) => Ok(Deadline::after(asked, lease)),
             _ => Err(Problem::Confused),
         }
     }
@@ -302,8 +316,12 @@ impl Service {
     }
 
     async fn request(&self, request: Request) -> Result<Answer, Problem> {
-        match self.market.request(request).await? {
-            Answer::Refused(refusal) => Err(refusal.into()),
+        Ok(self.request_with_lease(request).await?.0)
+    }
+
+    async fn request_with_lease(&self, request: Request) -> Result<(Answer, Duration), Problem> {
+        match self.backend.request_with_lease(request).await? {
+            (Answer::Refused(refusal), _) => Err(refusal.into()),
             answer => Ok(answer),
         }
     }

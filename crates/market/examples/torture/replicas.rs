@@ -1,12 +1,15 @@
 //! What is on the disks in the end.
 
 use std::path::Path;
+use std::time::Duration;
 
 use althing::raft::{self, Membership};
 use althing::replicated::{self, Disk, Replicated};
-use althing::task_market::{Config, TaskList, TaskMarket};
+use althing::task_market::server::{Options, State, VERSION};
+use althing::task_market::{Config, TaskList, TaskServer};
 use althing::{Machine, NodeId, NodeSet, Outbox};
-use althing_host::journal::Journal;
+use althing_host::journal::storage::Folder;
+use althing_host::journal::{Journal, Migrations};
 use althing_torture::cluster::Cluster;
 use anyhow::{Context, Result};
 
@@ -24,11 +27,13 @@ fn read(folder: &Path, server: usize, servers: usize) -> Result<(u64, TaskList)>
     let id = NodeId::new(server as u8)?;
     let founders = NodeSet::first(servers as u8);
     let numbers: Vec<_> = founders.iter().map(|id| id.get().to_string()).collect();
-    let identity = format!("althing-market on servers {}, {id}, version 1", numbers.join(","));
-    let disk = Journal::<Disk<TaskList>>::open(folder, &identity)?.state;
+    let owner = format!("althing-market on servers {}, {id}", numbers.join(","));
+    let migrations = Migrations::<Disk<State>>::new().extend(1, |_| false); // Nothing is written.
+    let disk = Journal::open_migrating(Folder::open(folder)?, &owner, VERSION, migrations)?.state;
     let members = Membership::new(founders, NodeSet::EMPTY)?;
-    let config = replicated::Config::new(raft::Config::new(id, members), Config::default());
-    let replica = Replicated::<TaskMarket>::restart(config, disk, &mut Outbox::new());
-    let list = replica.latest().context("the log begins after the state ends")?;
-    Ok((replica.raft().log().last().index.get(), list))
+    let options = Options::new(id, Config::default(), Duration::ZERO);
+    let config = replicated::Config::new(raft::Config::new(id, members), options);
+    let replica = Replicated::<TaskServer>::restart(config, disk, &mut Outbox::new());
+    let state = replica.latest().context("the log begins after the state ends")?;
+    Ok((replica.raft().log().last().index.get(), state.list().clone()))
 }

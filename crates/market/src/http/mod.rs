@@ -46,7 +46,7 @@ pub(crate) struct Site {
 
 impl Site {
     pub(crate) fn new(service: Service, access: Access, measured: Measured) -> Arc<Self> {
-        let monitoring = monitoring::router(service.market().clone(), measured);
+        let monitoring = monitoring::router(service.backend().clone(), measured);
         let public = openapi::router().merge(page::router()).merge(monitoring);
         let tasks = api::router(service.clone()).merge(mcp::router(service));
         let [public, tasks] = [public, tasks]

@@ -10,23 +10,23 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use tokio::time::timeout;
 
-use crate::market::Market;
+use crate::backend::Backend;
 
 /// A healthy server answers within this time.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Serves `/health` and `/metrics`. They reveal nothing about the tasks, so they need no token.
-pub(super) fn router(market: Market, measured: Measured) -> Router {
+pub(super) fn router(backend: Backend, measured: Measured) -> Router {
     Router::new()
         .route("/health", get(health))
-        .route("/metrics", get(async move |State(market): State<Market>| report(&market, &measured).await))
-        .with_state(market)
+        .route("/metrics", get(async move |State(backend): State<Backend>| report(&backend, &measured).await))
+        .with_state(backend)
 }
 
 /// Healthy means: a client would get an answer now.
-async fn health(State(market): State<Market>) -> (StatusCode, String) {
+async fn health(State(backend): State<Backend>) -> (StatusCode, String) {
     let nothing = Request::List { after: None, most: 0 };
-    match timeout(PATIENCE, market.request(nothing)).await {
+    match timeout(PATIENCE, backend.request(nothing)).await {
         Ok(Ok(Answer::Tasks { .. })) => (StatusCode::OK, "ok\n".into()),
         Ok(Ok(_)) => (StatusCode::INTERNAL_SERVER_ERROR, "a wrong answer\n".into()),
         Ok(Err(error)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")),
@@ -34,8 +34,9 @@ async fn health(State(market): State<Market>) -> (StatusCode, String) {
     }
 }
 
-async fn report(market: &Market, measured: &Measured) -> Result<String, (StatusCode, String)> {
-    let status = market.node().status().await;
-    let status = status.map_err(|error| (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")))?;
-    Ok(measured.report(market.node().id(), &status))
+async fn report(backend: &Backend, measured: &Measured) -> Result<String, (StatusCode, String)> {
+    let status = backend.status().await;
+    let (id, status) = status.map_err(|error| (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")))?;
+    metrics::gauge!("althing_data_version").set(backend.version());
+    Ok(measured.report(id, &status))
 }

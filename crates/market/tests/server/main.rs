@@ -11,6 +11,7 @@ mod failures;
 mod life;
 mod mcp;
 mod page;
+mod promises;
 mod terms;
 #[cfg(target_os = "linux")]
 mod torture;

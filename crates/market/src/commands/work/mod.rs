@@ -1,6 +1,7 @@
 //! `althing-market work`.
 
 mod agent;
+mod attempt;
 mod program;
 
 use std::num::NonZeroU32;

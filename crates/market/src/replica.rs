@@ -1,0 +1,108 @@
+//! The replica of the task list that `serve` runs.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use althing::replicated::{self, Disk, Replicated};
+use althing::task_market::server::{self, Announcement, Options, State, Timer, VERSION, Write};
+use althing::task_market::{Request, TaskServer};
+use althing_host::journal::Migrations;
+use althing_host::journal::storage::Storage;
+use althing_host::node::{self, AskError, Node};
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::market::{Setup, repeat};
+
+/// The version of the messages between servers. Servers of version 1 ignore what it adds.
+const NETWORK_VERSION: u16 = 2;
+/// If the list is still in version 1 after this time, the log says what that means.
+const UPGRADE_WARNING: Duration = Duration::from_secs(10);
+
+/// A replica. Clones are the same one.
+#[derive(Clone)]
+pub(crate) struct Replica {
+    node: Node<Replicated<TaskServer>>,
+    options: Options,
+    /// What each request says about this server, until the list is known to be in the newest version.
+    announcement: Arc<watch::Sender<Option<Announcement>>>,
+}
+
+impl Replica {
+    /// Starts this server. `open` opens the folder of the data.
+    pub(crate) async fn start<S: Storage>(
+        mut setup: Setup,
+        open: impl FnOnce(PathBuf) -> io::Result<S> + Send + 'static,
+    ) -> anyhow::Result<Self> {
+        setup.network.version = NETWORK_VERSION;
+        let (options, config) =
+            (setup.options(), node::Config { version: VERSION, ..setup.host(Timer::duration) });
+        let machine = replicated::Config::new(setup.raft, options);
+        let node = Node::start_migrating(setup.opener(open), migrations(), config, machine).await?;
+        let announcement = watch::Sender::new(Some(announcement(&node, &options).await?)).into();
+        let replica = Self { node, options, announcement };
+        tokio::spawn(replica.clone().announce());
+        Ok(replica)
+    }
+
+    pub(crate) fn node(&self) -> &Node<Replicated<TaskServer>> {
+        &self.node
+    }
+
+    /// The lease that this server is configured with.
+    pub(crate) fn lease(&self) -> Duration {
+        self.options.policy().lease
+    }
+
+    /// The version of the list's data, as far as this server has heard.
+    pub(crate) fn version(&self) -> u32 {
+        if self.announcement.borrow().is_some() { 1 } else { VERSION }
+    }
+
+    pub(crate) async fn request(&self, request: Request) -> Result<server::Answer, AskError> {
+        let announcement = *self.announcement.borrow();
+        let announcing =
+            |request: Request| announcement.into_iter().fold(request.into(), server::Request::announcing);
+        let answer = repeat(request, |request| self.node.ask(announcing(request))).await?;
+        if announcement.is_some() && answer.version() == VERSION {
+            self.announcement.send_replace(None);
+        }
+        Ok(answer)
+    }
+
+    /// Repeats the announcement while no client makes requests. Ends with the upgrade, or with the node.
+    async fn announce(self) {
+        let mut warn_at = Some(Instant::now() + UPGRADE_WARNING);
+        while let Ok(latest) = announcement(&self.node, &self.options).await {
+            self.announcement.send_modify(|announcement| *announcement = announcement.and(Some(latest)));
+            let is_answered = self.request(Request::List { after: None, most: 0 }).await.is_ok();
+            if self.version() == VERSION {
+                return;
+            }
+            if warn_at.take_if(|at| is_answered && *at <= Instant::now()).is_some() {
+                tracing::warn!(
+                    "the list stays in version 1 until all members are up and can read version {VERSION}. Until then, \
+                     leave --lease and --pricing unchanged, and a cancelled task frees what it touches at once"
+                );
+            }
+            sleep(Announcement::INTERVAL).await;
+        }
+    }
+}
+
+async fn announcement(
+    node: &Node<Replicated<TaskServer>>,
+    options: &Options,
+) -> Result<Announcement, AskError> {
+    let status = node.status().await?.machine;
+    Ok(Announcement::new(options, status.voters.union(status.learners)))
+}
+
+/// The folder stays in version 1 for as long as the list does.
+fn migrations() -> Migrations<Disk<State>> {
+    Migrations::new().extend(1, |write: &replicated::Write<State>| {
+        write.contains(|write| !matches!(write, Write::List(_)), |part| part.version() > 1)
+    })
+}

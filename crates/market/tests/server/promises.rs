@@ -1,0 +1,130 @@
+//! No flag of any server changes what was promised, and a cancelled task keeps what it touches.
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::common::{Server, assert_refused, program};
+
+/// Longer than a lease of one second with its margin.
+const OUTLAST: u64 = 4;
+
+/// Kills the server, and starts it on the same data with other flags.
+fn restart_with(mut server: Server, arguments: &[&str]) -> Server {
+    let folder = std::mem::replace(&mut server.folder, TempDir::new().expect("there is room"));
+    drop(server);
+    Server::start_in(folder, arguments)
+}
+
+fn ask(server: &Server, agent: &str, cost: u64, wait: u64) -> Value {
+    server.must("/v1/work", &json!({ "agent": agent, "cost": cost, "wait": wait }))
+}
+
+#[test]
+fn a_shorter_lease_applies_only_to_later_awards() {
+    let server = Server::start(&[]);
+    server.must("/v1/tasks", &json!({ "title": "a" }));
+    assert_eq!(server.work("ada")["seconds"], 600);
+    let server = restart_with(server, &["--lease", "1s"]);
+    assert_eq!(ask(&server, "bob", 0, OUTLAST).get("task"), None);
+    assert_eq!(server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"], 600);
+    server.must("/v1/tasks", &json!({ "title": "b" }));
+    assert_eq!(server.work("bob")["seconds"], 1);
+    let work = server.work("cleo");
+    assert_eq!((&work["task"], &work["token"]), (&json!(2), &json!(2)));
+}
+
+#[test]
+fn a_task_keeps_the_pricing_with_which_it_was_posted() {
+    for windows in [&[][..], &["--windows"]] {
+        let server = Server::start(windows);
+        server.must("/v1/tasks", &json!([{ "title": "a" }, { "title": "b", "price_limit": 9 }]));
+        let server = restart_with(server, &[windows, &["--pricing", "second-price"]].concat());
+        server.must("/v1/tasks", &json!({ "title": "c", "price_limit": 9 }));
+        let price = |server: &Server| {
+            let work = ask(server, "ada", 7, 20);
+            let result = json!({ "agent": "ada", "token": 1, "result": "" });
+            assert_eq!(
+                server.must(&format!("/v1/tasks/{}/result", work["task"]), &result)["paid"],
+                work["price"]
+            );
+            work["price"].as_u64()
+        };
+        assert_eq!([price(&server), price(&server)], [Some(7), Some(7)], "{windows:?}");
+        assert_eq!(price(&restart_with(server, windows)), Some(9), "{windows:?}");
+    }
+}
+
+/// Ada's task is cancelled, and another one touches the same file.
+fn cancelled(arguments: &[&str]) -> Server {
+    let server = Server::start(arguments);
+    server.must(
+        "/v1/tasks",
+        &json!([{ "title": "a", "touches": ["file"] }, { "title": "b", "touches": ["file"] }]),
+    );
+    server.work("ada");
+    assert!(server.run(&["cancel", "1"]).status.success());
+    server
+}
+
+#[test]
+fn a_cancelled_task_keeps_what_it_touches_until_its_agent_confirms() {
+    for (route, field, status) in [("give-back", "why", 200), ("result", "result", 409)] {
+        let server = cancelled(&[]);
+        let confirm = |agent: &str, token: u64| {
+            server
+                .post(&format!("/v1/tasks/1/{route}"), &json!({ "agent": agent, "token": token, field: "" }))
+                .0
+        };
+        assert_refused(
+            server.post("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 })),
+            409,
+            "give it back",
+        );
+        assert_eq!(ask(&server, "bob", 0, 0).get("task"), None);
+        server.restart();
+        assert_eq!([confirm("bob", 1), confirm("ada", 2)], [status; 2]);
+        assert_eq!(ask(&server, "bob", 0, 0).get("task"), None);
+        assert_eq!(server.get("/v1/tasks/1").1["state"], "cancelled");
+        assert_eq!(server.get("/v1/tasks/2").1["why"], "waits for task 1, which touches `file`, too");
+        assert_eq!(confirm("ada", 1), status);
+        server.restart();
+        assert_eq!(ask(&server, "bob", 0, 0)["task"], 2);
+    }
+}
+
+#[test]
+fn a_cancelled_task_frees_what_it_touches_when_its_lease_ends() {
+    assert_eq!(cancelled(&["--lease", "1s"]).work("bob")["task"], 2);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn work_confirms_a_cancellation_when_its_program_is_dead() {
+    let server = Server::start(&[]);
+    server.must(
+        "/v1/tasks",
+        &json!([{ "title": "a", "touches": ["file"] }, { "title": "b", "touches": ["file"] }]),
+    );
+    let file = server.folder.path().join("pid");
+    let script = format!("echo $$ >{0}.new; mv {0}.new {0}; exec sleep 600", file.display());
+    let mut work =
+        server.command(&["work", "--cost", "1", "--", "sh", "-c", &script]).spawn().expect("it starts");
+    crate::common::until("the program runs", || file.exists());
+    let pid = std::fs::read_to_string(&file).expect("it exists");
+    let next = std::thread::scope(|scope| {
+        let next = scope.spawn(|| server.work("bob"));
+        server.let_requests_arrive();
+        assert!(server.run(&["cancel", "1"]).status.success());
+        next.join().expect("it waits")
+    });
+    let is_alive = std::path::Path::new("/proc").join(pid.trim()).exists();
+    work.kill().and_then(|()| work.wait()).expect("it runs");
+    assert_eq!((&next["task"], is_alive), (&json!(2), false));
+}
+
+#[test]
+fn a_lease_whose_deadline_has_no_date_is_refused() {
+    let output = program().args(["serve", "--lease", "9000years"]).output().expect("it runs");
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("up to 7000 years"), "{output:?}");
+}

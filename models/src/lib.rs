@@ -34,6 +34,7 @@ pub mod raft;
 pub mod replicated;
 pub mod task_list;
 pub mod task_market;
+pub mod task_server;
 
 use althing_check::Model;
 
@@ -54,6 +55,7 @@ pub fn all() -> Vec<Model> {
         contract_net_timed::model(),
         task_market::model(),
         task_list::model(),
+        task_server::model(),
         paxos::model(),
         paxos::register_model(),
     ]

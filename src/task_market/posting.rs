@@ -42,12 +42,13 @@ impl<R: Rules> TaskServer<R> {
         let (mut planned, mut keys) = (Vec::with_capacity(tasks.len()), BTreeMap::<&str, TaskId>::new());
         let mut next = self.list().next();
         for posting in tasks {
-            self.check(posting)?;
             let find = |key: &str| keys.get(key).copied().or_else(|| self.list().find(key));
             if let Some(task) = posting.key.as_ref().and_then(|key| find(key)) {
                 planned.push(Planned { task, after: BTreeSet::new(), is_new: false });
                 continue;
             }
+            // Only new tasks are checked. The server that took a known one may have had other options.
+            self.check(posting)?;
             let after = posting.after.iter().map(|after| {
                 let task = match after {
                     TaskRef::Number(task) => Some(*task),
@@ -73,7 +74,7 @@ impl<R: Rules> TaskServer<R> {
             planned.push(Planned { task, after, is_new: true });
         }
         let new = planned.iter().filter(|planned| planned.is_new).count();
-        if self.list().len() + new > self.options.list.tasks {
+        if new > 0 && self.list().len() + new > self.options.list.tasks {
             return Err(Refusal::Full(self.options.list.tasks));
         }
         let skills = self.list().skills();

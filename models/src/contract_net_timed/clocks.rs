@@ -71,15 +71,15 @@ pub const GRAIN: Key = Key::new("parts that each tick is divided into", 1, 8, 1)
 
 /// How many ticks a unit lasts on the fastest and on the slowest clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Unit {
-    fast: u64,
-    slow: u64,
+pub(crate) struct Unit {
+    pub(crate) fast: u64,
+    pub(crate) slow: u64,
 }
 
 impl Unit {
     /// The ratio `fast : slow = (1 - rho) : (1 + rho)` in lowest terms, with `rho = p / q`, and both
     /// multiplied by `grain`.
-    fn new(p: u64, q: u64, grain: u64) -> Self {
+    pub(crate) fn new(p: u64, q: u64, grain: u64) -> Self {
         let (fast, slow) = (q - p, q + p);
         let common = (1..=fast).rev().find(|n| fast.is_multiple_of(*n) && slow.is_multiple_of(*n));
         let common = common.unwrap_or(1);

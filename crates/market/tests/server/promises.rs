@@ -37,8 +37,9 @@ fn a_shorter_lease_applies_only_to_later_awards() {
 fn a_task_keeps_the_pricing_with_which_it_was_posted() {
     for windows in [&[][..], &["--windows"]] {
         let server = Server::start(windows);
-        server.must("/v1/tasks", &json!([{ "title": "a" }, { "title": "b", "price_limit": 9 }]));
+        server.must("/v1/tasks", &json!([{ "title": "a", "key": "a" }, { "title": "b", "price_limit": 9 }]));
         let server = restart_with(server, &[windows, &["--pricing", "second-price"]].concat());
+        assert_eq!(server.must("/v1/tasks", &json!({ "title": "a", "key": "a" }))["tasks"], json!([1]));
         server.must("/v1/tasks", &json!({ "title": "c", "price_limit": 9 }));
         let price = |server: &Server| {
             let work = ask(server, "ada", 7, 20);

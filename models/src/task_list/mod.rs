@@ -1,5 +1,6 @@
-//! The model `task-list` explores the [task list](althing::task_market), exactly as it ships. A single server runs it,
-//! because the model [`replicated`](crate::replicated) covers what several add.
+//! The model `task-list` explores the [task list](althing::task_market) on a single server, without clocks. It runs a
+//! [`TaskMarket`], which is the server's code in version 1. The model [`task-server`](crate::task_server) covers replicas,
+//! clocks, workers and version 2.
 //!
 //! # What it covers
 //!

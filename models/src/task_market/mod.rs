@@ -1,6 +1,9 @@
 //! The model `task-market`: a contract net whose manager is [`replicated`], exactly as both ship.
 //! Any replica can take over, and the contractors notice nothing but a manager that restarts.
 //!
+//! It checks `Replicated<Participant>` with a [`Manager`](althing::contract_net::Manager) inside. `althing-market` runs
+//! another machine, which the model [`task-server`](crate::task_server) checks.
+//!
 //! # What it covers
 //!
 //! - **All guarantees of the contract net**, G1 to G12, while leaders are replaced. A [single manager](one_manager) is

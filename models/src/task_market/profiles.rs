@@ -10,9 +10,11 @@ use crate::extended;
 
 /// The model `task-market`.
 pub fn model() -> Model {
-    Model::new("task-market", "a contract net whose manager is replicated", |bounds| {
-        extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
-    })
+    Model::new(
+        "task-market",
+        "a contract net whose `Manager` is replicated; the server is `task-server`",
+        |bounds| extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space),
+    )
     .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
     .walks(walks::draw)
     .mutants(

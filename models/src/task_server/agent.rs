@@ -101,7 +101,7 @@ impl<R: Rules> Agent<R> {
             Event::Input(Input::GiveUpWaiting) => self.awaited.is_some(),
             Event::Input(Input::Exit) => self.program.is_some(),
             Event::Input(Input::Interrupt) => bounds.interrupts && self.award.is_some(),
-            Event::Input(Input::Post(_) | Input::Cancel(_) | Input::Announce) => false,
+            Event::Input(Input::Post(_) | Input::Cancel(_) | Input::Announce | Input::CutOff(_)) => false,
             Event::Timer(Timer::Worker(timer)) => {
                 timer.is_deadline() || self.renewals < bounds.renewals.into()
             }

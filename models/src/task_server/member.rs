@@ -46,6 +46,8 @@ pub(super) enum Input {
     Cancel(u8),
     /// The server says that it can read version 2.
     Announce,
+    /// Whether the server misses all messages from now on. Only the prologue has this.
+    CutOff(bool),
     /// The agent asks for another task.
     Ask,
     /// The agent waits no longer for an answer, and repeats its request.

@@ -63,16 +63,17 @@ bounds! {
     /// The bounds of the model.
     struct Bounds {
         begin: u8 = Key::new("what has happened before: 0: an election; 1: and tasks were posted; 2: and all agents have asked", 0, 2, 1),
+        restored: bool = Key::new("1: the last replica has missed the tasks and awards, has got a snapshot, and has taken over", 0, 1, 0),
         replicas: u8 = Key::new("replicas", 1, 5, 1),
         agents: u8 = Key::new("agents", 1, 4, 2),
-        tasks: u8 = Key::new("tasks; all touch the same thing if touches=1", 1, 4, 1),
+        tasks: u8 = Key::new("tasks", 1, 4, 1),
         touches: bool = Key::new("1: all tasks touch the same thing", 0, 1, 1),
         attempts: u8 = Key::new("how many times a task is given to an agent at most", 1, 9, 2),
         asks: u8 = Key::new("different requests for work of each agent", 1, 99, 1),
         renewals: u8 = Key::new("renewals after which an agent sends only the first one of each award", 1, 99, 1),
         repeats: u8 = Key::new("times that an agent gives up waiting for an answer; 255: any number", 0, ENDLESS, 0),
         lease: u8 = Key::new("seconds of the lease in the first options; in the second it is 1", 1, 9, 1),
-        options: u8 = Key::new("0: all have the first options; 1: they alternate between replicas and restarts; 2: the same, beginning with the second", 0, 2, 0),
+        options: u8 = Key::new("0: all have the first options; 1: the first replica has the first, all others the second, and each restart changes them; 2: the other way round", 0, 2, 0),
         windows: bool = Key::new("1: the second options award tasks together", 0, 1, 0),
         limits: bool = Key::new("1: all tasks have a price limit; 0: only those that need one", 0, 1, 0),
         timed: bool = Key::new("1: attempts have a time limit of a second", 0, 1, 0),
@@ -126,6 +127,11 @@ fn cluster<R: Rules>(
             "version 1 needs options=0 and cancels=0, or announcements=0",
         ));
     }
+    if bounds.restored && (bounds.replicas < 3 || bounds.log > 2 || bounds.begin == 0) {
+        return Err(BoundsError::Contradiction(
+            "restored=1 needs replicas=3 or more, log=1 or 2, and begin=1 or 2",
+        ));
+    }
     let Bounds { crashes, losses, duplicates, cuts, late_timers, .. } = *bounds;
     let faults = Faults { crashes, losses, duplicates, cuts, late_timers };
     let (clocks, replicas) = (Clocks::new(bounds)?, bounds.replicas());
@@ -161,23 +167,30 @@ fn server_config<R: Rules>(bounds: &Bounds, clocks: &Clocks, node: NodeId, rules
     let mut starts = vec![replica(bounds.lease, Pricing::AsBid, FOR_EVER, false)];
     if bounds.options > 0 {
         starts.push(replica(1, Pricing::SecondPrice, 0, bounds.windows));
-        starts.rotate_left((node.index() + usize::from(bounds.options) - 1) % 2);
+        starts.rotate_left((node.index().min(1) + usize::from(bounds.options) - 1) % 2);
     }
     server::Config { starts, posts: server::Posts::new(bounds) }
 }
 
 fn prologue<R: Rules>(bounds: &Bounds) -> Vec<(NodeId, Event<Member<R>>)> {
-    let first = NodeId::default();
-    let mut events =
-        vec![(first, Event::Timer(Timer::Replica(replicated::Timer::Raft(raft::Timer::Election))))];
+    let (first, last) = (NodeId::default(), bounds.replicas().iter().last().unwrap_or_default());
+    let expires = |node, timer| (node, Event::Timer(Timer::Replica(replicated::Timer::Raft(timer))));
+    let mut events = vec![expires(first, raft::Timer::Election)];
     if bounds.announcements == 0 {
         events.extend(bounds.replicas().iter().map(|node| (node, Event::Input(Input::Announce))));
     }
+    events.extend(bounds.restored.then_some((last, Event::Input(Input::CutOff(true)))));
     if bounds.begin >= 1 {
         events.extend((1..=bounds.tasks).map(|task| (first, Event::Input(Input::Post(task)))));
     }
     if bounds.begin >= 2 {
         events.extend(bounds.agents().map(|node| (node, Event::Input(Input::Ask))));
+    }
+    if bounds.restored {
+        events.push((last, Event::Input(Input::CutOff(false))));
+        // The first heartbeat finds out what the replica lacks.
+        events.extend([raft::Timer::Heartbeat; 2].map(|timer| expires(first, timer)));
+        events.push(expires(last, raft::Timer::Election));
     }
     events
 }

@@ -8,7 +8,7 @@ use althing::contract_net::ids::Claim;
 use althing::contract_net::lease::LeaseTooLong;
 use althing::contract_net::rules::Moment;
 use althing::contract_net::{Money, Published, Rules};
-use althing::{NodeSet, Op};
+use althing::{NodeSet, Op, replicated};
 
 use althing_check::cell::Tamper;
 use althing_check::model::{Missing, Mutation};
@@ -117,6 +117,16 @@ fn pays_nothing(ops: Ops) -> Ops {
     })
 }
 
+/// Sends snapshots in version 1.
+fn sends_bare_lists(mut ops: Ops) -> Ops {
+    for op in &mut ops {
+        if let Op::Send { message: Message::Replica(replicated::Message::Part { part, .. }), .. } = op {
+            *part = part.list().clone().into();
+        }
+    }
+    ops
+}
+
 /// An agent works, and the other one waits.
 const WORKS: Bounds = Bounds { begin: 2, ..Bounds::DEFAULT };
 /// The server restarts with a shorter lease, and pays the second price.
@@ -158,6 +168,13 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::MayEvict,
         "ResultsKept",
         Bounds { begin: 2, agents: 1, tidy: 1, ..OTHER_OPTIONS },
+    ),
+    Mutant::of_host(
+        "snapshot-drops-promises",
+        "a snapshot has the tasks, but not what was promised",
+        || Tamper { performs: sends_bare_lists, ..Tamper::default() },
+        "DeadlineKept",
+        Bounds { restored: true, replicas: 3, log: 1, options: 1, lease: 2, ..WORKS },
     ),
     Mutant::of_rules(
         "upgrades-alone",

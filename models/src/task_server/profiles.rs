@@ -32,17 +32,48 @@ const WORKS: Bounds = Bounds { begin: 2, ..Bounds::DEFAULT };
 /// The server restarts once, with other options.
 const RESTART: Bounds = Bounds { options: 1, lease: 2, crashes: 1, terms: 2, ..WORKS };
 
+/// Each of two tasks that touch the same thing is awarded once, and may be cancelled.
+const CANCELS: Bounds = Bounds { tasks: 2, attempts: 1, cancels: true, renewals: 2, ..WORKS };
+/// One agent gets one task once.
+const ALONE: Bounds = Bounds { agents: 1, attempts: 1, ..WORKS };
+/// The last replica has other options, and may take over.
+const TAKEOVER: Bounds = Bounds { options: 1, lease: 2, terms: 2, candidates: 1, ..ALONE };
+/// The last of three replicas has other options, and leads with a list that it has received.
+const RESTORED: Bounds = Bounds { restored: true, replicas: 3, log: 1, options: 1, lease: 2, ..ALONE };
+
 /// Explored by default, in seconds.
-const QUICK: Profiles = &[("two-agents", Bounds { slack: 1, ..Bounds::DEFAULT }), ("other-options", RESTART)];
+const QUICK: Profiles = &[
+    ("slow-to-stop", Bounds { begin: 1, slack: 1, ..WORKS }),
+    ("lost-answers", Bounds { renewals: 3, repeats: 1, losses: Faults::ENDLESS, ..WORKS }),
+    ("other-options", Bounds { begin: 1, ..RESTART }),
+    (
+        "other-pricing",
+        Bounds { begin: 0, agents: 1, attempts: 1, limits: true, windows: true, options: 2, ..RESTART },
+    ),
+    ("cancel", Bounds { interrupts: true, ..CANCELS }),
+    ("cancel-and-restart", Bounds { options: 1, lease: 2, crashes: 1, terms: 2, ..CANCELS }),
+    ("cancel-and-tidy", Bounds { tidy: 1, options: 2, timed: true, ..CANCELS }),
+    ("attempt-limits", Bounds { timed: true, renewals: 2, ..RESTART }),
+    ("keep", Bounds { agents: 1, attempts: 1, tidy: 2, log: 1, ..RESTART }),
+    ("full-list", Bounds { agents: 1, attempts: 1, tidy: 2, full: true, ..RESTART }),
+    ("upgrade", Bounds { announcements: 1, renewals: 3, late_timers: 1, ..ALONE }),
+    ("upgrade-two-replicas", Bounds { announcements: 2, replicas: 2, ..ALONE }),
+    ("other-leader", Bounds { replicas: 2, ..TAKEOVER }),
+    ("snapshot", RESTORED),
+];
 
 /// Explored with `--bounds full`, in minutes.
-const FULL: Profiles = &[];
+const FULL: Profiles = &[
+    ("three-replicas", Bounds { replicas: 3, ..TAKEOVER }),
+    ("duplicates", Bounds { renewals: 3, repeats: 1, losses: Faults::ENDLESS, duplicates: 1, ..WORKS }),
+];
 
 /// Three or five replicas, with any options, clocks and faults.
 fn draw(draw: &mut Draw) -> Bounds {
     let is_old = draw.one_in(5);
     Bounds {
         begin: draw.within(0..=2),
+        restored: false,
         replicas: draw.one_of([3, 5]),
         agents: draw.within(2..=4),
         tasks: draw.within(1..=4),

@@ -150,15 +150,16 @@ fn results_kept<R: Rules>(step: &Step<'_, Member<R>>) -> bool {
 fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
     type Holds<R> = fn(&View<'_, Member<R>, Past>) -> bool;
     let Bounds { attempts, tasks: count, options, crashes, terms, .. } = *bounds;
-    let has_other_leader = options > 0 && terms > 1 && (crashes > 0 || bounds.replicas > 1);
+    let has_other_leader =
+        options > 0 && (bounds.restored || terms > 1 && (crashes > 0 || bounds.replicas > 1));
     let witnesses: [(_, _, Holds<R>); 8] = [
         ("a task is paid", true, |view| !view.history().paid.is_empty()),
         ("a program runs before its deadline", true, |view| {
             agents(view).any(|agent| agent.program.is_some() && agent.deadline.is_some())
         }),
-        ("an agent believes in an award that has ended", bounds.agents > 1 && attempts * count > 1, |view| {
-            agents(view).any(|agent| agent.program.is_some())
-                && agents(view).filter(|it| it.award.is_some()).count() > 1
+        ("a program runs under a later award", bounds.agents > 1 && attempts * count > 1, |view| {
+            let mut awards = agents(view).filter_map(|agent| agent.program.and(agent.award));
+            awards.any(|(task, epoch)| task.get() > 1 || epoch.get() > 1)
         }),
         ("the program of a cancelled task runs", bounds.cancels, |view| {
             let is_cancelled = |task| {
@@ -183,20 +184,21 @@ fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
                     .any(|server| server.committed.list().tidied() > 0 && tasks(server).next().is_none())
             },
         ),
-        ("a program runs under the lease of the upgrade", bounds.announcements >= bounds.replicas, |view| {
-            let leases = agents(view).filter_map(|agent| agent.program?.1[0]);
-            let is_long =
-                |timer: althing::task_market::worker::Timer| timer.duration() == super::clocks::UPGRADE_LEASE;
-            leases.into_iter().any(is_long)
-        }),
         (
-            "a replica leads with a list that it has received",
-            bounds.log < 10 && bounds.replicas > 2,
+            "a program runs under the lease of the upgrade",
+            bounds.announcements >= bounds.replicas && bounds.renewals > 2,
             |view| {
-                let mut leaders = servers(view).filter(|server| server.replica.machine().is_some());
-                leaders.any(|server| view.history().restored.contains(server.replica.raft().id()))
+                let leases = agents(view).filter_map(|agent| agent.program?.1[0]);
+                let is_long = |timer: althing::task_market::worker::Timer| {
+                    timer.duration() == super::clocks::UPGRADE_LEASE
+                };
+                leases.into_iter().any(is_long)
             },
         ),
+        ("a replica leads with a list that it has received", bounds.restored, |view| {
+            let mut leaders = servers(view).filter(|server| server.replica.machine().is_some());
+            leaders.any(|server| view.history().restored.contains(server.replica.raft().id()))
+        }),
     ];
     for (name, _, holds) in witnesses.into_iter().filter(|(_, is_possible, _)| *is_possible) {
         cluster = cluster.sometimes(name, move |scene| holds(scene));

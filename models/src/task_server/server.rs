@@ -45,6 +45,7 @@ pub(super) struct Server<R: Rules> {
     /// The replica's committed state, so that invariants need not replay its log.
     pub(super) committed: Arc<State>,
     pub(super) next_start: u8,
+    is_cut_off: bool,
     posts: Posts,
 }
 
@@ -64,13 +65,15 @@ impl<R: Rules> Server<R> {
         let replica = Replica::restart(config.starts.swap_remove(disk.count.into()), disk.replica, &mut ops);
         pass_on(ops, out);
         let committed = replica.committed().unwrap_or_default().into();
-        Self { replica, committed, next_start, posts: config.posts }
+        Self { replica, committed, next_start, is_cut_off: false, posts: config.posts }
     }
 
     pub(super) fn step(&mut self, event: Event<Member<R>>, out: &mut Out<R>) {
         let ask = |number: Number, request| Event::Input(replicated::Input::one((number.into(), request)));
         let (raft, nobody) = (self.replica.raft(), Number::default());
         let event = match event {
+            Event::Input(Input::CutOff(is_cut_off)) => return self.is_cut_off = is_cut_off,
+            Event::Message { .. } if self.is_cut_off => return,
             Event::Message { from, message: Message::Replica(message) } => Event::Message { from, message },
             Event::Message { message: Message::Request(number, request), .. } => ask(number, request),
             Event::Timer(Timer::Replica(timer)) => Event::Timer(timer),

@@ -1,6 +1,9 @@
 //! The task list: what the model `task-list` leaves out.
 
+mod encoding;
 mod queue;
+mod server;
+mod worker;
 
 use std::num::NonZeroU32;
 

@@ -4,6 +4,7 @@ mod damage;
 mod failures;
 mod folder;
 mod machine;
+mod migration;
 mod power;
 mod segments;
 

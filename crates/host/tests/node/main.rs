@@ -2,6 +2,7 @@
 
 mod cluster;
 mod disk;
+mod migration;
 mod simulated;
 mod upgrade;
 

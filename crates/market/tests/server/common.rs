@@ -45,6 +45,13 @@ impl Server {
         *process = spawn(&self.folder, &self.address.to_string(), &self.arguments).0;
     }
 
+    /// Kills the server, and starts it on the same data with other arguments.
+    pub(crate) fn restart_with(mut self, arguments: &[&str]) -> Self {
+        let folder = std::mem::replace(&mut self.folder, TempDir::new().expect("there is room"));
+        drop(self);
+        Self::start_in(folder, arguments)
+    }
+
     /// Sends a signal, such as `-STOP`.
     pub(crate) fn signal(&self, signal: &str) {
         let id = self.process.lock().expect("nobody has panicked").id().to_string();

@@ -52,6 +52,11 @@ fn a_server_that_is_told_to_stop_lets_nobody_wait() {
 
 /// Starts three servers.
 fn cluster(options: &[&str]) -> Vec<Server> {
+    cluster_with([options; 3])
+}
+
+/// Starts three servers, each with its own options.
+pub(crate) fn cluster_with(options: [&[&str]; 3]) -> Vec<Server> {
     let free: Vec<_> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").expect("a port is free")).collect();
     let places = free.iter().map(|port| port.local_addr().expect("it is bound").to_string());
     let places: Vec<_> = places.collect();
@@ -60,7 +65,7 @@ fn cluster(options: &[&str]) -> Vec<Server> {
     let peers = peers.join(",");
     let start = |(id, place): (usize, &String)| {
         Server::start(
-            &[&["--id", &id.to_string(), "--peer-listen", place, "--peers", &peers], options].concat(),
+            &[&["--id", &id.to_string(), "--peer-listen", place, "--peers", &peers], options[id]].concat(),
         )
     };
     places.iter().enumerate().map(start).collect()

@@ -1,19 +1,12 @@
 //! No flag of any server changes what was promised, and a cancelled task keeps what it touches.
 
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
-use crate::common::{Server, assert_refused, program};
+use crate::common::{Server, assert_refused, program, until};
+use crate::failures::cluster_with;
 
 /// Longer than a lease of one second with its margin.
 const OUTLAST: u64 = 4;
-
-/// Kills the server, and starts it on the same data with other flags.
-fn restart_with(mut server: Server, arguments: &[&str]) -> Server {
-    let folder = std::mem::replace(&mut server.folder, TempDir::new().expect("there is room"));
-    drop(server);
-    Server::start_in(folder, arguments)
-}
 
 fn ask(server: &Server, agent: &str, cost: u64, wait: u64) -> Value {
     server.must("/v1/work", &json!({ "agent": agent, "cost": cost, "wait": wait }))
@@ -24,7 +17,7 @@ fn a_shorter_lease_applies_only_to_later_awards() {
     let server = Server::start(&[]);
     server.must("/v1/tasks", &json!({ "title": "a" }));
     assert_eq!(server.work("ada")["seconds"], 600);
-    let server = restart_with(server, &["--lease", "1s"]);
+    let server = server.restart_with(&["--lease", "1s"]);
     assert_eq!(ask(&server, "bob", 0, OUTLAST).get("task"), None);
     assert_eq!(server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"], 600);
     server.must("/v1/tasks", &json!({ "title": "b" }));
@@ -34,11 +27,26 @@ fn a_shorter_lease_applies_only_to_later_awards() {
 }
 
 #[test]
+fn every_server_tells_the_leaders_lease_and_the_next_leader_keeps_it() {
+    let mut servers = cluster_with([&["--lease", "100s"], &["--lease", "200s"], &["--lease", "300s"]]);
+    let reports = |server: &Server, metric: &str| server.get("/metrics").1.to_string().contains(metric);
+    until("the upgrade", || servers.iter().all(|server| reports(server, "althing_data_version 2")));
+    servers[0].must("/v1/tasks", &json!({ "title": "a" }));
+    let told = servers[0].work("ada")["seconds"].as_u64().expect("it has a deadline");
+    let renew = |server: &Server| {
+        server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"].as_u64()
+    };
+    assert_eq!(servers.iter().map(renew).collect::<Vec<_>>(), [Some(told); 3]);
+    drop(servers.remove(told as usize / 100 - 1));
+    assert_eq!(servers.iter().map(renew).collect::<Vec<_>>(), [Some(told); 2]);
+}
+
+#[test]
 fn a_task_keeps_the_pricing_with_which_it_was_posted() {
     for windows in [&[][..], &["--windows"]] {
         let server = Server::start(windows);
         server.must("/v1/tasks", &json!([{ "title": "a", "key": "a" }, { "title": "b", "price_limit": 9 }]));
-        let server = restart_with(server, &[windows, &["--pricing", "second-price"]].concat());
+        let server = server.restart_with(&[windows, &["--pricing", "second-price"]].concat());
         assert_eq!(server.must("/v1/tasks", &json!({ "title": "a", "key": "a" }))["tasks"], json!([1]));
         server.must("/v1/tasks", &json!({ "title": "c", "price_limit": 9 }));
         let price = |server: &Server| {
@@ -51,7 +59,7 @@ fn a_task_keeps_the_pricing_with_which_it_was_posted() {
             work["price"].as_u64()
         };
         assert_eq!([price(&server), price(&server)], [Some(7), Some(7)], "{windows:?}");
-        assert_eq!(price(&restart_with(server, windows)), Some(9), "{windows:?}");
+        assert_eq!(price(&server.restart_with(windows)), Some(9), "{windows:?}");
     }
 }
 
@@ -69,7 +77,7 @@ fn cancelled(arguments: &[&str]) -> Server {
 
 #[test]
 fn a_cancelled_task_keeps_what_it_touches_until_its_agent_confirms() {
-    for (route, field, status) in [("give-back", "why", 200), ("result", "result", 409)] {
+    for (route, field, status) in [("give-back", "why", 204), ("result", "result", 409)] {
         let server = cancelled(&[]);
         let confirm = |agent: &str, token: u64| {
             server
@@ -110,7 +118,7 @@ fn work_confirms_a_cancellation_when_its_program_is_dead() {
     let script = format!("echo $$ >{0}.new; mv {0}.new {0}; exec sleep 600", file.display());
     let mut work =
         server.command(&["work", "--cost", "1", "--", "sh", "-c", &script]).spawn().expect("it starts");
-    crate::common::until("the program runs", || file.exists());
+    until("the program runs", || file.exists());
     let pid = std::fs::read_to_string(&file).expect("it exists");
     let next = std::thread::scope(|scope| {
         let next = scope.spawn(|| server.work("bob"));

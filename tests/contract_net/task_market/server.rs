@@ -1,0 +1,244 @@
+//! The server's machine: what the model `task-server` leaves out.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use althing::contract_net::award::Pricing;
+use althing::contract_net::{Epoch, Money, TaskId};
+use althing::task_market::server::{self, Announcement, Change, Options, Purpose, State, Write};
+use althing::task_market::{Answer, Ask, Config, Holding, Posting, Request, TaskServer, Timer};
+use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
+
+/// A machine with its timers, and everything that it has written.
+pub(super) struct Server {
+    options: Options,
+    pub(super) machine: TaskServer,
+    timers: BTreeSet<server::Timer>,
+    pub(super) writes: Vec<Write>,
+}
+
+pub(super) fn options(node: u8, seconds: u64, pricing: Pricing, keep: u32) -> Options {
+    let list = Config { pricing, keep, ..Config::default() };
+    Options::new(NodeId::new(node).expect("a small number"), list, Duration::from_secs(seconds))
+}
+
+pub(super) fn holding(agent: &str, task: u64) -> Holding {
+    Holding { agent: agent.into(), task: TaskId::new(task), epoch: Epoch::new(1) }
+}
+
+impl Server {
+    pub(super) fn start(options: Options, state: State) -> Self {
+        let mut out = Outbox::new();
+        let machine = TaskServer::restart(options, state, &mut out);
+        let mut server = Self { options, machine, timers: BTreeSet::new(), writes: Vec::new() };
+        server.perform(out);
+        server
+    }
+
+    /// A single server in version 2.
+    pub(super) fn upgraded(options: Options) -> Self {
+        let mut server = Self::start(options, State::default());
+        assert_eq!(server.announce(options, 1), 2);
+        server
+    }
+
+    pub(super) fn restart(self, options: Options) -> Self {
+        let mut server = Self::start(options, self.machine.durable());
+        server.writes.splice(..0, self.writes);
+        server
+    }
+
+    fn perform(&mut self, mut out: Outbox<TaskServer>) -> Option<server::Answer> {
+        let mut last = None;
+        for op in out.drain() {
+            match op {
+                Op::Arm(timer) => drop(self.timers.insert(timer)),
+                Op::Disarm(timer) => drop(self.timers.remove(&timer)),
+                Op::Write(write) => self.writes.push(write),
+                Op::Output((_, answer)) => last = Some(answer),
+                Op::Sync | Op::Send { .. } => {}
+            }
+        }
+        last
+    }
+
+    fn step(&mut self, event: Event<TaskServer>) -> Option<server::Answer> {
+        let mut out = Outbox::new();
+        self.machine.step(event, &mut out);
+        self.perform(out)
+    }
+
+    pub(super) fn request(&mut self, request: impl Into<server::Request>) -> server::Answer {
+        self.step(Event::Input((0, request.into()))).expect("there is an answer")
+    }
+
+    pub(super) fn post(&mut self, limit: Option<u64>) {
+        let posting =
+            Posting { limit: limit.map(Money::new), touches: ["file".into()].into(), ..Posting::new("", "") };
+        assert!(matches!(self.request(Request::Post(vec![posting])).into(), Answer::Posted(_)));
+    }
+
+    /// Returns the version of the list afterwards.
+    pub(super) fn announce(&mut self, from: Options, members: u8) -> u32 {
+        let request = server::Request::from(Request::List { after: None, most: 0 });
+        self.request(request.announcing(Announcement::new(&from, NodeSet::first(members)))).version()
+    }
+
+    fn timer(&self, is_meant: impl Fn(Purpose) -> bool) -> server::Timer {
+        let found: Vec<_> = self.timers.iter().filter(|timer| is_meant(timer.purpose())).collect();
+        assert_eq!(found.len(), 1, "{found:?}");
+        *found[0]
+    }
+
+    fn expire(&mut self, timer: server::Timer) {
+        self.timers.remove(&timer);
+        self.step(Event::Timer(timer));
+    }
+
+    pub(super) fn tidy(&mut self) {
+        self.expire(self.timer(|purpose| purpose == Purpose::List(Timer::Tidy)));
+    }
+
+    fn lease_timer(&self) -> server::Timer {
+        self.timer(|purpose| matches!(purpose, Purpose::List(Timer::Lease(..))))
+    }
+
+    fn tasks(&self) -> Vec<u64> {
+        self.machine.state().list().ledger().tasks().map(|(task, _)| task.get()).collect()
+    }
+}
+
+#[test]
+fn the_server_waits_for_clocks_that_differ_by_five_percent_and_a_second_more() {
+    let mut server = Server::upgraded(options(0, 38, Pricing::AsBid, 0));
+    server.post(None);
+    assert_eq!(server.request(Request::Ask(Ask::new("ada", 1))).lease(), Some(Duration::from_secs(38)));
+    assert_eq!(server.lease_timer().duration(), Duration::from_secs(41));
+    let longest = options(0, u64::MAX, Pricing::AsBid, 0);
+    let timer = Timer::Lease(TaskId::new(1), Epoch::new(1), Default::default());
+    assert_eq!(longest.duration(timer), Duration::from_millis(u64::MAX));
+}
+
+#[test]
+fn the_upgrade_records_the_longest_lease_and_at_least_ten_minutes() {
+    for (other, recorded) in [(30, 600), (900, 900)] {
+        let mut server = Server::start(options(0, 2, Pricing::SecondPrice, 1), State::default());
+        server.post(Some(9));
+        server.request(Request::Ask(Ask::new("ada", 1)));
+        let short = server.lease_timer();
+        assert_eq!(server.announce(options(1, other, Pricing::AsBid, 7), 2), 1);
+        assert_eq!(server.announce(server.options, 2), 2);
+        let policy = server.machine.state().policy_of(TaskId::new(1)).expect("it is in version 2");
+        assert_eq!(
+            (policy.lease.as_secs(), policy.pricing, policy.keep),
+            (recorded, Pricing::SecondPrice, 7)
+        );
+        assert!(server.lease_timer().duration() > policy.lease);
+        server.expire(short);
+        assert_eq!(server.request(Request::Renew(holding("ada", 1))).lease(), Some(policy.lease));
+    }
+}
+
+#[test]
+fn the_upgrade_needs_a_recent_announcement_of_every_member_that_the_leader_knows() {
+    let of = |node| options(node, 2, Pricing::AsBid, 0);
+    let mut server = Server::start(of(0), State::default());
+    assert_eq!([server.announce(of(0), 0), server.announce(of(1), 2)], [1, 1], "the leader knows no members");
+    assert_eq!(server.announce(of(0), 3), 1);
+    server.expire(
+        server.timer(|purpose| purpose == Purpose::Announcement(NodeId::new(1).expect("it is small"))),
+    );
+    assert_eq!(server.announce(of(2), 3), 1, "server 1 may have been rolled back");
+    assert!(server.writes.is_empty());
+    assert_eq!([server.announce(of(1), 3), server.announce(of(1), 3)], [2, 2]);
+    assert_eq!(
+        server.writes.iter().filter(|write| matches!(write, Write::Change(Change::Upgrade(_)))).count(),
+        1
+    );
+}
+
+#[test]
+fn a_task_of_version_1_without_a_limit_is_paid_as_bid() {
+    for is_upgraded in [false, true] {
+        let mut server = Server::start(options(0, 2, Pricing::AsBid, 0), State::default());
+        server.post(None);
+        let mut server = server.restart(options(0, 2, Pricing::SecondPrice, 0));
+        if is_upgraded {
+            server.announce(server.options, 1);
+        }
+        let answer = server.request(Request::Ask(Ask { cost: Money::new(7), ..Ask::new("ada", 1) })).into();
+        assert!(matches!(&answer, Answer::Work(work) if work.price == Money::new(7)), "{answer:?}");
+    }
+}
+
+#[test]
+fn a_task_is_kept_for_the_longer_of_its_own_time_and_the_leaders() {
+    let with_keep = |keep| options(0, 2, Pricing::AsBid, keep);
+    let mut server = Server::upgraded(with_keep(2));
+    for keep in [2, 0] {
+        server = server.restart(with_keep(keep));
+        server.post(None);
+    }
+    (1..=2).for_each(|task| drop(server.request(Request::Cancel(TaskId::new(task)))));
+    let mut server = server.restart(with_keep(1));
+    for expected in [&[1, 2][..], &[1], &[]] {
+        server.tidy();
+        assert_eq!(server.tasks(), expected);
+    }
+    assert_eq!(server.machine.state().policy_of(TaskId::new(2)), None, "its policy is forgotten with it");
+}
+
+#[test]
+fn a_shorter_keep_makes_room_once_a_post_was_refused() {
+    let with_keep = |keep| {
+        Options::new(NodeId::default(), Config { tasks: 2, keep, ..Config::default() }, Duration::ZERO)
+    };
+    let mut server = Server::upgraded(with_keep(9));
+    server.post(None);
+    server.request(Request::Cancel(TaskId::new(1)));
+    let mut server = server.restart(with_keep(0));
+    server.tidy();
+    assert_eq!(server.tasks(), [1]);
+    assert!(matches!(
+        server.request(Request::Post(vec![Posting::new("", ""); 2])).into(),
+        Answer::Refused(_)
+    ));
+    server.tidy();
+    assert_eq!(server.tasks(), [0; 0]);
+}
+
+#[test]
+fn a_caller_that_hangs_up_frees_its_cancelled_task_unless_the_agent_knows_of_it() {
+    for has_renewed in [false, true] {
+        let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+        server.post(None);
+        server.request(Request::Ask(Ask { call: Some(7), ..Ask::new("ada", 1) }));
+        if has_renewed {
+            server.request(Request::Renew(holding("ada", 1)));
+        }
+        server.request(Request::Cancel(TaskId::new(1)));
+        server.request(Request::HangUp(7));
+        assert_eq!(server.machine.state().is_stopping(TaskId::new(1)), has_renewed);
+    }
+}
+
+#[test]
+fn the_parts_of_a_large_state_have_all_promises() {
+    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    for round in 1..=3 {
+        server = server.restart(options(0, round, Pricing::AsBid, 0));
+        server.request(Request::Post(vec![Posting::new("", ""); 800]));
+        (0..700)
+            .for_each(|agent| drop(server.request(Request::Ask(Ask::new(&format!("{round}-{agent}"), 1)))));
+    }
+    let (state, mut received) = (server.machine.state(), State::default());
+    let parts: Vec<_> =
+        std::iter::successors(state.part_after(None), |part| state.part_after(Some(part))).collect();
+    assert_eq!(parts.len(), 3);
+    parts.into_iter().for_each(|part| received.add_part(part));
+    assert!(received == *state);
+    assert_eq!(
+        [1, 2_100].map(|task| received.lease_of(TaskId::new(task))),
+        [1, 3].map(Duration::from_secs).map(Some)
+    );
+}

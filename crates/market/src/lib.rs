@@ -59,7 +59,7 @@ enum Command {
     Post(Box<Post>),
     /// Show the tasks, and why they wait
     Tasks(List),
-    /// Cancel tasks, and all tasks that depend on them
+    /// Cancel tasks, and all tasks that depend on them. What they touch is free once their agents have stopped
     Cancel(Cancel),
     /// Turn any program into an agent (on Linux)
     #[cfg(target_os = "linux")]

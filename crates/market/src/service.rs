@@ -181,7 +181,12 @@ impl Service {
                 // time begins now.
                 let asked = SystemTime::now();
                 match self.request_with_lease(Request::Ask(task_market::Ask { seconds: 0, ..ask })).await? {
-                    (Answer::Work(again), lease) => Ok(Some(Work::new(&again, Some((asked, lease))))),
+                    (Answer::Work(again), lease) => {
+                        // The agent counts `seconds` from the answer, so a failover in between has used some of them.
+                        let used =
+                            Duration::from_secs(asked.elapsed().map_or(0, |time| time.as_secs())).min(lease);
+                        Ok(Some(Work::new(&again, Some((asked + used, lease - used)))))
+                    }
                     _ => Ok(None),
                 }
             }

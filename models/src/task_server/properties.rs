@@ -152,7 +152,11 @@ fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
     let Bounds { attempts, tasks: count, options, crashes, terms, .. } = *bounds;
     let has_other_leader =
         options > 0 && (bounds.restored || terms > 1 && (crashes > 0 || bounds.replicas > 1));
-    let witnesses: [(_, _, Holds<R>); 8] = [
+    let witnesses: [(_, _, Holds<R>); 9] = [
+        ("the list is in version 2 while a task is in progress", true, |view| {
+            servers(view)
+                .any(|it| it.committed.version() == 2 && tasks(it).any(|task| task.phase == Phase::Awarded))
+        }),
         ("a task is paid", true, |view| !view.history().paid.is_empty()),
         ("a program runs before its deadline", true, |view| {
             agents(view).any(|agent| agent.program.is_some() && agent.deadline.is_some())

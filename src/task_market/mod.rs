@@ -78,7 +78,7 @@ use crate::contract_net::ledger::{Command, Ledger, Phase};
 use crate::contract_net::message::Pricing;
 use crate::contract_net::rules::{Published, Rules};
 use crate::machine::{Event, Machine};
-use crate::node::NodeId;
+use crate::node::{NodeId, NodeSet};
 use crate::outbox::{Outbox, Persistent};
 use queue::Queue;
 use server::{Announcement, Change, Options, Purpose, State};
@@ -167,6 +167,8 @@ pub struct TaskServer<R = Published> {
     was_full: bool,
     /// The servers that can read version 2, while the list is in version 1.
     announced: BTreeMap<NodeId, Announcement>,
+    /// Those that have announced themselves since `announced` has had all members.
+    confirmed: NodeSet,
 }
 
 /// A lease that runs.
@@ -213,6 +215,7 @@ impl<R: Rules> Machine for TaskServer<R> {
             is_collecting: false,
             was_full: false,
             announced: BTreeMap::new(),
+            confirmed: NodeSet::EMPTY,
         };
         server.record_policy(out);
         let is_leased = |task, phase| phase == Phase::Awarded || server.state.is_stopping(task);
@@ -247,7 +250,10 @@ impl<R: Rules> Machine for TaskServer<R> {
             Event::Timer(timer) => match timer.purpose {
                 Purpose::List(name) if timer == self.timer(name) => self.expire(name, out),
                 Purpose::List(_) => {} // The upgrade has made this lease longer.
-                Purpose::Announcement(node) => drop(self.announced.remove(&node)),
+                Purpose::Announcement(node) => {
+                    self.announced.remove(&node);
+                    self.confirmed = NodeSet::EMPTY;
+                }
             },
             Event::Message { .. } => {}
         }

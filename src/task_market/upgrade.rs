@@ -1,23 +1,33 @@
 //! Switches a cluster to version 2, and records the leader's policy.
 
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use crate::contract_net::rules::Rules;
-use crate::node::NodeId;
+use crate::node::{NodeId, NodeSet};
 use crate::task_market::server::{self, Announcement, Change, Policy, Purpose, VERSION};
 use crate::task_market::{Out, TaskServer, Timer};
 
 impl<R: Rules> TaskServer<R> {
     /// A server says what it can read. The leader's own announcement says who the members are.
+    ///
+    /// A member may have been rolled back since it was heard. So once all have announced themselves, each has to do that
+    /// again. A list that has never had a task doesn't wait for this.
     pub(super) fn hear(&mut self, announcement: Announcement, out: &mut Out<R>) {
-        if self.state.version() == VERSION || announcement.version < VERSION {
+        let Announcement { node, version, .. } = announcement;
+        if self.state.version() == VERSION || version < VERSION || node.server().is_err() {
             return;
         }
-        out.arm(expiry(announcement.node));
-        self.announced.insert(announcement.node, announcement);
-        let ready = self.announced.keys().copied().filter(|node| node.server().is_ok()).collect();
-        let own = self.announced.get(&self.options.node).filter(|own| !own.members.is_empty());
-        if own.is_some_and(|own| self.rules().may_upgrade(ready, own.members)) {
+        out.arm(expiry(node));
+        self.announced.insert(node, announcement);
+        let (rules, own) = (self.rules(), self.announced.get(&self.options.node));
+        let members = own.map_or(NodeSet::EMPTY, |own| own.members);
+        if members.is_empty() || !rules.may_upgrade(self.announced.keys().copied().collect(), members) {
+            self.confirmed = NodeSet::EMPTY;
+            return;
+        }
+        self.confirmed = self.confirmed.with(node);
+        if self.list().version() == 0 || rules.may_upgrade(self.confirmed, members) {
             self.upgrade(out);
         }
     }
@@ -33,6 +43,7 @@ impl<R: Rules> TaskServer<R> {
             Change::Upgrade(Policy { lease: self.rules().lease_at_upgrade(policy.lease), ..policy }),
             out,
         );
+        self.confirmed = NodeSet::EMPTY;
         self.record_policy(out);
         for (task, mut lease) in self.leases.iter().map(|(task, lease)| (*task, *lease)).collect::<Vec<_>>() {
             let Some(tenure) = self.lessee(task) else { continue };
@@ -53,6 +64,7 @@ impl<R: Rules> TaskServer<R> {
     }
 }
 
+/// Until when an announcement counts.
 fn expiry(node: NodeId) -> server::Timer {
-    server::Timer { purpose: Purpose::Announcement(node), duration: 6 * Announcement::INTERVAL }
+    server::Timer { purpose: Purpose::Announcement(node), duration: Duration::from_secs(3) }
 }

@@ -57,7 +57,7 @@ const QUICK: Profiles = &[
     ("keep", Bounds { agents: 1, attempts: 1, tidy: 2, log: 1, ..RESTART }),
     ("full-list", Bounds { agents: 1, attempts: 1, tidy: 2, full: true, ..RESTART }),
     ("upgrade", Bounds { announcements: 1, renewals: 3, late_timers: 1, ..ALONE }),
-    ("upgrade-two-replicas", Bounds { announcements: 2, replicas: 2, ..ALONE }),
+    ("upgrade-two-replicas", Bounds { announcements: 3, replicas: 2, ..ALONE }),
     ("other-leader", Bounds { replicas: 2, ..TAKEOVER }),
     ("snapshot", RESTORED),
 ];

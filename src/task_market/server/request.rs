@@ -47,8 +47,8 @@ pub struct Announcement {
 }
 
 impl Announcement {
-    /// How often to repeat an announcement. It counts for six times as long.
-    pub const INTERVAL: Duration = Duration::from_millis(500);
+    /// How often to repeat an announcement.
+    pub const INTERVAL: Duration = Duration::from_millis(100);
 
     /// The announcement of the server with these options. `members` are the voters and learners that it knows.
     pub fn new<R: Rules>(options: &Options<R>, members: NodeSet) -> Self {

@@ -127,7 +127,8 @@ fn the_upgrade_records_the_longest_lease_and_at_least_ten_minutes() {
         server.request(Request::Ask(Ask::new("ada", 1)));
         let short = server.lease_timer();
         assert_eq!(server.announce(options(1, other, Pricing::AsBid, 7), 2), 1);
-        assert_eq!(server.announce(server.options, 2), 2);
+        assert_eq!(server.announce(server.options, 2), 1);
+        assert_eq!(server.announce(options(1, other, Pricing::AsBid, 7), 2), 2);
         let policy = server.machine.state().policy_of(TaskId::new(1)).expect("it is in version 2");
         assert_eq!(
             (policy.lease.as_secs(), policy.pricing, policy.keep),
@@ -155,6 +156,15 @@ fn the_upgrade_needs_a_recent_announcement_of_every_member_that_the_leader_knows
         server.writes.iter().filter(|write| matches!(write, Write::Change(Change::Upgrade(_)))).count(),
         1
     );
+}
+
+#[test]
+fn a_member_that_was_rolled_back_a_moment_ago_prevents_the_upgrade() {
+    let of = |node| options(node, 2, Pricing::AsBid, 0);
+    let mut server = Server::start(of(0), State::default());
+    server.post(None);
+    assert_eq!([0, 1, 2, 0, 2, 0].map(|node| server.announce(of(node), 3)), [1; 6]);
+    assert_eq!(server.announce(of(1), 3), 2);
 }
 
 #[test]

@@ -61,13 +61,13 @@ impl Peer {
 pub(super) async fn keep_connected(
     sockets: Arc<impl Sockets>,
     peer: Arc<Peer>,
-    hello: Hello,
+    hello: impl Fn() -> Hello,
     identity: Option<Arc<Identity>>,
     losses: Arc<Losses>,
 ) {
     let (mut attempt, mut last_failure) = (0, String::new());
     while !peer.queue.is_done() {
-        let started = Instant::now();
+        let (started, hello) = (Instant::now(), hello());
         let (failure, was_connected) = match connect(&*sockets, &peer, &hello, identity.as_deref()).await {
             Ok((stream, version)) => {
                 tracing::info!(node = %hello.from, peer = %peer.id, version, "connected");

@@ -82,7 +82,7 @@ use std::io;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -171,9 +171,7 @@ type Sender = Pin<Box<dyn Future<Output = ()> + Send>>;
 struct Shared {
     cluster: String,
     id: NodeId,
-    version: u16,
-    /// Whether peers of the previous version are refused.
-    refuses_older: AtomicBool,
+    versions: Arc<Mutex<Versions>>,
     /// Only with certificates.
     identity: Option<Arc<Identity>>,
     peers: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
@@ -185,13 +183,9 @@ struct Shared {
 }
 
 impl Shared {
-    /// The versions of the peers that may connect.
+    /// The versions that this node speaks now.
     fn versions(&self) -> Versions {
-        if self.refuses_older.load(Ordering::Relaxed) {
-            Versions { oldest: self.version, newest: self.version }
-        } else {
-            Versions::of(self.version)
-        }
+        *crate::lock(&self.versions)
     }
 
     fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Arc<Peer>>> {
@@ -253,17 +247,21 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         let losses = Arc::<Losses>::default();
         let (sockets, name, ours, lost) =
             (Arc::new(sockets), cluster.clone(), identity.clone(), losses.clone());
-        let (versions, introduction) = (Versions::of(version), peers.get(&id).cloned());
+        let versions = Arc::new(Mutex::new(Versions::of(version)));
+        let (spoken, introduction) = (versions.clone(), peers.get(&id).cloned());
         let dial = move |peer: Arc<Peer>| -> Sender {
-            let (cluster, address) = (name.clone(), introduction.clone());
-            let hello = Hello { versions, cluster, from: id, to: peer.id, address };
+            let (cluster, address, spoken, to) =
+                (name.clone(), introduction.clone(), spoken.clone(), peer.id);
+            let hello = move || {
+                let (versions, cluster, address) = (*crate::lock(&spoken), cluster.clone(), address.clone());
+                Hello { versions, cluster, from: id, to, address }
+            };
             Box::pin(keep_connected(sockets.clone(), peer, hello, ours.clone(), lost.clone()))
         };
         let shared = Arc::new(Shared {
             cluster,
             id,
-            version,
-            refuses_older: AtomicBool::new(false),
+            versions,
             identity,
             peers: Mutex::default(),
             losses: losses.clone(),
@@ -327,7 +325,8 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
 
     /// Refuses peers of the previous version from now on. After half a second, nothing is received from them.
     pub(crate) fn refuse_older_peers(&self) {
-        self.shared.refuses_older.store(true, Ordering::Relaxed);
+        let mut versions = crate::lock(&self.shared.versions);
+        versions.oldest = versions.newest;
     }
 
     /// Removes a peer. What is waiting is still sent. After half a second, nothing is received from it.

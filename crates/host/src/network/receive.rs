@@ -39,7 +39,7 @@ pub(super) async fn receive<T: DeserializeOwned>(
     let (from_peer, to_peer) = tokio::io::split(stream);
     tokio::select! {
         biased;
-        ended = read(from_peer, (from, version > shared.version), batches) => ended,
+        ended = read(from_peer, (from, version > shared.versions().newest), batches) => ended,
         ended = beat(to_peer, (from, version), shared) => ended,
     }
 }

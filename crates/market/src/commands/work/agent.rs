@@ -1,3 +1,4 @@
+use std::cell::Cell;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -45,6 +46,13 @@ struct Task {
     limit: Option<Duration>,
     /// All that the program is told.
     text: String,
+}
+
+/// What has gone wrong since the last renewal that was answered.
+#[derive(Clone, Copy, Default)]
+struct Outage {
+    timeouts: u32,
+    is_logged: bool,
 }
 
 /// How an attempt has ended.
@@ -128,8 +136,8 @@ impl Agent {
     async fn attempt(&self, task: &Task) -> Result<End> {
         let (program, stopping) = (&self.options.program, self.stopping.clone());
         let attempt = attempt::Attempt { program, input: &task.text, spared: &self.spared, stopping };
-        let (ending, ended) =
-            attempt.run(task.lease, task.limit, |failures| self.renew(task, failures)).await?;
+        let outage = Cell::new(Outage::default());
+        let (ending, ended) = attempt.run(task.lease, task.limit, || self.renew(task, &outage)).await?;
         let expired = End::Interrupted("its agent was paused, or could not reach the server");
         Ok(match (ending, ended) {
             (Ending::Exited, Some(ended)) => match (ended.output, ended.end) {
@@ -148,13 +156,17 @@ impl Agent {
         })
     }
 
-    /// Asks one server to renew the lease. After each failure the next one gets more time, in case all are slow.
-    async fn renew(&self, task: &Task, failures: u32) -> Result<Renewal> {
+    /// Asks one server to renew the lease. After each timeout the next one gets more time, in case all are slow.
+    async fn renew(&self, task: &Task, outage: &Cell<Outage>) -> Result<Renewal> {
         let (client, body) = (&self.options.client, self.sign(json!({ "token": task.token })));
         let path = format!("/v1/tasks/{}/renew", task.number);
-        let patience = RENEWAL_TIMEOUT.saturating_mul(2_u32.saturating_pow(failures));
+        let before = outage.take();
+        let patience = RENEWAL_TIMEOUT.saturating_mul(2_u32.saturating_pow(before.timeouts));
         match client.within(patience, client.call::<Value>(Method::POST, &path, Some(&body))).await {
-            None => Ok(Renewal::Unanswered),
+            None => {
+                outage.set(Outage { timeouts: before.timeouts + 1, ..before });
+                Ok(Renewal::Unanswered)
+            }
             Some(Ok(renewed)) => {
                 let seconds = renewed["seconds"].as_u64();
                 let seconds =
@@ -164,9 +176,10 @@ impl Agent {
             }
             Some(Err(error)) => {
                 let is_gone = error.is::<Unavailable>();
-                if failures == 0 || !is_gone {
+                if !(is_gone && before.is_logged) {
                     warn!("{error:#}");
                 }
+                outage.set(Outage { is_logged: true, ..before });
                 Ok(if is_gone { Renewal::Unanswered } else { Renewal::Refused })
             }
         }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::future::pending;
-use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -54,13 +53,12 @@ struct Host {
 }
 
 impl Attempt<'_> {
-    /// Runs the program for as long as the worker allows, and returns when it is dead. `renew` makes one request. It is told
-    /// how many before it went unanswered.
+    /// Runs the program for as long as the worker allows, and returns when it is dead. `renew` makes one request.
     pub(super) async fn run<F: Future<Output = Result<Renewal>>>(
         &self,
         lease: Duration,
         limit: Option<Duration>,
-        renew: impl Fn(u32) -> F,
+        renew: impl Fn() -> F,
     ) -> Result<(Ending, Option<Ended>)> {
         let mut out = Outbox::new();
         let worker = Worker::restart(Published, Stateless::default(), &mut out);
@@ -74,15 +72,15 @@ impl Attempt<'_> {
     async fn drive<F: Future<Output = Result<Renewal>>>(
         &self,
         host: &mut Host,
-        renew: impl Fn(u32) -> F,
+        renew: impl Fn() -> F,
     ) -> Result<Ending> {
-        let (mut renewal, mut failures) = (None::<(_, Pin<Box<F>>)>, 0);
+        let mut renewal = None;
         loop {
             for op in host.out.drain().collect::<Vec<_>>() {
                 match op {
                     Op::Arm(timer) => drop(host.timers.insert(timer, now().saturating_add(timer.duration()))),
                     Op::Disarm(timer) => drop(host.timers.remove(&timer)),
-                    Op::Output(Output::Renew(claim)) => renewal = Some((claim, Box::pin(renew(failures)))),
+                    Op::Output(Output::Renew(claim)) => renewal = Some((claim, Box::pin(renew()))),
                     Op::Output(Output::Run { lease, limit }) => self.let_run(host, lease, limit).await?,
                     Op::Output(Output::Kill) => host.kill(self.spared).await,
                     Op::Output(Output::Ended(ending)) => return Ok(ending),
@@ -111,7 +109,7 @@ impl Attempt<'_> {
                         Renewal::Refused => Input::Refused(claim),
                         Renewal::Unanswered => Input::Unanswered(claim),
                     };
-                    (renewal, failures) = (None, if input == Input::Unanswered(claim) { failures + 1 } else { 0 });
+                    renewal = None;
                     host.expire();
                     host.step(Event::Input(input));
                 }

@@ -15,6 +15,7 @@ mod promises;
 mod terms;
 #[cfg(target_os = "linux")]
 mod torture;
+mod upgrade;
 #[cfg(target_os = "linux")]
 mod watched;
 #[cfg(target_os = "linux")]

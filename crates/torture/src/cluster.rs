@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -11,6 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use fastrand::Rng;
 use tokio::time::timeout;
 
 use crate::disk::Kind;
@@ -19,6 +20,9 @@ use crate::links::Links;
 /// How long it takes a server to say how it is.
 const PATIENCE: Duration = Duration::from_millis(200);
 
+/// Draws more options for one start of one server.
+pub type DrawOptions = fn(&mut Rng) -> Vec<OsString>;
+
 /// Servers that run this very program, with the command `serve`. It has these options: `--id`, `--disk`, `--listen`,
 /// `--peer-listen`, `--peers` and `--data`.
 #[derive(Debug)]
@@ -26,6 +30,8 @@ pub struct Cluster {
     folder: PathBuf,
     /// More options for all servers.
     options: Vec<OsString>,
+    draw: DrawOptions,
+    random: Mutex<Rng>,
     /// A bug: the disks say too early that something is durable.
     is_hasty: bool,
     /// Where clients connect, and where servers do.
@@ -47,12 +53,27 @@ impl Cluster {
         is_hasty: bool,
         options: Vec<OsString>,
     ) -> Result<Self> {
+        Self::start_varied(folder, servers, is_hasty, options, |_| Vec::new(), Rng::with_seed(0)).await
+    }
+
+    /// Like [`start`](Self::start), but each start of each server also gets the options that `draw` returns. They are
+    /// noted in the server's log.
+    pub async fn start_varied(
+        folder: &Path,
+        servers: usize,
+        is_hasty: bool,
+        options: Vec<OsString>,
+        draw: DrawOptions,
+        random: Rng,
+    ) -> Result<Self> {
         let ports = free_ports(servers * 2)?;
         let ports: Vec<_> = ports.chunks(2).map(|ports| (ports[0], ports[1])).collect();
         let links = Links::start(&ports.iter().map(|(_, port)| *port).collect::<Vec<_>>()).await?;
         let (folder, has_real_disks) = (folder.to_path_buf(), AtomicBool::new(false));
         let processes = (0..servers).map(|_| Mutex::default()).collect();
-        let cluster = Self { folder, options, is_hasty, ports, processes, links, has_real_disks };
+        let random = Mutex::new(random);
+        let cluster =
+            Self { folder, options, draw, random, is_hasty, ports, processes, links, has_real_disks };
         cluster.run_all()?;
         Ok(cluster)
     }
@@ -96,8 +117,12 @@ impl Cluster {
         let (clients, own) = self.ports[server];
         let port = |peer| if peer == server { own } else { self.links.port(server, peer) };
         let peers: Vec<_> = self.servers().map(|peer| format!("{peer}=127.0.0.1:{}", port(peer))).collect();
-        let log =
+        let mut log =
             File::options().append(true).create(true).open(self.folder.join(format!("{server}.log")))?;
+        let drawn = (self.draw)(&mut self.random.lock().unwrap_or_else(PoisonError::into_inner));
+        if !drawn.is_empty() {
+            writeln!(log, "starting with {drawn:?}")?;
+        }
         let mut command = Command::new(std::env::current_exe()?);
         command
             .args(["serve", "--id", &server.to_string()])
@@ -106,7 +131,8 @@ impl Cluster {
             .args(["--peer-listen", &format!("127.0.0.1:{own}"), "--peers", &peers.join(",")])
             .arg("--data")
             .arg(self.data(server))
-            .args(&self.options);
+            .args(&self.options)
+            .args(drawn);
         // The process ends when this pipe does, so none is left behind.
         let child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).spawn();
         *self.process(server) = Some(child.context("cannot start a server")?);

@@ -99,11 +99,12 @@ impl Agent {
             let award = self.award(work);
             let renewed = self.say(&award, "renew", json!({})).await?;
             if renewed.is_refused {
+                self.stop(&award).await?;
                 return Ok(None);
             }
-            // Nobody knows when the attempt has begun.
+            // Nobody knows when the attempt has begun, or which bid has won.
             let limit = work["time_limit"].as_u64().map(|_| Time::ZERO);
-            self.begin(&award, work, &renewed, Tenure { limit, cost, ..Tenure::default() });
+            self.begin(&award, work, &renewed, Tenure { limit, ..Tenure::default() });
             return Ok(Some(award));
         }
         if answer.body["task"].is_null() {
@@ -111,9 +112,9 @@ impl Agent {
         }
         let award = self.award(&answer.body);
         let limit = answer.body["time_limit"].as_u64().map(|limit| answer.asked + Duration::from_secs(limit));
-        self.begin(&award, &answer.body, &answer, Tenure { limit, cost, ..Tenure::default() });
+        self.begin(&award, &answer.body, &answer, Tenure { limit, cost: Some(cost), ..Tenure::default() });
         // The deadline in this answer takes the limit into account.
-        let until = self.until(&answer.body);
+        let until = self.until(&answer);
         self.note(&award, |tenure, _| tenure.until = tenure.until.max(until));
         Ok(Some(award))
     }
@@ -125,21 +126,33 @@ impl Agent {
 
     /// Notes that the agent has a task, and until when.
     fn begin(&self, award: &Award, work: &Value, answer: &Answer, tenure: Tenure) {
-        let until = self.until(&answer.body);
-        let mut notes = self.api.shared.notes();
-        let tenure = notes.tenures.entry(award.clone()).or_insert_with(|| Tenure {
+        self.api.shared.notes().tenures.entry(award.clone()).or_insert_with(|| Tenure {
             asked: answer.asked,
             from: answer.came,
             price: work["price"].as_u64().unwrap_or_default(),
             results: serde_json::from_value(work["results"].clone()).unwrap_or_default(),
             ..tenure
         });
-        tenure.extend(until);
+        self.extend(award, answer);
     }
 
-    /// Until when a task belongs to the agent.
-    fn until(&self, answer: &Value) -> Time {
-        let until = self.api.shared.notes().time_of(&answer["deadline"]).unwrap_or_default();
+    /// Notes the lease that an award or a renewal has promised.
+    fn extend(&self, award: &Award, answer: &Answer) {
+        let until = self.until(answer);
+        // An award tells the time limit instead, if that is shorter.
+        let lease = answer.body["seconds"].as_u64().filter(|lease| answer.body["time_limit"] != *lease);
+        self.note(award, |tenure, _| {
+            tenure.extend(until);
+            tenure.renewed = answer.asked;
+            tenure.leases.extend(lease);
+        });
+    }
+
+    /// Until when a task belongs to the agent. It may rely on `deadline`, or count `seconds` from its request.
+    fn until(&self, answer: &Answer) -> Time {
+        let deadline = self.api.shared.notes().time_of(&answer.body["deadline"]).unwrap_or_default();
+        let seconds = Duration::from_secs(answer.body["seconds"].as_u64().unwrap_or_default());
+        let until = deadline.max(answer.asked + seconds);
         if self.api.shared.bug == Some(Bug::LongDeadlines) { until + LONGER } else { until }
     }
 
@@ -175,7 +188,7 @@ impl Agent {
             self.rest(part).await;
             work = work.saturating_sub(part);
             if !work.is_zero() && !self.renew(&award).await? {
-                return Ok(());
+                return self.stop(&award).await;
             }
         }
         match plan {
@@ -190,11 +203,7 @@ impl Agent {
                 self.pause(2_000).await;
                 self.deliver(&award).await?;
             }
-            Plan::GiveBack | Plan::Fail => {
-                self.note(&award, |tenure, now| tenure.let_go = tenure.let_go.or(Some(now)));
-                let why = json!({ "failed": plan == Plan::Fail, "why": "it is too hard" });
-                self.say(&award, "give-back", why).await?;
-            }
+            Plan::GiveBack | Plan::Fail => self.give_back(&award, plan == Plan::Fail).await?,
             Plan::Vanish => self.pause(4_000).await,
         }
         Ok(())
@@ -204,10 +213,23 @@ impl Agent {
     async fn renew(&mut self, award: &Award) -> Result<bool> {
         let answer = self.say(award, "renew", json!({})).await?;
         if !answer.is_refused {
-            let until = self.until(&answer.body);
-            self.note(award, |tenure, _| tenure.extend(until));
+            self.extend(award, &answer);
         }
         Ok(!answer.is_refused)
+    }
+
+    /// Stops after a refused renewal. That takes a while, and some agents never confirm it.
+    async fn stop(&mut self, award: &Award) -> Result<()> {
+        self.pause(1_000).await;
+        if self.is_calm() || self.api.random.u8(..4) > 0 {
+            self.give_back(award, false).await?;
+        }
+        Ok(())
+    }
+
+    async fn give_back(&mut self, award: &Award, failed: bool) -> Result<()> {
+        self.note(award, |tenure, now| tenure.let_go = tenure.let_go.or(Some(now)));
+        self.say(award, "give-back", json!({ "failed": failed, "why": "it is too hard" })).await.map(drop)
     }
 
     async fn deliver(&mut self, award: &Award) -> Result<()> {

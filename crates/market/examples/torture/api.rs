@@ -59,6 +59,8 @@ pub(crate) struct Answer {
     pub(crate) came: Time,
     /// Whether the server refuses it.
     pub(crate) is_refused: bool,
+    /// Whether an earlier try had no answer. That one may take effect even if this one is refused.
+    pub(crate) is_repeated: bool,
     pub(crate) body: Value,
 }
 
@@ -68,20 +70,28 @@ impl Api {
         Self { shared, random, name, server }
     }
 
-    /// Repeats a request until there is an answer.
+    /// Repeats a `POST` until there is an answer.
     pub(crate) async fn ask(&mut self, path: &str, body: &Value) -> Result<Answer> {
-        let asked = self.shared.notes().now();
+        self.request("POST", path, body).await
+    }
+
+    /// Repeats a request until there is an answer.
+    pub(crate) async fn request(&mut self, method: &str, path: &str, body: &Value) -> Result<Answer> {
+        let (asked, mut is_repeated) = (self.shared.notes().now(), false);
         loop {
-            if let Some((status, body)) = self.ask_once("POST", path, body).await {
+            if let Some((status, body)) = self.ask_once(method, path, body).await {
                 let came = self.shared.notes().now();
                 return match status {
-                    200..300 | 409 => Ok(Answer { asked, came, is_refused: status == 409, body }),
+                    200..300 | 409 => {
+                        Ok(Answer { asked, came, is_refused: status == 409, is_repeated, body })
+                    }
                     _ => {
                         let text = format!("the answer to {path} is {status}: {body}");
                         Err(Problem::Wrong { text, details: self.shared.notes().calls.join("\n") }.into())
                     }
                 };
             }
+            is_repeated = true;
             self.server = self.random.usize(..self.shared.ports.len());
             sleep(Duration::from_millis(self.random.u64(..50))).await;
         }
@@ -100,7 +110,7 @@ impl Api {
 
     /// Returns the status and the answer, unless that is lost.
     async fn ask_once(&mut self, method: &str, path: &str, body: &Value) -> Option<(u16, Value)> {
-        let is_write = method == "POST" && !path.ends_with("renew");
+        let is_write = method != "GET" && !path.ends_with("renew");
         while is_write && !self.shared.control.may_write_to(self.server) {
             sleep(Duration::from_millis(5)).await;
         }

@@ -14,11 +14,19 @@ use crate::notes::{Award, Notes, Tenure, Time};
 pub(crate) type List = BTreeMap<u64, Task>;
 
 /// What must be true at any time. Each rule returns the first thing that is wrong.
-const ALWAYS: [fn(&Notes) -> Option<String>; 4] =
-    [one_holder_at_a_time, deadlines_are_kept, tokens_grow, one_result_counts];
+const ALWAYS: [fn(&Notes) -> Option<String>; 7] = [
+    one_holder_at_a_time,
+    deadlines_are_kept,
+    leases_keep_their_length,
+    cancelled_tasks_are_not_renewed,
+    tokens_grow,
+    one_result_counts,
+    prices_follow_bids,
+];
 
 /// What must be true in the end, when all tasks have ended.
-const FINALLY: [fn(&Notes, &List) -> Option<String>; 3] = [no_task_is_lost, payments_match, terms_are_kept];
+const FINALLY: [fn(&Notes, &List) -> Option<String>; 4] =
+    [no_task_is_lost, cancellations_match, payments_match, terms_are_kept];
 
 /// The first thing that is wrong so far.
 pub(crate) fn judge_so_far(notes: &Notes) -> Option<String> {
@@ -59,7 +67,7 @@ fn end(tenure: &Tenure) -> Time {
     tenure.let_go.unwrap_or(Time::MAX).min(tenure.until)
 }
 
-/// A task belongs to one agent at a time, and so does everything that tasks touch.
+/// A task belongs to one agent at a time, and so does everything that tasks touch. Cancelling a task changes neither.
 fn one_holder_at_a_time(notes: &Notes) -> Option<String> {
     let touches = notes.posted.values().filter_map(|posted| Some((posted.task?, &posted.touches)));
     let touches: BTreeMap<_, _> = touches.collect();
@@ -90,11 +98,51 @@ fn one_holder_at_a_time(notes: &Notes) -> Option<String> {
     })
 }
 
-/// Nobody is refused before the deadline.
+/// Nobody is refused before the deadline, unless the task is cancelled.
 fn deadlines_are_kept(notes: &Notes) -> Option<String> {
-    let is_early = |tenure: &Tenure| tenure.refused.is_some_and(|refused| refused < end(tenure));
-    let early = notes.tenures.iter().find(|(_, tenure)| is_early(tenure));
+    let early = notes.tenures.iter().find(|(award, tenure)| {
+        let cancelled = notes.cancellations.get(&award.task).map_or(Time::MAX, |it| it.asked);
+        tenure.refused.is_some_and(|refused| refused < end(tenure).min(cancelled))
+    });
     early.map(|early| format!("an agent loses its task before the deadline:\n  {}", tell(early)))
+}
+
+/// Every renewal of an award has the same length, whichever server answers.
+fn leases_keep_their_length(notes: &Notes) -> Option<String> {
+    let changed = notes.tenures.iter().find(|(_, tenure)| tenure.leases.len() > 1)?;
+    Some(format!("one award has leases of {:?} seconds:\n  {}", changed.1.leases, tell(changed)))
+}
+
+/// Once a cancellation is confirmed, nobody gets the task or a new deadline for it.
+fn cancelled_tasks_are_not_renewed(notes: &Notes) -> Option<String> {
+    let late = notes.tenures.iter().find(|(award, tenure)| {
+        let confirmed = notes.cancellations.get(&award.task).and_then(|it| it.confirmed);
+        confirmed.is_some_and(|confirmed| confirmed < tenure.renewed)
+    })?;
+    Some(format!("a cancelled task is renewed at {:.3?}:\n  {}", late.1.renewed, tell(late)))
+}
+
+/// A price is never below the bid, and never `u64::MAX`, which stands for "no limit". A task that was posted to be paid as
+/// bid keeps that pricing.
+fn prices_follow_bids(notes: &Notes) -> Option<String> {
+    let as_bid = notes.posted.values().filter(|posted| posted.is_paid_as_bid);
+    let as_bid: BTreeSet<_> = as_bid.filter_map(|posted| posted.task).collect();
+    let wrong = notes.tenures.iter().find(|(award, Tenure { cost, price, .. })| {
+        let is_wrong = |cost| *price < cost || (*price > cost && as_bid.contains(&award.task));
+        *price == u64::MAX || cost.is_some_and(is_wrong)
+    })?;
+    Some(format!("a bid of {:?} gets the price {}:\n  {}", wrong.1.cost, wrong.1.price, tell(wrong)))
+}
+
+/// A task is cancelled if that was confirmed, and only if somebody has asked for it.
+pub(crate) fn cancellations_match(notes: &Notes, list: &List) -> Option<String> {
+    list.values().find_map(|task| {
+        match (notes.cancellations.get(&task.task), task.state == State::Cancelled) {
+            (None, true) => Some(format!("nobody has cancelled this task: {task:?}")),
+            (Some(it), false) if it.confirmed.is_some() => Some(format!("a cancellation is gone: {task:?}")),
+            _ => None,
+        }
+    })
 }
 
 /// Everything that was given to one agent after another.
@@ -139,9 +187,8 @@ fn payments_match(notes: &Notes, list: &List) -> Option<String> {
                 && tenure.result == task.result
         });
         let Some(author) = author else { return Some(format!("nobody has delivered this result: {task:?}")) };
-        let Tenure { cost, price, paid, .. } = author.1;
-        let is_right =
-            task.price == Some(*price) && paid.is_none_or(|(_, paid)| paid == *price) && price >= cost;
+        let Tenure { price, paid, .. } = author.1;
+        let is_right = task.price == Some(*price) && paid.is_none_or(|(_, paid)| paid == *price);
         (!is_right).then(|| format!("the price is wrong:\n  {}\n  {task:?}", tell(author)))
     })
 }
@@ -163,6 +210,7 @@ fn terms_are_kept(notes: &Notes, list: &List) -> Option<String> {
         }
         let has_failed = |earlier| list.get(earlier).is_some_and(|task| task.state != State::Done);
         let may_fail = task.attempt == posted.attempts || task.after.iter().any(has_failed);
+        let may_fail = may_fail || task.state == State::Cancelled;
         let is_wrong = tenures.len() > posted.attempts as usize || task.touches.len() != posted.touches.len();
         let is_wrong = is_wrong || task.after.len() != posted.after.len();
         let is_wrong = is_wrong || (task.state != State::Done && !may_fail);

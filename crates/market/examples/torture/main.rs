@@ -3,7 +3,8 @@
 //! | file | what it does |
 //! |---|---|
 //! | `run` | a run: servers, faults, and those who use the list |
-//! | `poster`, `agent` | add tasks, and work on them |
+//! | `flags` | the flags that differ between servers and restarts |
+//! | `poster`, `agent`, `canceller` | add tasks, work on them, and cancel some |
 //! | `programs` | a run with `althing-market work` instead of these agents |
 //! | `api` | makes requests, some of whose answers are lost |
 //! | `notes` | what everybody has seen |
@@ -15,6 +16,8 @@ mod api;
 #[cfg(target_os = "linux")]
 #[path = "../../tests/server/beats.rs"]
 mod beats;
+mod canceller;
+mod flags;
 mod judge;
 mod notes;
 mod poster;
@@ -33,9 +36,9 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 /// Tortures the servers of a task list, and checks that no task is lost, paid twice, or held by two agents at once.
 ///
-/// Servers are killed, paused and cut off from each other, and their disks lose what was not synced. Meanwhile, agents work on
-/// tasks: some are late, some vanish, and many answers are lost. The exit code is 0 if everything that they have seen makes
-/// sense, 1 if not, and 2 if the servers cannot run.
+/// Servers are killed, paused and cut off from each other, and their disks lose what was not synced. Each start has other
+/// flags. Meanwhile, agents work on tasks: some are late, some vanish, some tasks are cancelled, and many answers are lost. The
+/// exit code is 0 if everything that they have seen makes sense, 1 if not, and 2 if the servers cannot run.
 #[derive(Parser)]
 #[command(version, args_conflicts_with_subcommands = true)]
 struct Options {

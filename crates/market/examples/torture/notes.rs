@@ -25,12 +25,16 @@ pub(crate) struct Tenure {
     pub(crate) limit: Option<Time>,
     /// Until when the task belongs to it, as far as it knows.
     pub(crate) until: Time,
+    /// When it asked for the latest deadline that it got.
+    pub(crate) renewed: Time,
+    /// The lengths of the lease that it was told, in seconds.
+    pub(crate) leases: BTreeSet<u64>,
     /// When it began to deliver, or to give the task back. Then the task may belong to somebody else at once.
     pub(crate) let_go: Option<Time>,
     /// When it heard that the task is no longer its own.
     pub(crate) refused: Option<Time>,
-    /// What it asked for, and what it was promised.
-    pub(crate) cost: u64,
+    /// What it asked for, if it knows which request won, and what it was promised.
+    pub(crate) cost: Option<u64>,
     pub(crate) price: u64,
     /// The results of earlier tasks that it got.
     pub(crate) results: BTreeMap<u64, Value>,
@@ -53,11 +57,22 @@ pub(crate) struct Posted {
     pub(crate) after: BTreeSet<String>,
     pub(crate) touches: BTreeSet<String>,
     pub(crate) price_limit: Option<u64>,
+    /// It was posted together with a task that has no price limit, or has none itself. Only a leader that pays as bid
+    /// accepts that.
+    pub(crate) is_paid_as_bid: bool,
     pub(crate) attempts: u32,
     /// Its number, once there was an answer.
     pub(crate) task: Option<u64>,
-    /// The server has refused it.
+    /// The server has refused it, and no earlier try can have added it.
     pub(crate) is_refused: bool,
+}
+
+/// Somebody has tried to cancel a task.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct Cancellation {
+    pub(crate) asked: Time,
+    /// When the answer came that the task is cancelled.
+    pub(crate) confirmed: Option<Time>,
 }
 
 pub(crate) struct Notes {
@@ -65,14 +80,16 @@ pub(crate) struct Notes {
     /// By their keys.
     pub(crate) posted: BTreeMap<String, Posted>,
     pub(crate) tenures: BTreeMap<Award, Tenure>,
+    /// By the numbers of the tasks.
+    pub(crate) cancellations: BTreeMap<u64, Cancellation>,
     /// All requests, for whoever looks for the reason of a problem.
     pub(crate) calls: Vec<String>,
 }
 
 impl Default for Notes {
     fn default() -> Self {
-        let (posted, tenures) = Default::default();
-        Self { begin: Instant::now(), posted, tenures, calls: Vec::new() }
+        let (posted, tenures, cancellations) = Default::default();
+        Self { begin: Instant::now(), posted, tenures, cancellations, calls: Vec::new() }
     }
 }
 
@@ -90,9 +107,10 @@ impl Notes {
         })
     }
 
-    /// How many tasks were posted, and have no result yet.
+    /// How many tasks were posted, and are not known to be done or cancelled.
     pub(crate) fn unfinished(&self) -> usize {
         let done = self.tenures.values().filter(|tenure| tenure.paid.is_some()).count();
-        self.posted.len().saturating_sub(done)
+        let cancelled = self.cancellations.values().filter(|it| it.confirmed.is_some()).count();
+        self.posted.values().filter(|posted| posted.task.is_some()).count().saturating_sub(done + cancelled)
     }
 }

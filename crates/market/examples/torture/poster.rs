@@ -16,26 +16,35 @@ const THINGS: [&str; 5] = ["README.md", "package.json", "schema.sql", "src/lib.r
 
 /// Adds tasks until things stop going wrong.
 pub(crate) async fn run(mut api: Api, round: u64) -> Result<()> {
-    let mut keys: Vec<String> = Vec::new();
+    let (mut keys, mut count) = (Vec::new(), 0);
     while !api.shared.control.has_to_end() {
         sleep(Duration::from_millis(api.random.u64(..200))).await;
         if api.shared.notes().unfinished() > ENOUGH {
             continue;
         }
         let (mut tasks, mut new) = (Vec::new(), Vec::new());
+        // A leader with `--pricing second-price` refuses all of them if one has no price limit.
+        let all_have_limits = api.random.bool();
         for _ in 0..api.random.usize(1..4) {
-            let key = format!("{} {round}.{}", api.name, keys.len());
-            let (task, posted) = invent(&mut api, &key, &keys);
+            count += 1;
+            let key = format!("{} {round}.{count}", api.name);
+            let has_limit = all_have_limits || api.random.bool();
+            let (task, posted) = invent(&mut api, &key, &keys, has_limit);
             tasks.push(task);
             new.push(key.clone());
             keys.push(key.clone());
             api.shared.notes().posted.insert(key, posted);
         }
+        let is_paid_as_bid = tasks.iter().any(|task| task["price_limit"].is_null());
         let answer = api.ask("/v1/tasks", &Value::Array(tasks)).await?;
+        if answer.is_refused {
+            keys.truncate(keys.len() - new.len());
+        }
         let mut notes = api.shared.notes();
         for (place, key) in new.iter().enumerate() {
             let Some(posted) = notes.posted.get_mut(key) else { continue };
-            posted.is_refused = answer.is_refused; // It depends on a task that has failed.
+            posted.is_refused = answer.is_refused && !answer.is_repeated;
+            posted.is_paid_as_bid = is_paid_as_bid;
             posted.task = answer.body["tasks"][place].as_u64();
         }
     }
@@ -43,7 +52,7 @@ pub(crate) async fn run(mut api: Api, round: u64) -> Result<()> {
 }
 
 /// A task, and what to note about it.
-fn invent(api: &mut Api, key: &str, earlier: &[String]) -> (Value, Posted) {
+fn invent(api: &mut Api, key: &str, earlier: &[String], has_limit: bool) -> (Value, Posted) {
     let random = &mut api.random;
     let mut task = json!({ "title": key, "key": key, "attempts": random.u32(1..6), "input": { "of": key } });
     let mut choose = |from: &[&str], chance: u8| -> BTreeSet<String> {
@@ -54,7 +63,7 @@ fn invent(api: &mut Api, key: &str, earlier: &[String]) -> (Value, Posted) {
     let (after, touches) = (choose(&recent, 10), choose(&THINGS, 8));
     task["needs"] = json!(choose(&["python"], 30));
     (task["after"], task["touches"]) = (json!(after), json!(touches));
-    let price_limit = random.bool().then(|| random.u64(5..15));
+    let price_limit = has_limit.then(|| random.u64(5..15));
     if let Some(limit) = price_limit {
         task["price_limit"] = limit.into();
     }

@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
+use althing_market::json::{State, Task};
 use althing_torture::faults::Faults;
 use althing_torture::{Problem, RECOVERY};
 use anyhow::{Context, Result};
@@ -15,14 +16,14 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use crate::Bug;
 use crate::api::{Api, Shared};
 use crate::beats::{self, Attempts, BEGIN, Harm, SHORT_OR_LONG, Work};
-use crate::judge::{List, all_tasks_end};
+use crate::judge::{List, all_tasks_end, cancellations_match};
 use crate::run::Round;
+use crate::{Bug, canceller};
 
 impl Round<'_> {
-    /// Harms the servers and the agents for a while. Then all tasks have to be done, each by one program at a time.
+    /// Harms the servers and the agents for a while. Then all tasks have to end, each with one program at a time.
     pub(crate) async fn run_programs<L: AsyncFn(u16) -> Option<u64>>(
         &self,
         folder: &Path,
@@ -39,11 +40,13 @@ impl Round<'_> {
         }
         let mut api = |name: &str| Api::new(self.shared.clone(), name.into(), random.fork());
         let poster = tokio::spawn(post(api("poster"), self.last, self.agents));
+        let canceller = tokio::spawn(canceller::run(api("canceller"), self.last));
         let storm = faults.disturb(self.cluster, &self.shared.control, time).await;
         self.shared.control.end();
         let agents = agents.join_all().await.into_iter().collect::<Result<Vec<_>>>()?;
         storm?;
         let posted = timeout(RECOVERY, poster).await.map_err(|_| Problem::NoService)???;
+        timeout(RECOVERY, canceller).await.map_err(|_| Problem::NoService)???;
         let mut reader = api("reader");
         let _ = timeout(RECOVERY, reader.wait_for_end(self.last)).await; // The judge names what has not ended.
         drop(agents);
@@ -54,7 +57,9 @@ impl Round<'_> {
             (beats::read(&folder.join("beats")), fs::read_to_string(folder.join("starts"))?);
         eprintln!("{} programs ran for {} tasks", attempts.len(), list.len());
         let wrong = overlap(&attempts, &starts)
+            .or_else(|| conflict(&attempts, &list))
             .or_else(|| all_tasks_end(&list))
+            .or_else(|| cancellations_match(&self.shared.notes(), &list))
             .or_else(|| loss(&posted, &attempts, &list));
         wrong.map_or(Ok(list), |wrong| Err(self.wrong(wrong)))
     }
@@ -103,7 +108,13 @@ async fn post(mut api: Api, last: u64, agents: u32) -> Result<Vec<u64>> {
             sleep(Duration::from_millis(50)).await;
             continue;
         }
-        let task = json!({ "title": "a task", "attempts": 1_000, "key": format!("{last}+{}", posted.len()) });
+        // Two of four tasks touch the same file: first one that takes long, then a short one. Longer queues for a file
+        // would not end in time.
+        let number = last + posted.len() as u64 + 1;
+        let touches = Vec::from_iter(matches!(number % 4, 1 | 2).then(|| format!("file {}", number / 4)));
+        let key = format!("task {number}");
+        let task =
+            json!({ "title": "a task", "attempts": 1_000, "price_limit": 9, "touches": touches, "key": key });
         let answer = api.ask("/v1/tasks", &task).await?.body;
         posted.push(answer["tasks"][0].as_u64().with_context(|| format!("a task was refused: {answer}"))?);
     }
@@ -119,14 +130,32 @@ fn overlap(attempts: &Attempts, starts: &str) -> Option<String> {
     starts.lines().find(|start| !seen.insert(*start)).map(|start| format!("two programs began {start}"))
 }
 
-/// A task that is lost, or whose result is not that of its last program.
+/// Two programs that have run at once, although their tasks touch the same thing.
+fn conflict(attempts: &Attempts, list: &List) -> Option<String> {
+    let runs: Vec<_> =
+        attempts.iter().filter_map(|((task, _), time)| Some((list.get(task)?, time))).collect();
+    runs.iter().find_map(|(a, (a_first, a_last))| {
+        let mut at_once =
+            runs.iter().filter(|(b, (first, last))| a.task < b.task && first < a_last && a_first < last);
+        at_once.find_map(|(b, _)| {
+            let thing = a.touches.intersection(&b.touches).next()?;
+            Some(format!("two programs worked on `{thing}` at once, for tasks {} and {}", a.task, b.task))
+        })
+    })
+}
+
+/// A task that is lost, or whose result is not that of its last program. Only a cancelled task has no result.
 fn loss(posted: &[u64], attempts: &Attempts, list: &List) -> Option<String> {
     if !list.keys().eq(posted) {
         return Some(format!("the list has tasks {:?}, but {posted:?} were posted", list.keys()));
     }
     let last =
         |task| attempts.range((task, 0)..=(task, u64::MAX)).next_back().map(|((_, token), _)| json!(token));
-    let wrong = list.values().find(|task| task.result.is_none() || task.result != last(task.task))?;
+    let is_wrong = |task: &&Task| match &task.result {
+        None => task.state != State::Cancelled,
+        result => *result != last(task.task),
+    };
+    let wrong = list.values().find(is_wrong)?;
     Some(format!("task {} does not have the result of its last program", wrong.task))
 }
 
@@ -148,6 +177,21 @@ mod tests {
         assert!(loss(&[7, 8], &attempts, &list(Some(2))).is_some());
         assert!(loss(&[7], &attempts, &list(Some(1))).is_some());
         assert!(loss(&[7], &Attempts::new(), &list(None)).is_some());
+    }
+
+    #[test]
+    fn two_programs_on_a_file_are_noticed() {
+        let task = |task: u64, file: &str| {
+            let json = json!({
+                "task": task, "title": "a", "state": "cancelled", "attempt": 1, "attempts": 2, "needs": [], "after": [],
+                "touches": [file],
+            });
+            (task, serde_json::from_value(json).expect("it is a task"))
+        };
+        let second_begins = |time| Attempts::from([((7, 1), (10, 20)), ((8, 1), (time, 30))]);
+        assert_eq!(conflict(&second_begins(21), &[task(7, "a"), task(8, "a")].into()), None);
+        assert_eq!(conflict(&second_begins(19), &[task(7, "a"), task(8, "b")].into()), None);
+        assert!(conflict(&second_begins(19), &[task(7, "a"), task(8, "a")].into()).is_some());
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use althing::contract_net::ids::TaskId;
 use althing::task_market::TaskList;
-use althing_market::json::{self, Task};
+use althing_market::json::{self, State, Task};
 use althing_torture::cluster::Cluster;
 use althing_torture::faults::Faults;
 use althing_torture::report::Outcome;
@@ -22,23 +22,21 @@ use crate::agent::Agent;
 use crate::api::{Api, Shared, exchange};
 use crate::judge::{List, all_tasks_end, judge, judge_so_far};
 use crate::notes::Notes;
-use crate::{Bug, Options, poster, replicas};
+use crate::{Bug, Options, canceller, flags, poster, replicas};
 
 /// How long things go wrong before everything is judged. A long run has many rounds, so it needs little memory.
 const ROUND: Duration = Duration::from_secs(15);
-/// For how long a task belongs to an agent that gives no sign of life.
-const LEASE: &str = "2s";
 const POSTERS: u32 = 3;
 
 /// Runs everything in this folder.
 pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Result<Outcome> {
-    let lease = if options.bug == Some(Bug::LongDeadlines) { "100ms" } else { LEASE };
     let is_hasty = options.bug == Some(Bug::EarlyAnswers);
-    let more = vec!["--lease".into(), lease.into()];
-    let cluster = Cluster::start(folder, options.common.servers.into(), is_hasty, more).await?;
+    let servers = options.common.servers.into();
+    let cluster =
+        Cluster::start_varied(folder, servers, is_hasty, Vec::new(), flags::draw, random.fork()).await?;
     let shared = Arc::new(Shared::new(cluster.client_ports(), options.bug));
     let mut faults = Faults::new(folder, random.fork(), leads)?;
-    let (begin, mut last, mut done) = (Instant::now(), 0, 0);
+    let (begin, mut last, mut done, mut cancelled) = (Instant::now(), 0, 0, 0);
     let result = loop {
         let left = options.common.time.saturating_sub(begin.elapsed());
         if left.is_zero() {
@@ -59,7 +57,11 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
             Ok(list) => {
                 last = list.last_key_value().map_or(last, |(task, _)| *task);
                 done += list.len();
-                eprintln!("{:.0?}: {done} tasks, and nothing is wrong", begin.elapsed());
+                cancelled += list.values().filter(|task| task.state == State::Cancelled).count();
+                eprintln!(
+                    "{:.0?}: {done} tasks, {cancelled} of them cancelled, and nothing is wrong",
+                    begin.elapsed()
+                );
             }
             Err(error) => break Err(error),
         }
@@ -105,6 +107,7 @@ impl Round<'_> {
         for number in 0..POSTERS {
             posters.spawn(poster::run(api(format!("poster{number}")), self.last));
         }
+        posters.spawn(canceller::run(api("canceller".into()), self.last));
         for number in 0..self.agents {
             let can: &[_] = if number % 3 == 0 { &["review"] } else { &["python", "review"] };
             let (agent, is_over) = (Agent::new(api(format!("agent{number}")), can), is_over.clone());

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use althing_market::json::State;
 use serde_json::{Value, json};
 
 use super::{List, judge};
-use crate::notes::{Award, Notes, Posted, Tenure, Time};
+use crate::notes::{Award, Cancellation, Notes, Posted, Tenure, Time};
 
 /// Ada and Bob have done a task each. Both touch the README, and the second needs the result of the first.
 fn right() -> (Notes, List) {
@@ -26,7 +27,7 @@ fn right() -> (Notes, List) {
         from: seconds(from + 1),
         until: seconds(from + 9),
         let_go: Some(seconds(from + 4)),
-        cost: 3,
+        cost: Some(3),
         price: 3,
         result: Some(json!(result)),
         paid: Some((seconds(from + 5), 3)),
@@ -143,4 +144,59 @@ fn broken_terms_are_noticed() {
         notes.posted.get_mut("a").expect("it is there").price_limit = Some(2);
     });
     assert_wrong("has other terms", |notes, _| notes.posted.get_mut("a").expect("it is there").attempts = 0);
+}
+
+#[test]
+fn changed_leases_are_noticed() {
+    assert_wrong("has leases of {2, 6}", |notes, _| change(notes, 1, |tenure| tenure.leases = [2, 6].into()));
+}
+
+#[test]
+fn prices_that_ignore_the_bid_are_noticed() {
+    assert_wrong("gets the price 3", |notes, _| change(notes, 1, |tenure| tenure.cost = Some(4)));
+    assert_wrong("gets the price 18446744073709551615", |notes, _| {
+        change(notes, 1, |tenure| (tenure.cost, tenure.price) = (None, u64::MAX))
+    });
+    let (mut notes, list) = right();
+    change(&mut notes, 1, |tenure| tenure.cost = Some(2));
+    assert_eq!(judge(&notes, &list), None, "it may be a second price");
+    notes.posted.get_mut("a").expect("it is there").is_paid_as_bid = true;
+    assert!(judge(&notes, &list).is_some_and(|wrong| wrong.contains("gets the price 3")));
+}
+
+/// Task 2 is cancelled in the eighth second. Bob hears of it in the ninth, and lets go in the tenth.
+fn cancel(notes: &mut Notes, list: &mut List) {
+    notes.cancellations.insert(2, Cancellation { asked: seconds(8), confirmed: Some(seconds(8)) });
+    change(notes, 2, |tenure| (tenure.refused, tenure.result, tenure.paid) = (Some(seconds(9)), None, None));
+    list.get_mut(&2).expect("it is there").state = State::Cancelled;
+}
+
+#[test]
+fn a_cancellation_passes() {
+    let (mut notes, mut list) = right();
+    cancel(&mut notes, &mut list);
+    assert_eq!(judge(&notes, &list), None);
+}
+
+#[test]
+fn wrong_cancellations_are_noticed() {
+    let assert_wrong = |expected, change: fn(&mut Notes, &mut List)| {
+        assert_wrong(expected, |notes, list| {
+            cancel(notes, list);
+            change(notes, list);
+        });
+    };
+    assert_wrong("two agents have `README.md`", |notes, _| {
+        notes.posted.insert("c".into(), Posted { task: Some(3), ..notes.posted["a"].clone() });
+        let next = Tenure { from: seconds(9), until: seconds(20), ..Tenure::default() };
+        notes.tenures.insert(award(3, 1, "cyd"), next);
+    });
+    assert_wrong("before the deadline", |notes, _| change(notes, 2, |it| it.refused = Some(seconds(7))));
+    assert_wrong("a cancelled task is renewed", |notes, _| change(notes, 2, |it| it.renewed = seconds(9)));
+    assert_wrong("a cancellation is gone", |_, list| {
+        list.get_mut(&2).expect("it is there").state = State::Failed
+    });
+    assert_wrong("nobody has cancelled", |_, list| {
+        list.get_mut(&1).expect("it is there").state = State::Cancelled
+    });
 }

@@ -34,6 +34,8 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
     let servers = options.common.servers.into();
     let cluster =
         Cluster::start_varied(folder, servers, is_hasty, Vec::new(), flags::draw, random.fork()).await?;
+    let switched = timeout(RECOVERY, wait_for_version_2(&cluster)).await;
+    switched.context("the servers don't switch to version 2 of their data")?;
     let shared = Arc::new(Shared::new(cluster.client_ports(), options.bug));
     let mut faults = Faults::new(folder, random.fork(), leads)?;
     let (begin, mut last, mut done, mut cancelled) = (Instant::now(), 0, 0, 0);
@@ -75,13 +77,26 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
     Ok(Outcome { faults: faults.counts, service, result: result.map(|()| shown) })
 }
 
+/// A new cluster begins in version 1, which records no promises.
+async fn wait_for_version_2(cluster: &Cluster) {
+    for port in cluster.client_ports() {
+        while metrics(port, ["althing_data_version "]).await != Some([2]) {
+            sleep(Duration::from_millis(50)).await;
+        }
+    }
+}
+
 /// The term that the server at this port calls itself the leader of.
 async fn leads(port: u16) -> Option<u64> {
-    let (_, metrics) = exchange(port, "GET", "/metrics", &Value::Null).await.ok()?;
-    let value = |name: &str| {
-        metrics.as_str()?.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok())
-    };
-    value("althing_term ").filter(|_| value("althing_is_leader ") == Some(1))
+    let [term, is_leader] = metrics(port, ["althing_term ", "althing_is_leader "]).await?;
+    (is_leader == 1).then_some(term)
+}
+
+/// The values in the lines of `/metrics` that begin like this.
+async fn metrics<const N: usize>(port: u16, names: [&str; N]) -> Option<[u64; N]> {
+    let (_, text) = exchange(port, "GET", "/metrics", &Value::Null).await.ok()?;
+    let value = |name| text.as_str()?.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+    names.into_iter().map(value).collect::<Option<Vec<_>>>()?.try_into().ok()
 }
 
 pub(crate) struct Round<'a> {

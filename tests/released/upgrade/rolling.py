@@ -1,0 +1,227 @@
+"""Upgrades three servers under load, one at a time, with every detour that an operator may take."""
+
+import itertools
+import json
+import subprocess
+import threading
+import time
+from pathlib import Path
+
+import judge
+from load import Load
+from servers import TIMEOUT, Cluster, Server, Wrong, expect, until
+
+LEASE = 10
+# The shortest lease of the tasks that are held at the switch to version 2.
+SWITCH_LEASE = 600
+# A server compacts its log at this many entries, so a follower that lacks more needs a snapshot.
+LOG_ENTRIES = 10_000
+# How long a wrong switch gets to happen, in seconds. A right one takes a second or two.
+SWITCH_TIME = 4
+
+
+class Rolling:
+    def __init__(self, cluster: Cluster, load: Load, old: Path, new: Path) -> None:
+        self.cluster, self.load, self.old, self.new = cluster, load, old, new
+        self.begin = time.monotonic()
+
+    def run(self) -> None:
+        self.step("three old servers")
+        for server in self.cluster.servers:
+            server.start(self.old, LEASE)
+        self.load.start({"old-work": self.old, "new-work": self.new})
+        release = threading.Event()
+        holders = [self.load.hold("holder-under-old", release)]
+        self.load.expect_progress()
+        self.upgrade_first()
+        holders.append(self.load.hold("holder-under-new", release))
+        self.upgrade_second()
+        self.roll_back()
+        old_files = self.switch()
+
+        self.step("tasks that were taken before the switch are delivered")
+        release.set()
+        # Longer than the leases of version 1 would last, with the server's margin.
+        time.sleep(LEASE + 3)
+        for agent, award in holders:
+            expect(agent.renew(award) == SWITCH_LEASE, f"the lease is not {SWITCH_LEASE} s: {award}")
+            agent.deliver(award)
+        self.load.expect_progress()
+        self.use_old_commands()
+        self.judge()
+        self.refuse_old_server(old_files)
+
+    def step(self, text: str) -> None:
+        print(f"{time.monotonic() - self.begin:4.0f} s: {text}", flush=True)
+
+    def upgrade_first(self) -> None:
+        first, second, _ = self.cluster.servers
+        self.step("server 0 is upgraded, gets a snapshot from an old leader, and leads")
+        first.stop()
+        self.compact()
+        first.start(self.new, LEASE)
+        self.lead(first)
+        self.expect_no_switch()
+        self.step("an old server leads again")
+        self.lead(second)
+        self.lead(first)
+
+    def upgrade_second(self) -> None:
+        first, second, third = self.cluster.servers
+        self.step("server 1 is upgraded; server 2, still old, is down")
+        self.replace(second, self.new)
+        third.stop()
+        self.compact()
+        self.expect_no_switch()
+        self.step("server 2 gets a snapshot from a new leader, and leads")
+        third.start(self.old, LEASE)
+        self.lead(third)
+        self.lead(first)
+        self.expect_no_switch()
+
+    def roll_back(self) -> None:
+        """The leader has seen every server with the new program, but never all of them at once."""
+        first, second, third = self.cluster.servers
+        self.step("server 1 is rolled back, and server 2 is upgraded")
+        self.replace(second, self.old)
+        self.replace(third, self.new)
+        self.expect_no_switch()
+        self.step("server 1 leads after its rollback")
+        self.lead(second)
+        self.lead(first)
+        self.step("server 1 is down, and all that run are new")
+        second.stop(kill=True)
+        self.expect_no_switch()
+
+    def switch(self) -> set[Path]:
+        """Returns the files of version 1."""
+        self.step("server 1 is upgraded again, and the cluster switches to version 2")
+        old_files = {file for server in self.cluster.servers for file in server.files()}
+        self.cluster.servers[1].start(self.new, LEASE)
+        until("all use version 2", lambda: all(it.metric("data_version") == 2 for it in self.cluster.servers))
+        return old_files
+
+    def replace(self, server: Server, program: Path) -> None:
+        server.stop()
+        server.start(program, LEASE)
+        self.cluster.catch_up(server)
+
+    def compact(self) -> None:
+        """Commits so many entries that a server that is down needs a snapshot."""
+        goal = self.cluster.committed() + LOG_ENTRIES + 1_000
+        while (committed := self.cluster.committed()) < goal:
+            # Each task is an entry. Cancelling the first one ends them all.
+            keys = [f"filler {committed}.{number}" for number in range(1_000)]
+            head = {"title": "filler", "needs": ["nobody"], "key": keys[0]}
+            rest = [{"title": "filler", "after": keys[:1], "key": key} for key in keys[1:]]
+            numbers = self.cluster.must("POST", "/v1/tasks", [head, *rest])["tasks"]
+            self.load.notes.posted.update(zip(keys, numbers, strict=True))
+            self.cluster.must("DELETE", f"/v1/tasks/{numbers[0]}")
+
+    def lead(self, server: Server) -> None:
+        """Makes this server the leader, and checks the list that it has."""
+        self.elect(server)
+        self.load.expect_progress()
+        self.expect_no_loss()
+
+    def elect(self, server: Server) -> None:
+        self.cluster.catch_up(server)
+        for _ in range(10):
+            until("a server leads", self.leaders)
+            if (leaders := self.leaders()) == [server]:
+                return
+            if leaders and leaders[0] is not server:
+                self.depose(leaders[0], server)
+        raise Wrong(f"server {server.number} does not become the leader")
+
+    def leaders(self) -> list[Server]:
+        return [server for server in self.cluster.running() if server.metric("is_leader")]
+
+    def depose(self, leader: Server, heir: Server) -> None:
+        """The third server misses an entry, so only the heir can win the next election."""
+        (third,) = (server for server in self.cluster.servers if server not in (leader, heir))
+        programs = [(server, server.program) for server in (third, leader) if server.program]
+        third.stop(kill=True)
+        # Asking with a new capability is an entry, but leaves the tasks as they are.
+        self.cluster.must("POST", "/v1/work", {"agent": "idle", "can": [f"entry {self.cluster.committed()}"]})
+        leader.stop(kill=True)
+        for server, program in programs:
+            server.start(program, LEASE)
+            self.cluster.catch_up(server)
+            until("a server leads", self.leaders)
+
+    def expect_no_switch(self) -> None:
+        self.load.expect_progress()
+        time.sleep(SWITCH_TIME)
+        for server in self.cluster.running():
+            version = server.metric("data_version") if server.program == self.new else 1
+            expect(version == 1, f"server {server.number} uses version {version} too early")
+
+    def expect_no_loss(self) -> None:
+        notes = self.load.acknowledged()
+        for problem in judge.losses(notes, self.cluster.tasks()):
+            raise Wrong(problem)
+
+    def use_old_commands(self) -> None:
+        self.step("the old commands work with the new cluster")
+
+        def run(command: str, *arguments: str) -> str:
+            words = [str(self.old), command, "--url", self.cluster.urls, *arguments]
+            ended = subprocess.run(words, capture_output=True, text=True, timeout=TIMEOUT)
+            expect(ended.returncode == 0, f"the old `{command}` fails: {ended.stderr}")
+            return ended.stdout
+
+        task = json.loads(run("post", "--title", "by an old client", "--needs", "old-work", "--wait"))
+        expect(task["result"].startswith("old-work "), f"the old `work` has not done this: {task}")
+        number = run("post", "--title", "to be cancelled", "--needs", "nobody").strip()
+        expect("to be cancelled" in run("tasks"), "the old `tasks` does not show an open task")
+        run("cancel", number)
+        expect(json.loads(run("tasks", number, "--json"))["state"] == "cancelled", "the old `cancel` does nothing")
+        listed = {json.loads(line)["task"] for line in run("tasks", "--all", "--json").splitlines()}
+        expect(listed.issuperset(range(1, int(number) + 1)), "the old `tasks --all` leaves tasks out")
+
+    def judge(self) -> None:
+        self.step("all tasks end, and the notes are judged")
+        until("a lease has run out", self.load.expired_leases)
+        self.load.finish()
+        notes, tasks = self.load.acknowledged(), self.cluster.tasks()
+        problems = judge.losses(notes, tasks), judge.wrong_payments(notes.awards)
+        for problem in itertools.chain(*problems, judge.broken_leases(notes.awards, tasks)):
+            raise Wrong(problem)
+        paid = [award for award in notes.awards if award.paid is not None]
+        for award in paid:
+            task = self.cluster.must("GET", f"/v1/tasks/{award.task}")
+            expect(task["result"] == award.result(), f"a result has changed: {award}, {task}")
+        print(f"{len(tasks)} tasks, {len(paid)} results, {self.load.expired_leases()} expired leases", flush=True)
+
+    def refuse_old_server(self, old_files: set[Path]) -> None:
+        self.step("the old program refuses the data, and without data its peers refuse it")
+        until("the files of version 1 are removed", lambda: not any(file.exists() for file in old_files))
+        server, before = self.cluster.servers[2], self.cluster.tasks()
+        server.stop()
+        ended = subprocess.run(server.command(self.old, LEASE), capture_output=True, text=True, timeout=TIMEOUT)
+        names_both = "version 1" in ended.stderr and "version 2" in ended.stderr
+        expect(ended.returncode == 2 and names_both, f"exit code {ended.returncode}: {ended.stderr}")
+
+        data, server.data = server.data, self.cluster.folder / "empty"
+        server.log = self.cluster.folder / "refused.log"
+        server.start(self.old, LEASE)
+
+        def is_refused_by(peer: int) -> bool:
+            lines = server.log.read_text().splitlines()
+            return any("was refused" in line and "version" in line and f"peer=n{peer}" in line for line in lines)
+
+        until("both peers refuse the old server", lambda: is_refused_by(0) and is_refused_by(1))
+        time.sleep(SWITCH_TIME)
+        expect(server.metric("term") == 0, "the old server has heard from a leader")
+        server.stop()
+
+        self.step("all servers restart from version 2, and each has the same list")
+        server.data = data
+        for other in self.cluster.running():
+            other.stop(kill=True)
+        for other in self.cluster.servers:
+            other.start(self.new, LEASE)
+        for other in self.cluster.servers:
+            self.elect(other)
+            expect(self.cluster.tasks() == before, f"server {other.number} has another list")

@@ -1,7 +1,8 @@
 //! Every decision of a contract net, as a predicate with its source.
 //!
 //! [`Published`] contains the real rules. They are a trait so that tests can replace one rule and show which
-//! invariant breaks. *State table* means the tables in the [module](crate::contract_net).
+//! invariant breaks. *State table* means the tables in the [module](crate::contract_net), and *Task list* the
+//! sections of [`task_market::server`](crate::task_market::server).
 
 use core::time::Duration;
 
@@ -175,36 +176,37 @@ pub trait Rules: Value + Copy {
         recorded
     }
 
-    /// A task keeps the pricing with which it was posted. Without a price limit it is paid as bid, because a single bidder
-    /// would otherwise be paid the largest number there is.
+    /// Task list, What is promised: a task keeps the pricing with which it was posted. Without a price limit it is paid
+    /// as bid, because a single bidder would otherwise be paid the largest number there is.
     fn pricing_in_force(&self, recorded: Pricing, _configured: Pricing, has_limit: bool) -> Pricing {
         if has_limit { recorded } else { Pricing::AsBid }
     }
 
-    /// A task that has ended stays at least for the time with which it was posted. Only a full list may drop it earlier,
-    /// because an operator has no other way to make room.
+    /// Task list, What is promised: a task that has ended stays at least for the time with which it was posted. Only a
+    /// full list may drop it earlier, because an operator has no other way to make room.
     fn may_evict(&self, is_full: bool) -> bool {
         is_full
     }
 
-    /// The agent of a cancelled task works on until it hears of that. So the task keeps what it touches until the agent
-    /// confirms, or its lease ends.
+    /// Task list, What is promised: the agent of a cancelled task works on until it hears of that. So the task keeps
+    /// what it touches until the agent confirms, or its lease ends.
     fn cancelled_task_keeps_touches(&self) -> bool {
         true
     }
 
-    /// A cluster switches to a new version of its data when all members can read it.
+    /// Task list, Versions: a cluster switches to a new version of its data when all members can read it.
     fn may_upgrade(&self, ready: NodeSet, members: NodeSet) -> bool {
         ready.intersection(members) == members
     }
 
-    /// Version 1 doesn't record leases. So the tasks that are held at the switch get the longest lease that a member is
-    /// configured with, and at least the default, in case that the flags were changed before.
+    /// Task list, Versions: version 1 doesn't record leases. So the tasks that are held at the switch get the longest
+    /// lease that a member is configured with, and at least the default, in case that the flags were changed before.
     fn lease_at_upgrade(&self, longest: Duration) -> Duration {
         longest.max(Duration::from_secs(600))
     }
 
-    /// A report frees the task and what it touches. So a worker reports only when its program is dead.
+    /// Task list, What is promised: a report frees the task and what it touches. So a worker reports only when its
+    /// program is dead.
     fn may_report(&self, is_running: bool) -> bool {
         !is_running
     }

@@ -225,7 +225,7 @@ fn every_rule_cites_its_source() {
     assert!(cited >= 13, "only {cited} rules were found");
 }
 
-/// Rules of the contract net cite a paper, the state table, or a guarantee.
+/// Rules of the contract net cite a paper, the state table, a guarantee, or the task list's documentation.
 #[test]
 fn every_rule_of_the_contract_net_cites_its_source() {
     let sources = [
@@ -235,6 +235,7 @@ fn every_rule_of_the_contract_net_cites_its_source() {
         "Gray and Cheriton 1989",
         "State table",
         "Guarantee G",
+        "Task list, ",
     ];
     assert!(rules_that_cite("src/contract_net", &sources) >= 19);
 }

@@ -1,5 +1,6 @@
 //! Gives tasks to the agents that wait.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
 use core::time::Duration;
@@ -122,14 +123,15 @@ impl<R: Rules> TaskServer<R> {
     fn award_one_by_one(&mut self, out: &mut Out<R>) {
         while let Some(task) = self.first_wanted() {
             let Some(known) = self.ledger().task(task) else { return };
-            let mut bids: Vec<_> = self.bids_for(known).collect();
+            let pricing = self.pricing(task);
+            let mut bids = self.competing_bids(known, pricing);
             // Whoever had the task last gets it only if nobody else wants it.
             let had_it = |place: AgentId| known.was_last_held_by(self.asking[place.get() as usize].agent);
             if bids.iter().any(|(place, _)| !had_it(*place)) {
                 bids.retain(|(place, _)| !had_it(*place));
             }
             let bids = bids.iter().map(|(place, bid)| (*place, bid));
-            let Some(choice) = self.pricing(task).choose(bids, known.reserve) else { return };
+            let Some(choice) = pricing.choose(bids, known.reserve) else { return };
             if !self.award(task, &choice, out) {
                 return;
             }
@@ -171,6 +173,23 @@ impl<R: Rules> TaskServer<R> {
             .zip(0..)
             .filter(move |(asking, _)| asking.could_have(rules, task))
             .map(|(asking, place)| (AgentId::new(place), asking.ask.bid()))
+    }
+
+    /// Leaves out repeated bids where others set the price. Otherwise, an agent that waits for several tasks would be its own
+    /// second bidder, and be paid what it asks for.
+    fn competing_bids(&self, task: &Task, pricing: Pricing) -> Vec<(AgentId, Bid)> {
+        let mut bidders = BTreeSet::new();
+        let is_first = |(place, _): &(AgentId, Bid)| {
+            pricing == Pricing::AsBid || bidders.insert(self.asking[place.get() as usize].bidder())
+        };
+        self.bids_for(task).filter(is_first).collect()
+    }
+
+    /// The places of the requests that a competing bid stands for.
+    fn places_of(&self, bid: AgentId, pricing: Pricing) -> impl Iterator<Item = usize> {
+        let first = bid.get() as usize;
+        let end = if pricing == Pricing::AsBid { first + 1 } else { self.asking.len() };
+        (first..end).filter(move |place| self.asking[*place].bidder() == self.asking[first].bidder())
     }
 
     /// Gives the task to an agent that waits. The choice names its place in the queue. Returns whether the ledger agrees.
@@ -220,7 +239,7 @@ impl<R: Rules> TaskServer<R> {
         }
     }
 
-    /// Awards open tasks together, so that their costs are the least in total. Each agent in the queue gets one at most.
+    /// Awards open tasks together, so that their costs are the least in total. Each request gets one at most.
     pub(super) fn award_together(&mut self, out: &mut Out<R>) {
         // The solver takes one pricing at a time. The one with the oldest task comes first.
         let mut tasks = self.wanted(LOTS, true);
@@ -239,13 +258,26 @@ impl<R: Rules> TaskServer<R> {
     fn clear_window(&mut self, tasks: Vec<TaskId>, pricing: Pricing, out: &mut Out<R>) {
         let lot = |task| {
             let known = self.ledger().task(task)?;
-            Some(Lot { task, reserve: known.reserve, bids: self.bids_for(known).collect() })
+            Some(Lot { task, reserve: known.reserve, bids: self.competing_bids(known, pricing) })
         };
         let mut lots: Vec<_> = tasks.into_iter().filter_map(lot).collect();
         lots.iter_mut().for_each(limit_reserve);
-        let choices = window::clear(&lots, |_| 1, pricing).unwrap_or_default();
-        let mut chosen: Vec<_> =
-            lots.iter().zip(choices).filter_map(|(lot, it)| Some((lot.task, it?))).collect();
+        let room = |bid: AgentId| {
+            let agent = self.ledger().agent(self.asking[bid.get() as usize].agent);
+            let free = agent.map_or(0, |agent| agent.capacity.get().saturating_sub(agent.load));
+            free.min(self.places_of(bid, pricing).count() as u32)
+        };
+        let choices = window::clear(&lots, room, pricing).unwrap_or_default();
+        let mut taken = BTreeSet::new();
+        let mut for_request = |choice: Choice| {
+            let place = self.places_of(choice.agent, pricing).find(|place| taken.insert(*place))?;
+            Some(Choice { agent: AgentId::new(place as u32), bid: self.asking[place].ask.id, ..choice })
+        };
+        let mut chosen: Vec<_> = lots
+            .iter()
+            .zip(choices)
+            .filter_map(|(lot, it)| Some((lot.task, it.and_then(&mut for_request)?)))
+            .collect();
         // From the end of the queue, so that the places of the others stay the same.
         chosen.sort_by_key(|(_, choice)| core::cmp::Reverse(choice.agent));
         for (task, choice) in chosen {
@@ -284,6 +316,11 @@ fn limit_reserve(lot: &mut Lot) {
 }
 
 impl Asking {
+    /// An agent's requests with the same cost are one bidder.
+    fn bidder(&self) -> (AgentId, Money) {
+        (self.agent, self.ask.cost)
+    }
+
     fn could_have<R: Rules>(&self, rules: R, task: &Task) -> bool {
         self.can_do(rules, task.terms.needs) && rules.is_affordable(self.ask.cost, task.reserve)
     }

@@ -102,7 +102,8 @@ fn cheapest_wins(bounds: &Bounds, list: &TaskList, (task, winner, price): Award,
     let Some(known) = list.ledger().task(task) else { return false };
     let cost = |agent| list.name_of(agent).map_or(Money::default(), |name| super::cost(bounds, name));
     let is_new = |agent: &AgentId| known.award.is_none_or(|award| award.agent != *agent);
-    let mut rivals = others.iter().copied().filter(|agent| fits(list, *agent, task, cost(*agent)));
+    let mut rivals =
+        others.iter().copied().filter(|agent| *agent != winner && fits(list, *agent, task, cost(*agent)));
     let next = rivals.clone().filter(|agent| is_new(agent) == is_new(&winner)).map(cost).min();
     (is_new(&winner) || !rivals.any(|agent| is_new(&agent)))
         && next.is_none_or(|next| cost(winner) <= next)

@@ -182,6 +182,30 @@ fn a_task_of_version_1_without_a_limit_is_paid_as_bid() {
 }
 
 #[test]
+fn an_agent_that_waits_for_several_tasks_does_not_lower_its_own_price() {
+    for windows in [false, true] {
+        let list = Config { pricing: Pricing::SecondPrice, windows, ..Config::default() };
+        let mut server = Server::upgraded(Options::new(NodeId::default(), list, Duration::ZERO));
+        for (number, (agent, cost)) in (1..).zip([("ada", 3), ("bob", 5), ("ada", 3), ("ada", 3), ("bob", 5)])
+        {
+            let capacity = 3.try_into().expect("it is not zero");
+            let ask = Ask { cost: Money::new(cost), capacity, seconds: 9, ..Ask::new(agent, number) };
+            server.step(Event::Input((number, Request::Ask(ask).into())));
+        }
+        server
+            .request(Request::Post(vec![Posting { limit: Some(Money::new(9)), ..Posting::new("", "") }; 2]));
+        if windows {
+            server.expire(server.timer(|purpose| purpose == Purpose::List(Timer::Window)));
+        }
+        let awards = server.machine.state().list().ledger().tasks().filter_map(|(_, task)| task.award);
+        // A window may split an agent's payment unevenly.
+        let (bids, prices): (BTreeSet<_>, Vec<_>) =
+            awards.map(|award| (award.bid.get(), award.price.get())).unzip();
+        assert_eq!((bids, prices.iter().sum()), ([1, 3].into(), 10_u64), "windows: {windows}");
+    }
+}
+
+#[test]
 fn a_task_is_kept_for_the_longer_of_its_own_time_and_the_leaders() {
     let with_keep = |keep| options(0, 2, Pricing::AsBid, keep);
     let mut server = Server::upgraded(with_keep(2));

@@ -7,17 +7,20 @@
 //! - **naive**: the same schedule without bounds, by a naive implementation that looks at all agents for
 //!   each task.
 //! - **fit**: a fit of the universal scalability law to 1,000 measurements, with all its statistics.
+//! - **plan**: the planner's complete search among 10,000 agents, with its table and verification.
 //! - **advice**: the advisor, compared with a scan of the complete surface.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::hint::black_box;
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 use althing::coordination::advisor::{Workload, advise};
 use althing::coordination::dag::TaskGraph;
 use althing::coordination::dag::planted::{Planted, Shape, planted};
 use althing::coordination::laws::Load;
+use althing::coordination::planner::Planner;
 use althing::coordination::regimes::Job;
 use althing::coordination::schedule::{Agent, Placement, Priority, heft, list};
 use althing::coordination::sync_cost::{self, SyncCost};
@@ -98,6 +101,22 @@ fn lists(c: &mut Criterion) {
     group.finish();
 }
 
+fn plans(c: &mut Criterion) {
+    let mut group = c.benchmark_group("plan");
+    group.sample_size(10).warm_up_time(Duration::from_millis(300));
+    for tasks in [1_000, 100_000] {
+        for (name, price) in [("free syncs", 0.0), ("costly syncs", 1.0)] {
+            let planner = Planner::new(graph(tasks, tasks / 100), Agent::alike(10_000), NonZeroU64::MIN);
+            let mut planner = planner.expect("there is work");
+            planner.workload_mut().sync.price = NonNegative::new(price).expect("a valid price");
+            group.bench_function(BenchmarkId::new(name, tasks), |b| {
+                b.iter(|| planner.plan().recommendation.expect("a team can do the work"));
+            });
+        }
+    }
+    group.finish();
+}
+
 fn fits(c: &mut Criterion) {
     let law = |k: f64| 50.0 * k / (1.0 + 0.03 * (k - 1.0) + 5e-4 * k * (k - 1.0));
     let mut random = random();
@@ -136,5 +155,5 @@ fn advice(c: &mut Criterion) {
     c.bench_function("scan of the surface", |b| b.iter(|| surface.regimes(black_box(problem.k_max))));
 }
 
-criterion_group!(benches, lists, fits, advice);
+criterion_group!(benches, lists, plans, fits, advice);
 criterion_main!(benches);

@@ -1,5 +1,8 @@
 //! Recommends a coordination pattern for a workload, and explains why.
 //!
+//! [`advise`] knows only the total work and the critical path, so its times are lower bounds. For a task
+//! graph, use the [`planner`](super::planner), which asks the same questions about real schedules.
+//!
 //! Three questions decide:
 //!
 //! - **Agreement:** is there a shared, irreversible decision that must survive faults?
@@ -98,7 +101,8 @@ pub struct Advice {
     /// margin. A market adds the cost of its bids and subtracts what they save. Consensus adds the cost of
     /// its vote.
     ///
-    /// This is a lower bound. A real run takes longer if the tasks cannot be divided evenly.
+    /// From [`advise`], this is a lower bound: a real run takes longer if the tasks cannot be divided
+    /// evenly. From the [planner](super::planner::Recommendation::advice), it is the time of a schedule.
     pub predicted: f64,
     /// The other ways to work, and why they were rejected.
     pub rejected: Vec<Rejected>,
@@ -179,7 +183,7 @@ pub enum Infeasible {
 
 impl Workload {
     /// The fewest agents that have every capability and hold all tasks in their context windows.
-    fn fewest(&self) -> Count {
+    pub(super) fn fewest(&self) -> Count {
         let n = self.job.tasks().get();
         let holders = self.batch_limit().map_or(1, |limit| n.div_ceil(limit.get()));
         Count::nearest(holders).max(self.specialists)
@@ -191,8 +195,8 @@ impl Workload {
         Count::new(faults.checked_mul(2)?.checked_add(1)?).ok()
     }
 
-    /// Refuses workloads that no pattern can handle.
-    fn check(&self) -> Result<(), Infeasible> {
+    /// Refuses workloads that no pattern can handle. `useful` is how many agents the tasks can keep busy.
+    pub(super) fn check(&self, useful: Count) -> Result<(), Infeasible> {
         // A measured sync cost says nothing about larger teams, and so nothing about a larger vote.
         let at_most = self.k_max.min(self.sync.known());
         if let Some(Decision { faults }) = self.decision
@@ -205,7 +209,6 @@ impl Workload {
                 return Err(Infeasible::SplitTask { each, window });
             }
             let needed = Count::nearest(self.job.tasks().get().div_ceil(window.get() / each.get()));
-            let useful = self.job.load().useful();
             if useful < needed {
                 return Err(Infeasible::SplitSpan { needed, useful });
             }
@@ -270,10 +273,14 @@ impl Workload {
 /// # Errors
 /// [`Infeasible`] if no pattern can do the work.
 pub fn advise(workload: &Workload) -> Result<Advice, Infeasible> {
-    workload.check()?;
-    let team = workload.team();
+    workload.check(workload.job.load().useful())?;
+    Ok(choose(workload, workload.team(), Criterion::Decomposes.of(workload, None).holds()))
+}
+
+/// Chooses between one agent and the best team. If a team cannot help, its time does not matter.
+pub(super) fn choose(workload: &Workload, team: Option<Point>, can_help: bool) -> Advice {
     let reason = |criterion: Criterion| criterion.of(workload, team.as_ref());
-    let pays = reason(Criterion::Gain).holds() && reason(Criterion::Decomposes).holds();
+    let pays = reason(Criterion::Gain).holds() && can_help;
     let gains = pays || workload.fewest() > Count::ONE;
     let agreement = reason(Criterion::Agreement).holds();
     let (work_as, point) = match team {
@@ -296,7 +303,7 @@ pub fn advise(workload: &Workload) -> Result<Advice, Infeasible> {
     };
     let others =
         [WorkAs::One, WorkAs::Hierarchy, WorkAs::Market].into_iter().filter(|other| *other != work_as);
-    Ok(Advice {
+    Advice {
         decide,
         work_as,
         point,
@@ -307,5 +314,5 @@ pub fn advise(workload: &Workload) -> Result<Advice, Infeasible> {
         predicted: workload.cost(work_as, team.as_ref(), gains).unwrap_or(point.time) + vote,
         rejected: others.map(|work_as| Rejected { work_as, why: why(work_as) }).collect(),
         reasons: Criterion::ALL.map(reason).to_vec(),
-    })
+    }
 }

@@ -26,6 +26,8 @@
 //! the [`advisor`](super::advisor) recommends. The others explain the advice: they tell you which of the
 //! article's points apply.
 
+use alloc::format;
+use alloc::string::String;
 use core::fmt;
 
 use crate::coordination::regimes::Point;
@@ -213,13 +215,26 @@ impl Reason {
 
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let relation = match self.relation {
-            Relation::AtMost => "<=",
-            Relation::Below => "<",
-            Relation::AtLeast => ">=",
-            Relation::Above => ">",
+        let (what, left) = (self.criterion.what(), rounded(self.left));
+        let relation = match (self.relation, self.holds()) {
+            (Relation::AtMost, true) | (Relation::Above, false) => "at most",
+            (Relation::Below, true) | (Relation::AtLeast, false) => "less than",
+            (Relation::AtLeast, true) | (Relation::Below, false) => "at least",
+            (Relation::Above, true) | (Relation::AtMost, false) => "more than",
         };
-        let not = if self.holds() { "" } else { "not " };
-        write!(f, "{}: {not}{:.4} {relation} {:.4}", self.criterion.what(), self.left, self.right)
+        match (self.left == 0.0, self.right == 0.0) {
+            (true, _) => write!(f, "{what}: none"),
+            (false, true) => write!(f, "{what}: {left}"),
+            (false, false) if self.left == self.right => write!(f, "{what}: exactly {left}"),
+            (false, false) => write!(f, "{what}: {left}, which is {relation} {}", rounded(self.right)),
+        }
     }
+}
+
+/// A number with up to four decimals, or in scientific notation if that would hide it.
+fn rounded(value: f64) -> String {
+    if value != 0.0 && !(1e-3..1e12).contains(&value.abs()) {
+        return format!("{value:.3e}");
+    }
+    format!("{value:.4}").trim_end_matches('0').trim_end_matches('.').into()
 }

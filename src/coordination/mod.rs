@@ -24,16 +24,20 @@
 //!
 //! let advice = advise(&workload)?;
 //! assert_eq!(advice.decide, Pattern::Hierarchical);
-//! // Yes: use four agents, and let them sync after every four tasks. They take 5.4 hours instead of 12.
+//! // Yes: use four agents, and let them sync after every four tasks. They need at least 5.4 hours, not 12.
 //! assert_eq!((advice.point.agents.get(), advice.point.batch.get()), (4, 4));
 //! assert!(advice.point.time < 5.5);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
+//! These times are lower bounds. If you know the tasks and their dependencies, use the [`planner`]: its
+//! advice rests on a verified schedule.
+//!
 //! # Modules
 //!
 //! | question | module | sources |
 //! |---|---|---|
+//! | How many agents does my task graph need, and how long will they take? | [`planner`] | Graham 1969 |
 //! | Which pattern fits my workload, and why? | [`advisor`], [`criteria`] | the article |
 //! | How many agents are worth their coordination? | [`sync_cost`] | |
 //! | Serial, parallel or in batches? | [`regimes`] | Graham 1969, Harris 1913 |
@@ -98,6 +102,7 @@ pub mod lambert;
 pub mod laws;
 pub mod numbers;
 pub mod ooda;
+pub mod planner;
 pub mod regimes;
 pub mod schedule;
 pub mod simulator;

@@ -9,6 +9,7 @@ mod lambert;
 mod laws;
 mod numbers;
 mod ooda;
+mod planner;
 mod regimes;
 mod schedules;
 mod simulator;

@@ -150,11 +150,14 @@ fn relations_handle_equal_numbers() {
 #[test]
 fn a_reason_is_displayed_with_its_numbers() {
     let said = Criterion::ALL.map(|criterion| told(&base(), criterion).to_string());
-    assert_eq!(said[0], "number of tasks vs. tasks per context window: 12.0000 <= 12.0000");
-    assert_eq!(said[1], "time of the best team vs. one agent: not 5.4300 >= 12.0000");
-    assert_eq!(said[2], "parallelism vs. the speed-up required: not 8.0000 < 1.0000");
-    assert_eq!(said[10], "best number of agents vs. how many one can lead: 4.0000 > 3.0000");
-    assert_eq!(said[16], "speed-up of the best team vs. the speed-up required: 2.2099 > 1.0000");
+    assert_eq!(said[0], "number of tasks vs. tasks per context window: exactly 12");
+    assert_eq!(said[1], "time of the best team vs. one agent: 5.43, which is less than 12");
+    assert_eq!(said[2], "parallelism vs. the speed-up required: 8, which is at least 1");
+    assert_eq!(said[10], "best number of agents vs. how many one can lead: 4, which is more than 3");
+    assert_eq!(said[16], "speed-up of the best team vs. the speed-up required: 2.2099, which is more than 1");
+    assert_eq!(said[15], "faults to tolerate: 1");
+    let none = Reason { criterion: Criterion::Agreement, left: 0.0, relation: Relation::Above, right: 0.0 };
+    assert_eq!(none.to_string(), "faults to tolerate: none");
     // Two pairs of criteria have the same description.
     let mut different: Vec<_> = said.iter().map(|it| it.split(':').next()).collect();
     different.sort_unstable();

@@ -1,5 +1,6 @@
 //! Draws a schedule as a Gantt chart in SVG, with a row for each agent.
 
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::{String, ToString};
 use core::fmt::Write;
@@ -30,11 +31,21 @@ const BOTTOM: f64 = 40.0;
 const LETTER: f64 = 7.0;
 /// Fill colours that differ in lightness as well, and are light enough for dark text.
 const FILLS: [&str; 6] = ["#8ecae6", "#ffd166", "#b7e4c7", "#f4a6a6", "#cdb4db", "#e9c9a0"];
+/// The fills of a chart that shows the critical path. They also differ in lightness.
+const CRITICAL: &str = "#f28e6b";
+const UNCRITICAL: &str = "#dcebf5";
 
 /// Draws the chart. The schedule does not have to be valid. Each task has a tooltip with its name and
 /// times, and names that do not fit are shortened. O(n).
 pub fn gantt(schedule: &Schedule, labels: Labels) -> String {
-    let height = TOP + ROW * schedule.agents as f64 + BOTTOM;
+    gantt_with_critical_path(schedule, labels, &[])
+}
+
+/// Draws the chart like [`gantt`], and marks these tasks by colour, by outline and in their tooltips. They
+/// usually come from [`critical_path`](crate::coordination::dag::TaskGraph::critical_path).
+pub fn gantt_with_critical_path(schedule: &Schedule, labels: Labels, path: &[usize]) -> String {
+    let path: BTreeSet<_> = path.iter().collect();
+    let height = TOP + ROW * schedule.agents as f64 + BOTTOM + if path.is_empty() { 0.0 } else { ROW };
     let end = schedule.placements.iter().map(|it| it.finish).fold(schedule.makespan, u64::max);
     let scale = Scale { ticks: labels.ticks.max(1), end: end.max(1) };
     let title = escape(labels.title);
@@ -61,14 +72,19 @@ pub fn gantt(schedule: &Schedule, labels: Labels) -> String {
     for (task, placement) in schedule.placements.iter().enumerate() {
         let (x, until) = (scale.x(placement.start), scale.x(placement.finish));
         let (y, width) = (TOP + ROW * placement.agent as f64 + 3.0, until - x);
-        let (name, fill) = (name(labels.tasks, task, "task"), FILLS[task % FILLS.len()]);
+        let name = name(labels.tasks, task, "task");
+        let (fill, outline, remark) = match path.contains(&task) {
+            true => (CRITICAL, 1.5, ", on the critical path"),
+            false if path.is_empty() => (FILLS[task % FILLS.len()], 0.5, ""),
+            false => (UNCRITICAL, 0.5, ""),
+        };
         let (from, to) = (scale.time(placement.start), scale.time(placement.finish));
         let (tip, shown) = (escape(&name), short(&name, (width - 6.0) / LETTER));
         line(
             &mut out,
             format_args!(
-                "<g><title>{tip}: {from} to {to}</title><rect x=\"{x:.2}\" y=\"{y}\" width=\"{width:.2}\" \
-                 height=\"{}\" fill=\"{fill}\" stroke=\"#1b1b1b\" stroke-width=\"0.5\"/>\
+                "<g><title>{tip}: {from} to {to}{remark}</title><rect x=\"{x:.2}\" y=\"{y}\" width=\"{width:.2}\" \
+                 height=\"{}\" fill=\"{fill}\" stroke=\"#1b1b1b\" stroke-width=\"{outline}\"/>\
                  <text x=\"{:.2}\" y=\"{}\">{shown}</text></g>",
                 ROW - 6.0,
                 x + 3.0,
@@ -76,8 +92,27 @@ pub fn gantt(schedule: &Schedule, labels: Labels) -> String {
             ),
         );
     }
+    if !path.is_empty() {
+        legend(&mut out, height - ROW);
+    }
     out.push_str("</svg>\n");
     out
+}
+
+fn legend(out: &mut String, y: f64) {
+    for (x, fill, outline, text) in
+        [(LEFT, CRITICAL, 1.5, "critical path"), (LEFT + 130.0, UNCRITICAL, 0.5, "other tasks")]
+    {
+        line(
+            out,
+            format_args!(
+                "<rect x=\"{x}\" y=\"{y}\" width=\"22\" height=\"14\" fill=\"{fill}\" stroke=\"#1b1b1b\" \
+                 stroke-width=\"{outline}\"/><text x=\"{}\" y=\"{}\">{text}</text>",
+                x + 28.0,
+                y + 11.0
+            ),
+        );
+    }
 }
 
 /// Converts ticks to positions and labels.
@@ -91,9 +126,9 @@ impl Scale {
         LEFT + (WIDTH - LEFT - RIGHT) * (time as f64 / self.end as f64)
     }
 
-    /// The time in units, with up to three decimals and no trailing zeros.
+    /// The time in units, without trailing zeros. It has up to three decimals, or more if a tick needs them.
     fn time(&self, time: u64) -> String {
-        let text = format!("{:.3}", time as f64 / self.ticks as f64);
+        let text = format!("{:.*}", self.ticks.ilog10().max(3) as usize, time as f64 / self.ticks as f64);
         text.trim_end_matches('0').trim_end_matches('.').to_string()
     }
 }

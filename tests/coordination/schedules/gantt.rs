@@ -1,6 +1,6 @@
 //! Checks the Gantt chart.
 
-use althing::coordination::schedule::gantt::{Labels, gantt};
+use althing::coordination::schedule::gantt::{Labels, gantt, gantt_with_critical_path};
 use althing::coordination::schedule::{Bounds, Placement, Schedule, heft};
 
 use crate::schedules::world::ten_tasks;
@@ -47,6 +47,17 @@ fn each_task_is_a_box_at_its_place() {
     assert_eq!(svg.matches("text-anchor=\"middle\"").count(), 9, "0 to 80 by 10");
 }
 
+#[test]
+fn the_critical_path_is_marked() {
+    let (graph, times) = ten_tasks();
+    let schedule = heft(&graph, &times).expect("the graph can be scheduled");
+    let svg = gantt_with_critical_path(&schedule, labels("Ten tasks", &[], &[]), &[0, 9, 99]);
+    assert!(is_balanced(&svg) && svg.contains(">critical path</text>"));
+    assert!(svg.contains("<title>task 9: 73 to 80, on the critical path</title>"), "{svg}");
+    assert_eq!(svg.matches(", on the critical path").count(), 2);
+    assert_eq!(svg.matches("fill=\"#f28e6b\"").count(), 3, "two tasks and the legend");
+}
+
 fn one(finish: u64, ticks: u64, name: &str) -> String {
     let placements = vec![Placement { agent: 0, start: 0, finish }];
     let schedule = Schedule { agents: 1, placements, makespan: finish, bounds: Bounds::default() };
@@ -88,6 +99,7 @@ fn times_are_shown_in_units() {
             .join(" ")
     };
     assert_eq!(steps(20, 8), "0 0.25 0.5 0.75 1 1.25 1.5 1.75 2 2.25 2.5");
+    assert_eq!(steps(2, 100_000), "0 0.00001 0.00002");
     assert_eq!(steps(21, 1), "0 5 10 15 20");
     assert_eq!(steps(100_000, 1_000), "0 10 20 30 40 50 60 70 80 90 100");
     assert_eq!(steps(0, 0), "0 1", "also of nothing");

@@ -9,4 +9,4 @@ mod graphs;
 mod lists;
 mod planted;
 mod verify;
-mod world;
+pub(crate) mod world;

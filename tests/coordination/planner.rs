@@ -1,0 +1,185 @@
+//! The planner's advice comes true: a valid schedule reaches its time, and no other team is faster.
+
+use std::num::NonZeroU64;
+
+use althing::Capabilities;
+use althing::coordination::advisor::{Context, Decision, Private, WorkAs};
+use althing::coordination::dag::planted::{self, planted};
+use althing::coordination::dag::{Task, TaskGraph};
+use althing::coordination::planner::{
+    Bottleneck, NoSchedule, PlanError, Planner, Recommendation, enough_agents,
+};
+use althing::coordination::schedule::{Agent, Priority, ScheduleError, list, verify};
+use althing::coordination::sync_cost::Shape;
+use proptest::prelude::*;
+
+use crate::schedules::world::{agent, agents, edge, graph, graphs, needing_nothing};
+use crate::support::{config, count, fraction, magnitude, random, shapes, sync};
+
+fn planner(graph: &TaskGraph, agents: &[Agent]) -> Planner {
+    Planner::new(graph.clone(), agents.to_vec(), NonZeroU64::MIN).expect("the graph can be planned")
+}
+
+fn advised(planner: &Planner) -> Recommendation {
+    planner.plan().recommendation.expect("a team can do the work")
+}
+
+fn summary(planner: &Planner) -> (u32, f64, Bottleneck) {
+    let it = advised(planner);
+    (it.advice.point.agents.get(), it.advice.predicted, it.bottleneck)
+}
+
+/// One task, then `parts` in parallel, then one. Each takes 10.
+fn fork_join(parts: usize) -> TaskGraph {
+    let edges: Vec<_> = (1..=parts).flat_map(|part| [(0, part), (part, parts + 1)]).collect();
+    graph(&vec![10; parts + 2], &edges)
+}
+
+fn prices() -> impl Strategy<Value = (f64, f64, Shape)> {
+    let price = || prop_oneof![Just(0.0), 1e-3..0.5];
+    (price(), price(), prop::sample::select(shapes()))
+}
+
+proptest! {
+    #![proptest_config(config(300))]
+
+    #[test]
+    fn a_valid_schedule_reaches_the_predicted_time_and_no_row_is_better(
+        graph in prop_oneof![graphs(8, 0), graphs(8, 6), graphs(60, 0), graphs(60, 6)],
+        agents in prop_oneof![agents(24), (1..40_usize).prop_map(Agent::alike)],
+        (price, rework, shape) in prices(),
+        window in prop::option::weighted(0.2, 10..40_u32),
+        has_market in any::<bool>(),
+    ) {
+        prop_assume!(graph.work() > 0);
+        let mut planner = planner(&graph, &agents);
+        let workload = planner.workload_mut();
+        (workload.sync, workload.rework) = (sync(price, shape), magnitude(rework));
+        workload.context = window.map(|window| Context { window: count(window), each: count(1) });
+        workload.private = has_market.then(|| Private { spread: fraction(0.5), bid: magnitude(0.0) });
+        let plan = planner.plan();
+        prop_assert!(plan.rows.iter().all(|row| row.violation.is_none()));
+        prop_assume!(window.is_none() || plan.recommendation.is_ok());
+        let it = plan.recommendation.expect("a team can do the work");
+        let (point, predicted) = (it.advice.point, it.advice.predicted);
+        prop_assert_eq!(verify(&it.schedule, &graph, &agents[..point.agents.get() as usize]), Ok(()));
+        let overhead = planner.workload().surface().at(point.agents, point.batch).overhead;
+        prop_assert_eq!(predicted, it.schedule.makespan as f64 + overhead);
+        prop_assert!(it.lower_bound <= predicted);
+        let times = || plan.rows.iter().filter_map(|row| Some((row.point.agents, row.times.ok()?.scheduled)));
+        prop_assert!(times().any(|row| row == (point.agents, predicted)));
+        prop_assert!(times().all(|(_, time)| time >= predicted * (1.0 - 1e-12)));
+        let near = times().find(|(_, time)| *time <= 1.05 * predicted * (1.0 + 1e-9));
+        prop_assert_eq!(near.map(|(agents, _)| agents), Some(it.smallest_near.agents));
+    }
+
+    /// The naive twin schedules every team.
+    #[test]
+    fn the_search_finds_what_trying_every_team_finds(
+        graph in graphs(200, 0),
+        most in 1..120_usize,
+        price in prop_oneof![Just(0.0), 1e-3..0.3],
+    ) {
+        prop_assume!(graph.tasks().len() > 12 && graph.work() > 0);
+        let graph = needing_nothing(&graph);
+        let mut planner = planner(&graph, &Agent::alike(most));
+        planner.workload_mut().sync = sync(price, Shape::Linear);
+        let time = |k: usize| {
+            let schedule = list(&graph, &Agent::alike(k), Priority::BottomLevel).expect("a schedule");
+            schedule.makespan as f64 + planner.workload().surface().best_batch(count(k as u32)).overhead
+        };
+        let times: Vec<_> = (1..=most).map(time).collect();
+        let best = times.iter().copied().fold(f64::INFINITY, f64::min);
+        let first = |limit: f64| times.iter().position(|time| *time <= limit).map(|at| count(at as u32 + 1));
+        let it = advised(&planner);
+        prop_assert!(it.is_exhaustive);
+        prop_assert_eq!((Some(it.advice.point.agents), it.advice.predicted), (first(best), best));
+        prop_assert_eq!(Some(it.smallest_near.agents), first(1.05 * best * (1.0 + 1e-9)));
+    }
+
+    #[test]
+    fn enough_agents_reach_the_critical_path(graph in graphs(60, 0)) {
+        let schedule = list(&graph, &Agent::alike(enough_agents(&graph)), Priority::BottomLevel);
+        prop_assert_eq!(schedule.expect("a schedule").makespan, graph.span());
+    }
+}
+
+#[test]
+fn a_fork_needs_an_agent_for_each_branch() {
+    let graph = fork_join(12);
+    assert_eq!(enough_agents(&graph), 12);
+    assert_eq!(summary(&planner(&graph, &Agent::alike(20))), (12, 30.0, Bottleneck::CriticalPath));
+    // Six agents need two rounds for the branches, and so do eleven.
+    assert_eq!(summary(&planner(&graph, &Agent::alike(11))), (6, 40.0, Bottleneck::Agents));
+    let five = advised(&planner(&graph, &Agent::alike(5)));
+    assert_eq!((five.advice.point.agents, five.advice.predicted, five.lower_bound), (count(4), 50.0, 35.0));
+}
+
+/// 4,321 is not among the sizes of the table, and there are too many sizes to try them all.
+#[test]
+fn bisection_finds_the_team_for_a_large_graph() {
+    let it = advised(&planner(&fork_join(4_321), &Agent::alike(10_000)));
+    assert_eq!((it.advice.point.agents, it.advice.predicted, it.is_exhaustive), (count(4_321), 30.0, false));
+    assert_eq!(it.smallest_near.agents, count(4_321));
+}
+
+#[test]
+fn the_advice_is_close_to_a_planted_optimum() {
+    let shape = planted::Shape { agents: 40, tasks: 2_000, edges: 3, length: 5_000 };
+    let graph = planted(shape, &mut random(1)).expect("a graph").graph;
+    let it = advised(&planner(&graph, &Agent::alike(40)));
+    assert!((5_000.0..5_250.0).contains(&it.advice.predicted), "{}", it.advice.predicted);
+}
+
+#[test]
+fn syncs_margins_and_delays_can_be_the_bottleneck() {
+    let mut costly = planner(&fork_join(12), &Agent::alike(20));
+    costly.workload_mut().sync = sync(2.0, Shape::Linear);
+    assert_eq!(summary(&costly), (6, 50.0, Bottleneck::Coordination));
+    let mut demanding = planner(&fork_join(12), &Agent::alike(5));
+    // By the formula, five agents are 4.7 times as fast as one. Their schedule is 2.8 times as fast.
+    demanding.workload_mut().margin = magnitude(2.0);
+    assert_eq!(summary(&demanding), (1, 140.0, Bottleneck::Margin));
+    demanding.workload_mut().margin = magnitude(1.0);
+    assert_eq!(summary(&demanding), (4, 50.0, Bottleneck::Agents));
+    let tasks = vec![Task { time: 10, ..Task::default() }; 3];
+    let slow = TaskGraph::new(tasks, &[edge(0, 1, 4), edge(0, 2, 4)]).expect("a graph");
+    assert_eq!(summary(&planner(&slow, &Agent::alike(3))), (2, 24.0, Bottleneck::Delays));
+}
+
+#[test]
+fn a_team_is_compared_with_the_first_agent() {
+    let chain = graph(&[8, 8], &[(0, 1)]);
+    assert_eq!(summary(&planner(&chain, &[agent(0, 4), agent(0, 1)])), (1, 4.0, Bottleneck::CriticalPath));
+    assert_eq!(summary(&planner(&chain, &[agent(0, 1), agent(0, 4)])), (2, 4.0, Bottleneck::CriticalPath));
+}
+
+#[test]
+fn a_vote_adds_its_time_and_a_market_promises_no_savings() {
+    let mut planner = planner(&fork_join(12), &Agent::alike(20));
+    let workload = planner.workload_mut();
+    workload.sync = sync(0.5, Shape::Constant);
+    workload.decision = Some(Decision { faults: 1 });
+    workload.private = Some(Private { spread: fraction(0.5), bid: magnitude(0.0) });
+    let advice = advised(&planner).advice;
+    assert_eq!((advice.work_as, advice.point.time, advice.predicted), (WorkAs::Market, 30.5, 31.0));
+}
+
+#[test]
+fn teams_that_cannot_hold_the_tasks_have_no_time() {
+    let mut planner = planner(&fork_join(12), &Agent::alike(11));
+    planner.workload_mut().context = Some(Context { window: count(2), each: count(1) });
+    assert_eq!(summary(&planner), (7, 40.0, Bottleneck::Agents));
+    let six = planner.plan().rows.into_iter().find(|row| row.point.agents == count(6)).expect("a row");
+    assert_eq!(six.times, Err(NoSchedule::TooFewAgents { needed: count(7) }));
+}
+
+#[test]
+fn graphs_that_cannot_be_planned_are_refused() {
+    let refused = |graph, agents| Planner::new(graph, agents, NonZeroU64::MIN).expect_err("it is refused");
+    assert_eq!(refused(graph(&[0], &[]), Agent::alike(1)), PlanError::NoWork);
+    assert_eq!(refused(graph(&[1], &[]), Vec::new()), ScheduleError::NoAgent { task: 0, agents: 0 }.into());
+    let special = TaskGraph::new(vec![Task { time: 1, needs: Capabilities::from_bits(2) }], &[]);
+    let nobody = ScheduleError::NoAgent { task: 0, agents: 1 };
+    assert_eq!(refused(special.expect("a graph"), vec![agent(1, 1)]), nobody.into());
+}

@@ -189,7 +189,8 @@ impl Criterion {
             Self::AuctionPays => "savings of an auction vs. the cost of its bids",
             Self::Shared => "shared and irreversible decisions",
             Self::Electable => "agents available vs. agents needed for a vote",
-            Self::Faulty | Self::Agreement => "faults to tolerate",
+            Self::Faulty => "faults to tolerate",
+            Self::Agreement => "faults that a shared decision must survive",
             Self::Gain => "speed-up of the best team vs. the speed-up required",
         }
     }

@@ -4,13 +4,15 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
+use althing_table::MAX_BYTES;
+
 use crate::error::CommandError;
 use crate::text::one_line;
 
-/// Reads a file, or standard input if the path is `-`. Stops one byte after `most`, so that the caller can
-/// tell that a file is too long.
-pub fn read(path: &Path, most: usize) -> Result<Vec<u8>, CommandError> {
-    let (mut text, most) = (Vec::new(), most as u64 + 1);
+/// Reads a file, or standard input if the path is `-`. Stops one byte after the limit, so that the caller
+/// can tell that a file is too long.
+pub fn read(path: &Path) -> Result<Vec<u8>, CommandError> {
+    let (mut text, most) = (Vec::new(), MAX_BYTES as u64 + 1);
     let all = if path == Path::new("-") {
         io::stdin().lock().take(most).read_to_end(&mut text)
     } else {

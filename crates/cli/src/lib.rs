@@ -5,11 +5,11 @@
 #![allow(unreachable_pub, reason = "only `main` is used from outside")]
 
 mod chart;
+mod choices;
 mod commands;
 mod counterexample;
 mod error;
 mod files;
-mod json;
 mod parallel;
 mod selection;
 mod session;

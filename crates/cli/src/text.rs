@@ -1,21 +1,7 @@
 //! Formats names and numbers for output.
 
-use std::borrow::Cow;
-
-/// Escapes every character that would move the cursor, start a new line or change the writing direction.
-/// Text of more than 300 characters is shortened in the middle.
-pub fn one_line(text: &str) -> String {
-    shortened(text, 300).chars().fold(String::new(), |mut line, char| {
-        match char {
-            _ if char.is_control() => line.extend(char.escape_default()),
-            '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
-                line.extend(char.escape_default());
-            }
-            _ => line.push(char),
-        }
-        line
-    })
-}
+pub use althing_table::text::one_line;
+use althing_table::text::shortened;
 
 /// A name in quotation marks, shortened to 60 characters.
 pub fn quoted(name: &str) -> String {
@@ -53,14 +39,4 @@ pub fn grouped(number: usize) -> String {
         text.push(digit);
     }
     text
-}
-
-fn shortened(text: &str, most: usize) -> Cow<'_, str> {
-    let length = text.chars().count();
-    if length <= most {
-        return text.into();
-    }
-    let half = most / 2;
-    let (start, end) = (text.chars().take(half), text.chars().skip(length - half));
-    start.chain("...".chars()).chain(end).collect::<String>().into()
 }

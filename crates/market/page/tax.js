@@ -8,6 +8,8 @@ import { latest, Refusal } from './server.js';
 export default async function show(link, signal) {
   const [calculate, fit] = [latest('demo/tax', signal), latest('demo/fit', signal)];
   const [sliders, data] = [[...$('settings').querySelectorAll('input')], $('data')];
+  const selects = [...$('choices').querySelectorAll('select')];
+  const choices = () => Object.fromEntries(selects.map((it) => [it.name, it.value]));
   const settings = () => Object.fromEntries(sliders.map((it) => [it.name, it.valueAsNumber]));
 
   async function slide() {
@@ -17,20 +19,21 @@ export default async function show(link, signal) {
 
   async function paste() {
     try {
-      drawFit(await fit({ data: data.value }));
+      drawFit(await fit({ data: data.value, ...choices() }));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.message}.`);
-      for (const id of ['fit', 'coefficients']) $(id).replaceChildren();
+      for (const id of ['fit', 'coefficients', 'reading']) $(id).replaceChildren();
     }
   }
 
   for (const it of sliders) it.value = number(link, it.name, +it.min, +it.max) ?? it.value;
   data.value = link.get('data') ?? data.value;
+  for (const it of selects) it.value = [...it.options].find(({ value }) => value === link.get(it.name))?.value ?? '';
   await Promise.all([slide(), paste()]);
   $('settings').oninput = slide;
-  data.oninput = paste;
-  const save = () => write('tax', { ...settings(), data: data.value === data.defaultValue ? '' : data.value || ' ' });
+  data.oninput = $('choices').oninput = paste;
+  const save = () => write('tax', { ...settings(), ...choices(), data: data.value === data.defaultValue ? '' : data.value || ' ' });
   addEventListener('input', save, { signal });
 }
 
@@ -73,10 +76,14 @@ function drawTax({ teams, span }, agents) {
   });
 }
 
-function drawFit({ points, curve, lambda, sigma, kappa, peak, interval }) {
+function drawFit({ points, curve, lambda, sigma, kappa, peak, interval, reading, notes, times }) {
   const range = ({ low, high }) => (high === null ? `${rounded(low)} or more` : `${rounded(low)} to ${rounded(high)}`);
   const coefficient = ([name, { value, estimate }]) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
-  $('coefficients').replaceChildren(...Object.entries({ 'One agent': lambda, 'Serial share': sigma, 'Cost per pair': kappa }).map(coefficient));
+  const figures = times
+    ? [figure('Work', rounded(times.work), 'time of one agent'), coefficient(['Serial share', sigma]), figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
+    : Object.entries({ 'One agent': lambda, 'Serial share': sigma, 'Cost per pair': kappa }).map(coefficient);
+  $('coefficients').replaceChildren(...figures);
+  $('reading').textContent = `${[`Read ${reading}`, ...notes].join('; ')}.`;
   const headline = peak ? `Throughput peaks at about ${count(Math.round(peak.k), 'agent')}.` : 'These measurements show no peak.';
   const certainty = peak && interval ? `With 95% confidence, the best number is ${range(interval)}.` : 'Measure larger teams to look for one.';
   verdict($('peak'), interval?.high ? 'good' : 'warn', headline, certainty);

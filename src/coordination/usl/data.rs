@@ -66,6 +66,15 @@ impl FitError {
     pub const LEAST_ROWS: usize = 4;
     /// The smallest number of different values of `k`.
     pub const LEAST_DISTINCT: usize = 3;
+
+    /// The same error with the row numbers of a file. `rows` has one for each measurement.
+    #[must_use]
+    pub fn in_rows(mut self, rows: &[usize]) -> Self {
+        if let Self::Value { row, .. } = &mut self {
+            *row = rows.get(row.saturating_sub(1)).copied().unwrap_or(*row);
+        }
+        self
+    }
 }
 
 pub(super) fn check(points: &[(f64, f64)]) -> Result<(), FitError> {

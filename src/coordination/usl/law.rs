@@ -25,7 +25,27 @@ pub struct Peak {
     pub throughput: f64,
 }
 
+/// The law for the run time of a fixed job, `T(k) = W (s + (1 - s)/k) + c (k - 1)`. This is Amdahl's law
+/// plus a [linear](crate::coordination::sync_cost::Shape::Linear) cost of coordination.
+#[derive(Clone, Copy, PartialEq, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct RunTime {
+    /// `W`, the time that one agent takes.
+    pub work: f64,
+    /// `s`, the fraction of the work that only one agent can do at a time.
+    pub serial_fraction: f64,
+    /// `c`, the time that each further agent adds.
+    pub coordination_cost: f64,
+}
+
 impl ThroughputLaw {
+    /// The same law for the run time `T(k) = 1 / X(k)`, if the throughput counts complete jobs.
+    pub fn run_time(&self) -> RunTime {
+        let (work, Usl { sigma, kappa }) = (1.0 / self.lambda.get(), self.speedup);
+        RunTime { work, serial_fraction: sigma.get(), coordination_cost: kappa.get() * work }
+    }
+
     /// The number of items that `k` agents finish per unit of time.
     pub fn throughput(&self, k: Agents) -> f64 {
         self.lambda.get() * self.speedup.speedup(k)

@@ -38,7 +38,7 @@ use crate::coordination::usl::solve::{Known, Solution};
 
 pub use data::{Field, FitError};
 pub use infer::{Band, Choice, Model, PeakInterval};
-pub use law::{Peak, ThroughputLaw};
+pub use law::{Peak, RunTime, ThroughputLaw};
 
 /// The result of a fit. Throughputs are in the same unit as the measurements.
 #[derive(Clone, PartialEq, Debug)]

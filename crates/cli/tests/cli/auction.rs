@@ -219,8 +219,8 @@ fn errors_in_agents_name_the_field_and_the_value() {
     for (problem, expected) in [
         (listed.to_string(), "agents[0].capabilities: \"cod\" does not exist; choose from: \"code\""),
         (with("cost", json!(-3)), &cost("integer `-3`")),
-        (with("cost", json!(3.5)), &cost("floating point `3.5`")),
-        (with("cost", json!(1e23)), &cost("floating point `1e+23`")),
+        (with("cost", json!(3.5)), &cost("").replace("invalid type: ", "`3.5` is a fraction")),
+        (with("cost", json!(1e23)), &cost("").replace("invalid type: ", "`1e+23` is out of range")),
         (with("cost", json!("3")), &cost("string \"3\"")),
         (with("cost", json!([1, 2])), &cost("[1,2]")),
         (with("cost", json!(null)), &cost("null")),
@@ -239,7 +239,10 @@ fn errors_in_agents_name_the_field_and_the_value() {
         ),
         (with("capacity", json!(0)), "agents[0].capacity: 0 is too small: it must be at least 1"),
         (with("speed", json!(0)), "agents[0].speed: 0 is too small: it must be at least 1"),
-        (with("speed", json!(-1)), "agents[0].speed: invalid value: integer `-1`, expected u32"),
+        (
+            with("speed", json!(-1)),
+            "agents[0].speed: invalid value: integer `-1`, expected a whole number from 0 to 4294967295",
+        ),
         (with("colour", json!("red")), "agents[0].colour: unknown field `colour`"),
     ] {
         is_refused(&problem, expected);
@@ -310,7 +313,10 @@ fn errors_in_tasks_name_the_field_and_the_value() {
             json!({"agents": [1], "tasks": []}).to_string(),
             "agents[0]: invalid type: integer `1`, expected an object with `name`",
         ),
-        ("{agents}".to_owned(), "top level: key must be a string at line 1 column 2"),
+        (
+            "{agents}".to_owned(),
+            "top level: the name of a field must be in double quotation marks at line 1, column 2",
+        ),
         (whole.clone() + "x", "after the object: trailing characters"),
         (format!("{whole}{}", " ".repeat(17 << 20)), "the input is too long: the limit is 16777216 bytes"),
     ] {

@@ -81,6 +81,12 @@ const SYNTHETIC: &str = "1,1\n2,1.8868\n4,3.0769\n6,3.5294\n8,3.5398\n10,3.3557\
 /// The same data in different layouts gives the same fit.
 #[test]
 fn any_layout_is_read() {
+    // The names of the columns differ.
+    let fitted = |output: &Output| {
+        let mut line = fitted(output);
+        assert_eq!(line["columns"].take()["meaning"], "throughput");
+        line
+    };
     let expected = fitted(&fit(SYNTHETIC.as_bytes(), &["--json"]));
     for (name, value) in [("sigma", 0.02), ("kappa", 0.02), ("lambda", 1.0)] {
         assert_near(number(&expected[name], "value"), value, 1e-3);
@@ -125,11 +131,8 @@ fn conclusions_that_the_data_do_not_support_have_warnings() {
 fn errors_are_one_line_and_name_the_row() {
     let large = format!("{}x", "1,1\n".repeat(5 << 20));
     for (text, expected) in [
-        ("", "there are no measurements; at least 4 rows are needed, each with k and throughput"),
-        (
-            "k,throughput\n\n# nothing\n",
-            "there are no measurements; at least 4 rows are needed, each with k and throughput",
-        ),
+        ("", "the table has no rows of data"),
+        ("k,throughput\n\n# nothing\n", "the table has no rows of data"),
         ("k,x\n1,2\n2,3\n4,5\n", "3 rows are too few: at least 4 are needed"),
         ("k,x\n# c\n0.5,2\n2,3\n4,5\n6,7\n", "row 3: k is 0.5: it must be from 1 to 4294967295"),
         ("1,2\n2,3\n\n-4,5\n6,7\n", "row 4: k is -4: it must be from 1 to 4294967295"),
@@ -143,28 +146,110 @@ fn errors_are_one_line_and_name_the_row() {
             "the rows have only two different k: at least 3 different values are needed",
         ),
         ("1,0\n2,0\n4,0\n8,0\n", "the throughput is 0 in every row"),
-        ("1,2\n2,3\n4,\n6,7\n", "row 3: throughput must be a number, not ``"),
-        ("1,2\n2,3\n4\n6,7\n", "row 3: the throughput is missing: `4`"),
-        ("1,2\n2,3\n4,5,6\n6,7\n", "row 3: expected 2 fields, k and throughput, but found 3: `4,5,6`"),
+        ("1,2\n2,3\n4,\n6,7\n", "row 3: the throughput is missing"),
+        ("1,2\n2,3\n4\n6,7\n", "row 3: the throughput is missing"),
+        (
+            "1,2\n2,3\n4,5,6\n6,7\n",
+            "row 3: expected 2 fields, but found 3: `4,5,6`; a field that contains the separator must be in quotation marks",
+        ),
         ("1,2\n2,3\nfour,5\n6,7\n", "row 3: k must be a number, not `four`"),
         ("1,2\n2,3\n4,5\u{7}\n6,7\n", "row 3: throughput must be a number, not `5\\u{7}`"),
         ("1,2x\n2,3\n4,5\n6,7\n", "row 1: throughput must be a number, not `2x`"),
-        ("k,throughput\nk,throughput\n", "row 2: k must be a number, not `k`"),
-        (
-            "throughput,k\n2,1\n",
-            "row 1: the columns must be k and throughput, in this order; the first is `throughput`",
-        ),
+        ("k,throughput\nk,throughput\n", "the table has no rows of data"),
+        ("throughput,k\n2,1\n", "1 rows are too few: at least 4 are needed"),
         (&large, "the input is too long: the limit is 16777216 bytes"),
-        (&"1,1\n".repeat(100_001), "row 100001: too many measurements; the limit is 100000"),
+        (&"1,1\n".repeat(100_001), "row 100001: too many rows; the limit is 100000"),
     ] {
         assert_eq!(refused(&fit(text.as_bytes(), &[])), format!("althing: -: {expected}"));
     }
     let said = refused(&fit(b"1,2\n2,\xff\n", &["--json"]));
-    assert_eq!(said, "althing: -: row 2: not valid UTF-8");
+    assert_eq!(said, "althing: -: row 2: throughput must be a number, not `\u{ff}`");
     let said = refused(&althing(&["fit", "no/such\n.csv"], b""));
     assert_eq!(said, format!("althing: no/such\\n.csv: {}", missing("no/such\n.csv")));
     let said = refused(&fit(SYNTHETIC.as_bytes(), &["--plot", "no/such/folder.svg"]));
     assert!(said.starts_with("althing: no/such/folder.svg: cannot be written: "), "{said}");
+}
+
+const BUILD_TIMES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/data/build-times.csv");
+
+fn peak(text: &str, arguments: &[&str]) -> String {
+    format!("{:.2}", number(&fitted(&fit(text.as_bytes(), &[&["--json"], arguments].concat()))["peak"], "k"))
+}
+
+#[test]
+fn run_times_latencies_and_exports_have_their_peaks() {
+    assert_eq!(peak(&std::fs::read_to_string(BUILD_TIMES).expect("the example"), &[]), "17.17");
+    let times = [(1, 100), (2, 53), (4, 29), (8, 18), (16, 15), (32, 17)];
+    let rows = times.map(|(j, time)| format!("make -j{j},{time},1,{time},9,1,0.5,200,{j}\n")).concat();
+    assert_eq!(
+        peak(&format!("command,mean,stddev,median,user,system,min,max,parameter_j\n{rows}"), &[]),
+        "17.17"
+    );
+    let results = times.map(|(j, time)| {
+        json!({"command": format!("make -j{j}"), "mean": time, "stddev": null, "times": [time], "parameters": {"j": j.to_string()}})
+    });
+    assert_eq!(peak(&json!({"results": results}).to_string(), &[]), "17.17");
+    assert_eq!(
+        peak("clients,latency_ms\n1,15.4\n18,18.1\n36,21.8\n72,38.9\n108,59\n144,81\n216,127\n", &[]),
+        "96.62"
+    );
+    let rows =
+        "64,9;1;warm\r\n995,9;18;\r\n1652,4;36;\r\n1853,2;72;\r\n1828,9;108;\r\n1775;144;\r\n1702,2;216;\r\n";
+    assert_eq!(peak(&format!("Load test;;\r\n;;\r\nThroughput;Users;Remarks\r\n{rows};;\r\n"), &[]), "96.52");
+}
+
+#[test]
+fn run_times_give_the_work_the_serial_fraction_and_the_cost_of_coordination() {
+    let time = |k: f64| 200.0 * (0.1 + 0.9 / k) + 0.5 * (k - 1.0);
+    let rows = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0].map(|k| format!("{k},{}\n", time(k))).concat();
+    let table = format!("workers,elapsed (min)\n{rows}");
+    let it = fitted(&fit(table.as_bytes(), &["--json"]));
+    for (field, value) in [
+        ("work", 200.0),
+        ("serial_fraction", 0.1),
+        ("coordination_cost", 0.5),
+        ("shortest", time(360_f64.sqrt())),
+    ] {
+        assert_near(number(&it["times"], field), value, 1e-6);
+    }
+    assert_eq!(
+        it["columns"],
+        json!({"k": "workers", "value": "elapsed (min)", "meaning": "time", "unit": "min"})
+    );
+    let text = printed(&fit(table.as_bytes(), &[]));
+    for expected in [
+        "read column `workers` as the number of agents k, and column `elapsed (min)` as run time in min",
+        "work: 200.0 min for one agent\nserial fraction: 10.000%\ncost of coordination: 0.5000 min for each further agent",
+    ] {
+        assert!(text.contains(expected), "{text}");
+    }
+}
+
+#[test]
+fn an_ambiguous_table_is_refused_with_the_flag_that_settles_it() {
+    let rows = "1;100\n2;53\n4;29\n8;18\n16;15\n32;17\n";
+    let thousands = rows.replace('\n', ",000\n");
+    for (table, cause, flags) in [
+        (format!("users;seconds\n{rows}"), "the latency of one request, or the run time", ["--as", "time"]),
+        (format!("workers;result\n{rows}"), "its name does not say what was measured", ["--as", "time"]),
+        (format!("threads;ms\n{thousands}"), "row 2: `100,000` is ambiguous", ["--decimal", "point"]),
+        (
+            format!("threads;cold (s);warm (s)\n{}", rows.replace(';', ";7;")),
+            "`cold (s)`, `warm (s)`",
+            ["--value-column", "warm"],
+        ),
+        (
+            format!("a;seconds;b\n{}", rows.replace('\n', ";7\n")),
+            "which column has the number of agents",
+            ["--k-column", "1"],
+        ),
+    ] {
+        let said = refused(&fit(table.as_bytes(), &[]));
+        assert!(said.contains(cause) && said.contains(flags[0]), "{said}");
+        assert_eq!(peak(&table, &flags), "17.17");
+    }
+    let warnings = fitted(&fit(rows.as_bytes(), &["--json"]))["warnings"].to_string();
+    assert!(warnings.contains("falls with k as run times do; choose with --as"), "{warnings}");
 }
 
 #[test]

@@ -9,6 +9,8 @@ mod docs;
 mod fit;
 mod liveness;
 mod plan;
+mod plan_advice;
+mod plan_tables;
 mod spill;
 mod traces;
 mod walk;

@@ -28,6 +28,7 @@ fn the_figures_of_the_article_are_printed_for_comparison() {
         assert!(words.iter().any(|line| *line == expected), "{expected:?}: {text}");
     }
     assert!(article.contains("best: parallel"), "{text}");
+    let text = printed(&althing(&["plan", ARTICLE, "--details"], b""));
     assert!(text.contains("best by formula: hybrid, 5 agents, batches of 12: time 9.558"), "{text}");
 }
 
@@ -117,7 +118,7 @@ fn schedules_respect_speeds_and_capabilities() {
     );
     let advice = &lines(&output, "advice")[0];
     assert_eq!(advice["rejected"][0]["why"], "one agent cannot do all tasks");
-    assert!(printed(&plan(&team().to_string(), &[])).contains("1 agent: no agent can do \"report\""));
+    assert!(printed(&plan(&team().to_string(), &[])).contains("no agent can do \"report\""));
 }
 
 /// Three agents need three rounds for eight equal tasks. The lower bound, 2.67, cannot be reached.
@@ -174,7 +175,7 @@ fn a_standard_task_graph_is_read() {
         (&b"1\n0 0 0\n1 5 1 3\n"[..], "line 3: task 1 has predecessor 3, but the last task is 2"),
         (b"0\n0 0 1 1\n1 0 1 0\n", "the dependencies form a cycle: 1 -> 0 -> 1"),
         (b"0\n0 0 0\n1 0 1 0\n", "tasks: at least one task must take some time"),
-        (b"0\n0 0 \xff\n", "line 2: not valid UTF-8"),
+        (b"0\n0 0 \xff\n", "line 2: not valid UTF-8; save the file as UTF-8"),
     ] {
         std::fs::write(&file, text).expect("written");
         let said = refused(&althing(&["plan", &path], b""));
@@ -206,11 +207,8 @@ fn errors_are_one_line_and_name_the_field() {
     delayed[1]["after"] = json!([{"task": "0", "delay": 1}]);
     for (problem, expected) in [
         (String::new(), "the input is empty; it must be an object with `tasks`".to_owned()),
-        (
-            "[]".into(),
-            "top level: invalid length 0, expected an object with `tasks` at line 1 column 2".into(),
-        ),
-        ("{}".into(), "top level: missing field `tasks` at line 1 column 2".into()),
+        ("[]".into(), "the input is a list; it must be an object with `tasks`".into()),
+        ("{}".into(), "top level: missing field `tasks` at line 1, column 2".into()),
         (team().to_string()[..99].into(), "the JSON is cut off at line 1, column 99".into()),
         (json!({"tasks": []}).to_string(), "tasks: at least one task must take some time".into()),
         (
@@ -264,7 +262,7 @@ fn errors_in_json_name_the_field_and_what_is_expected() {
                 .to_owned(),
         ),
         (with("/agents", json!(10_001)), "agents: invalid value: integer `10001`".into()),
-        (with("/agents", json!(2.5)), "agents: invalid type: floating point `2.5`".into()),
+        (with("/agents", json!(2.5)), "agents: `2.5` is a fraction".into()),
         (with("/agents/0/speed", json!(0)), "agents[0].speed: invalid value: integer `0`".into()),
         (
             with("/agents/0", json!("Ada")),
@@ -287,7 +285,7 @@ fn errors_in_json_name_the_field_and_what_is_expected() {
         (with("/sync/price", json!("free")), "sync.price: invalid type: string \"free\"".into()),
         (
             with("/sync/shape", json!("square")),
-            "sync.shape: unknown variant `square`, expected one of `constant`, `linear`".into(),
+            "sync.shape: unknown name `square`, expected one of `constant`, `linear`".into(),
         ),
         (
             with("/sync/shape", json!({"power": 17})),
@@ -346,7 +344,7 @@ fn each_field_changes_the_advice() {
     assert_eq!(advice(&one.to_string())["work_as"], "one");
 }
 
-/// Without `agents`, there are as many as the tasks can keep busy. If there are many, only some numbers have rows.
+/// Without `agents`, there are as many as it takes to reach the critical path. If there are many, only some numbers have rows.
 #[test]
 fn many_tasks_and_agents_are_planned_quickly() {
     let tasks: Vec<_> = (0..3_000).map(|i| json!({"name": i.to_string(), "time": 1 + i % 7})).collect();
@@ -365,7 +363,7 @@ fn many_tasks_and_agents_are_planned_quickly() {
 #[test]
 fn the_plot_is_complete_and_includes_the_charts_of_the_article() {
     let (svg, output) = plot(&["plan", ARTICLE], b"", "plan");
-    assert!(printed(&output).contains("best by formula") && svg.ends_with("</svg>\n"));
+    assert!(printed(&output).starts_with("Use 5 agents.") && svg.ends_with("</svg>\n"));
     for expected in [
         "<title id=\"title\">The coordination tax: 12 tasks, 5 agents</title>",
         "role=\"img\"",

@@ -249,7 +249,13 @@ test('the tax has the article’s numbers, sliders, the best team and a fit', as
   await sees('#peak', /about 97 agents.*95% confidence.* [\d.]+ to [\d.]+/);
   assert.deepEqual(await Promise.all(['#fit circle', '#fit g.area'].map(count)), [7, 1]);
   await page.fill('#data', '1, 2\n2, many');
-  await sees('#peak', 'row 2 must have two numbers');
+  await sees('#peak', 'row 2: throughput must be a number');
+  await page.fill('#data', 'Build\t\nseconds\tusers\n100\t1\n53\t2\n29\t4\n18\t8\n15\t16\n17\t32');
+  await sees('#peak', /ambiguous.*Measured/);
+  await page.getByLabel('Measured').first().selectOption('time');
+  await sees('#peak', 'about 17 agents');
+  await sees('#reading', /`seconds` as run time.*skipped: 1/);
+  await sees('#coefficients', 'Work');
 });
 
 test('the keyboard alone works every demonstration, and its link restores it', async () => {

@@ -80,6 +80,16 @@ fn runs_end_whatever_a_link_asks_for() {
 }
 
 #[test]
+fn pasted_run_times_are_fitted() {
+    let server = Server::start(&[]);
+    let table = "Build;%0Aseconds;threads%0A100,0;1%0A53;2%0A29;4%0A18;8%0A15;16%0A17;32";
+    let (status, fit) = server.get(&format!("/demo/fit?data={table}"));
+    assert_eq!(status, 200, "{fit}");
+    assert!((fit["peak"]["k"].as_f64().expect("a peak") - 17.17).abs() < 0.005, "{fit}");
+    assert!(fit["reading"].as_str().expect("text").contains("`seconds` as run time"), "{fit}");
+}
+
+#[test]
 fn bad_links_are_refused_with_the_reason() {
     let server = Server::start(&[]);
     for (path, words) in [
@@ -93,7 +103,9 @@ fn bad_links_are_refused_with_the_reason() {
         ("tax?tasks=1&cost=NaN&chain=0", "NaN"),
         ("tax?tasks=1&cost=1&chain=101", "span"),
         ("fit?data=1,2%0A2,inf", "row 2"),
-        ("fit?data=1,2,3", "row 1 must have two numbers"),
+        ("fit?data=1,2,3", "cannot tell which column has the number of agents"),
+        ("fit?data=k;ops%0A1;1,234", "choose under \u{201c}Decimal mark"),
+        ("fit?data=1,2&meaning=speed", "throughput, time or latency"),
         (&format!("fit?data={}", "1,2%0A".repeat(201)), "200 rows"),
     ] {
         assert_refused(server.get(&format!("/demo/{path}")), 400, words);

@@ -7,6 +7,7 @@ use std::num::NonZeroU32;
 use althing::Capabilities;
 use althing::contract_net::plan::{self, PlanError};
 use althing::contract_net::{Money, Ratio, TaskId, Terms};
+use althing_table::json::{self, JsonError};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
@@ -15,7 +16,6 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use super::market::{Agent, Market, Task};
-use crate::json::{self, JsonError};
 use crate::text::{listed, quoted};
 
 /// Each agent has a cost for each task. More of them would not fit into memory.

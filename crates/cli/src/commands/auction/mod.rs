@@ -24,8 +24,8 @@ use althing::contract_net::{LowestCost, SecondPrice};
 use clap::{Args, ValueEnum};
 
 use crate::error::CommandError;
+use crate::files;
 use crate::verdict::Verdict;
-use crate::{files, json};
 use clearing::{Clearing, Payment};
 use market::Market;
 use outcome::MarketOutcome;
@@ -128,7 +128,7 @@ impl RuleArg {
 }
 
 pub fn run(args: &AuctionArgs) -> Result<Verdict, CommandError> {
-    let text = files::read(&args.problem, json::MAX_BYTES)?;
+    let text = files::read(&args.problem)?;
     let market = input::read(&text, args.seed).map_err(|error| files::file_error(&args.problem, error))?;
     let clear = |payment| {
         let clearing = clearing::clear(&market, payment);

@@ -1,8 +1,10 @@
 //! Fits the law to the measurements, and warns about conclusions that they do not support.
 
 use althing::coordination::usl::{self, Fit, FitError, Model, PeakInterval};
+use althing_table::measurements::Measurements;
 
-use super::data::{Data, DataError};
+use super::FLAGS;
+use crate::choices::with_flags;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct Fitted {
@@ -15,23 +17,15 @@ pub struct Fitted {
 }
 
 impl Fitted {
-    pub fn new(data: &Data) -> Result<Self, DataError> {
-        let fit = usl::fit(&data.points).map_err(|error| DataError::Fit(with_line(error, data)))?;
+    pub fn new(data: &Measurements) -> Result<Self, FitError> {
+        let fit = usl::fit(&data.points).map_err(|error| error.in_rows(&data.lines))?;
         let peak_interval = fit.peak_interval().ok().flatten();
-        let warnings = warnings(&fit, peak_interval, data);
+        let warnings = [with_flags(&data.warnings, FLAGS), warnings(&fit, peak_interval, data)].concat();
         Ok(Self { fit, peak_interval, warnings })
     }
 }
 
-/// Replaces the number of the measurement by its line number in the file.
-fn with_line(mut error: FitError, data: &Data) -> FitError {
-    if let FitError::Value { row, .. } = &mut error {
-        *row = data.lines.get(row.saturating_sub(1)).copied().unwrap_or(*row);
-    }
-    error
-}
-
-fn warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Data) -> Vec<String> {
+fn warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Measurements) -> Vec<String> {
     let mut warnings = Vec::new();
     let Some(peak) = fit.usl.peak() else {
         let from = interval.map_or_else(String::new, |it| {

@@ -2,11 +2,11 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `data.rs` | reads the rows of a file |
 //! | `fitted.rs` | fits the law, and warns about conclusions that the data do not support |
 //! | `print.rs`, `plot.rs` | show the result as tables, JSON or a picture |
+//!
+//! [`althing_table::measurements`] reads the file.
 
-mod data;
 mod fitted;
 mod plot;
 mod print;
@@ -15,14 +15,16 @@ mod tests;
 
 use std::path::PathBuf;
 
-use clap::Args;
+use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE};
+use clap::{Args, ValueEnum};
 
+use crate::choices::{ColumnFlags, Decimal, with_flag};
 use crate::error::CommandError;
 use crate::files;
-use crate::json::MAX_BYTES;
 use crate::verdict::Verdict;
-use data::Data;
 use fitted::Fitted;
+
+const FLAGS: ColumnFlags = &[(AGENTS, "--k-column"), (VALUE, "--value-column")];
 
 pub const HELP: &str = "\
 The law:
@@ -35,15 +37,24 @@ The law:
   Throughput peaks at k = sqrt((1 - sigma) / kappa). If kappa is 0, there is no peak and this is Amdahl's law.
 
 Measurements:
-  # Empty lines and lines that start with # are skipped.
-  k,throughput
-  1,64.9
-  18,995.9
-  36,1652.4
-  72.5,1853.2
+  threads,seconds
+  1,100
+  2,53
+  4,29
+  8,18
 
-  The header is optional. Separate the fields with commas, tabs, semicolons or blanks. k may be any real
-  number from 1; throughput may have any unit. At least 4 rows with 3 different k are needed.
+  Give it a table in CSV or Markdown, or hyperfine's export of a parameter scan in CSV or JSON. The header
+  says which columns to read, and what was measured:
+
+  throughput   throughput, requests/s, ops, ...   used as it is, in any unit
+  time         seconds, run time, elapsed, ...    the time T of a fixed job; X = 1 / T
+  latency      latency, response time, ...        the time R of one request; X = k / R by Little's law
+
+  For run times, the law is T(k) = W (s + (1 - s) / k) + c (k - 1): the work W, its serial fraction s, and the
+  cost c of coordinating each further agent.
+
+  Without a header, the columns are k and throughput. k may be any real number from 1. At least 4 rows with
+  3 different k are needed. The limits are 16 MiB, 100,000 rows and 1,000 columns.
 
 Statistics:
   If a coefficient is at its bound, the others are fitted again with it fixed there. Intervals are two-sided,
@@ -53,6 +64,7 @@ Statistics:
 Examples:
   althing fit examples/data/specsdm91.csv --plot law.svg     measurements with a peak
   althing fit examples/data/raytracer.csv                    measurements without a peak
+  althing fit examples/data/build-times.csv                  run times
 
 Exit codes:
   0  the law was fitted, with or without warnings
@@ -60,7 +72,7 @@ Exit codes:
 
 #[derive(Args)]
 pub struct FitArgs {
-    /// File with a number of agents and a throughput in each row; `-` for standard input
+    /// Table with a number of agents and a throughput, run time or latency in each row; `-` for standard input
     data: PathBuf,
     /// Draw the measurements and the fitted law as an SVG picture
     #[arg(long, value_name = "FILE.svg")]
@@ -68,12 +80,49 @@ pub struct FitArgs {
     /// Print one JSON object instead of tables
     #[arg(long)]
     json: bool,
+    /// The column with the number of agents, by its name or its number from 1
+    #[arg(long, value_name = "COLUMN")]
+    k_column: Option<String>,
+    /// The column with the measured value
+    #[arg(long, value_name = "COLUMN")]
+    value_column: Option<String>,
+    /// What was measured, if the header leaves it open
+    #[arg(long = "as", value_name = "MEANING")]
+    meaning: Option<Measured>,
+    /// The decimal mark, if the numbers leave it open
+    #[arg(long, value_name = "MARK")]
+    decimal: Option<Decimal>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Measured {
+    /// Items per unit of time, for all agents together
+    Throughput,
+    /// The run time of a fixed job
+    Time,
+    /// The time of one request, while each agent has one under way
+    Latency,
+}
+
+impl FitArgs {
+    fn options(&self) -> Options {
+        let mut options = Options::default();
+        (options.agents, options.value) = (self.k_column.clone(), self.value_column.clone());
+        options.decimal_mark = self.decimal.map(Into::into);
+        options.meaning = self.meaning.map(|it| match it {
+            Measured::Throughput => Meaning::Throughput,
+            Measured::Time => Meaning::Time,
+            Measured::Latency => Meaning::Latency,
+        });
+        options
+    }
 }
 
 pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
-    let refused = |reason| files::file_error(&args.data, reason);
-    let data = Data::read(&files::read(&args.data, MAX_BYTES)?).map_err(refused)?;
-    let fitted = Fitted::new(&data).map_err(refused)?;
+    let data = Measurements::read(&files::read(&args.data)?, &args.options());
+    let data =
+        data.map_err(|error| files::file_error(&args.data, with_flag(&error, error.choice(), FLAGS)))?;
+    let fitted = Fitted::new(&data).map_err(|error| files::file_error(&args.data, error))?;
     if let Some(file) = &args.plot {
         let svg = plot::svg(&data, &fitted).map_err(|error| files::file_error(file, error))?;
         files::write_plot(file, &svg)?;

@@ -1,8 +1,8 @@
 //! Draws the measurements, the fitted law with its prediction interval and peak, and linear scaling.
 
 use althing::coordination::Agents;
+use althing_table::measurements::{Meaning, Measurements};
 
-use super::data::Data;
 use super::fitted::Fitted;
 use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, Series};
 use crate::text::figure;
@@ -10,7 +10,7 @@ use crate::text::figure;
 /// Number of segments per curve.
 const PARTS: u32 = 200;
 
-pub fn svg(data: &Data, fitted: &Fitted) -> Result<String, ChartError> {
+pub fn svg(data: &Measurements, fitted: &Fitted) -> Result<String, ChartError> {
     let (fit, most) = (&fitted.fit, data.most());
     // Leave out a peak far beyond the measurements, which would squeeze them into a corner.
     let peak = fit.usl.peak().filter(|peak| peak.k <= 2.0 * most);
@@ -23,7 +23,15 @@ pub fn svg(data: &Data, fitted: &Fitted) -> Result<String, ChartError> {
     let predicted = bands.iter().map(|(_, band)| band.prediction.high).fold(highest, f64::max);
     // Cut off a band that reaches far above the measurements.
     let top = predicted.min(2.0 * highest);
-    let (up, by) = Axis::up_to(top, "throughput", "");
+    let (up, by) = Axis::up_to(
+        top,
+        "throughput",
+        match data.meaning {
+            Meaning::Throughput => "",
+            Meaning::Time => "1 / run time",
+            Meaning::Latency => "k / latency",
+        },
+    );
     let (across, by_k) = Axis::up_to(end, "agents k", "");
     let point = |(k, throughput): (f64, f64)| (k / by_k, throughput.min(top) / by);
     let line = |name: &str, colour, mark, points: Vec<(f64, f64)>| Series {

@@ -3,16 +3,17 @@
 use std::io::{Write, stdout};
 
 use althing::coordination::usl::{Coefficient, Fit, Model};
+use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
-use super::FitArgs;
-use super::data::Data;
 use super::fitted::Fitted;
+use super::{FLAGS, FitArgs};
+use crate::choices::with_flags;
 use crate::error::CommandError;
 use crate::table::{align_right, table};
 use crate::text::{figure, one_line};
 
-pub fn json(args: &FitArgs, data: &Data, fitted: &Fitted) -> Result<(), CommandError> {
+pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), CommandError> {
     let fit = &fitted.fit;
     let coefficient = |it: &Coefficient| {
         let (error, interval) = it.estimate.map(|it| (it.standard_error, it.interval)).unzip();
@@ -22,6 +23,13 @@ pub fn json(args: &FitArgs, data: &Data, fitted: &Fitted) -> Result<(), CommandE
     let peak = fit.usl.peak().map(|peak| json!({"k": peak.k, "throughput": peak.throughput}));
     let peak_interval = fitted.peak_interval.map(|it| (it.low, it.high));
     let choice = &fit.choice;
+    let times = (data.meaning == Meaning::Time).then(|| {
+        let it = fit.usl.run_time();
+        json!({
+            "work": it.work, "serial_fraction": it.serial_fraction, "coordination_cost": it.coordination_cost,
+            "shortest": fit.usl.peak().map(|peak| 1.0 / peak.throughput),
+        })
+    });
     let line = json!({
         "kind": "fit", "data": args.data.display().to_string(), "rows": data.points.len(),
         "lambda": coefficient(&fit.lambda), "sigma": coefficient(&fit.sigma), "kappa": coefficient(&fit.kappa),
@@ -32,17 +40,21 @@ pub fn json(args: &FitArgs, data: &Data, fitted: &Fitted) -> Result<(), CommandE
             "model": name(choice.model), "f": choice.f, "p": choice.p,
             "amdahl_ssr": choice.amdahl_ssr, "amdahl_aicc": choice.amdahl_aicc,
         },
-        "warnings": fitted.warnings,
+        "warnings": fitted.warnings, "notes": with_flags(&data.notes, FLAGS), "times": times,
+        "columns": {"k": data.agents_column, "value": data.value_column, "meaning": data.meaning.name(), "unit": data.unit},
     });
     writeln!(stdout(), "{line}")?;
     Ok(())
 }
 
-pub fn tables(args: &FitArgs, data: &Data, fitted: &Fitted) -> Result<(), CommandError> {
+pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), CommandError> {
     let (fit, mut out) = (&fitted.fit, stdout());
     let least = data.points.iter().map(|(k, _)| *k).fold(f64::INFINITY, f64::min);
     let path = one_line(&args.data.display().to_string());
-    writeln!(out, "{path}: {} measurements, k from {least} to {}\n", data.points.len(), data.most())?;
+    writeln!(out, "{path}: {} measurements, k from {least} to {}", data.points.len(), data.most())?;
+    writeln!(out, "read {}", data.reading())?;
+    with_flags(&data.notes, FLAGS).iter().try_for_each(|note| writeln!(out, "{note}"))?;
+    writeln!(out)?;
     let mut coefficients = table(["coefficient", "value", "standard error", "95% from", "to", "meaning"]);
     for (name, it, what) in [
         ("lambda", &fit.lambda, "throughput of one agent"),
@@ -58,6 +70,7 @@ pub fn tables(args: &FitArgs, data: &Data, fitted: &Fitted) -> Result<(), Comman
     align_right(&mut coefficients, 1..5);
     writeln!(out, "{coefficients}\n")?;
     writeln!(out, "peak: {}", peak(fitted))?;
+    in_measured_terms(data, fit).iter().try_for_each(|line| writeln!(out, "{line}"))?;
     writeln!(out, "law: {}", choice(fit))?;
     let [least, first, median, third, most] = quartiles(&fit.residuals).map(|it| figure(it, 4));
     writeln!(out, "residuals: from {least} to {most}, quartiles {first}, {median}, {third}")?;
@@ -91,6 +104,29 @@ fn peak(fitted: &Fitted) -> String {
         },
     };
     format!("k = {}, throughput {} (95%: {interval})", figure(peak.k, 4), figure(peak.throughput, 5))
+}
+
+/// What the law says about the run time or the latency, if one of these was measured.
+fn in_measured_terms(data: &Measurements, fit: &Fit) -> Vec<String> {
+    let unit = data.unit.as_deref().map(|unit| format!(" {}", one_line(unit))).unwrap_or_default();
+    let (time, peak) = (|time| figure(time, 4) + &unit, fit.usl.peak());
+    match data.meaning {
+        Meaning::Throughput => Vec::new(),
+        Meaning::Latency => {
+            peak.iter().map(|it| format!("latency at the peak: {}", time(it.k / it.throughput))).collect()
+        }
+        Meaning::Time => {
+            let law = fit.usl.run_time();
+            let shortest =
+                peak.map(|it| format!("shortest run time: {}, at the peak", time(1.0 / it.throughput)));
+            let parts = [
+                format!("work: {} for one agent", time(law.work)),
+                format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction),
+                format!("cost of coordination: {} for each further agent", time(law.coordination_cost)),
+            ];
+            shortest.into_iter().chain(parts).collect()
+        }
+    }
 }
 
 fn choice(fit: &Fit) -> String {

@@ -1,8 +1,8 @@
 //! Tests with generated measurements.
 
+use althing_table::measurements::{Measurements, Options};
 use proptest::prelude::*;
 
-use super::data::Data;
 use super::fitted::Fitted;
 use super::plot;
 
@@ -17,22 +17,23 @@ proptest! {
 
     /// Any rows are either refused with one line, or fitted and drawn without NaN.
     #[test]
-    fn no_rows_panic(rows in prop::collection::vec((numbers(), numbers()), 0..9), unit in -300..300_i32) {
+    fn no_rows_panic(rows in prop::collection::vec((numbers(), numbers()), 0..9), unit in -300..300_i32, header in prop::sample::select(vec!["", "k,run time\n", "k,latency\n"])) {
         let unit = 10_f64.powi(unit);
         let scaled = |x: &str| x.parse::<f64>().map_or(x.to_owned(), |value| (value * unit).to_string());
-        let text: String = rows.iter().map(|(k, x)| format!("{k},{}\n", scaled(x))).collect();
-        match Data::read(text.as_bytes()).and_then(|data| Ok((Fitted::new(&data)?, data))) {
+        let text = rows.iter().fold(header.to_owned(), |text, (k, x)| format!("{text}{k},{}\n", scaled(x)));
+        let data = Measurements::read(text.as_bytes(), &Options::default()).map_err(|it| it.to_string());
+        match data.and_then(|data| Ok((Fitted::new(&data).map_err(|it| it.to_string())?, data))) {
             Ok((fitted, data)) => {
                 let svg = plot::svg(&data, &fitted).expect("drawn");
                 prop_assert!(!svg.contains("NaN") && !svg.contains("inf"), "{}", text);
             }
-            Err(refused) => prop_assert_eq!(refused.to_string().lines().count(), 1),
+            Err(refused) => prop_assert_eq!(refused.lines().count(), 1),
         }
     }
 
     #[test]
     fn no_bytes_panic(bytes in prop::collection::vec(any::<u8>(), 0..99)) {
-        if let Err(refused) = Data::read(&bytes) {
+        if let Err(refused) = Measurements::read(&bytes, &Options::default()) {
             prop_assert_eq!(refused.to_string().lines().count(), 1);
         }
     }

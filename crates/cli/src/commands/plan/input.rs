@@ -2,18 +2,21 @@
 
 use std::fmt;
 use std::num::NonZeroU64;
+use std::path::Path;
 
 use althing::coordination::advisor::{Context, Decision, Pace, Private};
 use althing::coordination::dag::project::{WrittenAgent, WrittenProject, WrittenTask};
 use althing::coordination::dag::stg;
 use althing::coordination::sync_cost::{Shape, SyncCost, Table};
 use althing::coordination::{Count, Exponent, NonNegative, Positive};
+use althing_table::json;
+use althing_table::text::decode;
 use serde::de::value::SeqAccessDeserializer;
 use serde::de::{self, SeqAccess, Unexpected, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use super::problem::{MOST_AGENTS, PlanError, PlanProblem, Team};
-use crate::json::{self, JsonError};
+use super::problem::{MOST_AGENTS, MOST_TASKS, PlanError, PlanProblem, Team};
+use super::spreadsheet::{self, TableArgs};
 
 /// Options of the command line that replace fields of the file.
 #[derive(Clone, Copy, Debug, Default)]
@@ -24,23 +27,33 @@ pub struct Overrides {
     pub price: Option<NonNegative>,
 }
 
-/// Reads a problem in JSON.
-pub fn read(text: &[u8], overrides: Overrides) -> Result<PlanProblem, PlanError> {
-    json::read::<PlanInput>(text, "`tasks`")?.check(overrides)
-}
-
-/// Reads a Standard Task Graph.
-pub fn read_stg(text: &[u8], overrides: Overrides) -> Result<PlanProblem, PlanError> {
-    if text.len() > json::MAX_BYTES {
-        return Err(JsonError::TooLong.into());
-    }
-    let line = |until: usize| text[..until].iter().filter(|byte| **byte == b'\n').count() + 1;
-    let text = str::from_utf8(text).map_err(|error| PlanError::NoText { line: line(error.valid_up_to()) })?;
-    let graph = stg::parse(text)?;
-    let names = (0..graph.tasks().len()).map(|task| format!("task {task}")).collect();
-    let price = overrides.price.unwrap_or(NonNegative::ZERO);
-    let sync = SyncCost { price, shape: Shape::Linear };
-    PlanProblem::new(graph, names, NonZeroU64::MIN, overrides.agents.map(Team::Alike), sync)
+/// Reads a problem in any format. The file's extension decides which, or else its content.
+pub fn read(
+    path: &Path,
+    bytes: &[u8],
+    overrides: Overrides,
+    table: &TableArgs,
+) -> Result<PlanProblem, PlanError> {
+    let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+    let refuse_flags = |format| table.any().map_or(Ok(()), |flag| Err(PlanError::NoTable { flag, format }));
+    let team = overrides.agents.map(Team::Alike);
+    let mut problem = if extension == "stg" {
+        refuse_flags("a Standard Task Graph")?;
+        let graph = stg::parse(&decode(bytes)?)?;
+        let names = (0..graph.tasks().len()).map(|task| format!("task {task}")).collect();
+        PlanProblem::new(graph, names, NonZeroU64::MIN, team)?
+    } else if extension == "json"
+        || json::is_json(bytes)
+        || (extension.is_empty() && bytes.trim_ascii().is_empty())
+    {
+        refuse_flags("JSON")?;
+        json::read::<PlanInput>(bytes, "`tasks`")?.check(overrides.agents)?
+    } else {
+        spreadsheet::read(bytes, table, team)?
+    };
+    let sync = &mut problem.planner.workload_mut().sync;
+    sync.price = overrides.price.unwrap_or(sync.price);
+    Ok(problem)
 }
 
 #[derive(Deserialize)]
@@ -127,10 +140,10 @@ fn crew<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Crew>, D::Error> {
 }
 
 impl PlanInput {
-    fn check(self, overrides: Overrides) -> Result<PlanProblem, PlanError> {
+    fn check(self, equal_agents: Option<Count>) -> Result<PlanProblem, PlanError> {
         let given = self.agents.is_some();
-        let (count, agents) = match self.agents.filter(|_| overrides.agents.is_none()) {
-            None => (overrides.agents, Vec::new()),
+        let (count, agents) = match self.agents.filter(|_| equal_agents.is_none()) {
+            None => (equal_agents, Vec::new()),
             Some(Crew::Alike(count)) => (Some(count), Vec::new()),
             Some(Crew::Listed(agents)) => (None, agents),
         };
@@ -141,22 +154,29 @@ impl PlanInput {
             let (count, most) = (agents.len(), MOST_AGENTS as usize);
             return Err(PlanError::TooMany { place: "agents", count, most });
         }
+        if self.tasks.len() > MOST_TASKS {
+            return Err(PlanError::TooMany { place: "tasks", count: self.tasks.len(), most: MOST_TASKS });
+        }
         let ticks = self.ticks.unwrap_or(NonZeroU64::MIN.saturating_add(999));
         let (tasks, are_listed) = (self.tasks, !agents.is_empty());
         let checked = WrittenProject { ticks, agents, tasks }.check()?;
-        let team = if are_listed { Some(Team::Listed(checked.agents)) } else { count.map(Team::Alike) };
-        let free = SyncCost { price: NonNegative::ZERO, shape: Shape::Linear };
-        let mut sync = self.sync.map_or(free, |it| SyncCost { price: it.price, shape: it.shape });
-        sync.price = overrides.price.unwrap_or(sync.price);
-        let mut problem = PlanProblem::new(checked.graph, checked.task_names, ticks, team, sync)?;
-        let advised = &mut problem.advised;
-        advised.rework = self.rework.unwrap_or(NonNegative::ZERO);
-        advised.margin = self.margin.unwrap_or(NonNegative::ZERO);
-        advised.context = self.context;
-        advised.decision = self.decision;
-        advised.private = self.private;
-        advised.mean_time_between_failures = self.mean_time_between_failures;
-        advised.pace = self.pace;
+        let team = if are_listed {
+            Some(Team::Listed(checked.agents, checked.agent_names))
+        } else {
+            count.map(Team::Alike)
+        };
+        let mut problem = PlanProblem::new(checked.graph, checked.task_names, ticks, team)?;
+        let workload = problem.planner.workload_mut();
+        if let Some(SyncInput { price, shape }) = self.sync {
+            workload.sync = SyncCost { price, shape };
+        }
+        workload.rework = self.rework.unwrap_or(NonNegative::ZERO);
+        workload.margin = self.margin.unwrap_or(NonNegative::ZERO);
+        workload.context = self.context;
+        workload.decision = self.decision;
+        workload.private = self.private;
+        workload.mean_time_between_failures = self.mean_time_between_failures;
+        workload.pace = self.pace;
         Ok(problem)
     }
 }

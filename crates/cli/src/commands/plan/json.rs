@@ -6,32 +6,33 @@ use althing::coordination::Count;
 use althing::coordination::advisor::{Pattern, Rejected, Why, WorkAs};
 use althing::coordination::article;
 use althing::coordination::criteria::Reason;
+use althing::coordination::planner::{Bottleneck, Recommendation, Row};
 use serde_json::{Value, json};
 
-use super::rows::Row;
-use super::{Plan, regime_name, why};
+use super::{Report, regime_name, why};
 use crate::error::CommandError;
 
-impl Plan<'_> {
+impl Report<'_> {
     pub fn print_json(&self) -> Result<(), CommandError> {
-        let (mut out, load) = (stdout(), self.problem.advised.job.load());
+        let (mut out, workload, (work, span)) =
+            (stdout(), self.problem.workload(), self.problem.work_and_span());
         let problem = json!({
-            "kind": "problem", "tasks": self.problem.advised.job.tasks().get(),
-            "agents": self.problem.advised.k_max.get(), "work": self.problem.time(self.problem.graph.work()),
-            "span": self.problem.time(self.problem.graph.span()), "parallelism": load.parallelism(),
-            "critical_path": self.critical_path(), "price": self.problem.advised.sync.price.get(),
+            "kind": "problem", "tasks": workload.job.tasks().get(), "agents": workload.k_max.get(),
+            "work": work, "span": span, "parallelism": workload.job.load().parallelism(),
+            "critical_path": self.problem.critical_path(), "price": workload.sync.price.get(),
+            "unit": self.problem.unit, "notes": self.problem.notes,
         });
         writeln!(out, "{problem}")?;
-        for row in &self.rows.rows {
-            writeln!(out, "{}", json_of(row, &self.problem.task_names))?;
+        for row in &self.plan.rows {
+            writeln!(out, "{}", json_of(row, self.reason(row)))?;
         }
-        let (regime, point) = self.rows.by_formula;
+        let (regime, point) = self.plan.by_formula;
         let formula = json!({
             "regime": regime_name(regime), "agents": point.agents.get(), "batch": point.batch.get(), "time": point.time,
         });
-        let schedule = self.rows.by_schedule().map(|(row, times)| {
+        let schedule = self.fastest_row().map(|(row, time)| {
             let (agents, batch) = (row.point.agents.get(), row.point.batch.get());
-            json!({"regime": regime_name(row.regime), "agents": agents, "batch": batch, "time": times.simulated})
+            json!({"regime": regime_name(row.regime), "agents": agents, "batch": batch, "time": time})
         });
         writeln!(out, "{}", json!({"kind": "best", "by_formula": formula, "by_schedule": schedule}))?;
         for row in self.article.iter().flatten() {
@@ -46,10 +47,11 @@ impl Plan<'_> {
     }
 
     fn json_of_advice(&self) -> Value {
-        let advice = match &self.advice {
-            Ok(advice) => advice,
+        let recommendation = match &self.plan.recommendation {
+            Ok(recommendation) => recommendation,
             Err(infeasible) => return json!({"kind": "advice", "infeasible": infeasible.to_string()}),
         };
+        let Recommendation { advice, smallest_near, .. } = recommendation;
         let reason = |it: &Reason| {
             let (criterion, text) = (format!("{:?}", it.criterion), it.to_string());
             json!({"criterion": criterion, "holds": it.holds(), "left": it.left, "right": it.right, "text": text})
@@ -68,20 +70,43 @@ impl Plan<'_> {
             "checkpoint_every": advice.checkpoint_every, "predicted": advice.predicted,
             "rejected": advice.rejected.iter().map(rejected).collect::<Vec<_>>(),
             "reasons": advice.reasons.iter().map(reason).collect::<Vec<_>>(),
+            "lower_bound": recommendation.lower_bound, "bottleneck": bottleneck_name(recommendation.bottleneck),
+            "smallest_near": {
+                "agents": smallest_near.agents.get(), "batch": smallest_near.batch.get(), "time": smallest_near.time,
+            },
+            "exhaustive": recommendation.is_exhaustive, "schedule": self.json_of_schedule(recommendation),
         })
+    }
+
+    fn json_of_schedule(&self, recommendation: &Recommendation) -> Vec<Value> {
+        let time = |ticks| self.problem.planner.time(ticks);
+        let tasks = self.problem.task_names.iter().zip(&recommendation.schedule.placements);
+        tasks
+            .map(|(task, it)| json!({"task": task, "agent": it.agent + 1, "start": time(it.start), "finish": time(it.finish)}))
+            .collect()
     }
 }
 
-fn json_of(row: &Row, task_names: &[String]) -> Value {
+fn json_of(row: &Row, reason: Option<String>) -> Value {
     let (point, times) = (&row.point, row.times.as_ref().ok());
     json!({
         "kind": "row", "regime": regime_name(row.regime), "agents": point.agents.get(), "batch": point.batch.get(),
-        "lower": times.map(|it| it.lower), "optimum": times.and_then(|it| it.optimum),
-        "simulated": times.map(|it| it.simulated), "upper": times.map(|it| it.upper),
+        "lower": times.map(|it| it.lower), "optimum": times.filter(|it| it.is_optimal).map(|it| it.scheduled),
+        "simulated": times.map(|it| it.scheduled), "upper": times.map(|it| it.upper),
         "speedup": times.map(|it| it.speedup), "efficiency": times.map(|it| it.efficiency),
-        "overhead": point.overhead, "reason": row.reason(task_names),
+        "overhead": point.overhead, "reason": reason,
         "violation": row.violation,
     })
+}
+
+const fn bottleneck_name(bottleneck: Bottleneck) -> &'static str {
+    match bottleneck {
+        Bottleneck::CriticalPath => "critical_path",
+        Bottleneck::Coordination => "coordination",
+        Bottleneck::Delays => "delays",
+        Bottleneck::Margin => "margin",
+        _ => "agents",
+    }
 }
 
 const fn pattern_name(pattern: Pattern) -> &'static str {

@@ -3,39 +3,52 @@
 //! | file | content |
 //! |---|---|
 //! | `problem.rs` | the problem: tasks, agents, and the cost of coordination |
-//! | `input.rs` | reads a problem from JSON or from a Standard Task Graph |
-//! | `rows.rs` | computes how long the tasks take each number of agents |
-//! | `print.rs`, `json.rs`, `plot.rs` | show the result as tables, JSON or a picture |
+//! | `input.rs`, `spreadsheet/` | read a problem from JSON, a Standard Task Graph or a table |
+//! | `answer.rs` | puts the advice into sentences |
+//! | `print.rs`, `json.rs`, `plot.rs` | show the result as text, JSON or pictures |
+//!
+//! The plan itself comes from [`althing::coordination::planner`].
 
+mod answer;
 mod input;
 mod json;
 mod plot;
 mod print;
 mod problem;
-mod rows;
+mod spreadsheet;
 #[cfg(test)]
 mod tests;
 
 use std::path::PathBuf;
 
-use althing::coordination::advisor::{Advice, Infeasible, Rejected, Why, advise};
+use althing::coordination::advisor::{Rejected, Why};
 use althing::coordination::article;
+use althing::coordination::planner::{NoSchedule, Plan, Row};
 use althing::coordination::regimes::Regime;
+use althing::coordination::schedule::ScheduleError;
 use althing::coordination::sync_cost::Shape;
 use althing::coordination::{Count, NonNegative};
 use clap::Args;
 
 use crate::error::CommandError;
 use crate::files;
-use crate::json::MAX_BYTES;
-use crate::text::figure;
+use crate::text::{figure, quoted};
 use crate::verdict::Verdict;
 use input::Overrides;
 use problem::{MOST_AGENTS, PlanProblem};
-use rows::Rows;
+use spreadsheet::TableArgs;
 
 pub const HELP: &str = "\
-A problem is a JSON object. Only `tasks` is required:
+The simplest problem is a table, in CSV or Markdown:
+  name,duration,predecessors
+  design,2,
+  parser,2.5,design
+  tests,1,design;parser
+
+  Columns are found by their names, in any order; others are ignored. If there is a column of IDs,
+  predecessors may be listed by ID. Separate them with semicolons, commas or spaces.
+
+In JSON, you can also describe the agents and the cost of coordination. Only `tasks` is required:
   {
     \"agents\": [
       {\"name\": \"Ada\", \"capabilities\": [\"code\", \"test\"], \"speed\": 2},
@@ -50,7 +63,8 @@ A problem is a JSON object. Only `tasks` is required:
     \"rework\": 0.02
   }
 
-  A file that ends in .stg is read as a Standard Task Graph.
+  A file that ends in .stg is read as a Standard Task Graph. The limits are 16 MiB, 100,000 tasks
+  (1,000 with delays) and 10,000 agents.
 
 Fields of a task:
   time      how long an agent of speed 1 needs, in any unit
@@ -59,8 +73,8 @@ Fields of a task:
   after     tasks that must be done first; `delay` is how long their result takes to reach another agent
 
 Other fields, with their defaults in brackets:
-  agents    a list, or a number of equal agents [as many as the tasks can keep busy]. A team of k agents
-            is the first k of the list; the formulas assume agents of the average speed
+  agents    a list, or a number of equal agents [enough to reach the critical path]. A team of k agents
+            is the first k of the list
   sync      what it costs a team of k agents to synchronise once: price * g(k) [nothing]. The shape g is
             constant, linear (k - 1), tree (ln k), k_log_k, all_to_all (k (k - 1) / 2), article
             (k ln(k + 1)), {\"power\": a} (k^a - 1) or {\"measured\": [0, g(2), g(3), ...]}
@@ -77,15 +91,16 @@ Other fields, with their defaults in brackets:
             shared resources, and a sync takes d [none]
 
 Columns of the table:
-  regime      serial: one agent; parallel: a sync after each task; hybrid: a sync after each batch of tasks
-  simulated   the time of a list schedule (HEFT if results take time to travel); each schedule is verified
-  lower       no schedule is faster
-  upper       no list schedule is slower
-  optimum     the time of the best schedule, if it is known; searched for up to 12 tasks and agents
-  overhead    what the syncs cost; all times include it
+  regime        serial: one agent; parallel: a sync after each task; hybrid: a sync after each batch of tasks
+  lower bound   no schedule is faster, and none may be as fast
+  scheduled     the time of a verified schedule: a list schedule, HEFT if results take time to travel, or the
+                result of an exact search for up to 12 tasks and agents
+  upper bound   the scheduler is never slower
+  overhead      what syncs and rework cost; all times include it
 
 Examples:
-  althing plan examples/data/article-tax.json            the example of an article, next to its own figures
+  althing plan examples/data/release.csv --gantt release.svg
+  althing plan examples/data/article-tax.json --details      the example of an article, next to its own figures
   althing plan examples/data/article-tax.json --agents 15 --price 0.3 --plot tax.svg
 
 Exit codes:
@@ -95,9 +110,9 @@ Exit codes:
 
 #[derive(Args)]
 pub struct PlanArgs {
-    /// File with tasks and agents, in JSON or as a Standard Task Graph (.stg); `-` for JSON on standard input
+    /// File with tasks: a table, JSON or a Standard Task Graph (.stg); `-` for standard input
     problem: PathBuf,
-    /// Plan for N equal agents instead of those in the file
+    /// Plan for up to N equal agents instead of those in the file
     #[arg(long, value_name = "N", value_parser = parse_agents)]
     agents: Option<Count>,
     /// Replace the price of a sync, in the unit of the times
@@ -106,9 +121,17 @@ pub struct PlanArgs {
     /// Draw speed-up, overhead and efficiency against the number of agents, as an SVG picture
     #[arg(long, value_name = "FILE.svg")]
     plot: Option<PathBuf>,
+    /// Draw the advised schedule with its critical path, as a Gantt chart in SVG
+    #[arg(long, value_name = "FILE.svg")]
+    gantt: Option<PathBuf>,
+    /// Print all rows of the table, and every reason for the advice
+    #[arg(long)]
+    details: bool,
     /// Print one JSON object per line instead of tables
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    table: TableArgs,
 }
 
 fn parse_agents(text: &str) -> Result<Count, String> {
@@ -124,43 +147,62 @@ fn parse_price(text: &str) -> Result<NonNegative, String> {
 
 pub fn run(args: &PlanArgs) -> Result<Verdict, CommandError> {
     let refused = |reason| files::file_error(&args.problem, reason);
-    let text = files::read(&args.problem, MAX_BYTES)?;
-    let is_stg = args.problem.extension().is_some_and(|it| it.eq_ignore_ascii_case("stg"));
-    let read = if is_stg { input::read_stg } else { input::read };
-    let problem = read(&text, Overrides { agents: args.agents, price: args.price }).map_err(refused)?;
-    let plan = Plan::new(&problem);
+    let (bytes, overrides) =
+        (files::read(&args.problem)?, Overrides { agents: args.agents, price: args.price });
+    let problem = input::read(&args.problem, &bytes, overrides, &args.table).map_err(refused)?;
+    let report = Report::new(&problem);
+    if let Some(file) = &args.gantt {
+        let unplanned =
+            |error| files::file_error(file, format!("there is no schedule to draw; the work is {error}"));
+        let recommendation = report.plan.recommendation.as_ref().map_err(unplanned)?;
+        files::write_plot(file, &plot::gantt(&problem, recommendation))?;
+    }
     if let Some(file) = &args.plot {
-        let svg = plot::svg(&problem, &plan.rows).map_err(|error| files::file_error(file, error))?;
+        let svg = plot::svg(&problem, &report.plan.rows).map_err(|error| files::file_error(file, error))?;
         files::write_plot(file, &svg)?;
     }
     if args.json {
-        plan.print_json()?;
+        report.print_json()?;
     } else {
-        plan.print()?;
+        report.print(args.details)?;
     }
-    Ok(if plan.rows.violations().next().is_none() { Verdict::Good } else { Verdict::Bad })
+    Ok(if report.is_valid() { Verdict::Good } else { Verdict::Bad })
 }
 
-struct Plan<'a> {
+struct Report<'a> {
     problem: &'a PlanProblem,
-    rows: Rows,
+    plan: Plan,
     /// The calculation of the article, if the cost of a sync has the shape `article`.
     article: Option<[article::Row; 3]>,
-    advice: Result<Advice, Infeasible>,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> Report<'a> {
     fn new(problem: &'a PlanProblem) -> Self {
-        let advised = &problem.advised;
-        let is_article = advised.sync.shape == Shape::Article;
-        let article = is_article.then(|| article::rows(&advised.job, advised.k_max, advised.sync.price));
-        Self { problem, rows: Rows::new(problem), article, advice: advise(advised) }
+        let workload = problem.workload();
+        let is_article = workload.sync.shape == Shape::Article;
+        let article = is_article.then(|| article::rows(&workload.job, workload.k_max, workload.sync.price));
+        Self { problem, plan: problem.planner.plan(), article }
     }
 
-    /// The names of the tasks on a critical path.
-    fn critical_path(&self) -> Vec<String> {
-        let path = self.problem.graph.critical_path();
-        path.into_iter().map(|task| self.problem.task_names[task].clone()).collect()
+    /// Whether every schedule passed its verification.
+    fn is_valid(&self) -> bool {
+        self.plan.rows.iter().all(|row| row.violation.is_none())
+    }
+
+    /// The row with the shortest time, or the first of several equal ones.
+    fn fastest_row(&self) -> Option<(&Row, f64)> {
+        let timed = self.plan.rows.iter().filter_map(|row| Some((row, row.times.ok()?.scheduled)));
+        timed.reduce(|best, next| if next.1 < best.1 { next } else { best })
+    }
+
+    /// Why a row has no schedule. `None` if it has one.
+    fn reason(&self, row: &Row) -> Option<String> {
+        Some(match row.times.err()? {
+            NoSchedule::Scheduler(ScheduleError::NoAgent { task, .. }) => {
+                format!("no agent can do {}", quoted(&self.problem.task_names[task]))
+            }
+            other => other.to_string(),
+        })
     }
 }
 

@@ -1,14 +1,17 @@
 //! Draws the two charts of section 3 of the article against the number of agents: speed-up, and overhead with
-//! efficiency. If the cost of a sync has the shape `article`, the article's own charts are drawn too.
+//! efficiency. If the cost of a sync has the shape `article`, the article's own charts are drawn too. Also draws the
+//! advised schedule.
 
 use althing::coordination::Count;
 use althing::coordination::article;
+use althing::coordination::planner::{Recommendation, Row, team_sizes};
 use althing::coordination::regimes::{Point, Regime};
+use althing::coordination::schedule::gantt::{Labels, gantt_with_critical_path};
 use althing::coordination::sync_cost::Shape;
 use plotters::style::RGBColor;
 
+use super::answer::{duration, of_agents};
 use super::problem::PlanProblem;
-use super::rows::{Row, Rows, numbers};
 use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, Series};
 
 /// The charts show at least this many agents, as the charts of the article do.
@@ -28,27 +31,41 @@ struct Place {
     overhead: f64,
 }
 
-pub fn svg(problem: &PlanProblem, rows: &Rows) -> Result<String, ChartError> {
-    let advised = &problem.advised;
-    let most = advised.k_max.get().max(AGENTS);
-    let numbers: Vec<_> = numbers(most, EACH, 20).filter_map(|number| Count::new(number).ok()).collect();
+/// The advised schedule, with its critical path.
+pub fn gantt(problem: &PlanProblem, recommendation: &Recommendation) -> String {
+    let (schedule, point) = (&recommendation.schedule, recommendation.advice.point);
+    let makespan = duration(problem, problem.planner.time(schedule.makespan));
+    let mut title = format!("Schedule for {}: {makespan}", of_agents(point.agents));
+    if point.overhead > 0.0 {
+        title += &format!(", plus {} for syncs and rework", duration(problem, point.overhead));
+    }
+    let numbered: Vec<_> = (1..=schedule.agents).map(|number| format!("agent {number}")).collect();
+    let agents = if problem.agent_names.is_empty() { &numbered } else { &problem.agent_names };
+    let labels = Labels { title: &title, agents, tasks: &problem.task_names, ticks: problem.ticks.get() };
+    gantt_with_critical_path(schedule, labels, &problem.graph().critical_path())
+}
+
+pub fn svg(problem: &PlanProblem, rows: &[Row]) -> Result<String, ChartError> {
+    let workload = problem.workload();
+    let most = workload.k_max.max(Count::new(AGENTS).unwrap_or(Count::ONE));
+    let numbers: Vec<_> = team_sizes(most, EACH, 20).collect();
     let charts = |title, curves, rows| {
-        let (work, agents) = (advised.job.load().work(), advised.k_max.real());
-        Charts { title, curves, rows, work, most: most.into(), agents }.panels()
+        let (work, agents) = (workload.job.load().work(), workload.k_max.real());
+        Charts { title, curves, rows, work, most: most.real(), agents }.panels()
     };
-    let mut panels = vec![charts("Model", of_surface(problem, &numbers), &rows.rows[..])];
-    if advised.sync.shape == Shape::Article {
+    let mut panels = vec![charts("Model", of_surface(problem, &numbers), rows)];
+    if workload.sync.shape == Shape::Article {
         panels.push(charts("The article's calculation", of_article(problem, &numbers), &[]));
     }
-    let title = format!("The coordination tax: {} tasks, {} agents", advised.job.tasks(), advised.k_max);
+    let title = format!("The coordination tax: {} tasks, {} agents", workload.job.tasks(), workload.k_max);
     let description = "Two charts against the number of agents. The first shows the speed-up over one agent, in \
         parallel and in batches, and linear speed-up for comparison. The second shows overhead and efficiency.";
     Figure { title, description: description.into(), panels }.svg()
 }
 
 fn of_surface(problem: &PlanProblem, numbers: &[Count]) -> [Curve; 2] {
-    let surface = problem.advised.surface();
-    let numbers = || numbers.iter().filter(|agents| **agents <= problem.advised.sync.known());
+    let surface = problem.workload().surface();
+    let numbers = || numbers.iter().filter(|agents| **agents <= problem.workload().sync.known());
     let parallel = numbers().map(|agents| surface.at(*agents, Count::ONE));
     let hybrid = numbers().map(|agents| surface.best_batch(*agents));
     let point = |it: Point| Place { agents: it.agents.real(), time: it.time, overhead: it.overhead };
@@ -61,7 +78,7 @@ fn of_surface(problem: &PlanProblem, numbers: &[Count]) -> [Curve; 2] {
 fn of_article(problem: &PlanProblem, numbers: &[Count]) -> [Curve; 2] {
     let curve = |name, colour, place: usize, fewest: Count| {
         let point = |agents: &Count| {
-            let row = article::rows(&problem.advised.job, *agents, problem.advised.sync.price)[place];
+            let row = article::rows(&problem.workload().job, *agents, problem.workload().sync.price)[place];
             Place { agents: agents.real(), time: row.time, overhead: row.overhead }
         };
         let points = numbers.iter().filter(|agents| **agents >= fewest).map(point).collect();

@@ -1,117 +1,137 @@
-//! Prints a plan as tables and advice.
+//! Prints a plan: the answer first, then the tables.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Write, stdout};
 
 use althing::coordination::Count;
-use althing::coordination::advisor::{Advice, Pattern, WorkAs};
+use althing::coordination::advisor::{Advice, WorkAs};
 use althing::coordination::article;
+use althing::coordination::planner::Row;
 use althing::coordination::regimes::Regime;
 
-use super::rows::Row;
-use super::{Plan, regime_name, why};
+use super::answer::{self, duration, number, of_agents};
+use super::{Report, regime_name, why};
 use crate::error::CommandError;
 use crate::table::{align_right, table};
-use crate::text::{figure, listed, one_line};
+use crate::text::listed;
 
-impl Plan<'_> {
-    pub fn print(&self) -> Result<(), CommandError> {
+impl Report<'_> {
+    pub fn print(&self, has_details: bool) -> Result<(), CommandError> {
         let (mut out, problem) = (stdout(), self.problem);
-        let (job, graph) = (&problem.advised.job, &problem.graph);
-        let (work, span) = (figure(problem.time(graph.work()), 4), figure(problem.time(graph.span()), 4));
-        let (tasks, agents) = (job.tasks(), problem.advised.k_max);
+        match &self.plan.recommendation {
+            Ok(it) => writeln!(out, "{}", answer::sentences(problem, it).join("\n"))?,
+            Err(infeasible) => writeln!(out, "No team can do this work; it is {infeasible}.")?,
+        }
+        for row in &self.plan.rows {
+            if let Some(violation) = &row.violation {
+                writeln!(out, "INVALID SCHEDULE: {}: {violation}", of_agents(row.point.agents))?;
+            }
+        }
+        let (work, span) = problem.work_and_span();
         writeln!(
             out,
-            "{tasks} tasks, {}; total work {work}, critical path {span}: {}\n",
-            of_agents(agents),
-            listed(&self.critical_path())
+            "\n{} task{}, up to {}; total work {}, critical path {}: {}",
+            problem.task_names.len(),
+            if problem.task_names.len() == 1 { "" } else { "s" },
+            of_agents(problem.workload().k_max),
+            duration(problem, work),
+            duration(problem, span),
+            listed(&problem.critical_path())
         )?;
-        self.print_rows()?;
-        let (regime, point) = self.rows.by_formula;
-        let of = |regime, agents: Count, batch: Count, time| {
-            let batches =
-                if regime == Regime::Serial { String::new() } else { format!(", batches of {batch}") };
-            format!("{}, {}{batches}: time {}", regime_name(regime), of_agents(agents), figure(time, 4))
-        };
-        writeln!(out, "\nbest by formula: {}", of(regime, point.agents, point.batch, point.time))?;
-        if let Some((row, times)) = self.rows.by_schedule() {
-            writeln!(
-                out,
-                "best simulated:  {}",
-                of(row.regime, row.point.agents, row.point.batch, times.simulated)
-            )?;
-        }
-        let timed = self.rows.rows.iter().filter(|row| row.times.is_ok()).map(|row| row.point.agents);
-        let schedules = timed.collect::<BTreeSet<_>>().len();
-        if self.rows.violations().next().is_none() {
-            writeln!(out, "schedules verified: {schedules}, all valid and within their bounds")?;
-        }
-        for violation in self.rows.violations() {
-            writeln!(out, "INVALID SCHEDULE: {violation}")?;
-        }
+        problem.notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
+        self.print_rows(&if has_details { self.plan.rows.iter().collect() } else { self.selection() })?;
         self.print_article()?;
-        self.print_advice()
+        if !has_details {
+            return Ok(writeln!(
+                out,
+                "\n--details shows more teams and every reason; --gantt FILE.svg draws the schedule."
+            )?);
+        }
+        self.print_best()?;
+        self.plan.recommendation.as_ref().map_or(Ok(()), |it| print_reasons(&it.advice))
     }
 
-    fn print_rows(&self) -> Result<(), CommandError> {
-        // Leave the column out if no team has a known optimum.
-        let team = |row: &&Row| row.regime != Regime::Serial;
-        let optima = self
-            .rows
-            .rows
-            .iter()
-            .filter(team)
-            .any(|row| row.times.as_ref().is_ok_and(|it| it.optimum.is_some()));
-        let header = [
+    /// The better regime of a few teams: those in the answer, the largest, and one for each doubling.
+    fn selection(&self) -> Vec<&Row> {
+        let mut teams = BTreeMap::<Count, &Row>::new();
+        for row in &self.plan.rows {
+            let best = teams.entry(row.point.agents).or_insert(row);
+            *best = if row.point.overhead < best.point.overhead { row } else { best };
+        }
+        let named =
+            self.plan.recommendation.iter().flat_map(|it| [it.advice.point.agents, it.smallest_near.agents]);
+        let named: Vec<_> = named.chain(teams.keys().next_back().copied()).collect();
+        let mut doublings = BTreeSet::new();
+        teams.retain(|agents, _| doublings.insert(agents.get().ilog2()) || named.contains(agents));
+        teams.into_values().collect()
+    }
+
+    fn print_rows(&self, rows: &[&Row]) -> Result<(), CommandError> {
+        let mut table = table([
             "regime",
             "agents",
             "batch",
-            "lower",
-            "optimum",
-            "simulated",
-            "upper",
+            "lower bound",
+            "scheduled",
+            "upper bound",
             "speed-up",
             "efficiency",
             "overhead",
-        ];
-        let kept = |column: &usize| optima || *column != 4;
-        let mut table = table((0..10).filter(kept).map(|column| header[column]));
-        for row in &self.rows.rows {
-            let dash = || String::from("-");
-            let [lower, optimum, simulated, upper, speedup, efficiency] = match &row.times {
-                Ok(it) => [
-                    figure(it.lower, 4),
-                    it.optimum.map_or_else(dash, |optimum| figure(optimum, 4)),
-                    figure(it.simulated, 4),
-                    figure(it.upper, 4),
-                    format!("{:.2}", it.speedup),
-                    format!("{:.0}%", 100.0 * it.efficiency),
-                ],
-                Err(_) => [dash(), dash(), dash(), dash(), dash(), dash()],
-            };
-            let (agents, batch) = (row.point.agents.to_string(), row.point.batch.to_string());
-            let (regime, overhead) = (regime_name(row.regime).to_owned(), figure(row.point.overhead, 4));
-            let cells =
-                [regime, agents, batch, lower, optimum, simulated, upper, speedup, efficiency, overhead];
-            table.add_row((0..).zip(cells).filter(|(column, _)| kept(column)).map(|(_, cell)| cell));
+            "",
+        ]);
+        let advised =
+            self.plan.recommendation.as_ref().ok().map(|it| (it.advice.point.agents, it.advice.point.batch));
+        for row in rows {
+            let times = row.times.as_ref().map_or_else(
+                |_| ["-"; 5].map(String::from),
+                |it| {
+                    let (speedup, efficiency) =
+                        (format!("{:.2}", it.speedup), format!("{:.0}%", 100.0 * it.efficiency));
+                    [number(it.lower), number(it.scheduled), number(it.upper), speedup, efficiency]
+                },
+            );
+            let remarks = [
+                (advised == Some((row.point.agents, row.point.batch))).then(|| "advised".into()),
+                (row.regime != Regime::Serial && row.times.is_ok_and(|it| it.is_optimal))
+                    .then(|| "optimal schedule".into()),
+                self.reason(row),
+            ];
+            let remarks = remarks.into_iter().flatten().collect::<Vec<String>>().join(", ");
+            let team =
+                [regime_name(row.regime).into(), row.point.agents.to_string(), row.point.batch.to_string()];
+            table.add_row(team.into_iter().chain(times).chain([number(row.point.overhead), remarks]));
         }
-        align_right(&mut table, 1..10);
-        let mut out = stdout();
-        writeln!(out, "{table}")?;
-        for (agents, reason) in self.rows.missing(&self.problem.task_names) {
-            writeln!(out, "{}: {reason}", of_agents(agents))?;
+        align_right(&mut table, 1..9);
+        Ok(writeln!(stdout(), "\n{}", table.trim_fmt())?)
+    }
+
+    fn print_best(&self) -> Result<(), CommandError> {
+        let (mut out, (regime, point)) = (stdout(), self.plan.by_formula);
+        let of = |regime, agents: Count, batch: Count, time| {
+            let batches =
+                if regime == Regime::Serial { String::new() } else { format!(", batches of {batch}") };
+            format!("{}, {}{batches}: time {}", regime_name(regime), of_agents(agents), number(time))
+        };
+        let formula = of(regime, point.agents, point.batch, point.time);
+        writeln!(out, "\nbest by formula: {formula}, if the work could be divided evenly")?;
+        if let Some((row, time)) = self.fastest_row() {
+            writeln!(out, "best scheduled:  {}", of(row.regime, row.point.agents, row.point.batch, time))?;
+        }
+        if self.is_valid() {
+            let timed = self.plan.rows.iter().filter(|row| row.times.is_ok()).map(|row| row.point.agents);
+            writeln!(
+                out,
+                "schedules verified: {}, all valid and within their bounds",
+                timed.collect::<BTreeSet<_>>().len()
+            )?;
         }
         Ok(())
     }
 
     fn print_article(&self) -> Result<(), CommandError> {
         let Some(rows) = &self.article else { return Ok(()) };
-        let mut out = stdout();
-        writeln!(
-            out,
-            "\nFor comparison, the article's own calculation for {} agents:",
-            self.problem.advised.k_max
-        )?;
+        let (mut out, agents) = (stdout(), of_agents(self.problem.workload().k_max));
+        writeln!(out, "\nFor comparison, the article's own calculation for {agents}:")?;
         let mut table = table(["regime", "time", "overhead"]);
         for row in rows {
             table.add_row([
@@ -124,62 +144,26 @@ impl Plan<'_> {
         writeln!(out, "{table}\nbest: {}", regime_name(article::best(rows)))?;
         Ok(())
     }
+}
 
-    fn print_advice(&self) -> Result<(), CommandError> {
-        let mut out = stdout();
-        let advice = match &self.advice {
-            Ok(advice) => advice,
-            Err(infeasible) => return Ok(writeln!(out, "\nAdvice: {infeasible}")?),
+fn print_reasons(advice: &Advice) -> Result<(), CommandError> {
+    let mut out = stdout();
+    writeln!(out, "\nRejected:")?;
+    for it in &advice.rejected {
+        let way = match it.work_as {
+            WorkAs::One => "one agent",
+            WorkAs::Hierarchy => "a hierarchy",
+            WorkAs::Market => "a market",
         };
-        writeln!(out, "\nAdvice: {}", said(advice))?;
-        for it in &advice.rejected {
-            writeln!(out, "  not {}: {}", way(it.work_as), why(it))?;
+        writeln!(out, "  {way}: {}", why(it))?;
+    }
+    writeln!(out, "Reasons (+ applies, - does not apply):")?;
+    let lists = ["one agent", "a hierarchy", "a market", "consensus", "a team"];
+    for (list, reasons) in lists.into_iter().zip(advice.reasons.chunks(4)) {
+        writeln!(out, "  for {list}")?;
+        for reason in reasons {
+            writeln!(out, "    {} {reason}", if reason.holds() { '+' } else { '-' })?;
         }
-        writeln!(out, "Reasons (+ holds, - does not hold):")?;
-        let lists = ["one agent", "a hierarchy", "a market", "consensus", "a team"];
-        for (list, reasons) in lists.into_iter().zip(advice.reasons.chunks(4)) {
-            writeln!(out, "  for {list}")?;
-            for reason in reasons {
-                let sign = if reason.holds() { '+' } else { '-' };
-                writeln!(out, "    {sign} {reason}")?;
-            }
-        }
-        Ok(())
     }
-}
-
-const fn way(work_as: WorkAs) -> &'static str {
-    match work_as {
-        WorkAs::One => "one agent",
-        WorkAs::Hierarchy => "a hierarchy",
-        WorkAs::Market => "a market",
-    }
-}
-
-fn said(advice: &Advice) -> String {
-    let decided = match advice.decide {
-        Pattern::Single => "it makes all decisions",
-        Pattern::Hierarchical => "an orchestrator assigns the tasks",
-        Pattern::Market => "bids decide who does each task",
-        Pattern::Consensus => "a majority vote decides",
-    };
-    let (way, agents, batch) = (way(advice.work_as), advice.point.agents, advice.point.batch);
-    let mut said = format!("use {way}");
-    if advice.work_as != WorkAs::One {
-        said += &format!(" of {agents} agents in batches of {batch} tasks");
-    }
-    said += &format!("; {decided}");
-    let more = [
-        advice.fan_out.map(|it| format!("each agent leads at most {it} others")),
-        advice.replicas.map(|it| format!("{it} agents vote")),
-        advice.sync_every.map(|it| format!("sync every {}", figure(it, 4))),
-        advice.checkpoint_every.map(|it| format!("save a checkpoint every {}", figure(it, 4))),
-        Some(format!("predicted cost {}", figure(advice.predicted, 4))),
-    ];
-    more.into_iter().flatten().for_each(|it| said += &format!("; {it}"));
-    one_line(&said)
-}
-
-fn of_agents(count: Count) -> String {
-    if count == Count::ONE { "1 agent".into() } else { format!("{count} agents") }
+    Ok(())
 }

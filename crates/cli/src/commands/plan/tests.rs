@@ -1,11 +1,13 @@
 //! Tests with random changes to the example of `--help`.
 
+use std::path::Path;
+
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::input::{self, Overrides};
-use super::rows::Rows;
-use super::{HELP, plot};
+use super::spreadsheet::TableArgs;
+use super::{HELP, Report, answer, plot};
 
 fn example() -> Value {
     let (_, example) = HELP.split_once("is required:\n").expect("an introduction");
@@ -65,14 +67,33 @@ proptest! {
         }
         let mut text = problem.to_string();
         text.truncate(cut.unwrap_or(text.len()));
-        match input::read(text.as_bytes(), Overrides::default()) {
-            Ok(problem) => {
-                let rows = Rows::new(&problem);
-                prop_assert_eq!(rows.violations().next(), None);
-                let svg = plot::svg(&problem, &rows).expect("drawn");
-                prop_assert!(!svg.contains("NaN") && !svg.contains("inf"), "{}", text);
+        check(&text);
+    }
+
+    #[test]
+    fn no_table_panics(rows in prop::collection::vec(prop::collection::vec(cell(), 0..5), 0..6), has_ids in any::<bool>()) {
+        let header = if has_ids { "name,duration,after,id\n" } else { "name,duration,after\n" };
+        check(&rows.iter().fold(header.to_owned(), |text, row| text + &row.join(",") + "\n"));
+    }
+}
+
+fn cell() -> impl Strategy<Value = &'static str> {
+    prop::sample::select(vec![
+        "a", "b", "", "1", "2", "0", "1e-9", "1e11", "nan", "a;b", "\"[']\"", "Total", "2 h", "\u{1b}",
+    ])
+}
+
+fn check(text: &str) {
+    match input::read(Path::new("-"), text.as_bytes(), Overrides::default(), &TableArgs::default()) {
+        Ok(problem) => {
+            let report = Report::new(&problem);
+            assert!(report.is_valid(), "{text}");
+            let mut shown = plot::svg(&problem, &report.plan.rows).expect("drawn");
+            if let Ok(it) = &report.plan.recommendation {
+                shown += &(plot::gantt(&problem, it) + &answer::sentences(&problem, it).concat());
             }
-            Err(refused) => prop_assert_eq!(refused.to_string().lines().count(), 1),
+            assert!(!shown.contains("NaN") && !shown.contains("inf") && !shown.contains('\u{1b}'), "{text}");
         }
+        Err(refused) => assert_eq!(refused.to_string().lines().count(), 1),
     }
 }

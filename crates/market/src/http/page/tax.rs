@@ -4,7 +4,9 @@ use althing::coordination::laws::Load;
 use althing::coordination::numbers::Count;
 use althing::coordination::regimes::Job;
 use althing::coordination::{article, usl};
-use anyhow::{Context, Result, ensure};
+use althing_table::measurements::{Meaning, Measurements, Options};
+use althing_table::{Choice, DecimalMark};
+use anyhow::{Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -40,20 +42,31 @@ pub(super) fn calculate(Settings { tasks, cost, chain }: Settings) -> Result<Val
 }
 
 #[derive(Deserialize)]
-pub(super) struct Measurements {
+pub(super) struct Pasted {
     data: String,
+    /// What was measured. Empty if the header says so.
+    #[serde(default)]
+    meaning: String,
+    /// The decimal mark. Empty if the numbers show it.
+    #[serde(default)]
+    decimal: String,
 }
 
-pub(super) fn fit(Measurements { data }: Measurements) -> Result<Value> {
-    let points = read(&data)?;
-    let fit = usl::fit(&points)?;
-    let largest = points.iter().map(|(agents, _)| *agents).fold(1.0, f64::max);
+pub(super) fn fit(pasted: Pasted) -> Result<Value> {
+    let data = Measurements::read(pasted.data.as_bytes(), &pasted.options()?);
+    let data = data.map_err(|error| anyhow!(with_hint(&error.to_string(), error.choice())))?;
+    ensure!(data.points.len() <= ROWS, "there may be {ROWS} rows at most");
+    let (fit, largest) = (usl::fit(&data.points).map_err(|error| error.in_rows(&data.lines))?, data.most());
+    let notes = data.warnings.iter().chain(&data.notes).map(|note| with_hint(&note.text, note.choice));
     let predict = |step: u32| {
         let agents = 1.0 + (1.25 * largest - 1.0) * f64::from(step) / 80.0;
         Some((agents, fit.predict(agents.try_into().ok()?)))
     };
     Ok(json!({
-        "points": points,
+        "points": data.points,
+        "reading": data.reading(),
+        "notes": notes.collect::<Vec<_>>(),
+        "times": (data.meaning == Meaning::Time).then(|| fit.usl.run_time()),
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),
         "lambda": fit.lambda,
         "sigma": fit.sigma,
@@ -63,16 +76,32 @@ pub(super) fn fit(Measurements { data }: Measurements) -> Result<Value> {
     }))
 }
 
-/// Reads two numbers from each line. The first line may be a heading.
-fn read(text: &str) -> Result<Vec<(f64, f64)>> {
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty()).peekable();
-    lines.next_if(|line| line.trim_start_matches(['"', '#', ' ']).starts_with(char::is_alphabetic));
-    ensure!(lines.clone().count() <= ROWS, "there may be {ROWS} rows at most");
-    let point = |line: &str| {
-        let mut fields = line.split([',', ';', ' ', '\t']).filter(|field| !field.is_empty());
-        let point = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
-        fields.next().is_none().then_some(point)
+impl Pasted {
+    fn options(&self) -> Result<Options> {
+        let mut options = Options::default();
+        let meanings = [Meaning::Throughput, Meaning::Time, Meaning::Latency];
+        options.meaning = meanings.into_iter().find(|it| it.name() == self.meaning);
+        ensure!(
+            options.meaning.is_some() || self.meaning.is_empty(),
+            "the meaning must be throughput, time or latency"
+        );
+        options.decimal_mark = match self.decimal.as_str() {
+            "" => None,
+            "point" => Some(DecimalMark::Point),
+            "comma" => Some(DecimalMark::Comma),
+            _ => bail!("the decimal mark must be point or comma"),
+        };
+        Ok(options)
+    }
+}
+
+/// The text, followed by what the visitor can do about it.
+fn with_hint(text: &str, choice: Option<Choice>) -> String {
+    let hint = match choice {
+        Some(Choice::Column(_)) => "; paste only two columns: the agents, and what you measured",
+        Some(Choice::Meaning) => "; choose under \u{201c}Measured\u{201d}",
+        Some(Choice::DecimalMark) => "; choose under \u{201c}Decimal mark\u{201d}",
+        _ => "",
     };
-    let wrong = |row| format!("row {row} must have two numbers: the agents, and their throughput");
-    lines.zip(1..).map(|(line, row)| point(line).with_context(|| wrong(row))).collect()
+    format!("{text}{hint}")
 }

@@ -1,0 +1,125 @@
+//! Chooses the columns of a table of tasks.
+
+use althing_table::text::{is_among, quoted, words};
+use althing_table::{Error, Schema, Table};
+
+use super::TableArgs;
+
+pub const NAME: &str = "name";
+pub const DURATION: &str = "duration";
+pub const AFTER: &str = "predecessors";
+pub const ID: &str = "ID";
+
+/// For each role, the names of its column: the preferred ones first. They are compared without spaces,
+/// punctuation and [`FILLERS`].
+const NAMES: [(&str, &[&str]); 4] = [
+    (
+        NAME,
+        &[
+            "name title vorgangsname",
+            "task tasks activity job step item aufgabe vorgang",
+            "description summary",
+        ],
+    ),
+    (
+        DURATION,
+        &["duration durations dur dauer", "time runtime estimate length zeit", "effort work cost aufwand"],
+    ),
+    (
+        AFTER,
+        &[
+            "predecessors predecessor pred preds after dependson depends dependencies dependency deps \
+             prerequisites prerequisite blockedby precededby parents vorg\u{e4}nger",
+            "requires needs follows waitsfor",
+        ],
+    ),
+    (ID, &["id", "# no nr number key code"]),
+];
+/// Words that may come with a name, as in `Task name` or `Estimated duration`.
+const FILLERS: &str = "task activity job estimated expected est planned immediate in working ids names";
+const UNITS: &str = "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
+
+pub struct Columns {
+    pub name: usize,
+    pub duration: usize,
+    pub after: Option<usize>,
+    pub id: Option<usize>,
+}
+
+pub fn table(bytes: &[u8], args: &TableArgs) -> Result<Table, Error> {
+    let chosen: Vec<_> = args.columns().into_iter().flatten().map(|it| words(it)).collect();
+    let knows = |name: &str| {
+        let is_chosen = || name.contains(char::is_alphabetic) && chosen.contains(&words(name));
+        NAMES.iter().any(|(role, _)| rank(role, name).is_some()) || is_chosen()
+    };
+    let mut schema = Schema::new(&knows);
+    schema.numbers_with_hash = true;
+    Table::read(bytes, &schema)
+}
+
+/// How well a name fits a role. Higher is better.
+fn rank(role: &str, name: &str) -> Option<usize> {
+    let bare = name.split(['(', '[', '\u{ff08}']).next().filter(|it| !it.is_empty()).unwrap_or(name);
+    let (all, (_, lists)) = (words(bare), NAMES.iter().find(|(it, _)| *it == role)?);
+    let is_unit = |word: &str| role == DURATION && is_among(word, UNITS);
+    let kept: String =
+        all.iter().filter(|word| !is_among(word, FILLERS) && !is_unit(word)).cloned().collect();
+    let place = lists.iter().position(|list| is_among(&kept, list) || is_among(&all.concat(), list));
+    // A unit alone, such as `hours`, names a duration too.
+    let is_bare_unit = kept.is_empty() && all.iter().any(|word| word.len() > 1 && is_unit(word));
+    place.or(is_bare_unit.then_some(1)).map(|place| lists.len() - place)
+}
+
+impl Columns {
+    pub fn choose(table: &Table, args: &TableArgs) -> Result<Self, Error> {
+        let (all, mut chosen) = (table.columns(), [None; 4]);
+        let is_independent = args.after_column.as_deref() == Some("none");
+        let is_wanted = |role| role != AFTER || !is_independent;
+        for (at, (choice, (role, _))) in args.columns().into_iter().zip(NAMES).enumerate() {
+            let Some(choice) = choice.as_ref().filter(|_| is_wanted(role)) else { continue };
+            let column = table.chosen(role, choice)?;
+            // The names may serve as IDs.
+            if let Some(other) =
+                chosen.iter().position(|it| *it == Some(column)).filter(|it| (*it, role) != (0, ID))
+            {
+                return Err(Error::SameColumn { role, other: NAMES[other].0, name: table.label(column) });
+            }
+            chosen[at] = Some(column);
+        }
+        for (at, (role, _)) in NAMES.into_iter().enumerate().filter(|(_, (role, _))| is_wanted(role)) {
+            let is_free = |column: &usize| !chosen.contains(&Some(*column));
+            let found = match chosen[at] {
+                Some(column) => Some(column),
+                None if table.has_header() => {
+                    table.best(role, |it| rank(role, table.name(it)).filter(|_| is_free(&it)))?
+                }
+                None if all.len() <= 3 && role != ID => all.iter().copied().find(is_free),
+                None => None,
+            };
+            chosen[at] = found;
+        }
+        let [name, duration, after, id] = chosen;
+        let required = |column: Option<usize>, role| {
+            column.ok_or_else(|| Error::NoColumn { role, columns: table.labels(&all) })
+        };
+        let name = required(name.or(id), NAME)?;
+        Ok(Self { name, duration: required(duration, DURATION)?, after, id: id.filter(|id| *id != name) })
+    }
+
+    pub fn used(&self) -> Vec<usize> {
+        [Some(self.name), Some(self.duration), self.after, self.id].into_iter().flatten().collect()
+    }
+
+    /// Says which columns were read, and as what.
+    pub fn reading(&self, table: &Table) -> String {
+        let columns =
+            [(self.id, ID), (Some(self.name), NAME), (Some(self.duration), DURATION), (self.after, AFTER)];
+        let said = |(column, role): (Option<usize>, &str)| {
+            Some(format!("{} as the {role}", quoted(&table.label(column?))))
+        };
+        let said: Vec<_> = columns.into_iter().filter_map(said).collect();
+        let independent =
+            if self.after.is_some() { "" } else { "; without predecessors, all tasks are independent" };
+        format!("read column {}{independent}", said.join(", "))
+    }
+}

@@ -1,0 +1,175 @@
+//! Reads tasks from a table with a name, a duration and predecessors in each row.
+
+mod columns;
+mod references;
+
+use std::num::NonZeroU64;
+
+use althing::coordination::dag::{Edge, GraphError, Task, TaskGraph};
+use althing_table::text::quoted;
+use althing_table::{Choice, Error, Numbers, Row, Table};
+use clap::Args;
+
+use super::problem::{PlanError, PlanProblem, Team};
+use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
+use crate::text::listed;
+use columns::{AFTER, Columns, DURATION, ID, NAME};
+use references::References;
+
+const FLAGS: ColumnFlags =
+    &[(NAME, "--name-column"), (DURATION, "--time-column"), (AFTER, "--after-column"), (ID, "--id-column")];
+
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Tables")]
+pub struct TableArgs {
+    /// The column with the names of the tasks, by its name or its number from 1
+    #[arg(long, value_name = "COLUMN")]
+    name_column: Option<String>,
+    /// The column with the durations
+    #[arg(long, value_name = "COLUMN")]
+    time_column: Option<String>,
+    /// The column with the predecessors; `none` if the tasks are independent
+    #[arg(long, value_name = "COLUMN")]
+    after_column: Option<String>,
+    /// The column with the IDs by which predecessors are listed
+    #[arg(long, value_name = "COLUMN")]
+    id_column: Option<String>,
+    /// The decimal mark, if the numbers leave it open
+    #[arg(long, value_name = "MARK")]
+    decimal: Option<Decimal>,
+}
+
+impl TableArgs {
+    const fn columns(&self) -> [&Option<String>; 4] {
+        [&self.name_column, &self.time_column, &self.after_column, &self.id_column]
+    }
+
+    /// The first of these flags that is given.
+    pub fn any(&self) -> Option<&'static str> {
+        let column = self.columns().into_iter().zip(FLAGS).find(|(given, _)| given.is_some());
+        column.map(|(_, (_, flag))| *flag).or(self.decimal.map(|_| "--decimal"))
+    }
+}
+
+/// Why a table of tasks is refused. The message is one line that names the row and the value.
+#[derive(Debug, thiserror::Error)]
+pub enum SpreadsheetError {
+    #[error("{}", with_flag(.0, .0.choice(), FLAGS))]
+    Table(#[from] Error),
+    #[error("row {row}: the {role} {} is already taken by row {first}", quoted(.text))]
+    Duplicate { row: usize, role: &'static str, text: String, first: usize },
+    #[error("row {row}: the predecessor {} does not exist{hint}", quoted(.text))]
+    Unknown { row: usize, text: String, hint: String },
+    #[error("row {row}: the predecessor {} may be the task in row {one} or in row {other}", quoted(.text))]
+    Ambiguous { row: usize, text: String, one: usize, other: usize },
+    #[error("{}", with_flag(format!("column {} refers to tasks, but is not named as predecessors", quoted(.0)), Some(Choice::Column(AFTER)), FLAGS) + ", or `none`")]
+    UnreadReferences(String),
+    #[error("row {row}: the dependencies form a cycle: {}", listed(.names))]
+    Cycle { row: usize, names: Vec<String> },
+    #[error(transparent)]
+    Graph(GraphError),
+}
+
+pub fn read(bytes: &[u8], args: &TableArgs, team: Option<Team>) -> Result<PlanProblem, PlanError> {
+    let Tasks { graph, names, ticks, unit, notes } = Tasks::read(bytes, args)?;
+    Ok(PlanProblem { unit, notes, ..PlanProblem::new(graph, names, ticks, team)? })
+}
+
+struct Tasks {
+    graph: TaskGraph,
+    names: Vec<String>,
+    ticks: NonZeroU64,
+    unit: Option<String>,
+    notes: Vec<String>,
+}
+
+impl Tasks {
+    fn read(bytes: &[u8], args: &TableArgs) -> Result<Self, SpreadsheetError> {
+        let mut table = columns::table(bytes, args)?;
+        let columns = Columns::choose(&table, args)?;
+        let (durations, doubt) = durations(&mut table, &columns, args)?;
+        let references = References::new(&table, &columns)?;
+        let mut edges = Vec::new();
+        for (to, row) in table.rows().iter().enumerate() {
+            let from = references.resolve(columns.after.map_or("", |it| row.cell(it)), row.line())?;
+            edges.extend(from.into_iter().map(|from| Edge { from, to, delay: 0 }));
+        }
+        if columns.after.is_none() && args.after_column.is_none() {
+            let mut unused = table.columns().into_iter().filter(|it| !columns.used().contains(it));
+            if let Some(column) = unused.find(|it| references.occur_in(*it)) {
+                return Err(SpreadsheetError::UnreadReferences(table.label(column)));
+            }
+        }
+        let name = |row: &Row| {
+            let name = Some(row.cell(columns.name)).filter(|it| !it.is_empty());
+            name.or(columns.id.map(|id| row.cell(id))).unwrap_or_default().to_owned()
+        };
+        let names: Vec<_> = table.rows().iter().map(name).collect();
+        let (tasks, ticks) = in_ticks(&durations.values, table.rows())?;
+        let graph = TaskGraph::new(tasks, &edges).map_err(|error| match error {
+            GraphError::Cycle(cycle) => SpreadsheetError::Cycle {
+                row: cycle.0.first().map_or(0, |task| table.rows()[*task].line()),
+                names: cycle.0.iter().map(|task| names[*task].clone()).collect(),
+            },
+            other => SpreadsheetError::Graph(other),
+        })?;
+        let mut notes = vec![columns.reading(&table)];
+        notes.extend(with_flags(&table.notes(&columns.used()), FLAGS));
+        notes.extend(with_flags(durations.note.as_slice(), FLAGS).into_iter().chain(doubt));
+        Ok(Self { graph, names, ticks, unit: durations.unit, notes })
+    }
+}
+
+/// Reads the durations, and leaves out a last row with their total. If a last row only has the label of a
+/// total, it stays, and the text says so.
+fn durations(
+    table: &mut Table,
+    columns: &Columns,
+    args: &TableArgs,
+) -> Result<(Numbers, Option<String>), Error> {
+    let read = |table: &Table| table.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into));
+    let total = table.rows().last().filter(|row| row.is_total() && table.rows().len() > 1);
+    let Some(total) = total.filter(|row| columns.after.is_none_or(|it| row.cell(it).is_empty())).cloned()
+    else {
+        return Ok((read(table)?, None));
+    };
+    if !total.cell(columns.duration).is_empty() {
+        let all = read(table)?;
+        let (last, others) = all.values.split_last().unwrap_or((&0.0, &[]));
+        // A spreadsheet exports rounded numbers, but adds exact ones.
+        if (last - others.iter().sum::<f64>()).abs() > 0.01 * last {
+            let doubt =
+                format!("row {} was read as a task, because it is not the total of the others", total.line());
+            return Ok((all, Some(doubt)));
+        }
+    }
+    table.skip_last();
+    Ok((read(table)?, None))
+}
+
+/// Converts durations to ticks. A unit has 1,000 of them, or up to 10^9 if the durations have more decimals.
+fn in_ticks(durations: &[f64], rows: &[Row]) -> Result<(Vec<Task>, NonZeroU64), Error> {
+    let refused = |at: usize, domain| Error::OutOfRange {
+        row: rows[at].line(),
+        role: DURATION,
+        value: durations[at],
+        domain,
+    };
+    if let Some(at) = durations.iter().position(|it| *it != 0.0 && !(1e-9..=1e11).contains(it)) {
+        return Err(refused(at, "0, or from 1e-9 to 1e11"));
+    }
+    let work: f64 = durations.iter().sum();
+    let is_exact = |ticks: f64| {
+        durations.iter().all(|it| (it * ticks - (it * ticks).round()).abs() <= 1e-12 * it * ticks)
+    };
+    let mut ticks = 1e3;
+    while ticks < 1e9 && work * ticks < 1e17 && !is_exact(ticks) {
+        ticks *= 10.0;
+    }
+    let task = |(at, duration): (usize, &f64)| match (duration * ticks).round() as u64 {
+        0 if *duration > 0.0 => Err(refused(at, "0, or not so small compared with the other durations")),
+        time => Ok(Task { time, ..Task::default() }),
+    };
+    let tasks = durations.iter().enumerate().map(task).collect::<Result<_, _>>()?;
+    Ok((tasks, NonZeroU64::new(ticks as u64).unwrap_or(NonZeroU64::MIN)))
+}

@@ -1,0 +1,148 @@
+//! Finds the tasks that a cell of predecessors refers to, by ID or by name.
+
+use std::collections::HashMap;
+
+use althing_table::text::{is_among, normalised, quoted};
+use althing_table::{Error, Table};
+
+use super::SpreadsheetError;
+use super::columns::{Columns, ID, NAME};
+
+/// A list is split at the first of these, its parts at the second, and so on, until they name tasks. So a
+/// name may contain a comma if semicolons separate the list.
+const SEPARATORS: [&[char]; 3] = [&['\n', ';', '|'], &[','], &[' ']];
+/// What people and data frames write for "no predecessors".
+const NOTHING: &str = "- -- \u{2013} \u{2014} none n/a na nan <na> null nil [] keine";
+
+pub struct References<'a> {
+    table: &'a Table,
+    ids: HashMap<String, usize>,
+    /// The first task with each name, and the second if there is one.
+    names: HashMap<String, (usize, Option<usize>)>,
+}
+
+/// Why a text does not refer to tasks.
+enum Failure {
+    Unknown(String),
+    Ambiguous(String, usize, usize),
+}
+
+impl<'a> References<'a> {
+    /// Checks that each task has an ID of its own or, without a column of IDs, a name of its own.
+    pub fn new(table: &'a Table, columns: &Columns) -> Result<Self, SpreadsheetError> {
+        let (mut ids, mut names) = (HashMap::new(), HashMap::<_, (usize, Option<usize>)>::new());
+        let (unique, role) = columns.id.map_or((columns.name, NAME), |id| (id, ID));
+        for (task, row) in table.rows().iter().enumerate() {
+            let text = row.cell(unique);
+            if text.is_empty() {
+                return Err(Error::Missing { row: row.line(), role }.into());
+            }
+            if let Some(first) = ids.insert(key(text), task) {
+                let first = table.rows()[first].line();
+                return Err(SpreadsheetError::Duplicate { row: row.line(), role, text: text.into(), first });
+            }
+            if columns.id.is_some() {
+                names
+                    .entry(key(row.cell(columns.name)))
+                    .and_modify(|it| it.1 = Some(task))
+                    .or_insert((task, None));
+            }
+        }
+        Ok(Self { table, ids, names })
+    }
+
+    /// The tasks that a cell in this row of the file lists.
+    pub fn resolve(&self, cell: &str, row: usize) -> Result<Vec<usize>, SpreadsheetError> {
+        let (mut tasks, line) = (Vec::new(), |task: usize| self.table.rows()[task].line());
+        match self.add(cell, &SEPARATORS, &mut tasks) {
+            Ok(()) => Ok(tasks),
+            Err(Failure::Unknown(text)) => {
+                Err(SpreadsheetError::Unknown { row, hint: self.hint(&text), text })
+            }
+            Err(Failure::Ambiguous(text, one, other)) => {
+                Err(SpreadsheetError::Ambiguous { row, text, one: line(one), other: line(other) })
+            }
+        }
+    }
+
+    /// Whether a column looks like a list of dependencies: most of its filled cells refer to other tasks.
+    /// Numbers may refer to them by chance, so at least one task must have none.
+    pub fn occur_in(&self, column: usize) -> bool {
+        let (mut referring, mut unknown, mut empty) = (0, 0, 0);
+        for (task, row) in self.table.rows().iter().enumerate() {
+            let mut tasks = Vec::new();
+            match self.add(row.cell(column), &SEPARATORS, &mut tasks) {
+                Ok(()) if tasks.is_empty() => empty += 1,
+                Ok(()) if !tasks.contains(&task) => referring += 1,
+                _ => unknown += 1,
+            }
+        }
+        referring > unknown && empty > 0
+    }
+
+    fn add(&self, text: &str, separators: &[&[char]], tasks: &mut Vec<usize>) -> Result<(), Failure> {
+        let text = text.trim();
+        // Data frames write a list as `['a', 'b']`.
+        let unlisted = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
+        let bare = unlisted.trim_matches(['\'', '"', '`']);
+        if bare.is_empty() && !self.ids.contains_key(text) {
+            return Ok(());
+        }
+        for text in [text].into_iter().chain((bare != text).then_some(bare)) {
+            let key = key(text);
+            match (self.ids.get(&key), self.names.get(&key)) {
+                (None, Some((one, Some(other)))) => {
+                    return Err(Failure::Ambiguous(text.into(), *one, *other));
+                }
+                (Some(one), Some((other, _))) if one != other => {
+                    return Err(Failure::Ambiguous(text.into(), *one, *other));
+                }
+                (Some(task), _) | (None, Some((task, None))) => {
+                    tasks.push(*task);
+                    return Ok(());
+                }
+                (None, None) => {}
+            }
+        }
+        if text.len() <= 5 && is_among(&text.to_lowercase(), NOTHING) {
+            return Ok(());
+        }
+        let unknown = || Failure::Unknown(bare.into());
+        let at = separators.iter().position(|it| unlisted.contains(*it)).ok_or_else(unknown)?;
+        let rest = &separators[at + 1..];
+        let added = unlisted.split(separators[at]).try_for_each(|part| self.add(part, rest, tasks));
+        // If its words are not tasks, a text with spaces is one unknown name.
+        added.map_err(|failure| if rest.is_empty() { unknown() } else { failure })
+    }
+
+    fn hint(&self, text: &str) -> String {
+        let lower = key(text).to_lowercase();
+        let similar = self.ids.keys().chain(self.names.keys()).filter(|it| it.to_lowercase() == lower).min();
+        let link = text.trim_start_matches(|char: char| char.is_ascii_digit());
+        let is_id_column = |column| {
+            let cells = || self.table.rows().iter().map(|row| row.cell(column));
+            cells().all(|cell| !cell.is_empty()) && cells().any(|cell| key(cell) == key(text))
+        };
+        match similar {
+            Some(similar) => format!("; did you mean {}?", quoted(similar)),
+            None if link.len() < text.len()
+                && ["FS", "SS", "FF", "SF"].iter().any(|it| link.starts_with(it)) =>
+            {
+                "; link types and lags are not supported: write only the ID".into()
+            }
+            None if self.names.is_empty() && self.table.columns().into_iter().any(is_id_column) => {
+                "; if it is an ID, choose with --id-column COLUMN".into()
+            }
+            None => String::new(),
+        }
+    }
+}
+
+/// The form in which references are compared. A data frame writes the ID 3 as `3.0` in a column with gaps.
+fn key(text: &str) -> String {
+    let text = normalised(text);
+    text.strip_suffix(".0")
+        .filter(|it| it.bytes().all(|byte| byte.is_ascii_digit()))
+        .unwrap_or(&text)
+        .to_owned()
+}

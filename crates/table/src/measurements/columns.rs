@@ -1,0 +1,88 @@
+//! Chooses the column with the number of agents and the column with the measured value.
+
+use super::names::{Kind, rank_of_statistic};
+use super::{AGENTS, Options, VALUE, hyperfine};
+use crate::number::is_quantity;
+use crate::text::is_among;
+use crate::{Error, Table};
+
+/// How many rows are looked at to see whether a column has numbers.
+const SAMPLE_ROWS: usize = 50;
+
+/// The two columns, with what their names say.
+pub(super) struct Columns {
+    pub(super) agents: (usize, Kind),
+    pub(super) value: (usize, Kind),
+}
+
+impl Columns {
+    pub(super) fn choose(table: &Table, options: &Options) -> Result<Self, Error> {
+        let (all, is_hyperfine) = (table.columns(), hyperfine::is_export(table));
+        let sample = |column| table.rows().iter().take(SAMPLE_ROWS).map(move |row| row.cell(column));
+        let has_numbers = |column| sample(column).any(is_quantity);
+        let kinds: Vec<_> =
+            (0..=all.last().copied().unwrap_or(0)).map(|it| kind(table, it, is_hyperfine)).collect();
+        let chosen =
+            |role, name: &Option<String>| name.as_ref().map(|name| table.chosen(role, name)).transpose();
+        let (mut agents, mut value) = (chosen(AGENTS, &options.agents)?, chosen(VALUE, &options.value)?);
+        if let Some(column) = agents.filter(|_| agents == value) {
+            return Err(Error::SameColumn { role: VALUE, other: AGENTS, name: table.label(column) });
+        }
+        let varies =
+            |column| table.rows().windows(2).any(|pair| pair[0].cell(column) != pair[1].cell(column));
+        if agents.is_none() {
+            let rank = |it: usize| kinds[it].rank_as_agents().map(|rank| (has_numbers(it), varies(it), rank));
+            agents = match table.best(AGENTS, |it| rank(it).filter(|_| Some(it) != value)) {
+                // As in a table without a header, the first of two columns has the agents.
+                Err(_) if all.len() == 2 => all.first().copied(),
+                found => found?,
+            };
+        }
+        if is_hyperfine && agents.is_none() {
+            return Err(Error::NoParameter);
+        }
+        // A first column with a name like `rate` is the offered load if the second one is the throughput.
+        let is_pair = |it: usize| all.len() == 2 && agents.is_none() && it == all[0];
+        let is_load = |it: usize| is_pair(it) && kinds[all[1]].rank_as_value(None).is_some();
+        if value.is_none() {
+            let rank = |it: usize| {
+                let rank = kinds[it]
+                    .rank_as_value(options.meaning)
+                    .filter(|_| Some(it) != agents && !is_load(it))?;
+                Some((has_numbers(it), rank, rank_of_statistic(table.name(it))))
+            };
+            value = table.best(VALUE, rank)?;
+        }
+        let rest = |taken: Option<usize>| {
+            let others: Vec<_> = all.iter().copied().filter(|it| Some(*it) != taken).collect();
+            let is_usable =
+                |it: &usize| has_numbers(*it) && !is_index(table, *it) && kinds[*it] != Kind::SideNote;
+            let usable: Vec<_> = others.iter().copied().filter(is_usable).collect();
+            if all.len() <= 2 { others } else { usable }
+        };
+        let unknown = |role| Error::NoColumn { role, columns: table.labels(&all) };
+        let (agents, value) = match (agents, value, &rest(agents.or(value))[..]) {
+            (Some(agents), Some(value), _) => (agents, value),
+            (Some(agents), None, &[value]) | (None, Some(value), &[agents]) => (agents, value),
+            (None, None, &[agents, value]) => (agents, value),
+            (None, ..) => return Err(unknown(AGENTS)),
+            (Some(_), None, _) => return Err(unknown(VALUE)),
+        };
+        Ok(Self { agents: (agents, kinds[agents]), value: (value, kinds[value]) })
+    }
+}
+
+fn kind(table: &Table, column: usize, is_hyperfine: bool) -> Kind {
+    let name = table.name(column).to_lowercase();
+    match is_hyperfine {
+        true if hyperfine::TIMES.contains(&name.as_str()) => Kind::Value(super::Meaning::Time),
+        true if is_among(&name, "user system") => Kind::SideNote,
+        _ => Kind::of(table.name(column)),
+    }
+}
+
+/// Whether a column has the labels that data frames give their rows.
+fn is_index(table: &Table, column: usize) -> bool {
+    let name = table.name(column);
+    table.has_header() && column == 0 && (name.is_empty() || name == "index" || name.starts_with("Unnamed: "))
+}

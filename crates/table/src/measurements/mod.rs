@@ -1,0 +1,246 @@
+//! Reads measurements of scalability: a number of agents `k`, and a throughput, a run time or a latency.
+//!
+//! The names in the header decide which columns are read, and as what. Without a header, the first column
+//! is `k` and the second a throughput. The CSV and JSON exports of hyperfine are read as run times.
+
+mod columns;
+mod hyperfine;
+mod names;
+
+use crate::number::is_number;
+use crate::text::{is_among, quoted, words};
+use crate::{Choice, DecimalMark, Error, Note, Row, Schema, Table, json, unit};
+use columns::Columns;
+use names::Kind;
+
+/// The role of the column with the number of agents, in [`Choice::Column`] and in messages.
+pub const AGENTS: &str = "number of agents";
+/// The role of the column with the measured value.
+pub const VALUE: &str = "measured value";
+
+/// What was measured.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Meaning {
+    /// Items per unit of time, for all agents together.
+    Throughput,
+    /// The time `T` that the agents take for a fixed job. The throughput is `1 / T`.
+    Time,
+    /// The time `R` of one request, while each of `k` agents has one under way. By Little's law, the
+    /// throughput is `k / R`.
+    Latency,
+}
+
+impl Meaning {
+    /// `throughput`, `time` or `latency`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Throughput => "throughput",
+            Self::Time => "time",
+            Self::Latency => "latency",
+        }
+    }
+}
+
+/// What the user has specified. The rest is found out from the table.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The column with the number of agents, by name or by number from 1.
+    pub agents: Option<String>,
+    /// The column with the measured value.
+    pub value: Option<String>,
+    /// What was measured.
+    pub meaning: Option<Meaning>,
+    /// The decimal mark.
+    pub decimal_mark: Option<DecimalMark>,
+}
+
+/// Measurements, converted to throughput.
+#[derive(Clone, PartialEq, Debug)]
+#[non_exhaustive]
+pub struct Measurements {
+    /// Each point is a number of agents and a throughput. A throughput that was computed from a time is per
+    /// unit of that time. The numbers are not checked against the domain of any law.
+    pub points: Vec<(f64, f64)>,
+    /// The line of each point in the file, from 1.
+    pub lines: Vec<usize>,
+    /// The name of the column with the agents, or its number from 1 if it has none.
+    pub agents_column: String,
+    /// The same for the column with the measured value.
+    pub value_column: String,
+    /// How the value was read.
+    pub meaning: Meaning,
+    /// The unit of the value, if the table has one.
+    pub unit: Option<String>,
+    /// What was left out or assumed.
+    pub notes: Vec<Note>,
+    /// Reasons to doubt that the meaning is right.
+    pub warnings: Vec<Note>,
+}
+
+impl Measurements {
+    /// Reads a table, or the JSON export of hyperfine.
+    ///
+    /// # Errors
+    /// [`Error`] if the table cannot be read, or if a column, the meaning or a number is ambiguous.
+    pub fn read(bytes: &[u8], options: &Options) -> Result<Self, Error> {
+        let mut table = table(bytes, options)?;
+        while table.rows().len() > 1 && table.rows().last().is_some_and(is_footer) {
+            table.skip_last();
+        }
+        let Columns { agents: (agents, agents_kind), value: (value, kind) } =
+            Columns::choose(&table, options)?;
+        let is_hyperfine = hyperfine::is_export(&table);
+        if is_hyperfine {
+            hyperfine::check_commands(&table, agents)?;
+        }
+        check_commas(&table, value)?;
+        let ks = table.numbers((agents, "k"), &[value], options.decimal_mark)?;
+        let role = match (options.meaning, kind) {
+            (Some(meaning), _) | (None, Kind::Value(meaning)) => meaning.name(),
+            (None, Kind::SomeTime | Kind::TimePerItem) => "time",
+            (None, _) => "throughput",
+        };
+        let values = table.numbers((value, role), &[agents], options.decimal_mark)?;
+        let pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
+        // If the name says nothing, the unit in the cells may.
+        let of_unit =
+            values.unit.as_deref().filter(|it| kind == Kind::Unknown && unit::is_unit(it)).map(Kind::of);
+        let kind = of_unit.map_or(kind, |it| if it == Kind::Unknown { Kind::SomeTime } else { it });
+        let (meaning, warning) = match options.meaning {
+            Some(meaning) => (meaning, None),
+            None => meaning(&table, (value, kind), agents_kind, &pairs)?,
+        };
+        let lines: Vec<_> = table.rows().iter().map(Row::line).collect();
+        let points = pairs.iter().zip(&lines).map(|(pair, row)| as_throughput(*pair, meaning, *row));
+        let points = points.collect::<Result<_, _>>()?;
+        let mut notes = table.notes(&[agents, value]);
+        notes.extend(ks.note.into_iter().chain(values.note));
+        Ok(Self {
+            points,
+            lines,
+            agents_column: table.label(agents),
+            value_column: table.label(value),
+            meaning,
+            unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
+            notes,
+            warnings: warning.into_iter().collect(),
+        })
+    }
+
+    /// The largest number of agents, or 1 if that is more.
+    pub fn most(&self) -> f64 {
+        self.points.iter().map(|(k, _)| *k).fold(1.0, f64::max)
+    }
+
+    /// Says which columns were read, and as what.
+    pub fn reading(&self) -> String {
+        let unit = self
+            .unit
+            .as_deref()
+            .map(|unit| format!(" in {}", crate::text::one_line(unit)))
+            .unwrap_or_default();
+        let meaning = match self.meaning {
+            Meaning::Throughput => format!("throughput{unit}"),
+            Meaning::Time => format!("run time{unit} (throughput = 1 / time)"),
+            Meaning::Latency => format!("latency{unit} (throughput = k / latency, by Little's law)"),
+        };
+        let (agents, value) = (quoted(&self.agents_column), quoted(&self.value_column));
+        format!("column {agents} as the number of agents k, and column {value} as {meaning}")
+    }
+}
+
+fn table(bytes: &[u8], options: &Options) -> Result<Table, Error> {
+    if json::is_json(bytes) {
+        return hyperfine::table(bytes);
+    }
+    let chosen: Vec<_> =
+        [&options.agents, &options.value].into_iter().flatten().map(|it| words(it)).collect();
+    let knows = |name: &str| {
+        let is_known = || !matches!(Kind::of(name), Kind::Unknown | Kind::SideNote);
+        !crate::number::is_quantity(name) && (chosen.contains(&words(name)) || name == "mean" || is_known())
+    };
+    Table::read(bytes, &Schema::new(&knows))
+}
+
+/// Whether a row at the end is a total, an average, or a remark in a single cell.
+fn is_footer(row: &Row) -> bool {
+    let label = row.filled().next().unwrap_or_default().to_lowercase();
+    let is_remark = row.filled().count() == 1 && !is_number(&label) && !label.starts_with(char::is_numeric);
+    let is_summary = is_among(label.trim_end_matches(':'), "average mean avg mittelwert");
+    is_remark || is_summary || (row.is_total() && !is_number(&label))
+}
+
+/// Refuses a number whose comma is not in quotation marks. If another column follows, the row is not too
+/// long for the header, but it is longer than the rows without such a number.
+fn check_commas(table: &Table, column: usize) -> Result<(), Error> {
+    let shortest = table.rows().iter().map(Row::width).min().unwrap_or_default();
+    let are_digits = |cell: &str| !cell.is_empty() && cell.bytes().all(|byte| byte.is_ascii_digit());
+    let is_split = |row: &&Row| {
+        row.width() > shortest && are_digits(row.cell(column)) && are_digits(row.cell(column + 1))
+    };
+    let mut longer = table.rows().iter().filter(|row| row.width() > shortest);
+    match table.rows().iter().find(is_split) {
+        Some(row) if table.separator == b',' && longer.all(|row| is_split(&row)) => Err(Error::SplitNumber {
+            row: row.line(),
+            text: [row.cell(column), row.cell(column + 1)].join(","),
+        }),
+        _ => Ok(()),
+    }
+}
+
+/// What the values mean according to the names, with a warning if that is in doubt.
+fn meaning(
+    table: &Table,
+    (column, kind): (usize, Kind),
+    agents: Kind,
+    pairs: &[(f64, f64)],
+) -> Result<(Meaning, Option<Note>), Error> {
+    let name = table.label(column);
+    let ambiguous = |cause| Err(Error::AmbiguousMeaning { name: name.clone(), cause });
+    let warning =
+        |text: &str| Some(Note::new(format!("column {} {text}", quoted(&name)), Some(Choice::Meaning)));
+    let first = pairs.iter().copied().min_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or_default();
+    let later = || pairs.iter().filter(|(k, _)| *k > first.0).map(|(_, value)| *value);
+    let has_later = later().next().is_some();
+    let (falls, rises) =
+        (has_later && later().all(|it| it < first.1), has_later && later().all(|it| it > first.1));
+    match kind {
+        Kind::Value(meaning) => Ok((meaning, None)),
+        Kind::SpeedUp => Ok((Meaning::Throughput, None)),
+        Kind::TimePerItem => {
+            ambiguous("a time per item may be a latency, or a run time divided by the items")
+        }
+        Kind::SomeTime if agents == Kind::Clients => {
+            ambiguous("it may be the latency of one request, or the run time of the whole test")
+        }
+        Kind::SomeTime if rises => {
+            ambiguous("the times rise with k, so they may be latencies rather than run times")
+        }
+        Kind::SomeTime => Ok((Meaning::Time, None)),
+        _ if names::is_symbol_of_throughput(&name) => Ok((Meaning::Throughput, None)),
+        _ if table.has_header() && falls => {
+            ambiguous("its name does not say what was measured, and its values fall with k as run times do")
+        }
+        _ if table.has_header() => Ok((
+            Meaning::Throughput,
+            warning("was read as throughput, but its name does not say what was measured"),
+        )),
+        _ if falls => {
+            Ok((Meaning::Throughput, warning("was read as throughput, but falls with k as run times do")))
+        }
+        _ => Ok((Meaning::Throughput, None)),
+    }
+}
+
+fn as_throughput((k, value): (f64, f64), meaning: Meaning, row: usize) -> Result<(f64, f64), Error> {
+    let items = match meaning {
+        Meaning::Throughput => return Ok((k, value)),
+        Meaning::Time => 1.0,
+        Meaning::Latency => k,
+    };
+    if !(1e-50..=1e50).contains(&value) {
+        return Err(Error::OutOfRange { row, role: meaning.name(), value, domain: "from 1e-50 to 1e50" });
+    }
+    Ok((k, items / value))
+}

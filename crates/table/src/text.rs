@@ -1,0 +1,125 @@
+//! Turns the bytes of a file into text, and text from a file into something that is safe to print.
+
+use std::borrow::Cow;
+
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use unicode_normalization::UnicodeNormalization;
+
+use crate::{Error, MAX_BYTES, Note};
+
+/// How files begin that are often mistaken for a table in text.
+const SIGNATURES: [(&[u8], &str); 7] = [
+    (b"PK\x03\x04", "a workbook (.xlsx, .ods) or a ZIP archive"),
+    (b"\xd0\xcf\x11\xe0", "a workbook (.xls)"),
+    (b"\x1f\x8b", "a gzip archive"),
+    (b"PAR1\x15", "a Parquet file"),
+    (b"%PDF-", "a PDF document"),
+    (b"\xff\xfe\0\0", "UTF-32"),
+    (b"\0\0\xfe\xff", "UTF-32"),
+];
+
+/// Decodes UTF-8 or UTF-16, with or without a byte order mark. Every line end becomes `\n`.
+///
+/// # Errors
+/// [`Error`] if the input is longer than [`MAX_BYTES`], or is not text in one of these encodings.
+pub fn decode(bytes: &[u8]) -> Result<String, Error> {
+    if bytes.len() > MAX_BYTES {
+        return Err(Error::TooLong);
+    }
+    if let Some((_, format)) = SIGNATURES.iter().find(|(start, _)| bytes.starts_with(start)) {
+        return Err(Error::Binary { format });
+    }
+    let (encoding, mark) = Encoding::for_bom(bytes).unwrap_or(match bytes {
+        [1..=255, 0, _, 0, ..] => (UTF_16LE, 0),
+        [0, 1..=255, 0, ..] => (UTF_16BE, 0),
+        _ => (UTF_8, 0),
+    });
+    let (text, is_malformed) = encoding.decode_without_bom_handling(&bytes[mark..]);
+    let text = with_plain_line_ends(&text);
+    if is_malformed {
+        let line = text.split('\u{fffd}').next().unwrap_or_default().matches('\n').count() + 1;
+        return Err(Error::Encoding { line, encoding: encoding.name() });
+    }
+    Ok(text)
+}
+
+/// Like [`decode`], but falls back on Windows-1252, in which Excel saves CSV in western locales.
+pub(crate) fn decode_table(bytes: &[u8]) -> Result<(String, Option<Note>), Error> {
+    match decode(bytes) {
+        Err(Error::Encoding { .. }) if bytes.contains(&0) && Encoding::for_bom(bytes).is_none() => {
+            Err(Error::Binary { format: "binary data" })
+        }
+        Err(Error::Encoding { .. }) if Encoding::for_bom(bytes).is_none() => {
+            let text = with_plain_line_ends(&WINDOWS_1252.decode_without_bom_handling(bytes).0);
+            Ok((text, Some(Note::new("the file is not UTF-8, so it was read as Windows-1252", None))))
+        }
+        decoded => Ok((decoded?, None)),
+    }
+}
+
+fn with_plain_line_ends(text: &str) -> String {
+    text.replace("\r\n", "\n").replace('\r', "\n")
+}
+
+/// The form in which names are compared: Unicode's NFKC, with single spaces between words.
+pub fn normalised(text: &str) -> Cow<'_, str> {
+    let is_plain = text.bytes().all(|byte| (b' '..=b'~').contains(&byte));
+    if is_plain && !text.contains("  ") {
+        return text.trim().into();
+    }
+    text.nfkc().collect::<String>().split_whitespace().collect::<Vec<_>>().join(" ").into()
+}
+
+/// The words of a column's name in lower case. `runTime`, `run_time` and `Run time` have the same ones, and
+/// a slash counts as "per".
+pub fn words(name: &str) -> Vec<String> {
+    let (mut spaced, mut last) = (String::new(), ' ');
+    // Longer text is not a name, and would only take time.
+    for char in name.nfkc().take(200) {
+        match char {
+            '/' => spaced.push_str(" per "),
+            '#' | '%' => spaced.extend([' ', char, ' ']),
+            _ if char.is_uppercase() && last.is_lowercase() => spaced.extend([' ', char]),
+            _ if char.is_alphanumeric() => spaced.push(char),
+            _ => spaced.push(' '),
+        }
+        last = char;
+    }
+    spaced.split_whitespace().map(str::to_lowercase).collect()
+}
+
+/// Escapes every character that would move the cursor, start a new line or change the writing direction.
+/// Text of more than 300 characters is shortened in the middle.
+pub fn one_line(text: &str) -> String {
+    shortened(text, 300).chars().fold(String::new(), |mut line, char| {
+        match char {
+            _ if char.is_control() => line.extend(char.escape_default()),
+            '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
+                line.extend(char.escape_default());
+            }
+            _ => line.push(char),
+        }
+        line
+    })
+}
+
+/// Text from a file as messages show it: on one line, between backticks, and with at most 60 characters.
+pub fn quoted(text: &str) -> String {
+    format!("`{}`", one_line(&shortened(text, 60)))
+}
+
+/// Replaces the middle of a text by `...` if it has more than `most` characters.
+pub fn shortened(text: &str, most: usize) -> Cow<'_, str> {
+    let length = text.chars().count();
+    if length <= most {
+        return text.into();
+    }
+    let half = most / 2;
+    let (start, end) = (text.chars().take(half), text.chars().skip(length - half));
+    start.chain("...".chars()).chain(end).collect::<String>().into()
+}
+
+/// Whether a text is one of the space-separated words of a list.
+pub fn is_among(word: &str, list: &str) -> bool {
+    list.split_ascii_whitespace().any(|it| it == word)
+}

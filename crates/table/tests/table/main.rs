@@ -1,0 +1,11 @@
+//! Tests of the table reader.
+
+mod examples;
+mod layouts;
+
+use althing_table::Error;
+use althing_table::measurements::{Measurements, Options};
+
+fn read(bytes: impl AsRef<[u8]>) -> Result<Measurements, Error> {
+    Measurements::read(bytes.as_ref(), &Options::default())
+}

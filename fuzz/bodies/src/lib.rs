@@ -18,10 +18,12 @@ mod contract_net;
 mod election;
 mod near;
 mod raft;
+mod table;
 
 pub use contract_net::{contract_net_decode, contract_net_walk};
 pub use election::{election_decode, election_walk};
 pub use raft::{raft_decode, raft_walk};
+pub use table::table_read;
 
 /// Walks a model within these bounds. The bytes are one weight per kind of step, and then two bytes per
 /// step.

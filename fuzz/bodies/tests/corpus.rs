@@ -10,6 +10,7 @@ use althing_check::trace::Effect;
 use althing_check::walk::{Walk, choices};
 use althing_fuzz_bodies::{
     contract_net_decode, contract_net_walk, election_decode, election_walk, raft_decode, raft_walk,
+    table_read,
 };
 use althing_models::raft::{Bounds, model};
 
@@ -48,6 +49,11 @@ fn the_corpus_of_events_and_traces_breaks_no_contract() {
 }
 
 #[test]
+fn the_corpus_of_tables_is_read_or_refused_cleanly() {
+    replay("table_read", table_read);
+}
+
+#[test]
 fn inputs_may_end_anywhere() {
     let bytes: Vec<u8> = (0..=255_u8).map(|byte| byte.wrapping_mul(151)).collect();
     for end in 0..bytes.len() {
@@ -57,6 +63,7 @@ fn inputs_may_end_anywhere() {
         raft_decode(&bytes[..end]);
         contract_net_walk(&bytes[..end]);
         contract_net_decode(&bytes[..end]);
+        table_read(&bytes[..end]);
     }
 }
 

@@ -155,7 +155,7 @@ fn a_reason_is_displayed_with_its_numbers() {
     assert_eq!(said[2], "parallelism vs. the speed-up required: 8, which is at least 1");
     assert_eq!(said[10], "best number of agents vs. how many one can lead: 4, which is more than 3");
     assert_eq!(said[16], "speed-up of the best team vs. the speed-up required: 2.2099, which is more than 1");
-    assert_eq!(said[14], "faults to tolerate: 1");
+    assert_eq!(said[14], "faults to tolerate: exactly 1");
     let none = Reason { criterion: Criterion::Faulty, left: 0.0, relation: Relation::Above, right: 0.0 };
     assert_eq!(none.to_string(), "faults to tolerate: none");
     // Two pairs of criteria have the same description.

@@ -167,26 +167,24 @@ impl Records {
     fn add_delimited(&mut self, line: &str, number: usize, separator: Separator) -> Kind {
         let is_comment = self.open_quote.is_none() && is_comment(line.trim_start());
         let (start, delimiter) = (self.text.len(), char::from(separator.byte()));
-        let least = if let Separator::Blanks(least) = separator { least } else { usize::MAX };
+        let least = if let Separator::Blanks(least) = separator { Some(least) } else { None };
         let (mut is_quoted, mut may_quote) = (self.open_quote.is_some(), self.open_quote.is_none());
-        let mut rest = if least < usize::MAX && !is_quoted { line.trim() } else { line };
+        let mut rest = if least.is_some() && !is_quoted { line.trim() } else { line };
         let mut is_at_start = may_quote;
         while let Some(char) = rest.chars().next() {
-            let blanks = if is_quoted { 0 } else { rest.len() - rest.trim_start_matches([' ', '\t']).len() };
-            if least < usize::MAX && blanks > 0 && (blanks >= least || rest[..blanks].contains('\t')) {
-                self.text.push(delimiter);
-                (rest, may_quote, is_at_start) = (&rest[blanks..], true, true);
-                continue;
+            if let Some(least) = least.filter(|_| !is_quoted) {
+                let (blanks, after) = rest.split_at(rest.len() - rest.trim_start_matches([' ', '\t']).len());
+                if blanks.len() >= least || blanks.contains('\t') {
+                    self.text.push(delimiter);
+                    (rest, may_quote, is_at_start) = (after, true, true);
+                    continue;
+                }
             }
-            // A run of spaces is copied at once, so that it is not measured again for each of them.
-            let length =
-                if char == ' ' { rest.len() - rest.trim_start_matches(' ').len() } else { char.len_utf8() };
-            let (piece, after) = rest.split_at(length);
-            rest = after;
+            rest = &rest[char.len_utf8()..];
             if char == ' ' && is_at_start {
                 continue;
             }
-            self.text.push_str(piece);
+            self.text.push(char);
             let toggles = char == '"' && (is_quoted || may_quote);
             is_quoted ^= toggles;
             is_at_start = !is_quoted && char == delimiter;

@@ -158,11 +158,11 @@ fn a_reason_is_displayed_with_its_numbers() {
     assert_eq!(said[14], "faults to tolerate: exactly 1");
     let none = Reason { criterion: Criterion::Faulty, left: 0.0, relation: Relation::Above, right: 0.0 };
     assert_eq!(none.to_string(), "faults to tolerate: none");
-    // Two pairs of criteria have the same description.
+    // Two criteria have the same description.
     let mut different: Vec<_> = said.iter().map(|it| it.split(':').next()).collect();
     different.sort_unstable();
     different.dedup();
-    assert_eq!(different.len(), 15);
+    assert_eq!(different.len(), 16);
 }
 
 /// If there can be no team, the criteria use the numbers of a single agent.

@@ -56,7 +56,7 @@ function drawTax({ teams, span }, agents) {
   const gain = saved < 1e-9
     ? `nothing, because the longest chain of tasks takes ${span.toFixed(1)}`
     : `${saved.toFixed(2)} of work`;
-  const why = `In parallel, it finishes in ${now.time.toFixed(1)}. One more agent would add ${tax.toFixed(2)} of coordination and save ${gain}.`;
+  const why = `In parallel, it needs at least ${now.time.toFixed(1)}. One more agent would add ${tax.toFixed(2)} of coordination and save ${gain}.`;
   verdict($('best'), 'good', `The best team has ${count(best.agents, 'agent')}.`, why);
 
   const point = (team, regime = 1) => [team.agents, rows[0].time / team.rows[regime].time];

@@ -49,6 +49,8 @@ fn a_pipe_waits_for_results_even_if_the_server_restarts() {
     input.write_all(b"{\"title\": \"a\"}\n{\"title\": \"b\", \"attempts\": 1}\n").expect("it reads");
     drop(input);
     let work = server.work("ada");
+    // The answer to the post may still be on its way, and `post` fails if that is lost.
+    server.let_requests_arrive();
     server.restart();
     let result = json!({ "agent": "ada", "token": work["token"], "result": [1] });
     server.must("/v1/tasks/1/result", &result);

@@ -195,7 +195,7 @@ impl Workload {
         Count::new(faults.checked_mul(2)?.checked_add(1)?).ok()
     }
 
-    /// Refuses workloads that no pattern can handle. `useful` is how many agents the tasks can keep busy.
+    /// Rejects infeasible workloads. `useful` is the maximum number of agents that can work in parallel.
     pub(super) fn check(&self, useful: Count) -> Result<(), Infeasible> {
         // A measured sync cost says nothing about larger teams, and so nothing about a larger vote.
         let at_most = self.k_max.min(self.sync.known());

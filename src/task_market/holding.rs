@@ -124,7 +124,7 @@ impl<R: Rules> TaskServer<R> {
         }
     }
 
-    /// The award whose lease runs.
+    /// The award that has the active lease.
     pub(super) fn lessee(&self, task: TaskId) -> Option<Tenure> {
         self.ledger().task(task).filter(|_| self.leases.contains_key(&task))?.tenure()
     }

@@ -343,7 +343,7 @@ impl TaskList {
 
     /// Forgets what ended long ago. Tasks that others depend on stay with them, for their results. Later tasks go first,
     /// because only they can depend on others. Then forgets the agents that have left, unless a task still names them.
-    /// `keep` says for how many times of tidying a task stays. With `None`, it stays anyway.
+    /// `keep` returns a task's retention in tidy intervals, or `None` to keep it regardless.
     pub(super) fn tidy(&mut self, keep: impl Fn(TaskId) -> Option<u32>) {
         self.tidied += 1;
         let is_old = |task, since: u64| keep(task).is_some_and(|keep| self.tidied - since > u64::from(keep));

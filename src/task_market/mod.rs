@@ -151,7 +151,7 @@ pub struct TaskServer<R = Published> {
     queue: Queue,
     /// The awarded tasks of each agent.
     held: BTreeSet<(AgentId, TaskId)>,
-    /// The leases that run: those of awarded tasks, and of cancelled ones that are stopping.
+    /// The active leases, including those of cancelled tasks that have not stopped yet.
     leases: BTreeMap<TaskId, Lease>,
     /// The things that cancelled tasks touch until they have stopped.
     reserved: BTreeMap<Text, TaskId>,
@@ -167,11 +167,11 @@ pub struct TaskServer<R = Published> {
     was_full: bool,
     /// The servers that can read version 2, while the list is in version 1.
     announced: BTreeMap<NodeId, Announcement>,
-    /// Those that have announced themselves since `announced` has had all members.
+    /// The servers that have announced themselves again after all members had done so.
     confirmed: NodeSet,
 }
 
-/// A lease that runs.
+/// An active lease.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Lease {
     /// Its latest renewal.
@@ -275,7 +275,7 @@ impl<R: Rules> TaskServer<R> {
         self.asking.iter().map(|asking| (asking.agent, &asking.ask, asking.request))
     }
 
-    /// The latest renewal of a task whose lease runs.
+    /// The latest renewal of a task with an active lease.
     pub fn lease(&self, task: TaskId) -> Option<Claim> {
         self.leases.get(&task).map(|lease| lease.claim)
     }
@@ -296,7 +296,7 @@ impl<R: Rules> TaskServer<R> {
         self.state.record(write.into(), out);
     }
 
-    /// The timer with its duration. That of a lease is the one that was promised.
+    /// Adds the duration to a timer. A lease gets its promised length, not this server's.
     fn timer(&self, name: Timer) -> server::Timer {
         let duration = match name {
             Timer::Lease(task, ..) if let Some(lease) = self.leases.get(&task) => {

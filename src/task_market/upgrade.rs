@@ -64,7 +64,7 @@ impl<R: Rules> TaskServer<R> {
     }
 }
 
-/// Until when an announcement counts.
+/// The timer at which an announcement expires.
 fn expiry(node: NodeId) -> server::Timer {
     server::Timer { purpose: Purpose::Announcement(node), duration: Duration::from_secs(3) }
 }

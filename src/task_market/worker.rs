@@ -111,7 +111,7 @@ pub enum Ending {
     Interrupted,
 }
 
-/// A timer. It knows how long it runs.
+/// A timer with its duration.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Timer {

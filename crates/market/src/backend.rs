@@ -22,8 +22,8 @@ impl Backend {
         Ok(self.request_with_lease(request).await?.0)
     }
 
-    /// Also returns the lease that the answer promises. A leader of version 1 doesn't tell it, so it is assumed to have the
-    /// same as this server.
+    /// Also returns the lease that the answer promises. A leader of version 1 doesn't report it, so this
+    /// server's own `--lease` stands in.
     pub(crate) async fn request_with_lease(&self, request: Request) -> Result<(Answer, Duration), AskError> {
         match self {
             Self::Market(market) => Ok((market.request(request).await?, market.lease())),

@@ -1,4 +1,4 @@
-//! Why a table is refused, and remarks on one that is read.
+//! Errors and warnings from reading a table.
 
 use crate::text::quoted;
 use crate::{MAX_BYTES, MAX_COLUMNS, MAX_ROWS};
@@ -32,7 +32,7 @@ impl Note {
     }
 }
 
-/// Why a table is refused. The message is one line that names the cause.
+/// An error in a table. Its message is a single line that names the cause.
 #[derive(Clone, PartialEq, Debug, thiserror::Error)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "each message explains its variant and its fields")]

@@ -35,8 +35,8 @@ pub struct Table {
 }
 
 impl Table {
-    /// Reads a table whose fields are separated by commas, semicolons, tabs, bars or blanks. The header is
-    /// optional. Takes time linear in the size of the input.
+    /// Reads a table whose fields are separated by commas, semicolons, tabs, pipes or spaces. The header is
+    /// optional. Runs in linear time.
     ///
     /// # Errors
     /// [`Error`] if the input is not a table, has no data, exceeds a limit, or has a row with more fields

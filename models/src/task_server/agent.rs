@@ -30,7 +30,7 @@ pub(super) struct Agent<R> {
     /// The latest request.
     number: Number,
     awaited: Option<Awaited>,
-    /// The leases with which the deadline of the awaited request would not have passed yet.
+    /// The lease lengths that have not yet elapsed since the pending request was sent.
     running: BTreeSet<Duration>,
     /// The award, until the agent reports.
     pub(super) award: Option<(TaskId, Epoch)>,
@@ -50,7 +50,7 @@ enum Awaited {
     Renewal(Claim),
 }
 
-/// What the agent of this name asks for a task. Each has another cost.
+/// What the agent of this name asks for a task. No two agents have the same cost.
 pub(super) fn cost(name: &str) -> Money {
     Money::new(name.parse().unwrap_or_default())
 }
@@ -157,7 +157,7 @@ impl<R: Rules> Agent<R> {
         self.request(Request::Ask(ask), Some(Awaited::Work), out);
     }
 
-    /// Sends a request to every replica. The deadline in its answer counts from now.
+    /// Sends a request to every replica. The lease in the answer is measured from this moment.
     fn request(&mut self, request: Request, awaited: Option<Awaited>, out: &mut Out<R>) {
         self.stop_waiting(None, out);
         (self.number.count, self.awaited) = (self.number.count.wrapping_add(1), awaited);

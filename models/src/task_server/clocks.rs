@@ -23,8 +23,8 @@ pub(super) struct Clocks {
     pub(super) slack: Duration,
     second: Unit,
     patience: u16,
-    /// Ten minutes would be too many ticks. So the same number is left out of every time that is as long. That changes no
-    /// comparison between two of them, and they stay longer than all others.
+    /// Ten minutes would be too many ticks. So this many ticks are subtracted from every duration of ten minutes or
+    /// more. That keeps their order, and they stay longer than all others.
     skipped: u64,
 }
 

@@ -26,8 +26,8 @@ pub(super) enum Config<R: Rules> {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Disk {
     pub(super) replica: replicated::Disk<server::State>,
-    /// Which options a server starts with next, or how often an agent has asked for work. This stands for what operators
-    /// and random numbers do.
+    /// Which options a server starts with next, or how often an agent has asked for work. It stands in for an
+    /// operator who changes the flags, and for random request IDs.
     pub(super) count: u8,
 }
 

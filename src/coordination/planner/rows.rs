@@ -13,7 +13,7 @@ use crate::coordination::schedule::{Agent, Priority, Schedule, ScheduleError, ex
 
 /// The search for the best schedule gives up after this many partial schedules.
 const MAX_NODES: u64 = 100_000;
-/// The relative rounding error from adding the same times in a different order.
+/// Relative tolerance for comparing sums of floats.
 pub(super) const ROUNDING: f64 = 1e-9;
 
 /// One number of agents in one regime. Times are in units, not in ticks.

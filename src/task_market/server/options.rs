@@ -66,7 +66,7 @@ impl<R: Rules> Options<R> {
     }
 }
 
-/// A timer. It knows how long it runs, because no host may shorten a lease.
+/// A timer with its duration. The machine sets that, so no host can shorten a lease.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Timer {

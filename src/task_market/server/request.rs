@@ -1,4 +1,4 @@
-//! Requests and answers. Each is that of version 1 with more at its end, which an older server ignores.
+//! Requests and answers. Each extends its version 1 type with trailing fields, which older servers ignore.
 
 use core::time::Duration;
 
@@ -85,9 +85,9 @@ impl Answer {
         self.more.version.unwrap_or(1)
     }
 
-    /// With [`Work`](task_market::Answer::Work) and [`Renewed`](task_market::Answer::Renewed): for how long nobody else
-    /// gets the task or what it touches, counted from when the request was made. The task's time limit may end an attempt
-    /// earlier than a renewal says. A leader that is a [`TaskMarket`](task_market::TaskMarket) doesn't tell.
+    /// With [`Work`](task_market::Answer::Work) and [`Renewed`](task_market::Answer::Renewed): the length of the lease,
+    /// measured from when the request was sent. The task's time limit may end an attempt
+    /// earlier than a renewal says. A leader that is a [`TaskMarket`](task_market::TaskMarket) doesn't report it.
     pub fn lease(&self) -> Option<Duration> {
         self.more.lease
     }

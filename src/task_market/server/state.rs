@@ -22,7 +22,7 @@ pub struct State {
 pub(super) struct Promises {
     /// The policy for the tasks from each number on. The last one is in force.
     pub policies: BTreeMap<TaskId, Policy>,
-    /// The leases that may still run: those of awarded tasks, and of cancelled ones whose agents may still work.
+    /// The lease length of each awarded task, and of each cancelled task whose agent may still be working.
     pub leases: BTreeMap<TaskId, Duration>,
 }
 
@@ -34,7 +34,7 @@ pub struct Policy {
     pub lease: Duration,
     /// How the price of a task depends on the bids.
     pub pricing: Pricing,
-    /// For how many times of tidying a task is kept after its end.
+    /// How long a finished task is retained, in [tidy intervals](super::Timer::TIDY).
     pub keep: u32,
 }
 
@@ -109,7 +109,7 @@ impl State {
         self.policy_of(TaskId::new(u64::MAX))
     }
 
-    /// The length of a task's lease, if that may still run. Version 1 doesn't know.
+    /// The length of a task's active lease. Version 1 doesn't record it.
     pub fn lease_of(&self, task: TaskId) -> Option<Duration> {
         self.promises.as_ref()?.leases.get(&task).copied()
     }

@@ -115,7 +115,7 @@ pub struct Journal<D: Durable, S: Storage = Folder> {
     earlier_bytes: u64,
     /// The identity in the head of new files.
     identity: String,
-    /// While the folder stays in an earlier version: the identity of the current one, and the writes that need it.
+    /// A pending migration: the new identity, and the predicate for the writes that trigger it.
     deferred: Option<(String, IsNew<D>)>,
     /// Whether files of an earlier version wait for a checkpoint to replace them.
     has_old_files: bool,

@@ -54,7 +54,7 @@
 //!
 //! - **A new field at the end** of a message, or of a request or an answer of your machine, with `#[serde(default)]`. Older
 //!   nodes ignore it, and newer ones use the default if it is missing.
-//! - **A new variant at the end** of an `enum`. But use it only when no older node is left, because those can't read it.
+//! - **A new variant at the end** of an `enum`. Older nodes can't decode it, so send it only after all are upgraded.
 //!
 //! # Handshake
 //!

@@ -7,7 +7,7 @@ use fastrand::Rng;
 /// A server with the shortest lease takes a task away well before the longest one ends.
 const LEASES: [&str; 4] = ["2s", "2s", "3s", "6s"];
 const PRICINGS: [&str; 2] = ["lowest-cost", "second-price"];
-/// All are longer than a round, because the judge needs the tasks that have ended.
+/// Each outlasts a round, so finished tasks are still there for the judge.
 const KEEPS: [&str; 3] = ["5min", "1h", "7days"];
 
 /// The flags for one start of a server.

@@ -3,7 +3,7 @@
 /// The most digits of a `u64`.
 const MAX_DIGITS: i64 = 20;
 
-/// Rewrites each whole number outside of strings as plain digits. Spaces keep what follows in its column.
+/// Rewrites numbers such as `5.0` as integers, except in strings. Pads them with spaces to preserve error positions.
 pub(super) fn with_plain_integers(json: &str) -> String {
     let (bytes, mut plain) = (json.as_bytes(), String::with_capacity(json.len()));
     let (mut at, mut copied, mut is_in_string) = (0, 0, false);

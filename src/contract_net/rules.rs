@@ -194,6 +194,12 @@ pub trait Rules: Value + Copy {
         true
     }
 
+    /// Task list, Restoring a backup: an award gets the task's `next` epoch, but at least the `first` token of the latest
+    /// restore. Otherwise, it could repeat an epoch that was issued after the backup.
+    fn epoch_after_restore(&self, next: Epoch, first: Epoch) -> Epoch {
+        next.max(first)
+    }
+
     /// Task list, Versions: a cluster switches to a new version of its data when all members can read it.
     fn may_upgrade(&self, ready: NodeSet, members: NodeSet) -> bool {
         ready.intersection(members) == members

@@ -202,12 +202,14 @@ impl<R: Rules> TaskServer<R> {
         let (round, bids) = (known.round, self.bids_for(known).collect::<Vec<_>>());
         let bids = award::digest(bids.iter().map(|(place, bid)| (*place, bid)));
         let (agent, bid, price) = (asking.agent, choice.bid, choice.price);
-        let command = Command::Award { task, round, epoch, agent, bid, price, bids };
-        if self.ledger().decide(self.rules(), &command).is_err() {
+        let command = |epoch| Command::Award { task, round, epoch, agent, bid, price, bids };
+        if self.ledger().decide(self.rules(), &command(epoch)).is_err() {
             return false;
         }
+        // The ledger knows nothing of restores, so it checks the award with the task's next epoch.
+        let epoch = self.rules().epoch_after_restore(epoch, self.state.first_token());
         let Some(asking) = self.asking.remove(place) else { return false };
-        self.record(Write::Command(command), out);
+        self.record(Write::Command(command(epoch)), out);
         if let Some(seconds) = NonZeroU32::new(asking.ask.seconds) {
             self.disarm(Timer::Patience(asking.request, seconds), out);
         }

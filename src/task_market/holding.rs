@@ -74,6 +74,9 @@ impl<R: Rules> TaskServer<R> {
     ) -> Result<Answer, Refusal> {
         let (task, tenure) = (holding.task, self.tenure(holding, out)?);
         self.check_length(why.len())?;
+        if self.rules().epoch_after_restore(tenure.epoch, self.state.first_token()) != tenure.epoch {
+            return Err(self.over(holding));
+        }
         let cause = if failed { ReleaseReason::Failed } else { ReleaseReason::Declined };
         let release = Command::Release { task, tenure, cause };
         if self.ledger().decide(self.rules(), &release).is_ok() {

@@ -307,6 +307,18 @@ impl TaskList {
         self.entries.len() - self.ended.len()
     }
 
+    /// No new task gets this number, or a lower one.
+    pub(super) fn skip_to(&mut self, latest: TaskId) {
+        self.latest = self.latest.max(latest);
+    }
+
+    /// Ends a task's lease without using up an attempt.
+    pub(super) fn revoke(&mut self, task: TaskId, note: &Text) {
+        self.edit(task, |entry| entry.note = Some(note.clone()));
+        self.ledger.revoke(task);
+        self.note_change(task);
+    }
+
     fn edit(&mut self, task: TaskId, edit: impl FnOnce(&mut Entry)) {
         if let Some(entry) = self.entries.get_mut(&task) {
             edit(Arc::make_mut(entry));

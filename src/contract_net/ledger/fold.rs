@@ -108,6 +108,13 @@ impl Ledger {
         }
     }
 
+    /// Ends the award in force, if there is one. Unlike a release, this doesn't use up a round.
+    pub(crate) fn revoke(&mut self, task: TaskId) {
+        if self.task(task).is_some_and(|known| known.phase == Phase::Awarded) {
+            self.enter(task, Phase::Bidding);
+        }
+    }
+
     fn accept(&mut self, task: TaskId, tenure: Tenure, result: Digest) {
         let Some(known) = self.tasks.get_mut(&task) else { return };
         let (price, was) = (known.award.map_or(Money::default(), |award| award.price), known.phase);

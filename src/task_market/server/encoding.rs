@@ -83,7 +83,7 @@ macro_rules! record {
 
 // Never reorder fields, or change their defaults.
 record!(Policy { lease, pricing, keep });
-record!(Promises { policies, leases });
+record!(Promises { policies, leases, first_token });
 record!(Announcement { node, version, members, policy });
 record!(RequestExtension { announcement });
 record!(AnswerExtension { version, lease });

@@ -13,6 +13,11 @@
 //!
 //! A cancelled task keeps what it touches until its agent gives it back or delivers, or its lease ends.
 //!
+//! # Restoring a backup
+//!
+//! A backup doesn't know the awards that came after it, but their agents may still report. So [`State::restored`] ends all
+//! awards, and records a first token above any that the lost list has issued. No later award has a lower one.
+//!
 //! # Versions
 //!
 //! A list begins in version 1, which records none of this. It then behaves and is encoded like a
@@ -26,6 +31,7 @@
 mod encoding;
 mod options;
 mod request;
+mod restore;
 mod state;
 
 pub use options::{Options, Purpose, Timer};

@@ -3,7 +3,7 @@
 use alloc::collections::BTreeMap;
 use core::time::Duration;
 
-use crate::contract_net::ids::TaskId;
+use crate::contract_net::ids::{Epoch, TaskId};
 use crate::contract_net::ledger::{Command, Phase};
 use crate::contract_net::message::Pricing;
 use crate::machine::Durable;
@@ -24,6 +24,8 @@ pub(super) struct Promises {
     pub policies: BTreeMap<TaskId, Policy>,
     /// The lease length of each awarded task, and of each cancelled task whose agent may still be working.
     pub leases: BTreeMap<TaskId, Duration>,
+    /// The lowest epoch for awards since the latest restore; 0 if there was none.
+    pub first_token: Epoch,
 }
 
 /// What a leader promises for new tasks and awards.
@@ -114,6 +116,11 @@ impl State {
         self.promises.as_ref()?.leases.get(&task).copied()
     }
 
+    /// The lowest epoch for awards since the latest [restore](Self::restored); 0 if there was none.
+    pub(in crate::task_market) fn first_token(&self) -> Epoch {
+        self.promises.as_ref().map_or(Epoch::default(), |promises| promises.first_token)
+    }
+
     /// Whether the task is cancelled, but its agent may still work on it.
     pub fn is_stopping(&self, task: TaskId) -> bool {
         self.lease_of(task).is_some()
@@ -143,26 +150,28 @@ impl Durable for State {
         let promises = self.promises.as_ref().map(|all| Promises {
             policies: if before.is_none() { all.policies.clone() } else { BTreeMap::new() },
             leases: list.after(None).filter_map(|task| Some((task, *all.leases.get(&task)?))).collect(),
+            first_token: all.first_token,
         });
         Some(Self { list, promises })
     }
 
     fn add_part(&mut self, part: Self) {
         self.list.add_part(part.list);
-        if let Some(Promises { policies, leases }) = part.promises {
+        if let Some(Promises { policies, leases, first_token }) = part.promises {
             let promises = self.promises.get_or_insert_default();
             promises.policies.extend(policies);
             promises.leases.extend(leases);
+            promises.first_token = first_token;
         }
     }
 }
 
 impl Promises {
     /// The promises of a list of version 1.
-    fn of(list: &TaskList, policy: Policy) -> Self {
+    pub(super) fn of(list: &TaskList, policy: Policy) -> Self {
         let awarded = list.ledger().tasks().filter(|(_, task)| task.phase == Phase::Awarded);
         let leases = awarded.map(|(task, _)| (task, policy.lease)).collect();
-        Self { policies: [(TaskId::default(), policy)].into(), leases }
+        Self { policies: [(TaskId::default(), policy)].into(), leases, first_token: Epoch::default() }
     }
 
     fn policy_of(&self, task: TaskId) -> Option<Policy> {

@@ -17,7 +17,7 @@ fn bytes(value: &impl Serialize) -> Vec<u8> {
     postcard::to_stdvec(value).expect("it can be encoded")
 }
 
-fn assert_reversible<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T) {
+pub(super) fn assert_reversible<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T) {
     assert_eq!(
         postcard::take_from_bytes::<T>(&bytes(value)).as_ref().map(|(it, rest)| (it, rest.len())),
         Ok((value, 0))

@@ -2,6 +2,7 @@
 
 mod encoding;
 mod queue;
+mod restore;
 mod server;
 mod worker;
 

@@ -11,7 +11,7 @@ use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
 
 /// A machine with its timers, and everything that it has written.
 pub(super) struct Server {
-    options: Options,
+    pub(super) options: Options,
     pub(super) machine: TaskServer,
     timers: BTreeSet<server::Timer>,
     pub(super) writes: Vec<Write>,

@@ -1,0 +1,42 @@
+//! Turns a backup into the first state of a new cluster.
+
+use crate::contract_net::ids::{Epoch, TaskId};
+use crate::task_market::server::state::Promises;
+use crate::task_market::server::{Policy, State};
+
+/// How many tasks, or awards of one task, the lost list is assumed to have added at most since the backup.
+const GAP: u64 = 1_000_000;
+const NOTE: &str = "the list was restored from a backup";
+
+impl State {
+    /// The state with which a new cluster continues this backup. It is always in version 2; `policy` is only used to
+    /// upgrade a backup of version 1.
+    ///
+    /// - Every later award has an epoch of at least `first_token`, and above all epochs in the backup. Pass a number that
+    ///   is far above that of every earlier restore, such as the time in microseconds.
+    /// - All leases end, and no attempt is used up. Earlier tokens can neither renew, deliver nor give back.
+    /// - Task numbers skip at least a million, and continue at a multiple of a million.
+    /// - Keys, results, payments and dependencies are kept.
+    #[must_use]
+    pub fn restored(self, policy: Policy, first_token: u64) -> Self {
+        let Self { mut list, promises } = self;
+        let mut promises = promises.unwrap_or_else(|| Promises::of(&list, policy));
+        let highest =
+            list.ledger().tasks().map(|(_, task)| task.epoch).fold(promises.first_token, Epoch::max);
+        promises.first_token = token_after(highest, first_token);
+        let next = list.next().and_then(|next| next.get().checked_add(GAP)?.checked_next_multiple_of(GAP));
+        list.skip_to(TaskId::new(next.map_or(u64::MAX, |next| next - 1)));
+        let note = NOTE.into();
+        for task in core::mem::take(&mut promises.leases).into_keys() {
+            list.revoke(task, &note);
+        }
+        Self { list, promises: Some(promises) }
+    }
+}
+
+/// If the clock is behind that of an earlier restore, `wanted` may be among the tokens of the lost list. The result then
+/// skips these, and still depends on `wanted`, so that two restores of one backup get different tokens.
+fn token_after(highest: Epoch, wanted: u64) -> Epoch {
+    let safe = highest.get().saturating_add(GAP);
+    Epoch::new(if wanted >= safe { wanted } else { safe.saturating_add(wanted % (1 << 32)) })
+}

@@ -8,6 +8,8 @@ use crate::journal::storage::Storage;
 
 const SEGMENT: &str = ".journal";
 const CHECKPOINT: &str = ".checkpoint";
+/// The name of the file with the disk ids.
+pub(super) const DISK_IDS: &str = "disk-ids";
 
 /// The name of the segment with this number.
 pub(super) fn segment(number: u64) -> String {
@@ -25,6 +27,7 @@ pub(super) struct Files {
     pub checkpoints: BTreeSet<u64>,
     /// Files that were not completed.
     unfinished: Vec<String>,
+    has_disk_ids: bool,
 }
 
 impl Files {
@@ -34,10 +37,17 @@ impl Files {
         let checkpoints = names.iter().filter_map(|name| number(name, CHECKPOINT)).collect();
         let is_unfinished = |name: &&String| {
             let name = name.strip_suffix(TEMPORARY);
-            name.is_some_and(|name| number(name, SEGMENT).or(number(name, CHECKPOINT)).is_some())
+            name.is_some_and(|name| {
+                name == DISK_IDS || number(name, SEGMENT).or(number(name, CHECKPOINT)).is_some()
+            })
         };
         let unfinished = names.iter().filter(is_unfinished).cloned().collect();
-        Ok(Self { segments, checkpoints, unfinished })
+        Ok(Self {
+            segments,
+            checkpoints,
+            unfinished,
+            has_disk_ids: names.iter().any(|name| name == DISK_IDS),
+        })
     }
 
     /// Removes the files that are older than a checkpoint.
@@ -45,6 +55,11 @@ impl Files {
         let segments = self.segments.range(..number).copied().map(segment);
         let checkpoints = self.checkpoints.range(..number).copied().map(checkpoint);
         segments.chain(checkpoints).try_for_each(|name| remove(storage, &name))
+    }
+
+    /// Removes the disk ids. If they outlived their journal, an empty one would pass for it.
+    pub(super) fn remove_disk_ids(&self, storage: &impl Storage) -> Result<(), Error> {
+        if self.has_disk_ids { remove(storage, DISK_IDS) } else { Ok(()) }
     }
 
     /// Removes the files that an earlier process has not completed.

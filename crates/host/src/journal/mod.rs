@@ -62,12 +62,14 @@
 //! `00000007.checkpoint` is a state, and `00000007.journal` has the groups after it. A checkpoint begins a new segment,
 //! so that the journal can go on while the state is being written. Once the checkpoint is durable, all older files are
 //! removed. Files get their names only when they are complete. A segment of 64 MiB is continued by another one.
+//! A node also keeps its [`disk-ids`](crate::node#lost-disks) in the folder.
 //!
 //! # Versions
 //!
 //! The head of each file names the version of the machine's types. [`Migrations`] say how to read earlier ones.
 
 mod checkpoint;
+mod disk_ids;
 mod error;
 mod files;
 mod format;
@@ -89,6 +91,7 @@ use serde::de::DeserializeOwned;
 
 pub use checkpoint::Checkpoint;
 use checkpoint::Running;
+use disk_ids::DiskIdFile;
 pub use error::Error;
 use format::Place;
 pub use group::Group;
@@ -289,6 +292,10 @@ impl<D: Durable, S: Storage> Journal<D, S> {
         self.begin_segment()?;
         (self.earlier_bytes, self.has_old_files) = (0, false);
         Ok(Checkpoint { state, identity: self.identity.clone(), segment: self.number, first, running })
+    }
+
+    pub(crate) fn disk_id_file(&self) -> DiskIdFile<S> {
+        DiskIdFile(Arc::downgrade(&self.shared))
     }
 
     /// Later groups go to a new segment.

@@ -41,6 +41,7 @@ where
     let newest = files.checkpoints.last().copied();
     match (newest, files.segments.first()) {
         (None, None) => {
+            files.remove_disk_ids(storage)?;
             clean(storage, &files)?;
             let version = migrations.extension.map_or(owner.current(), |(version, _)| version);
             new_segment(storage, &owner.identity(version), 1, 0)?;

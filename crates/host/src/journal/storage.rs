@@ -62,17 +62,28 @@ impl Folder {
 /// Creates a folder and its parents. A power cut would take a new folder away with all that it contains, if its
 /// name were not durable.
 fn create_durably(path: &Path) -> io::Result<()> {
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if path.is_dir() {
         // An earlier process may have been killed between the next two steps. If we may not open the parent, then
         // it was not us who created the folder.
-        sync_folder(parent).ok();
+        sync_parent(path).ok();
         return Ok(());
     }
-    create_durably(parent)?;
+    create_durably(parent(path))?;
     // Another node may create the same parent at this moment, which is no error.
     crate::create_folder(path)?;
-    sync_folder(parent)
+    sync_parent(path)
+}
+
+/// Makes the name of a file or folder durable, after it was created or renamed.
+///
+/// # Errors
+/// What the file system answers.
+pub fn sync_parent(path: &Path) -> io::Result<()> {
+    sync_folder(parent(path))
+}
+
+fn parent(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 /// Only Unix can open a folder and sync it.

@@ -29,8 +29,11 @@ struct Greeted {
     /// Connections are numbered in the order in which they were accepted.
     number: u64,
     address: SocketAddr,
-    outcome: Result<(Box<dyn Stream>, Hello), Failure>,
+    outcome: Result<Admitted, Failure>,
 }
+
+/// A connection, its peer, and the bytes of its first frame that were read already.
+type Admitted = (Box<dyn Stream>, Hello, Vec<u8>);
 
 /// Everything that belongs to the listening side.
 pub(super) struct Door<T> {
@@ -110,7 +113,7 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
 
     /// Begins to receive from a peer, in place of its older connection.
     fn admit(&mut self, Greeted { number, address, outcome }: Greeted) {
-        let (stream, Hello { from, address: theirs, versions, .. }) = match outcome {
+        let (stream, Hello { from, address: theirs, versions, .. }, unread) = match outcome {
             Ok(admitted) => admitted,
             Err(failure) => return self.report(&format!("{}: {failure}", address.ip())),
         };
@@ -127,7 +130,7 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
         peer.is_back.notify_one();
         let (shared, batches) = (self.shared.clone(), self.batches.clone());
         let connection = self.connections.spawn(async move {
-            match receive(stream, (from, versions.newest), &shared, batches).await {
+            match receive(stream, unread, (from, versions.newest), &shared, batches).await {
                 Ok(()) => {}
                 Err(error @ (Broken::Io(_) | Broken::Silent)) => {
                     tracing::info!(node = %shared.id, peer = %from, "lost the connection from a peer: {error}");
@@ -151,10 +154,7 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
 }
 
 /// Finds out who has connected.
-async fn welcome(
-    stream: impl Stream + 'static,
-    shared: &Shared,
-) -> Result<(Box<dyn Stream>, Hello), Failure> {
+async fn welcome(stream: impl Stream + 'static, shared: &Shared) -> Result<Admitted, Failure> {
     let (mut stream, certificate): (Box<dyn Stream>, _) = match &shared.identity {
         None => (Box::new(stream), None),
         Some(identity) => {
@@ -164,5 +164,9 @@ async fn welcome(
     };
     let host = Host { versions: shared.versions(), cluster: &shared.cluster, id: shared.id, certificate };
     let hello = host.welcome(&mut stream, |node| shared.peer(node).is_some()).await?;
-    Ok((stream, hello))
+    let unread = match &shared.disks {
+        Some(disks) => disks.offer(&mut stream, hello.from).await?,
+        None => Vec::new(),
+    };
+    Ok((stream, hello, unread))
 }

@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use twox_hash::XxHash3_64;
 
+use super::disks::Disks;
 use super::handshake::{Failure, Hello, greet};
 use super::inbox::Losses;
 use super::queue::Queue;
@@ -62,13 +63,14 @@ pub(super) async fn keep_connected(
     sockets: Arc<impl Sockets>,
     peer: Arc<Peer>,
     hello: impl Fn() -> Hello,
-    identity: Option<Arc<Identity>>,
+    (identity, disks): (Option<Arc<Identity>>, Option<Arc<Disks>>),
     losses: Arc<Losses>,
 ) {
     let (mut attempt, mut last_failure) = (0, String::new());
     while !peer.queue.is_done() {
         let (started, hello) = (Instant::now(), hello());
-        let (failure, was_connected) = match connect(&*sockets, &peer, &hello, identity.as_deref()).await {
+        let connected = connect(&*sockets, &peer, &hello, identity.as_deref(), disks.as_deref()).await;
+        let (failure, was_connected) = match connected {
             Ok((stream, version)) => {
                 tracing::info!(node = %hello.from, peer = %peer.id, version, "connected");
                 last_failure.clear();
@@ -98,7 +100,9 @@ pub(super) async fn keep_connected(
             attempt = 0;
         }
         let pause = match failure {
-            Failure::WasRefused(_) | Failure::Untrusted(_) | Failure::Encrypted => REFUSED_PAUSE,
+            Failure::WasRefused(_) | Failure::Untrusted(_) | Failure::Encrypted | Failure::LostDisk(_) => {
+                REFUSED_PAUSE
+            }
             _ => pause(&hello, attempt),
         };
         attempt += 1;
@@ -124,6 +128,7 @@ async fn connect(
     peer: &Peer,
     hello: &Hello,
     identity: Option<&Identity>,
+    disks: Option<&Disks>,
 ) -> Result<(Box<dyn Stream>, u16), Failure> {
     let connecting = async {
         let stream = sockets.connect(&peer.address).await?;
@@ -132,6 +137,9 @@ async fn connect(
             Some(identity) => Box::new(identity.connect(peer.id, stream).await?),
         };
         let version = greet(&mut stream, hello).await?;
+        if let Some(disks) = disks {
+            disks.reply(&mut stream, peer.id).await?;
+        }
         Ok((stream, version))
     };
     timeout(PATIENCE, connecting).await.unwrap_or_else(|_| Err(silent().into()))

@@ -84,6 +84,10 @@ pub(super) enum Failure {
     WasRefused(String),
     #[error("the peer chose version {0}, which was not offered")]
     WrongVersion(u16),
+    #[error("server {} has lost its disk, and must be replaced by a server with a new number", .0.get())]
+    LostDisk(NodeId),
+    #[error("the id of the peer's disk cannot be stored")]
+    NotStored,
 }
 
 impl From<io::Error> for Failure {

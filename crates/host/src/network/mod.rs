@@ -67,6 +67,7 @@
 mod accept;
 mod decode;
 mod dial;
+mod disks;
 mod error;
 mod handshake;
 mod inbox;
@@ -74,7 +75,7 @@ mod queue;
 mod receive;
 pub mod simulated;
 mod sockets;
-mod tls;
+pub(crate) mod tls;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -95,6 +96,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
+pub(crate) use disks::{Alarm, Disks};
 pub use error::{Error, SendError};
 pub use inbox::{Inbox, Incoming};
 pub use sockets::{Listener, Sockets, Tcp};
@@ -174,6 +176,8 @@ struct Shared {
     versions: Arc<Mutex<Versions>>,
     /// Only with certificates.
     identity: Option<Arc<Identity>>,
+    /// Only for a node with a journal.
+    disks: Option<Arc<Disks>>,
     peers: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
     losses: Arc<Losses>,
     runtime: Handle,
@@ -230,6 +234,15 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     /// # Errors
     /// The same.
     pub async fn start_with(sockets: impl Sockets, config: Config) -> Result<(Self, Inbox<T>), Error> {
+        Self::start_with_disks(sockets, config, None).await
+    }
+
+    /// Like [`Network::start_with`], and refuses peers that have lost their disks.
+    pub(crate) async fn start_with_disks(
+        sockets: impl Sockets,
+        config: Config,
+        disks: Option<Arc<Disks>>,
+    ) -> Result<(Self, Inbox<T>), Error> {
         let Config { cluster, id, listen, peers, tls, allow_remote, version } = config;
         if cluster.len() > 200 {
             return Err(Error::LongName(cluster.len()));
@@ -246,7 +259,7 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         let address = listener.address().map_err(refused)?;
         let losses = Arc::<Losses>::default();
         let (sockets, name, ours, lost) =
-            (Arc::new(sockets), cluster.clone(), identity.clone(), losses.clone());
+            (Arc::new(sockets), cluster.clone(), (identity.clone(), disks.clone()), losses.clone());
         let versions = Arc::new(Mutex::new(Versions::of(version)));
         let (spoken, introduction) = (versions.clone(), peers.get(&id).cloned());
         let dial = move |peer: Arc<Peer>| -> Sender {
@@ -263,6 +276,7 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
             id,
             versions,
             identity,
+            disks,
             peers: Mutex::default(),
             losses: losses.clone(),
             runtime: Handle::current(),

@@ -32,6 +32,7 @@ pub(super) enum Broken {
 /// doesn't.
 pub(super) async fn receive<T: DeserializeOwned>(
     stream: impl AsyncRead + AsyncWrite,
+    unread: Vec<u8>,
     (from, version): (NodeId, u16),
     shared: &Shared,
     batches: mpsc::Sender<Batch<T>>,
@@ -39,7 +40,7 @@ pub(super) async fn receive<T: DeserializeOwned>(
     let (from_peer, to_peer) = tokio::io::split(stream);
     tokio::select! {
         biased;
-        ended = read(from_peer, (from, version > shared.versions().newest), batches) => ended,
+        ended = read(from_peer, unread, (from, version > shared.versions().newest), batches) => ended,
         ended = beat(to_peer, (from, version), shared) => ended,
     }
 }
@@ -61,10 +62,10 @@ async fn beat(
 
 async fn read<T: DeserializeOwned>(
     mut from_peer: impl AsyncRead + Unpin,
+    mut buffer: Vec<u8>,
     (from, is_newer): (NodeId, bool),
     batches: mpsc::Sender<Batch<T>>,
 ) -> Result<(), Broken> {
-    let mut buffer = Vec::new();
     loop {
         buffer.reserve(READ);
         let mut part = (&mut from_peer).take(READ as u64);

@@ -66,20 +66,12 @@ impl Tls {
 
     /// Reads the files. A certificate that the peers would refuse is an error.
     pub(super) fn load(&self, id: NodeId) -> Result<Identity, Error> {
-        let unusable = |file: &Path, error: rustls::Error| {
-            let problem = match &error {
-                rustls::Error::InvalidCertificate(error) => format!("this certificate {}", problem(error)),
-                rustls::Error::InconsistentKeys(_) => "this key does not belong to the certificate".into(),
-                error => error.to_string(),
-            };
-            Error::Certificate { file: file.to_path_buf(), problem }
-        };
         let mut authorities = RootCertStore::empty();
         for authority in read_certificates(&self.authority)? {
             authorities.add(authority).map_err(|error| unusable(&self.authority, error))?;
         }
         let chain = read_certificates(&self.certificate)?;
-        let key = PrivateKeyDer::from_pem_file(&self.key).map_err(|error| unreadable(&self.key, error))?;
+        let key = read_key(&self.key)?;
 
         let provider = CryptoProvider::get_default().ok_or(Error::NoCryptography)?.clone();
         let authorities = Arc::new(authorities);
@@ -141,7 +133,20 @@ pub(super) fn names(certificate: &CertificateDer<'_>, node: NodeId) -> Result<()
     }
 }
 
-fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
+pub(crate) fn unusable(file: &Path, error: rustls::Error) -> Error {
+    let problem = match &error {
+        rustls::Error::InvalidCertificate(error) => format!("this certificate {}", problem(error)),
+        rustls::Error::InconsistentKeys(_) => "this key does not belong to the certificate".into(),
+        error => error.to_string(),
+    };
+    Error::Certificate { file: file.to_path_buf(), problem }
+}
+
+pub(crate) fn read_key(file: &Path) -> Result<PrivateKeyDer<'static>, Error> {
+    PrivateKeyDer::from_pem_file(file).map_err(|error| unreadable(file, error))
+}
+
+pub(crate) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
     let certificates = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     match certificates {
         Ok(certificates) if certificates.is_empty() => Err(unreadable(file, pem::Error::NoItemsFound)),

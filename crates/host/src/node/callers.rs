@@ -8,10 +8,10 @@ use althing::NodeId;
 use althing::hosted::Hosted;
 use tokio::time::Instant;
 
-use super::Runnable;
 use super::error::AskError;
 use super::packet::{Packet, PacketOf};
 use super::post::{Post, Reply};
+use super::runnable::Runnable;
 use crate::network::Network;
 
 /// How many requests may wait for answers.

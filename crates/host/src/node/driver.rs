@@ -5,9 +5,9 @@ use std::mem;
 use std::pin::pin;
 use std::time::Duration;
 
-use althing::hosted::{Hosted, Report};
+use althing::hosted::Report;
 use althing::machine::WriteOf;
-use althing::{Event, NodeId, Op, Outbox};
+use althing::{Event, Op, Outbox};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::yield_now;
 use tokio::time::{Instant, sleep_until};
@@ -15,15 +15,15 @@ use tokio::time::{Instant, sleep_until};
 use super::background::Background;
 use super::callers::Callers;
 use super::error::{AskError, Error};
-use super::operations::{Operation, Operator, Operators, Outcome};
+use super::operations::{Operation, Operators, Outcome, Status};
+use super::order::{ORDERS, Order};
 use super::packet::{Packet, PacketOf};
-use super::post::Reply;
 use super::recorder::{Recorded, Recorder};
+use super::runnable::Runnable;
 use super::timers::Timers;
-use super::{ORDERS, Runnable, Status};
 use crate::journal::storage::Storage;
 use crate::journal::{self, Group, Journal, Opened};
-use crate::network::{Inbox, Incoming, Network};
+use crate::network::{Alarm, Inbox, Incoming, Network};
 
 /// How many messages are handled before the machine's effects are performed.
 const MESSAGES: usize = 4_096;
@@ -34,16 +34,6 @@ const FAREWELL: Duration = Duration::from_secs(1);
 /// How long a node goes on once another one has taken over. Until others know that, they send requests, and need to hear
 /// that these have changed nothing.
 const ECHO: Duration = Duration::from_millis(100);
-
-/// What the application wants.
-pub(super) enum Order<M: Hosted> {
-    Ask(M::Request, Reply<M>),
-    Input(M::Input),
-    Inspect(Box<dyn FnOnce(&M) + Send>),
-    /// Ask this node for an operator.
-    Operate(NodeId, Operation, Operator),
-    Stop,
-}
 
 /// A machine with everything that it needs.
 pub(super) struct Driver<M: Runnable, S: Storage> {
@@ -99,13 +89,23 @@ impl<M: Runnable, S: Storage> Driver<M, S> {
         }
     }
 
-    /// Runs the machine until somebody stops it, or the journal fails.
+    /// Runs the machine until somebody stops it, the journal fails, or a peer knew the node with another disk.
     pub(super) async fn run(
         mut self,
         mut inbox: Inbox<PacketOf<M>>,
         mut orders: mpsc::Receiver<Order<M>>,
+        mut alarms: mpsc::Receiver<Alarm>,
     ) -> Result<(), Error> {
-        let result = self.handle_everything(&mut inbox, &mut orders).await;
+        let node = self.network.id();
+        // To end between two awaits is like a crash, which the machine must survive anyway.
+        let result = tokio::select! {
+            biased;
+            Some(alarm) = alarms.recv() => Err(match alarm {
+                Alarm::LostDisk(peer) => Error::LostDisk { node, peer },
+                Alarm::Journal(error) => error.into(),
+            }),
+            result = self.handle_everything(&mut inbox, &mut orders) => result.map_err(Error::from),
+        };
         // Also waits for those who are about to send. Otherwise, they would wait for an answer for ever.
         orders.close();
         while let Some(order) = orders.recv().await {
@@ -121,8 +121,8 @@ impl<M: Runnable, S: Storage> Driver<M, S> {
         };
         match (result, checkpoint) {
             // The journal has stopped because of the checkpoint.
-            (Err(journal::Error::Stopped) | Ok(()), Some(Err(error))) => Err(error.into()),
-            (result, _) => Ok(result?),
+            (Err(Error::Journal(journal::Error::Stopped)) | Ok(()), Some(Err(error))) => Err(error.into()),
+            (result, _) => result,
         }
     }
 

@@ -1,5 +1,7 @@
 use std::io;
 
+use althing::NodeId;
+
 use crate::{journal, network};
 
 /// Why a node cannot start, or had to stop.
@@ -18,6 +20,18 @@ pub enum Error {
     /// There is a bug in the machine, or in its host.
     #[error("the machine has panicked")]
     Panicked,
+    /// The node has [lost its disk](super#lost-disks). Replace it by one with a new number.
+    #[error(
+        "server {} knew server {} with another disk. A server that has lost its data must be replaced by one with a new number",
+        peer.get(),
+        node.get()
+    )]
+    LostDisk {
+        /// This node.
+        node: NodeId,
+        /// The peer that has refused it.
+        peer: NodeId,
+    },
 }
 
 /// Why a request has no answer.

@@ -87,16 +87,25 @@
 //! # Operators
 //!
 //! You can ask any node how all the others are ([`Node::cluster`]), and let it change the members
-//! ([`Node::change_members`]).
+//! ([`Node::change_members`]). The feature `operator` has flags and commands for this.
+//!
+//! # Lost disks
+//!
+//! Each folder has a random id, and nodes store the ids of their peers before they exchange messages. A node that comes back
+//! with an empty folder is refused by every peer that knew it, and ends with [`Error::LostDisk`]. This cannot be noticed by
+//! peers that never met it, by programs that are older than disk ids, or if the folder is an old copy.
 
 mod background;
 mod callers;
+mod cluster;
 mod driver;
 mod error;
 mod operations;
+mod order;
 mod packet;
 mod post;
 mod recorder;
+mod runnable;
 #[cfg(test)]
 mod tests;
 mod timers;
@@ -108,47 +117,23 @@ use std::time::Duration;
 
 use althing::NodeId;
 use althing::hosted::Hosted;
-use althing::machine::{Durable, Machine};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use althing::machine::Machine;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, Journal, Migrations};
-use crate::network::{self, Network, Sockets, Tcp};
+use crate::network::{self, Disks, Network, Sockets, Tcp};
 use background::Background;
 use callers::Callers;
-use driver::{Driver, Order};
+use driver::Driver;
 pub use error::{AskError, Error};
 use operations::Operators;
 pub use operations::Status;
+use order::{ORDERS, Order};
 use post::{Post, Reply};
 pub use recorder::{Recordable, Recorder};
+pub use runnable::{Portable, Runnable};
 use timers::Timers;
-
-/// How many orders the machine's queue holds. When it is full, callers wait.
-const ORDERS: usize = 4_096;
-
-/// A machine that can run as a process: its data can be stored and sent.
-pub trait Runnable:
-    Hosted<Message: Portable, Request: Portable, Answer: Portable, Durable: Portable + Durable<Write: Portable>>
-{
-}
-
-impl<M> Runnable for M where
-    M: Hosted<
-            Message: Portable,
-            Request: Portable,
-            Answer: Portable,
-            Durable: Portable + Durable<Write: Portable>,
-        >
-{
-}
-
-/// Data that can be stored and sent.
-pub trait Portable: Serialize + DeserializeOwned {}
-
-impl<T: Serialize + DeserializeOwned> Portable for T {}
 
 /// How to run a machine.
 pub struct Config<M: Machine> {
@@ -300,7 +285,9 @@ impl<M: Runnable> Node<M> {
         if let Some(dropped) = &opened.dropped {
             tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
-        let (network, inbox) = Network::start_with(sockets, network).await?;
+        let file = opened.journal.disk_id_file();
+        let (disks, alarms) = Disks::new(id, file.read()?, Box::new(move |ids| file.write(ids)))?;
+        let (network, inbox) = Network::start_with_disks(sockets, network, Some(disks.into())).await?;
         if extends && !opened.journal.is_in_earlier_version() {
             network.refuse_older_peers();
         }
@@ -320,7 +307,7 @@ impl<M: Runnable> Node<M> {
                 timers,
                 background,
             );
-            let result = driver.run(inbox, received).await;
+            let result = driver.run(inbox, received, alarms).await;
             if let Err(error) = &result {
                 tracing::error!(node = %id, "stopped: {error}");
             }

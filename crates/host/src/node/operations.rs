@@ -1,4 +1,4 @@
-//! What an operator asks: the state of all nodes, and changes of the members. Any node can be asked.
+//! What nodes ask each other for an operator, and their answers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,16 +7,8 @@ use althing::hosted::{self, Change, Obstacle};
 use althing::{NodeId, NodeSet};
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::Instant;
 
-use super::driver::Order;
-use super::error::AskError;
-use super::{Node, Runnable};
-
-/// How long other nodes may take to answer. An election usually takes less.
-const PATIENCE: Duration = Duration::from_secs(2);
-/// The pause before a node is asked again.
-const PAUSE: Duration = Duration::from_millis(10);
 /// How many questions may wait for answers.
 const MOST: usize = 1 << 10;
 
@@ -118,106 +110,5 @@ impl Operators {
         if let Some(operator) = self.waiting.remove(&number) {
             let _ = operator.send(outcome); // The operator may have stopped waiting.
         }
-    }
-}
-
-impl<M: Runnable> Node<M> {
-    /// The state of this node.
-    ///
-    /// # Errors
-    /// If it has stopped.
-    pub async fn status(&self) -> Result<Status, AskError> {
-        match self.operate(self.id, Operation::Report).await?.await {
-            Ok(Outcome::Status(status)) => Ok(status),
-            _ => Err(AskError::Stopped),
-        }
-    }
-
-    /// Asks all members, and all nodes that this one is connected to, for their state. It is `None` if they don't answer
-    /// within two seconds.
-    ///
-    /// # Errors
-    /// If this node has stopped.
-    pub async fn cluster(&self) -> Result<BTreeMap<NodeId, Option<Status>>, AskError> {
-        self.ask_all(PATIENCE).await
-    }
-
-    async fn ask_all(&self, patience: Duration) -> Result<BTreeMap<NodeId, Option<Status>>, AskError> {
-        let (id, until, ours) = (self.id, Instant::now() + patience, self.status().await?);
-        let others = ours.machine.voters.union(ours.machine.learners).union(ours.connected).without(id);
-        let mut asked = Vec::new();
-        for node in others {
-            asked.push((node, self.operate(node, Operation::Report).await?));
-        }
-        let mut all = BTreeMap::from([(id, Some(ours))]);
-        for (node, answer) in asked {
-            let status = match timeout_at(until, answer).await {
-                Ok(Ok(Outcome::Status(status))) => Some(status),
-                _ => None,
-            };
-            all.insert(node, status);
-        }
-        Ok(all)
-    }
-
-    /// Changes the members of the cluster. If this fails, nothing has gone wrong: others go on as before, and you can
-    /// repeat it. It then continues where it stopped.
-    ///
-    /// # Errors
-    /// What stands in the way. If [it may pass](Obstacle::may_pass), this has waited for at least two seconds.
-    pub async fn change_members(&self, change: Change) -> Result<(), Obstacle> {
-        let until = Instant::now() + PATIENCE;
-        while let Some((new, other)) = self.find_apart(change).await {
-            if Instant::now() >= until {
-                return Err(Obstacle::Apart(new, other));
-            }
-            sleep(PAUSE).await;
-        }
-        loop {
-            let obstacle = match self.take_step(change).await {
-                Ok(true) => return Ok(()),
-                Ok(false) => Obstacle::UnderWay,
-                Err(obstacle) => obstacle,
-            };
-            if !obstacle.may_pass() || Instant::now() >= until {
-                return Err(obstacle);
-            }
-            sleep(PAUSE).await;
-        }
-    }
-
-    /// A new node and a remaining voter that are both up, but not connected. They could not elect each other.
-    async fn find_apart(&self, change: Change) -> Option<(NodeId, NodeId)> {
-        let (new, all) = (change.add?, self.ask_all(PATIENCE / 10).await.ok()?);
-        let joins = all.get(&new)?.as_ref()?;
-        let (_, latest) = Status::latest(&all)?;
-        let mut others =
-            latest.machine.voters.iter().filter(|node| *node != new && Some(*node) != change.remove);
-        let other = others.find(|node| match all.get(node) {
-            Some(Some(other)) => !joins.connected.contains(*node) || !other.connected.contains(new),
-            _ => false,
-        });
-        other.map(|other| (new, other))
-    }
-
-    /// Lets the leader take the next step. Returns whether the change is complete.
-    async fn take_step(&self, change: Change) -> Result<bool, Obstacle> {
-        let leader = self.inspect(|machine| machine.status().leader).await.ok().flatten();
-        let leader = leader.ok_or(Obstacle::NoLeader)?;
-        let asked = self.operate(leader, Operation::Change(change)).await.map_err(|_| Obstacle::NoLeader)?;
-        match timeout(PATIENCE, asked).await {
-            Ok(Ok(Outcome::Change(result))) => result,
-            _ => Err(Obstacle::NoLeader),
-        }
-    }
-
-    async fn operate(
-        &self,
-        node: NodeId,
-        operation: Operation,
-    ) -> Result<oneshot::Receiver<Outcome>, AskError> {
-        let (operator, outcome) = oneshot::channel();
-        self.order(Order::Operate(node, operation, operator)).await?;
-        Ok(outcome)
     }
 }

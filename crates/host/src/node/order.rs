@@ -1,0 +1,18 @@
+use althing::NodeId;
+use althing::hosted::Hosted;
+
+use super::operations::{Operation, Operator};
+use super::post::Reply;
+
+/// How many orders the machine's queue holds. When it is full, callers wait.
+pub(super) const ORDERS: usize = 4_096;
+
+/// What the application wants.
+pub(super) enum Order<M: Hosted> {
+    Ask(M::Request, Reply<M>),
+    Input(M::Input),
+    Inspect(Box<dyn FnOnce(&M) + Send>),
+    /// Ask this node for an operator.
+    Operate(NodeId, Operation, Operator),
+    Stop,
+}

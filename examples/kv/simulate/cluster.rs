@@ -29,8 +29,6 @@ const ELECTION_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// How many servers there can be, with those that are new and those that were removed.
 const MOST: usize = 12;
-/// How long an operator tries to change the members.
-const PERSISTENCE: Duration = Duration::from_secs(10);
 
 pub struct Cluster {
     pub wires: Wires,
@@ -97,8 +95,14 @@ impl Cluster {
         None
     }
 
-    /// Adds a server or removes one, or both, while others may fail. Gives up after a while.
-    pub async fn change_members(&self, adds: bool, remove: Option<usize>, random: &mut Rng) -> Result<()> {
+    /// Adds a server or removes one, or both, while others may fail. Gives up after `persistence`.
+    pub async fn change_members(
+        &self,
+        adds: bool,
+        remove: Option<usize>,
+        persistence: Duration,
+        random: &mut Rng,
+    ) -> Result<()> {
         let mut change = Change::default();
         if adds && self.len() < MOST {
             let new = self.count.fetch_add(1, Ordering::Relaxed);
@@ -120,16 +124,20 @@ impl Cluster {
                 }
             }
         };
-        if let (Ok(true), Some(old)) = (timeout(PERSISTENCE, changing).await, remove) {
+        if let (Ok(true), Some(old)) = (timeout(persistence, changing).await, remove) {
             self.servers[old].is_removed.store(true, Ordering::Relaxed);
             self.kill(old).await;
         }
         Ok(())
     }
 
+    pub fn is_removed(&self, server: usize) -> bool {
+        self.servers[server].is_removed.load(Ordering::Relaxed)
+    }
+
     /// Starts a server, unless it is up.
     pub async fn start(&self, server: usize) -> Result<()> {
-        if self.node(server).is_some() || self.servers[server].is_removed.load(Ordering::Relaxed) {
+        if self.node(server).is_some() || self.is_removed(server) {
             return Ok(());
         }
         let (network, machine) = self.config(server)?;

@@ -10,6 +10,9 @@ use tokio::time::sleep;
 
 use crate::cluster::{Cluster, address};
 
+/// How long an operator tries to change the members.
+const PERSISTENCE: Duration = Duration::from_secs(10);
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Fault {
     /// A server shuts down in an orderly manner, and starts again.
@@ -118,9 +121,9 @@ impl Fault {
                 cluster.pause(server, false);
                 cluster.mend(server);
             }
-            Self::Add => cluster.change_members(true, None, random).await?,
-            Self::Remove => cluster.change_members(false, Some(server), random).await?,
-            Self::Replace => cluster.change_members(true, Some(server), random).await?,
+            Self::Add => cluster.change_members(true, None, PERSISTENCE, random).await?,
+            Self::Remove => cluster.change_members(false, Some(server), PERSISTENCE, random).await?,
+            Self::Replace => cluster.change_members(true, Some(server), PERSISTENCE, random).await?,
             Self::CutOneWay | Self::Isolate | Self::CutSomeWires => {
                 let wires = self.wires(cluster.len(), server, random);
                 cut(cluster, &wires, duration).await;

@@ -5,6 +5,7 @@ mod cluster;
 mod faults;
 mod hasty;
 mod run;
+mod wipe;
 
 use std::num::NonZero;
 use std::ops::Range;
@@ -102,6 +103,9 @@ fn judge(outcomes: mpsc::Receiver<(u64, Result<Outcome>)>, bug: Option<Bug>) -> 
 
 fn report(seed: u64, bug: Option<Bug>, outcome: &Outcome, problem: &str) {
     println!("Seed {seed}, {} servers: {problem}", outcome.servers);
+    if !outcome.wiped.is_empty() {
+        println!("First, the servers {:?} lost their disks", outcome.wiped);
+    }
     for (time, fault, server) in &outcome.faults {
         println!("{:>10.6} s  {fault:?}, server {server}", time.as_secs_f64());
     }

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::clients::Client;
 use crate::cluster::Cluster;
 use crate::faults::{Fault, INSIDE, MEMBERS, OUTSIDE};
+use crate::wipe::wipe_disks;
 
 const CLIENTS: i64 = 6;
 /// How many faults there are inside of servers. There are as many outside, and as many changes of the members.
@@ -25,6 +26,8 @@ const RECOVERY: Duration = Duration::from_secs(30);
 #[derive(Clone, PartialEq, Debug)]
 pub struct Outcome {
     pub servers: usize,
+    /// The servers that lost their disks before the other faults.
+    pub wiped: Vec<usize>,
     /// When each fault began, and to which server it happened.
     pub faults: Vec<Occurrence>,
     /// What clients asked, by key.
@@ -38,11 +41,16 @@ type Occurrence = (Duration, Fault, usize);
 
 /// Simulates a cluster.
 pub fn run(seed: u64, bug: Option<Bug>) -> Result<Outcome> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
-    Ok(runtime.block_on(simulate(seed, bug)))
+    run_with(seed, bug, false)
 }
 
-async fn simulate(seed: u64, bug: Option<Bug>) -> Outcome {
+/// With `peers_forget`, wiped disks cannot be noticed.
+fn run_with(seed: u64, bug: Option<Bug>, peers_forget: bool) -> Result<Outcome> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
+    Ok(runtime.block_on(simulate(seed, bug, peers_forget)))
+}
+
+async fn simulate(seed: u64, bug: Option<Bug>, peers_forget: bool) -> Outcome {
     let mut random = Rng::with_seed(seed);
     let begin = Instant::now();
     let servers = [3, 5][random.usize(..2)];
@@ -62,7 +70,10 @@ async fn simulate(seed: u64, bug: Option<Bug>) -> Outcome {
     };
     let last = client(CLIENTS);
     let clients: Vec<_> = (0..CLIENTS).map(|number| tokio::spawn(client(number).run())).collect();
-    let (mut faults, ended) = disturb(&cluster, &mut random).await;
+    let (wiped, (mut faults, ended)) = match start(&cluster, peers_forget, &mut random).await {
+        Ok(wiped) => (wiped, disturb(&cluster, begin, &mut random).await),
+        Err(error) => (Vec::new(), (Vec::new(), Err(error))),
+    };
     faults.sort_unstable();
     has_to_end.store(true, Ordering::Relaxed);
     let recovered = timeout(RECOVERY, async {
@@ -75,24 +86,29 @@ async fn simulate(seed: u64, bug: Option<Bug>) -> Outcome {
     let recovered = recovered.await;
     let history = std::mem::take(&mut *history.lock().unwrap_or_else(PoisonError::into_inner));
     let problem = match (ended, recovered) {
-        (Err(error), _) => Some(format!("a server cannot start: {error}")),
+        (Err(error), _) => Some(format!("a server cannot start or be replaced: {error}")),
         (Ok(()), Err(_)) => {
             Some(format!("{RECOVERY:?} after the last fault, the servers still don't answer"))
         }
         (Ok(()), Ok(Err(error))) => Some(error.to_string()),
         (Ok(()), Ok(Ok(()))) => history.judge().map(|wrong| wrong.to_string()),
     };
-    Outcome { servers, faults, calls: history.into_calls(), elapsed: begin.elapsed(), problem }
+    Outcome { servers, wiped, faults, calls: history.into_calls(), elapsed: begin.elapsed(), problem }
 }
 
-/// Starts the servers, and lets things go wrong. In the end, everything works again.
-async fn disturb(cluster: &Cluster, random: &mut Rng) -> (Vec<Occurrence>, Result<()>) {
+/// Starts the servers. In one run of four, some lose their disks, and are returned.
+async fn start(cluster: &Cluster, peers_forget: bool, random: &mut Rng) -> Result<Vec<usize>> {
+    for server in 0..cluster.len() {
+        cluster.start(server).await?;
+    }
+    if random.u8(..4) == 0 { wipe_disks(cluster, peers_forget, random).await } else { Ok(Vec::new()) }
+}
+
+/// Lets things go wrong. In the end, everything works again.
+async fn disturb(cluster: &Cluster, begin: Instant, random: &mut Rng) -> (Vec<Occurrence>, Result<()>) {
     let (mut inside, mut outside, mut members) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut other_random, mut third_random, begin) = (random.fork(), random.fork(), Instant::now());
+    let (mut other_random, mut third_random) = (random.fork(), random.fork());
     let ended = async {
-        for server in 0..cluster.len() {
-            cluster.start(server).await?;
-        }
         tokio::try_join!(
             let_happen(&INSIDE, begin, cluster, &mut inside, random),
             let_happen(&OUTSIDE, begin, cluster, &mut outside, &mut other_random),
@@ -135,6 +151,17 @@ mod tests {
             assert_eq!(Some(&first), again.ok().as_ref());
             assert!(first.problem.is_none() && first.faults.len() == 3 * FAULTS, "{:?}", first.problem);
         }
+    }
+
+    #[test]
+    fn a_wiped_disk_loses_writes_only_if_the_peers_forget_it() {
+        let outcome = |seed, peers_forget| run_with(seed, None, peers_forget).expect("there is a runtime");
+        let is_lost = |problem: String| problem.contains("nothing explains");
+        let seed =
+            (0..200).find(|seed| outcome(*seed, true).problem.is_some_and(is_lost)).expect("a write is lost");
+        let remembering = outcome(seed, false);
+        assert!(!remembering.wiped.is_empty());
+        assert_eq!(remembering.problem, None);
     }
 
     /// A check that never fails would show nothing.

@@ -6,9 +6,26 @@
 ///
 /// It is always less than one. A clock that may stand still measures nothing.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(try_from = "Unchecked"))]
 pub struct Drift {
     parts: u32,
     of: u32,
+}
+
+#[cfg(feature = "serde")]
+#[derive(serde::Deserialize)]
+struct Unchecked {
+    parts: u32,
+    of: u32,
+}
+
+#[cfg(feature = "serde")]
+impl TryFrom<Unchecked> for Drift {
+    type Error = DriftTooGreat;
+
+    fn try_from(Unchecked { parts, of }: Unchecked) -> Result<Self, DriftTooGreat> {
+        Self::new(parts, of)
+    }
 }
 
 /// The error for a drift of one or more: such a clock may stand still, or even go back.

@@ -1,7 +1,10 @@
 //! What a replica keeps on its disk: the log, and the state that the log continues.
 
 use crate::machine::Durable;
-use crate::raft::{self, Applied, Batch, Command, Index, Log, LogWrite, Term};
+use crate::node::{NodeId, NodeSet};
+use crate::raft::{
+    self, Applied, Ballot, Batch, Command, Index, Log, LogWrite, Membership, Position, Snapshot, Term,
+};
 
 /// The disk of a replica.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -63,6 +66,19 @@ impl<D: Durable> Disk<D> {
         // A state that was only partly received is sent again.
         let saved = Saved { state: Applied::at(index, state(self.saved.state.into_state())), received: None };
         Disk { raft: self.raft.convert(write), saved }
+    }
+}
+
+impl<D: Durable<Write: Command>> Disk<D> {
+    /// The disk of a new cluster's only founder, which begins with this state. It is a snapshot, so servers that join later
+    /// receive it. `None` if the founder is not a server.
+    pub fn restored(state: D, founder: NodeId) -> Option<Self> {
+        let membership = Membership::new(NodeSet::only(founder.server().ok()?), NodeSet::EMPTY).ok()?;
+        let last = Position::new(Term::new(1), Index::new(1));
+        let mut raft = raft::Disk::default();
+        raft.apply(&Ballot { term: last.term, vote: None }.into());
+        raft.apply(&LogWrite::Install(Snapshot { last, membership }).into());
+        Some(Self { raft, saved: Saved { state: Applied::at(last.index, state), received: None } })
     }
 }
 

@@ -95,6 +95,11 @@ pub type Text = Arc<str>;
 
 /// How the list works.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(bound(serialize = "", deserialize = "R: Default"))
+)]
 pub struct Config<R = Published> {
     /// How the price of a task depends on the bids.
     pub pricing: Pricing,
@@ -108,6 +113,7 @@ pub struct Config<R = Published> {
     /// How many bytes a task and its result may have, each.
     pub bytes: usize,
     /// The rules. Tests break them to show what they are good for.
+    #[cfg_attr(feature = "serde", serde(skip))]
     pub rules: R,
 }
 

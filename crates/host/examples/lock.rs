@@ -1,19 +1,22 @@
 //! A lock service on three servers. At most one client has the lock, whichever server is asked.
 //!
-//! Start each server in a terminal of its own: `cargo run -p althing-host --example lock 0`, then with 1 and 2. Type
-//! `lock ada` or `unlock ada` into any of them.
+//! Start it, and type `lock ada` or `unlock ada`. `docs/hosting.md` has the flags for three servers, and the commands that
+//! operate them.
 
-use std::convert::Infallible;
 use std::error::Error;
-use std::time::Duration;
+use std::net::SocketAddr;
+use std::process::ExitCode;
 
-use althing::raft::{self, Command, Membership};
-use althing::replicated::{self, Replicated, Timer};
-use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
-use althing_host::network;
-use althing_host::node::{Config, Node};
+use althing::raft::Command;
+use althing::replicated::Replicated;
+use althing::{Durable, Event, Machine, Outbox, Persistent};
+use althing_host::monitoring::Measured;
+use althing_host::node::Node;
+use althing_host::operator::{self, Audit, ClusterFlags, Loopback, Operator, Program, Restore};
+use clap::{Parser, Subcommand};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, BufReader, stdin};
+use tokio::net::TcpListener;
 
 /// The client that has the lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -37,7 +40,11 @@ impl Command for Holder {
 enum Ask {
     Lock(String),
     Unlock(String),
+    Holder,
 }
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+enum NoTimer {}
 
 /// The service, written as if it ran alone. It has no timers, and exchanges no messages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -47,7 +54,7 @@ impl Machine for LockService {
     type Config = ();
     type Durable = Holder;
     type Message = ();
-    type Timer = Infallible;
+    type Timer = NoTimer;
     type Input = (u64, Ask); // The number of the request, and the request.
     type Output = (u64, Holder); // The same number, and the answer: who has the lock now.
 
@@ -61,36 +68,72 @@ impl Machine for LockService {
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         let Event::Input((number, request)) = event else { return };
-        let (client, new) = match request {
-            Ask::Lock(client) => (client.clone(), Some(client)),
-            Ask::Unlock(client) => (client, None),
-        };
-        if self.0.0.as_ref().is_none_or(|holder| *holder == client) {
-            self.0.record(Holder(new), out);
+        match (request, &self.0.0) {
+            (Ask::Lock(client), None) => self.0.record(Holder(Some(client)), out),
+            (Ask::Unlock(client), Some(holder)) if client == *holder => self.0.record(Holder(None), out),
+            (Ask::Lock(_) | Ask::Unlock(_) | Ask::Holder, _) => {}
         }
         out.output((number, (*self.0).clone()));
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<(), Box<dyn Error>> {
-    let number = std::env::args().nth(1).and_then(|number| number.parse().ok());
-    let number = number.filter(|number| *number < 3).ok_or("say which server this is: 0, 1 or 2")?;
-    let (id, servers) = (NodeId::new(number)?, NodeSet::first(3));
-    let address = |id: NodeId| format!("127.0.0.1:710{}", id.get());
-    let network = network::Config {
-        peers: servers.iter().map(|id| (id, address(id))).collect(),
-        ..network::Config::new("locks", id, address(id).parse()?)
-    };
-    let config = Config::new(format!("lock-data/{number}"), network, |timer| match timer {
-        Timer::Raft(timer) => timer.duration(Duration::from_millis(300)),
-        Timer::Machine(_, never) => match never {},
-    });
-    let members = Membership::new(servers, NodeSet::EMPTY)?;
-    let machine = replicated::Config::new(raft::Config::new(id, members), ());
-    let node = Node::<Replicated<LockService>>::start(config, machine).await?;
+/// A lock service.
+#[derive(Parser)]
+#[command(args_conflicts_with_subcommands = true)]
+struct Arguments {
+    #[command(subcommand)]
+    command: Option<Operation>,
+    /// Where to answer monitoring and the commands of operators
+    #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDRESS")]
+    listen: SocketAddr,
+    #[command(flatten)]
+    cluster: ClusterFlags<Arguments>,
+}
 
-    println!("server {number} runs; type `lock ada` or `unlock ada`");
+#[derive(Subcommand)]
+enum Operation {
+    #[command(flatten)]
+    Remote(operator::Command<Loopback>),
+    /// Make the data folder of a new cluster from a backup
+    Restore(Restore<Arguments>),
+    /// Check what servers have recorded with --record
+    Audit(Audit),
+}
+
+impl Program for Arguments {
+    const NAME: &str = "lock";
+    const VERSION: &str = "1.0";
+    const DATA: &str = "lock-data";
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> ExitCode {
+    let Err(error) = run(Arguments::parse()).await else { return ExitCode::SUCCESS };
+    eprintln!("lock: {error}");
+    std::process::exit(1) // To return would wait for another line of input.
+}
+
+async fn run(Arguments { command, listen, cluster }: Arguments) -> Result<(), Box<dyn Error>> {
+    match command {
+        Some(Operation::Remote(command)) => Ok(command.run().await?),
+        Some(Operation::Restore(restore)) => Ok(restore.run(|holder: Holder| holder)?),
+        Some(Operation::Audit(audit)) => Ok(audit.run::<LockService>()?),
+        None => {
+            let (listener, measured) = (TcpListener::bind(listen).await?, Measured::begin()?);
+            let config = cluster.config(|never: NoTimer| match never {})?;
+            let node = cluster.start(config, cluster.replica::<LockService>(())?).await?;
+            let operator = Operator::new::<Arguments>(node.clone(), Ask::Holder);
+            println!("type `lock ada` or `unlock ada`; operators use --server {}", listener.local_addr()?);
+            tokio::spawn(operator::http::serve(listener, operator.clone(), measured));
+            tokio::select! {
+                ended = operator.ended() => Ok(ended?),
+                typed = converse(&node) => typed,
+            }
+        }
+    }
+}
+
+async fn converse(node: &Node<Replicated<LockService>>) -> Result<(), Box<dyn Error>> {
     let mut lines = BufReader::new(stdin()).lines();
     while let Some(line) = lines.next_line().await? {
         let request = match line.split_once(' ') {

@@ -2,7 +2,8 @@
 //! service.
 //!
 //! Start a [`Node`](node::Node), and ask it something. It uses two parts that also work on their own: the [`journal`]
-//! keeps what a machine must not forget, and the [`network`] carries its messages.
+//! keeps what a machine must not forget, and the [`network`] carries its messages. With the feature `operator`, the module
+//! of that name adds flags and commands: status, members, backup and restore.
 //!
 //! [`Replicated`]: althing::replicated::Replicated
 
@@ -13,6 +14,8 @@ pub mod journal;
 pub mod monitoring;
 pub mod network;
 pub mod node;
+#[cfg(feature = "operator")]
+pub mod operator;
 mod signals;
 
 pub use signals::told_to_stop;

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use althing::NodeId;
 use althing::task_market::{Answer, Request};
-use althing_host::node::{AskError, Status};
+use althing_host::node::AskError;
 
 use crate::market::Market;
 use crate::replica::Replica;
@@ -32,21 +31,6 @@ impl Backend {
                 let lease = answer.lease().unwrap_or(replica.lease());
                 Ok((answer.into(), lease))
             }
-        }
-    }
-
-    pub(crate) async fn status(&self) -> Result<(NodeId, Status), AskError> {
-        match self {
-            Self::Market(market) => Ok((market.node().id(), market.node().status().await?)),
-            Self::Replica(replica) => Ok((replica.node().id(), replica.node().status().await?)),
-        }
-    }
-
-    /// The version of the list's data.
-    pub(crate) fn version(&self) -> u32 {
-        match self {
-            Self::Market(_) => 1,
-            Self::Replica(replica) => replica.version(),
         }
     }
 }

@@ -7,8 +7,9 @@ use std::str::FromStr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
-use axum::body::Bytes;
+use althing_host::operator::{Remote, tls};
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use axum::body::{Body, Bytes};
 use axum::http::header::{AUTHORIZATION, HOST};
 use axum::http::request::Builder;
 use axum::http::{Method, Request, StatusCode, Uri};
@@ -24,7 +25,6 @@ use tokio::time::timeout;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 use crate::market::LONGEST_WAIT;
-use crate::tls;
 
 /// How long the server may take to accept a connection, and to answer.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -45,7 +45,7 @@ pub struct Client {
     /// Your token, if the server demands one
     #[arg(long, env = "ALTHING_TOKEN", hide_env_values = true, value_name = "TOKEN")]
     token: Option<String>,
-    /// The authority that has certified the server: its file ca.pem
+    /// The authority that has certified the server: its file ca.pem [default: those that the system trusts]
     #[arg(long, env = "ALTHING_CA", value_name = "FILE")]
     ca: Option<PathBuf>,
 }
@@ -53,6 +53,15 @@ pub struct Client {
 /// A URL that begins with `http://` or `https://`.
 #[derive(Clone)]
 struct Server(Uri);
+
+/// How the body of a successful answer is read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reading {
+    /// At once, so that an answer that breaks off counts against its server.
+    Whole,
+    /// By the caller, because it may be large.
+    Streamed,
+}
 
 /// The server cannot be reached, or has no answer now. It may help to try again.
 #[derive(Debug, thiserror::Error)]
@@ -80,16 +89,21 @@ impl Client {
         body: Option<&Value>,
     ) -> Result<T> {
         let body = body.map(Value::to_string).unwrap_or_default();
-        let (status, text) = self.send(method, path, body.into()).await?;
+        let text = self.request(method, path, body.into(), Reading::Whole).await?.collect().await?.to_bytes();
+        let text = if text.is_empty() { b"null" } else { &*text };
+        serde_json::from_slice(text).context("this is not a server of althing-market")
+    }
+
+    async fn request(&self, method: Method, path: &str, body: Bytes, reading: Reading) -> Result<Body> {
+        let (status, body) = self.try_servers(method, path, body, reading).await?;
         if status.is_success() {
-            let text = if text.is_empty() { b"null" } else { &*text };
-            return serde_json::from_slice(text).context("this is not a server of althing-market");
+            return Ok(body);
         }
         ensure!(
             status != StatusCode::UNAUTHORIZED || self.token.is_some(),
             "the server demands a token: set --token or ALTHING_TOKEN"
         );
-        bail!(Refused { status, text: explain(status, &text) })
+        bail!(Refused { status, text: explain(status, body).await })
     }
 
     /// If there are several servers, finds one that works. Call this before a request that must not be repeated.
@@ -114,11 +128,15 @@ impl Client {
     }
 
     /// Tries each server until one answers. A `POST` is sent to only one, because the caller must decide whether to repeat it.
-    async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<(StatusCode, Bytes)> {
+    async fn try_servers(
+        &self,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        reading: Reading,
+    ) -> Result<(StatusCode, Body)> {
         let is_private = self.servers.iter().all(|server| server.is_encrypted() || server.is_near());
         ensure!(self.token.is_none() || is_private, "a token must not travel unencrypted: use https");
-        let can_trust = self.ca.is_some() || !self.servers.iter().any(Server::is_encrypted);
-        ensure!(can_trust, "set --ca to the certificate of the authority that the server uses");
 
         let (first, mut problems) = (self.first.load(Ordering::Relaxed), Vec::new());
         for index in (first..self.servers.len()).chain(0..first) {
@@ -132,10 +150,10 @@ impl Client {
             let is_sent = stream.is_ok();
             problems.push(match stream {
                 Err(problem) => problem,
-                Ok(stream) => match exchange(stream, request).await {
+                Ok(stream) => match exchange(stream, request, reading).await {
                     Err(error) => server.unavailable(&error).into(),
                     Ok((status @ StatusCode::SERVICE_UNAVAILABLE, text)) => {
-                        Unavailable(explain(status, &text)).into()
+                        Unavailable(explain(status, text).await).into()
                     }
                     Ok(answer) => return Ok(answer),
                 },
@@ -156,6 +174,14 @@ impl Client {
     fn avoid(&self, index: usize) {
         let next = (index + 1) % self.servers.len();
         let _ = self.first.compare_exchange(index, next, Ordering::Relaxed, Ordering::Relaxed);
+    }
+}
+
+impl Remote for Client {
+    type Error = anyhow::Error;
+
+    async fn send(&self, method: Method, path: &str, body: String) -> Result<Body> {
+        self.request(method, path, body.into(), Reading::Streamed).await
     }
 }
 
@@ -204,23 +230,25 @@ impl Server {
         if !is_encrypted {
             return Ok(Box::new(stream));
         }
-        let authority = authority.context("--ca is missing")?;
         let name = ServerName::try_from(self.host().to_string())?;
-        let connector = tls::connector(authority)?;
+        let advice = if authority.is_none() { " without --ca" } else { "" };
+        let distrust = || format!("cannot trust {}{advice}", self.0);
+        // The error's text includes its cause.
+        let connector =
+            tls::connector(authority).map_err(|error| anyhow!("{error}")).with_context(distrust)?;
         let stream = async { timeout(PATIENCE, connector.connect(name, stream)).await? };
         match stream.await {
             Ok(stream) => Ok(Box::new(stream)),
-            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-                Err(error).with_context(|| format!("cannot trust {}", self.0))
-            }
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => Err(error).with_context(distrust),
             Err(error) => Err(self.unavailable(&error).into()),
         }
     }
 }
 
 /// What the server says is wrong.
-fn explain(status: StatusCode, answer: &[u8]) -> String {
-    let answer = serde_json::from_slice::<Value>(answer).unwrap_or_default();
+async fn explain(status: StatusCode, answer: Body) -> String {
+    let answer = answer.collect().await.unwrap_or_default().to_bytes();
+    let answer = serde_json::from_slice::<Value>(&answer).unwrap_or_default();
     answer["error"].as_str().map_or_else(|| format!("the server answers {status}"), ToString::to_string)
 }
 
@@ -229,13 +257,20 @@ trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Sends a request, and reads the answer.
-async fn exchange(stream: Box<dyn Stream>, request: Request<Full<Bytes>>) -> io::Result<(StatusCode, Bytes)> {
+async fn exchange(
+    stream: Box<dyn Stream>,
+    request: Request<Full<Bytes>>,
+    reading: Reading,
+) -> io::Result<(StatusCode, Body)> {
     let exchange = async {
         let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
         tokio::spawn(connection);
         let response = sender.send_request(request).await?;
         let status = response.status();
-        Ok((status, response.into_body().collect().await?.to_bytes()))
+        if status.is_success() && reading == Reading::Streamed {
+            return Ok((status, Body::new(response.into_body())));
+        }
+        Ok((status, response.into_body().collect().await?.to_bytes().into()))
     };
     let exchange = async { exchange.await.map_err(|error: hyper::Error| io::Error::other(error)) };
     timeout(LONGEST_WAIT + PATIENCE, exchange).await?

@@ -10,8 +10,8 @@
 //! | [`http`] | `/v1`, `/health` and `/metrics` |
 //! | `mcp` | `/mcp`, for LLM agents |
 //! | [`tokens`] | who may come in |
-//! | `serve`, `connections`, `tls` | the command `serve` |
-//! | [`commands`] | the other commands, which are clients of `/v1` |
+//! | `serve`, `policy`, `connections` | the command `serve` |
+//! | [`commands`] | the other commands. Those for operators come from [`althing_host::operator`] |
 //! | `guard` | kills programs in time, for the command `work` |
 #![forbid(unsafe_code)]
 
@@ -26,22 +26,26 @@ pub mod http;
 pub mod json;
 pub mod market;
 mod mcp;
+mod policy;
+mod program;
 mod replica;
 pub mod serve;
 pub mod service;
 mod threads;
-mod tls;
 pub mod tokens;
 mod withdraw;
 
 use std::process::ExitCode;
 
+use althing::task_market::TaskServer;
 use althing_host::journal::storage::Folder;
+use althing_host::operator::{self, Audit};
 use clap::{Parser, Subcommand};
 
+use client::Client;
 #[cfg(target_os = "linux")]
 use commands::Work;
-use commands::{Cancel, Certify, List, Post, Token};
+use commands::{Cancel, Certify, List, Post, Restore, Token};
 
 /// A list of tasks for agents and other programs. Each task belongs to one agent at a time, and none is lost.
 #[derive(Parser)]
@@ -77,6 +81,12 @@ enum Command {
     Token(Token),
     /// Create the certificates that servers need to let other machines in
     Certificates(Certify),
+    #[command(flatten)]
+    Operate(operator::Command<Client>),
+    /// Make the data folder of a new cluster from a backup. No server has to run
+    Restore(Restore),
+    /// Check what servers have recorded with --record
+    Audit(Audit),
 }
 
 impl Arguments {
@@ -100,7 +110,23 @@ impl Arguments {
             Command::Guard(guard) => guard.run()?,
             Command::Token(token) => token.run()?,
             Command::Certificates(certify) => certify.run()?,
+            Command::Operate(command) => return exit_code(command.run().await),
+            Command::Restore(restore) => return exit_code(restore.run()),
+            Command::Audit(audit) => return exit_code(audit.run::<TaskServer>().map_err(Into::into)),
         }
         Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// A cluster that doesn't serve, or a violated invariant, is a result of the command and not its failure.
+fn exit_code(result: anyhow::Result<()>) -> anyhow::Result<ExitCode> {
+    match result.map_err(anyhow::Error::downcast) {
+        Ok(()) => Ok(ExitCode::SUCCESS),
+        Err(Ok(operator::Error::Output(error))) => Err(error.into()),
+        Err(Ok(error)) if error.is_finding() => {
+            eprintln!("althing-market: {}", commands::printable(&error.to_string()));
+            Ok(ExitCode::FAILURE)
+        }
+        Err(error) => Err(error.map_or_else(|other| other, Into::into)),
     }
 }

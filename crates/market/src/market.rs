@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use althing::raft;
-use althing::replicated::{self, Replicable, Replicated, Timer};
+use althing::replicated::{self, Replicated, Timer};
 use althing::task_market::server::{self, Options};
 use althing::task_market::{Answer, Ask, Config, Request, TaskMarket};
 use althing_host::journal::storage::Storage;
@@ -16,6 +16,8 @@ use althing_host::{journal, network};
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The longest time that a caller can wait for work or for news.
 pub const LONGEST_WAIT: Duration = Duration::from_secs(60);
+/// How long the host waits for an answer.
+pub(crate) const REQUEST_TIMEOUT: Duration = LONGEST_WAIT.saturating_add(PATIENCE);
 
 /// How often the list is tidied in this time.
 pub(crate) fn tidyings(time: Duration) -> u32 {
@@ -38,39 +40,6 @@ pub struct Setup {
     pub list: Config,
 }
 
-impl Setup {
-    pub(crate) fn options(&self) -> Options {
-        Options::new(self.network.id, self.list, self.lease)
-    }
-
-    /// How to host a list whose timers run this long.
-    pub(crate) fn host<M: Replicable>(
-        &self,
-        duration: impl Fn(M::Timer) -> Duration + Send + 'static,
-    ) -> node::Config<Replicated<M>> {
-        let election_timeout = self.election_timeout;
-        let timers = move |timer| match timer {
-            Timer::Raft(timer) => timer.duration(election_timeout),
-            Timer::Machine(_, timer) => duration(timer)..=duration(timer),
-        };
-        let program = concat!("althing-market ", env!("CARGO_PKG_VERSION")).to_string();
-        let config = node::Config::new(&self.folder, self.network.clone(), timers);
-        node::Config { program, patience: LONGEST_WAIT + PATIENCE, ..config }
-    }
-
-    /// Opens the folder later, with an error that names it.
-    pub(crate) fn opener<S, F: FnOnce(PathBuf) -> io::Result<S>>(
-        &self,
-        open: F,
-    ) -> impl FnOnce() -> Result<S, journal::Error> + use<S, F> {
-        let folder = self.folder.clone();
-        move || {
-            let file = folder.display().to_string();
-            open(folder).map_err(|source| journal::Error::Io { file, source })
-        }
-    }
-}
-
 /// A task list that stays in version 1: a [`TaskMarket`]. Clones are the same list.
 ///
 /// It doesn't record leases or the pricing, so give all its servers the same [`Setup::lease`] and [`Setup::list`], at every
@@ -90,10 +59,24 @@ impl Market {
         setup: Setup,
         open: impl FnOnce(PathBuf) -> io::Result<S> + Send + 'static,
     ) -> Result<Self, node::Error> {
-        let options = setup.options();
-        let (config, open) = (setup.host(move |timer| options.duration(timer)), setup.opener(open));
-        let node = Node::start_in(open, config, replicated::Config::new(setup.raft, setup.list)).await?;
-        Ok(Self { node, lease: setup.lease })
+        let Setup { folder, network, raft, election_timeout, lease, list } = setup;
+        let options = Options::new(network.id, list, lease);
+        let timers = move |timer| match timer {
+            Timer::Raft(timer) => raft::Timer::duration(timer, election_timeout),
+            Timer::Machine(_, timer) => options.duration(timer)..=options.duration(timer),
+        };
+        let program = concat!("althing-market ", env!("CARGO_PKG_VERSION")).to_string();
+        let config = node::Config {
+            program,
+            patience: REQUEST_TIMEOUT,
+            ..node::Config::new(&folder, network, timers)
+        };
+        let open = move || {
+            let file = folder.display().to_string();
+            open(folder).map_err(|source| journal::Error::Io { file, source })
+        };
+        let node = Node::start_in(open, config, replicated::Config::new(raft, list)).await?;
+        Ok(Self { node, lease })
     }
 
     /// How long an agent may be silent until another one gets its task.

@@ -10,45 +10,58 @@ use althing::task_market::server::{self, Announcement, Options, State, Timer, VE
 use althing::task_market::{Request, TaskServer};
 use althing_host::journal::Migrations;
 use althing_host::journal::storage::Storage;
-use althing_host::node::{self, AskError, Node};
+use althing_host::network::Tls;
+use althing_host::node::{AskError, Node};
+use althing_host::operator::{ClusterFlags, Operator};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::market::{Setup, repeat};
+use crate::market::{REQUEST_TIMEOUT, repeat};
+use crate::program::AlthingMarket;
 
 /// The version of the messages between servers. Servers of version 1 ignore what it adds.
 const NETWORK_VERSION: u16 = 2;
 /// If the list is still in version 1 after this time, the log says what that means.
 const UPGRADE_WARNING: Duration = Duration::from_secs(10);
+/// A request that changes nothing.
+const PROBE: Request = Request::List { after: None, most: 0 };
 
 /// A replica. Clones are the same one.
 #[derive(Clone)]
 pub(crate) struct Replica {
     node: Node<Replicated<TaskServer>>,
+    operator: Operator<Replicated<TaskServer>>,
     options: Options,
     /// What each request says about this server, until the list is known to be in the newest version.
     announcement: Arc<watch::Sender<Option<Announcement>>>,
 }
 
 impl Replica {
-    /// Starts this server. `open` opens the folder of the data.
+    /// Starts this server. Without certificates, `allow_remote` lets peers connect from other machines. `open` opens the
+    /// folder of the data.
     pub(crate) async fn start<S: Storage>(
-        mut setup: Setup,
+        flags: &ClusterFlags<AlthingMarket>,
+        options: Options,
+        (tls, allow_remote): (Option<Tls>, bool),
         open: impl FnOnce(PathBuf) -> io::Result<S> + Send + 'static,
     ) -> anyhow::Result<Self> {
-        setup.network.version = NETWORK_VERSION;
-        let (options, config) =
-            (setup.options(), node::Config { version: VERSION, ..setup.host(Timer::duration) });
-        let machine = replicated::Config::new(setup.raft, options);
-        let node = Node::start_migrating(setup.opener(open), migrations(), config, machine).await?;
+        let mut config = flags.config(Timer::duration)?;
+        (config.network.tls, config.network.allow_remote) = (tls, allow_remote);
+        (config.network.version, config.patience) = (NETWORK_VERSION, REQUEST_TIMEOUT);
+        let node = flags.start_migrating(open, migrations(), config, flags.replica(options)?).await?;
+        let operator = Operator::new::<AlthingMarket>(node.clone(), PROBE.into());
         let announcement = watch::Sender::new(Some(announcement(&node, &options).await?)).into();
-        let replica = Self { node, options, announcement };
+        let replica = Self { node, operator, options, announcement };
         tokio::spawn(replica.clone().announce());
         Ok(replica)
     }
 
     pub(crate) fn node(&self) -> &Node<Replicated<TaskServer>> {
         &self.node
+    }
+
+    pub(crate) fn operator(&self) -> &Operator<Replicated<TaskServer>> {
+        &self.operator
     }
 
     /// The lease that this server is configured with.
@@ -77,7 +90,7 @@ impl Replica {
         let mut warn_at = Some(Instant::now() + UPGRADE_WARNING);
         while let Ok(latest) = announcement(&self.node, &self.options).await {
             self.announcement.send_modify(|announcement| *announcement = announcement.and(Some(latest)));
-            let is_answered = self.request(Request::List { after: None, most: 0 }).await.is_ok();
+            let is_answered = self.request(PROBE).await.is_ok();
             if self.version() == VERSION {
                 return;
             }

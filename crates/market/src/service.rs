@@ -132,10 +132,6 @@ impl Service {
         }
     }
 
-    pub(crate) fn backend(&self) -> &Backend {
-        &self.backend
-    }
-
     /// Adds all of these tasks, or none of them, and returns their numbers.
     ///
     /// # Errors

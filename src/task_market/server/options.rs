@@ -18,6 +18,11 @@ const SLACK: Duration = Duration::from_secs(1);
 
 /// The configuration of one server. Others in its cluster may have different ones.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(bound(serialize = "", deserialize = "R: Default"))
+)]
 pub struct Options<R = Published> {
     pub(in crate::task_market) node: NodeId,
     pub(in crate::task_market) list: Config<R>,

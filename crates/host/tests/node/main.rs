@@ -3,6 +3,8 @@
 mod cluster;
 mod disk;
 mod migration;
+#[cfg(feature = "operator")]
+mod operator;
 mod simulated;
 mod upgrade;
 

@@ -3,6 +3,7 @@
 mod cancel;
 mod certificates;
 mod post;
+mod restore;
 mod tasks;
 mod token;
 #[cfg(target_os = "linux")]
@@ -13,6 +14,7 @@ use std::io::{self, Write};
 pub use cancel::Cancel;
 pub use certificates::Certify;
 pub use post::Post;
+pub(crate) use restore::Restore;
 pub use tasks::List;
 pub use token::Token;
 #[cfg(target_os = "linux")]
@@ -24,7 +26,7 @@ fn print(line: &str) -> io::Result<()> {
 }
 
 /// A text that a terminal shows as it is. What agents write could otherwise move the cursor or change colours.
-fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     let is_harmless = |character: char| !character.is_control() || matches!(character, '\n' | '\t');
     text.chars()
         .map(|it| if is_harmless(it) { it.to_string() } else { it.escape_default().to_string() })

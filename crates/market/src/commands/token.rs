@@ -28,7 +28,7 @@ enum Change {
     Add {
         /// Whose token it is. An agent with a token always acts under this name
         name: String,
-        /// Let its owner cancel tasks, too
+        /// Let its owner cancel tasks, take backups and change the members, too
         #[arg(long)]
         manager: bool,
     },

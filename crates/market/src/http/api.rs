@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::answer::{Body, Failure, Number, Parameters};
 use super::events;
-use super::openapi::Route;
+use super::route::Route;
 use crate::json::{Ask, Deadline, Posting, Task, Tasks, Work};
 use crate::service::{Caller, PAGE, Service};
 

@@ -3,6 +3,7 @@
 //! | path | file |
 //! |---|---|
 //! | `/v1` | `api`, described by `openapi`; `events` |
+//! | `/v1/members` and `/v1/backup` | `operations` |
 //! | `/health` and `/metrics` | `monitoring` |
 //! | `/`, `/page` and `/demo` | `page` |
 //!
@@ -15,7 +16,9 @@ mod events;
 mod limit;
 pub mod monitoring;
 mod openapi;
+mod operations;
 mod page;
+mod route;
 
 use std::future::ready;
 use std::sync::Arc;
@@ -30,6 +33,7 @@ use hyper::body::Incoming;
 use tower_service::Service as _;
 
 use crate::mcp;
+use crate::replica::Replica;
 use crate::service::Service;
 use access::Access;
 use answer::Failure;
@@ -45,10 +49,11 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    pub(crate) fn new(service: Service, access: Access, measured: Measured) -> Arc<Self> {
-        let monitoring = monitoring::router(service.backend().clone(), measured);
+    pub(crate) fn new(service: Service, replica: &Replica, access: Access, measured: Measured) -> Arc<Self> {
+        let monitoring = monitoring::router(replica.clone(), measured);
         let public = openapi::router().merge(page::router()).merge(monitoring);
         let tasks = api::router(service.clone()).merge(mcp::router(service));
+        let tasks = tasks.merge(operations::router(replica.operator().clone()));
         let [public, tasks] = [public, tasks]
             .map(|router| router.fallback(nothing_here).method_not_allowed_fallback(wrong_method));
         Arc::new(Self { access, public, tasks })

@@ -14,8 +14,8 @@ fn the_description_is_complete() {
         for (method, operation) in operations.as_object().expect("it has methods") {
             methods.push(format!("{method} {path}"));
             assert!(operation["summary"].is_string(), "{method} {path}");
-            if path == "/v1/events" {
-                continue; // It would go on for ever.
+            if path == "/v1/events" || path == "/v1/backup" {
+                continue; // One would go on for ever, and the other is not text.
             }
             let method = method.to_uppercase();
             let (status, answer) = server.send(&[&method, &path.replace("{task}", "1")], "");
@@ -25,9 +25,12 @@ fn the_description_is_complete() {
     }
     let expected = [
         "delete /v1/tasks/{task}",
+        "get /v1/backup",
         "get /v1/events",
+        "get /v1/members",
         "get /v1/tasks",
         "get /v1/tasks/{task}",
+        "post /v1/members",
         "post /v1/tasks",
         "post /v1/tasks/{task}/give-back",
         "post /v1/tasks/{task}/renew",

@@ -10,6 +10,8 @@ mod description;
 mod failures;
 mod life;
 mod mcp;
+#[cfg(target_os = "linux")]
+mod operating;
 mod page;
 mod promises;
 mod terms;

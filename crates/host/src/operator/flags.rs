@@ -1,0 +1,182 @@
+//! The flags of a server, and the node that they describe.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::marker::PhantomData;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use althing::raft::{self, Membership};
+use althing::replicated::{self, Replicable, Replicated, Rules, Timer};
+use althing::{NodeId, NodeSet};
+use clap::Args;
+
+use super::error::Error;
+use super::program::{FOUNDERS, Program, full_name, quoted};
+use crate::journal::storage::{Folder, Storage};
+use crate::journal::{self, Migrations};
+use crate::network;
+use crate::node::{self, Node, Recordable, Recorder, Runnable};
+
+/// The flags that make a server a member of a cluster. Without any, it is a cluster of one.
+#[derive(Args)]
+#[group(skip)]
+#[command(about = None, long_about = None, next_help_heading = "Data and cluster")]
+pub struct ClusterFlags<P: Program> {
+    /// Where to keep the data
+    #[arg(long, default_value = P::DATA, value_name = "DIR")]
+    data: PathBuf,
+    /// The number of this server
+    #[arg(long, default_value = "0", value_parser = read_number, value_name = "NUMBER")]
+    id: NodeId,
+    /// All servers, and where this one reaches them: 0=127.0.0.1:7400,1=127.0.0.1:7401
+    #[arg(long, value_delimiter = ',', value_parser = read_peer, value_name = "NUMBER=ADDRESS,...")]
+    peers: Vec<(NodeId, String)>,
+    /// Where the other servers connect
+    #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDRESS")]
+    peer_listen: SocketAddr,
+    /// The servers with which the cluster began, if others have joined since [default: all in --peers]
+    #[arg(long, value_delimiter = ',', value_parser = read_number, value_name = "NUMBER,...")]
+    founders: Vec<NodeId>,
+    /// The cluster's name. If servers of several clusters could reach each other, give each cluster its own
+    #[arg(long, default_value = P::NAME, value_name = "NAME")]
+    cluster: String,
+    /// How long a leader may be silent before the others replace it (they wait up to twice this)
+    #[arg(long, default_value = "300ms", value_parser = humantime::parse_duration, value_name = "DURATION")]
+    election_timeout: Duration,
+    /// Record everything that the server sees and does in a new file of this folder, for the command `audit`
+    #[arg(long, value_name = "DIR")]
+    record: Option<PathBuf>,
+    #[arg(skip)]
+    program: PhantomData<fn() -> P>,
+}
+
+/// Reads the number of a server.
+///
+/// # Errors
+/// If it is no number, or too high.
+pub fn read_number(text: &str) -> Result<NodeId, Error> {
+    let number = text.trim().parse().ok().and_then(|number| NodeId::new(number).ok());
+    number.ok_or_else(|| Error::Usage(format!("servers have numbers from 0 to {}", NodeId::LIMIT - 1)))
+}
+
+fn read_peer(text: &str) -> Result<(NodeId, String), Error> {
+    let (number, address) = text.split_once('=').ok_or_else(|| usage("write it as NUMBER=ADDRESS"))?;
+    Ok((read_number(number)?, address.to_string()))
+}
+
+fn usage(problem: impl ToString) -> Error {
+    Error::Usage(problem.to_string())
+}
+
+impl<P: Program> ClusterFlags<P> {
+    /// This server.
+    pub fn id(&self) -> NodeId {
+        self.id
+    }
+
+    /// How to host a replica whose machine's timers run for `duration`. Set [`network::Config::tls`] in the result to
+    /// let other machines connect.
+    ///
+    /// # Errors
+    /// If the other servers could not reach this one.
+    pub fn config<M: Replicable, R: Rules>(
+        &self,
+        duration: impl Fn(M::Timer) -> Duration + Send + 'static,
+    ) -> Result<node::Config<Replicated<M, R>>, Error>
+    where
+        Replicated<M, R>: Recordable<Timer = Timer<M::Timer>>,
+    {
+        let peers: BTreeMap<_, _> = self.peers.iter().cloned().collect();
+        if !peers.is_empty() && !peers.contains_key(&self.id) {
+            return Err(usage("--peers must list all servers, including this one"));
+        }
+        if peers.len() > 1 && self.peer_listen.port() == 0 {
+            return Err(usage("the other servers cannot know where to connect: set --peer-listen"));
+        }
+        let cluster = full_name(&self.cluster, self.founders());
+        let network = network::Config { peers, ..network::Config::new(&cluster, self.id, self.peer_listen) };
+        let election_timeout = self.election_timeout;
+        let timers = move |timer| match timer {
+            Timer::Raft(timer) => timer.duration(election_timeout),
+            Timer::Machine(_, timer) => duration(timer)..=duration(timer),
+        };
+        Ok(node::Config {
+            program: format!("{} {}", P::NAME, P::VERSION),
+            version: P::DATA_VERSION,
+            recorder: self.record.as_ref().map(Recorder::new),
+            ..node::Config::new(&self.data, network, timers)
+        })
+    }
+
+    /// The configuration of a replica of a machine. A server that is no founder waits until an operator adds it.
+    ///
+    /// # Errors
+    /// If it would have to join servers that it doesn't know.
+    pub fn replica<M: Replicable>(&self, machine: M::Config) -> Result<replicated::Config<M>, Error> {
+        let members = if self.founders().contains(self.id) {
+            Membership::new(self.founders(), NodeSet::EMPTY).map_err(usage)?
+        } else if self.peers.iter().any(|(id, _)| *id != self.id) {
+            Membership::UNKNOWN
+        } else {
+            return Err(usage(format!(
+                "server {} joins others: list them and itself in --peers",
+                self.id.get()
+            )));
+        };
+        Ok(replicated::Config::new(raft::Config::new(self.id, members), machine))
+    }
+
+    fn founders(&self) -> NodeSet {
+        if self.founders.is_empty() {
+            self.peers.iter().map(|(id, _)| *id).chain([self.id]).collect()
+        } else {
+            self.founders.iter().copied().collect()
+        }
+    }
+
+    /// Starts the node, like [`Node::start`]. If its folder belongs to another server, the error names the right flags.
+    ///
+    /// # Errors
+    /// If the data cannot be used, or the node cannot listen.
+    pub async fn start<M: Runnable>(
+        &self,
+        config: node::Config<M>,
+        machine: M::Config,
+    ) -> Result<Node<M>, Error> {
+        self.start_migrating(Folder::open, Migrations::new(), config, machine).await
+    }
+
+    /// Like [`ClusterFlags::start`], with any storage, and with migrations.
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn start_migrating<M: Runnable, S: Storage>(
+        &self,
+        open: impl FnOnce(PathBuf) -> io::Result<S> + Send + 'static,
+        migrations: Migrations<M::Durable>,
+        config: node::Config<M>,
+        machine: M::Config,
+    ) -> Result<Node<M>, Error> {
+        let (folder, owner) = (config.folder.clone(), format!("{}, {},", config.network.cluster, self.id));
+        let open = move || {
+            let file = folder.display().to_string();
+            open(folder).map_err(|source| journal::Error::Io { file, source })
+        };
+        let started = Node::start_migrating(open, migrations, config, machine).await;
+        started.map_err(|error| explain(&error, &owner).unwrap_or_else(|| error.into()))
+    }
+}
+
+/// Says what to do if the data belongs to another server or cluster.
+fn explain(error: &node::Error, owner: &str) -> Option<Error> {
+    let node::Error::Journal(journal::Error::Identity { file, found, .. }) = error else { return None };
+    let (cluster, rest) = found.rsplit_once(FOUNDERS).filter(|_| !found.starts_with(owner))?;
+    let (founders, rest) = rest.split_once(", n")?;
+    let (server, cluster) = (rest.split(',').next()?, quoted(cluster));
+    Some(usage(format!(
+        "{file} belongs to server {server} of the cluster that began with the servers {founders}: \
+         start it with --id {server} --founders {founders} --cluster {cluster}, or choose another --data"
+    )))
+}

@@ -1,0 +1,44 @@
+//! What it takes to operate a [replicated](althing::replicated) service: flags, commands, health checks and backups.
+//!
+//! `examples/lock.rs` in this package is a complete service with all of them.
+//!
+//! | side | part | what it does |
+//! |---|---|---|
+//! | both | [`Program`] | names your program, for defaults and messages |
+//! | server | [`ClusterFlags`] | `--id`, `--data`, `--peers`, `--record` and so on. Starts the node |
+//! | server | [`Operator`] | reports the members, changes them, checks health, and copies the state |
+//! | server | [`http`] | the same as routes |
+//! | both | [`tls`] | encrypts the connections of clients |
+//! | client | [`Command`] | `status`, `members` and `backup`, as clients of those routes |
+//! | offline | [`Restore`], [`Audit`], [`CertificateFlags`] | the commands `restore`, `audit` and `certificates` |
+//!
+//! If your server has a protocol of its own, carry [`Member`] and [`Progress`] over it, and call [`print_status`] and
+//! [`repeat_change`].
+
+mod audit;
+mod backup_file;
+mod certificate_flags;
+mod commands;
+mod error;
+mod flags;
+pub mod http;
+mod members;
+mod new_file;
+mod program;
+mod remote;
+mod restore;
+mod server;
+pub mod tls;
+
+pub use audit::{Audit, audit, print_audit};
+pub use backup_file::Backup;
+pub use certificate_flags::CertificateFlags;
+pub use commands::{Command, Members, print_status, repeat_change};
+pub use error::Error;
+pub use flags::{ClusterFlags, read_number};
+pub use members::{Member, Progress, Role, State};
+pub use new_file::NewFile;
+pub use program::{FOUNDERS, Program, numbers};
+pub use remote::{Loopback, Remote};
+pub use restore::Restore;
+pub use server::Operator;

@@ -1,0 +1,102 @@
+//! Makes the data folder of a new cluster from a backup.
+
+use std::marker::PhantomData;
+use std::path::PathBuf;
+
+use althing::raft::Command;
+use althing::replicated::Disk;
+use althing::{Durable, NodeId, NodeSet};
+use clap::Args;
+
+use super::backup_file::{Header, Reader, invalid};
+use super::commands::print;
+use super::error::Error;
+use super::flags::read_number;
+use super::program::{Program, full_name, quoted};
+use crate::journal::storage::{Folder, Storage};
+use crate::journal::{Journal, Migrations};
+use crate::node::Portable;
+
+/// The command `restore`. The new cluster has a single founder, so its members cannot begin with different data.
+#[derive(Args)]
+#[group(skip)]
+#[command(about = None, long_about = None)]
+pub struct Restore<P: Program> {
+    /// The backup
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// The folder for the data. It must be new or empty
+    #[arg(long, default_value = P::DATA, value_name = "DIR")]
+    data: PathBuf,
+    /// The number of the server that will use the folder
+    #[arg(long, default_value = "0", value_parser = read_number, value_name = "NUMBER")]
+    id: NodeId,
+    /// The name of the new cluster
+    #[arg(long, default_value = P::NAME, value_name = "NAME")]
+    cluster: String,
+    #[arg(skip)]
+    program: PhantomData<fn() -> P>,
+}
+
+impl<P: Program> Restore<P> {
+    /// Writes the folder, and prints how to go on. `prepare` may change the state, for example to invalidate fencing tokens.
+    ///
+    /// # Errors
+    /// If the backup is damaged, or the folder is in use. Nothing was written then.
+    pub fn run<D>(&self, prepare: impl FnOnce(D) -> D) -> Result<(), Error>
+    where
+        D: Durable<Write: Command + Portable> + Portable,
+    {
+        let (reader, cluster) = (Reader::open(&self.file)?, full_name(&self.cluster, NodeSet::only(self.id)));
+        let header = reader.header.clone();
+        self.check(&header, &cluster)?;
+        let disk = Disk::restored(prepare(reader.state()?), self.id);
+        let disk = disk.ok_or_else(|| Error::Usage(format!("{} is not a server", self.id)))?;
+        let folder = Folder::open(&self.data).map_err(Error::of_file(&self.data))?;
+        let names = folder.list().map_err(Error::of_file(&self.data))?;
+        if names.iter().any(|name| name != "lost+found") {
+            let folder = self.data.display();
+            return Err(Error::Usage(format!(
+                "{folder} is not empty: move it away, or choose another --data"
+            )));
+        }
+        let owner = format!("{cluster}, {}", self.id);
+        let mut opened =
+            Journal::<Disk<D>>::open_migrating(folder, &owner, P::DATA_VERSION, Migrations::new())?;
+        opened.journal.checkpoint(disk)?.write()?;
+        self.explain(&header)
+    }
+
+    fn check(&self, header: &Header, cluster: &str) -> Result<(), Error> {
+        let Header { program, data_version, .. } = header;
+        if program != P::NAME {
+            return Err(invalid(&self.file, format!("is a backup of {program:?}, not of {}", P::NAME)));
+        }
+        if *data_version != P::DATA_VERSION {
+            let problem =
+                format!("has data of version {data_version}, but this program restores {}", P::DATA_VERSION);
+            return Err(invalid(&self.file, problem));
+        }
+        if header.cluster == cluster && header.members != [self.id.get()] {
+            let problem = "the old cluster had the same name and founder, so its servers could join: set another --cluster";
+            return Err(Error::Usage(problem.into()));
+        }
+        Ok(())
+    }
+
+    fn explain(&self, header: &Header) -> Result<(), Error> {
+        let (id, cluster) = (self.id.get(), quoted(&self.cluster));
+        let (data, kind) =
+            (quoted(&self.data.to_string_lossy()), if header.rescue { "rescue" } else { "backup" });
+        print(&format!(
+            "Restored the {kind} of {} as a new cluster of one. Stop all old servers, and start it:
+
+    {} --data {data} --id {id} --founders {id} --cluster {cluster}
+
+For more servers, give it --peers and --peer-listen too, and run `{} members add NUMBER` for each.",
+            header.taken,
+            P::SERVE,
+            P::NAME
+        ))
+    }
+}

@@ -1,0 +1,95 @@
+//! What an operator learns about a service, and who may ask.
+
+use std::time::Duration;
+
+use althing::NodeSet;
+use althing::raft::{self, Membership};
+use althing::replicated::{self, Limits, Replicated, Timer};
+use althing_host::journal::simulated::Disk;
+use althing_host::monitoring::Measured;
+use althing_host::network;
+use althing_host::network::simulated::Wires;
+use althing_host::node::{Config, Node};
+use althing_host::operator::{Operator, Program, http};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
+use crate::{Counter, Sum, node};
+
+type Replica = Node<Replicated<Counter>>;
+
+impl Program for Counter {
+    const NAME: &str = "counter";
+    const VERSION: &str = "1";
+    const DATA: &str = "counter-data";
+}
+
+/// Starts one of `servers` replicas, with a short log. It refuses snapshots of another `version`.
+async fn start(
+    wires: &Wires,
+    (id, servers): (u8, u8),
+    version: u32,
+) -> (Replica, Operator<Replicated<Counter>>) {
+    let address = |id: u8| std::net::SocketAddr::from(([127, 0, 0, 1 + id], 7400));
+    let peers = (0..servers).map(|id| (node(id), address(id).to_string())).collect();
+    let network = network::Config { peers, ..network::Config::new("counters", node(id), address(id)) };
+    let config = Config::new("", network, |timer| match timer {
+        Timer::Raft(timer) => raft::Timer::duration(timer, Duration::from_millis(100)),
+        Timer::Machine(_, never) => match never {},
+    });
+    let members = Membership::new(NodeSet::first(servers), NodeSet::EMPTY).expect("there are voters");
+    let machine = replicated::Config::new(raft::Config::new(node(id), members), ());
+    let machine = machine.with_limits(Limits { log: 10, ..Limits::default() }).with_version(version);
+    let started = Node::simulate(Disk::default(), wires.machine(address(id).ip()), config, machine).await;
+    let (replica, run) = started.expect("it starts");
+    tokio::spawn(run);
+    (replica.clone(), Operator::new::<Counter>(replica, 0))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_server_that_cannot_catch_up_answers_clients_but_is_not_healthy() {
+    let wires = Wires::new(1);
+    let ((first, healthy), _second) = (start(&wires, (0, 3), 1).await, start(&wires, (1, 3), 1).await);
+    for _ in 0..50 {
+        first.ask(1).await.expect("two founders are enough");
+    }
+    let (behind, unhealthy) = start(&wires, (2, 3), 2).await;
+    assert_eq!(behind.ask(1).await, Ok(51));
+    let problem = unhealthy.health().await.expect_err("it has no data").to_string();
+    assert!(problem.starts_with("this server is behind: it has 0 of"), "{problem}");
+    assert!(unhealthy.copy(false).await.is_err(), "its backup would lack writes");
+    healthy.health().await.expect("it has everything");
+    assert_eq!(healthy.copy(false).await.expect("it has everything"), Sum(51));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_server_holds_one_copy_for_backups_at_a_time() {
+    let (_, operator) = start(&Wires::new(1), (0, 1), 1).await;
+    let first = operator.backup(false).await.expect("it leads");
+    assert!(operator.backup(true).await.is_err_and(|error| error.to_string().contains("another backup")));
+    drop(first);
+    assert!(operator.backup(true).await.is_ok());
+}
+
+#[tokio::test]
+async fn web_pages_cannot_operate_a_server() {
+    let (_, operator) = start(&Wires::new(1), (0, 1), 1).await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
+    let address = listener.local_addr().expect("it is bound");
+    tokio::spawn(http::serve(listener, operator, Measured::begin().expect("no other test measures")));
+    for (path, headers, status) in [
+        ("/v1/members", "Host: localhost:1", "200"),
+        ("/v1/members", "Host: [::1]:1", "200"),
+        ("/v1/backup", "Host: pages.example", "403"),
+        ("/v1/backup", "Host: localhost\r\nOrigin: http://pages.example", "403"),
+        ("/v1/backup?rescue=perhaps", "Host: localhost", "400"),
+        ("/metrics", "Host: pages.example", "200"),
+    ] {
+        let (mut stream, mut answer) =
+            (TcpStream::connect(address).await.expect("it listens"), String::new());
+        let request = format!("GET {path} HTTP/1.1\r\nConnection: close\r\n{headers}\r\n\r\n");
+        stream.write_all(request.as_bytes()).await.expect("it reads");
+        stream.read_to_string(&mut answer).await.expect("it answers");
+        assert_eq!(answer.split(' ').nth(1), Some(status), "{path} {headers}: {answer}");
+    }
+}

@@ -1,0 +1,37 @@
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use althing::NodeId;
+use althing::task_market::Config;
+use althing::task_market::server::State;
+use althing_host::operator;
+use anyhow::{Context, Result};
+use clap::Args;
+
+use super::print;
+use crate::policy::PolicyFlags;
+use crate::program::AlthingMarket;
+
+#[derive(Args)]
+pub(crate) struct Restore {
+    #[command(flatten)]
+    restore: operator::Restore<AlthingMarket>,
+    #[command(
+        flatten,
+        next_help_heading = "The old servers' flags, for a backup of data version 1, which lacks them"
+    )]
+    policy: PolicyFlags,
+}
+
+impl Restore {
+    pub(crate) fn run(&self) -> Result<()> {
+        let policy = self.policy.options(NodeId::default(), Config::default()).policy();
+        // No task is awarded once per microsecond, so this is above every token that was ever given out.
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the clock is before 1970")?;
+        let first_token = u64::try_from(now.as_micros()).context("the clock is too far in the future")?;
+        self.restore.run(|state: State| state.restored(policy, first_token))?;
+        Ok(print(
+            "Tasks that were in progress are open again, and every earlier token is refused. Their programs may still run: \
+             stop the agents,\nor wait for one --lease after the old servers have stopped.",
+        )?)
+    }
+}

@@ -1,0 +1,52 @@
+//! The flags that decide what a server promises.
+
+use std::time::Duration;
+
+use althing::NodeId;
+use althing::contract_net::message::Pricing;
+use althing::task_market::Config;
+use althing::task_market::server::Options;
+use anyhow::{Result, ensure};
+use clap::{Args, ValueEnum};
+
+use crate::market::tidyings;
+
+#[derive(Args)]
+pub(crate) struct PolicyFlags {
+    /// How long an agent may be silent until another one gets its task. Tasks in progress keep their lease
+    #[arg(long, default_value = "10min", value_parser = read_lease, value_name = "DURATION")]
+    lease: Duration,
+    /// How long to keep a task with its result after its end. A shorter time applies to earlier tasks only if the list is full
+    #[arg(long, default_value = "7days", value_parser = humantime::parse_duration, value_name = "DURATION")]
+    keep: Duration,
+    /// What an agent is paid. Each task keeps the rule with which it was posted
+    #[arg(long, default_value = "lowest-cost", value_enum, value_name = "RULE")]
+    pricing: Price,
+}
+
+/// What an agent is paid for a task. The one that asks for the least gets it.
+#[derive(Clone, Copy, ValueEnum)]
+enum Price {
+    /// What it asks for
+    LowestCost,
+    /// What the next one asks for, so that it is best to ask for one's true costs. Each task needs a price limit
+    SecondPrice,
+}
+
+/// Deadlines are told as dates, and those end with the year 9999.
+fn read_lease(text: &str) -> Result<Duration> {
+    let lease = humantime::parse_duration(text)?;
+    ensure!(lease <= humantime::parse_duration("7000years")?, "a lease can last up to 7000 years");
+    Ok(lease)
+}
+
+impl PolicyFlags {
+    /// The options of this server. `list` has what these flags don't decide.
+    pub(crate) fn options(&self, server: NodeId, list: Config) -> Options {
+        let pricing = match self.pricing {
+            Price::LowestCost => Pricing::AsBid,
+            Price::SecondPrice => Pricing::SecondPrice,
+        };
+        Options::new(server, Config { pricing, keep: tidyings(self.keep), ..list }, self.lease)
+    }
+}

@@ -1,0 +1,142 @@
+//! Backups, and new clusters that begin with them.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::cluster::{Cluster, Printed};
+use super::team::Team;
+use super::voters;
+use crate::common::{Server, assert_refused, program};
+
+const FIXTURE: &str = "tests/data/backup-1";
+
+/// Loses all servers, restores the file as server 0, and adds two more.
+fn rebuild(cluster: &mut Cluster, file: &str) {
+    cluster.run(&["restore", file, "--data", "data-0"]).expect(2, "data-0 is not empty");
+    (0..3).for_each(|id| cluster.wipe(id));
+    cluster.run(&["restore", file, "--data", "data-0"]).expect(0, "serve --data data-0 --id 0 --founders 0");
+    cluster.start(0, &[0, 1, 2], &[0, 1, 2]);
+    cluster.ended(0).expect(2, "start it with --id 0 --founders 0");
+    (0..3).for_each(|id| cluster.start(id, &[0], &[0, 1, 2]));
+    cluster.change(&["add", "1"]);
+    cluster.change(&["add", "2"]);
+    assert_eq!(voters(cluster), [0, 1, 2]);
+}
+
+#[test]
+fn a_backup_has_everything_that_was_acknowledged_before() {
+    let mut cluster = Cluster::deploy(&[]);
+    let team = Team::start(&cluster);
+    let saved = team.posted();
+    cluster.run(&["backup", "saved"]).expect(0, "bytes to saved");
+    cluster.run(&["backup", "saved"]).expect(2, "saved: it exists");
+    team.progresses(&cluster);
+    (0..3).for_each(|id| cluster.kill(id));
+    rebuild(&mut cluster, "saved");
+    // The others have got the data from it.
+    cluster.kill(0);
+    team.progresses(&cluster);
+    team.finish(&cluster, |task| saved.contains_key(&task) || task > 1_000_000);
+}
+
+#[test]
+fn the_last_server_rescues_what_it_has() {
+    let mut cluster = Cluster::deploy(&[]);
+    let team = Team::start(&cluster);
+    let saved = team.posted();
+    cluster.wait_until_healthy(2);
+    [0, 1].into_iter().for_each(|id| cluster.kill(id));
+    let url = cluster.url(2);
+    cluster.run(&["backup", "rescued", "--url", &url]).expect(2, "use --rescue");
+    let names = fs::read_dir(cluster.path("")).expect("it exists").flatten().map(|file| file.file_name());
+    assert!(!names.into_iter().any(|name| name.to_string_lossy().starts_with("rescued")));
+    cluster.run(&["backup", "rescued", "--rescue", "--url", &url]).expect(0, "Wrote");
+    cluster.stop(2);
+    rebuild(&mut cluster, "rescued");
+    team.progresses(&cluster);
+    team.finish(&cluster, |task| saved.contains_key(&task) || task > 1_000_000);
+}
+
+fn restore(file: &Path, folder: &TempDir) -> Printed {
+    Printed::of(program().arg("restore").arg(file).arg("--data").arg(folder.path().join("data")))
+}
+
+fn restored(file: &Path) -> Server {
+    let folder = TempDir::new().expect("there is room");
+    restore(file, &folder).expect(0, "every earlier token is refused");
+    Server::start_in(folder, &[])
+}
+
+/// Agents keep their names, so only the token tells an old program from a new one.
+#[test]
+fn no_token_from_before_a_restore_counts() {
+    let (mut server, folder) = (Server::start(&[]), TempDir::new().expect("there is room"));
+    let file = folder.path().join("saved");
+    let task = |agent: &str| json!({ "title": "a task", "needs": [agent] });
+    let work =
+        |server: &Server, agent| (agent, server.must("/v1/work", &json!({ "agent": agent, "can": [agent] })));
+    server.must("/v1/tasks", &json!([task("ada"), task("bob")]));
+    let mut old = vec![work(&server, "ada")];
+    Printed::of(server.command(&["backup"]).arg(&file)).expect(0, "Wrote");
+    server.must("/v1/tasks", &task("cleo"));
+    old.extend(["bob", "cleo"].map(|agent| work(&server, agent)));
+    // The second restore of the same file must also refuse the tokens of the first.
+    for _ in 0..2 {
+        server = restored(&file);
+        server.must("/v1/tasks", &task("cleo"));
+        let new = ["ada", "bob", "cleo"].map(|agent| work(&server, agent));
+        assert_eq!(new.each_ref().map(|(_, work)| &work["task"]), [1, 2, 2_000_000]);
+        let deliver = |(agent, work): &(&str, Value)| {
+            let delivery = json!({ "agent": agent, "token": work["token"], "result": "" });
+            server.post(&format!("/v1/tasks/{}/result", work["task"]), &delivery)
+        };
+        for holding in &old {
+            assert_refused(deliver(holding), if holding.1["task"] == 3 { 404 } else { 409 }, "task");
+        }
+        new.iter().for_each(|holding| assert_eq!(deliver(holding).0, 200));
+        old.extend(new);
+    }
+}
+
+#[test]
+fn a_backup_of_version_1_restores() {
+    let server = restored(Path::new(FIXTURE));
+    let task = |number: u64| server.get(&format!("/v1/tasks/{number}")).1;
+    assert_eq!((&task(1)["state"], &task(1)["result"]), (&json!("done"), &json!({ "pages": 3 })));
+    assert_eq!((&task(2)["state"], &task(4)["state"]), (&json!("open"), &json!("cancelled")));
+    assert_eq!(server.must("/v1/tasks", &json!({ "title": "again", "key": "third" }))["tasks"], json!([3]));
+    let work = server.work("bob");
+    assert_eq!((&work["input"], &work["results"]), (&json!("Grüße"), &json!({ "1": { "pages": 3 } })));
+}
+
+#[test]
+fn a_file_that_is_not_an_intact_backup_restores_nothing() {
+    let (good, folder) = (fs::read(FIXTURE).expect("it exists"), TempDir::new().expect("there is room"));
+    let body = good.iter().position(|byte| *byte == b'\n').expect("it has a header") + 1;
+    let header = |old: &str, new: &str| {
+        [String::from_utf8_lossy(&good[..body]).replace(old, new).as_bytes(), &good[body..]].concat()
+    };
+    let flipped = |at: usize| [&good[..at], &[good[at] ^ 4], &good[at + 1..]].concat();
+    for (bytes, words) in [
+        (Vec::new(), "is not a backup"),
+        (b"\x1f\x8b\x08".to_vec(), "unpack it first"),
+        (good[..body].to_vec(), "ends too early"),
+        (good[..good.len() - 16].to_vec(), "ends too early"),
+        ([&good[..], b"\n"].concat(), "something follows its end"),
+        (flipped(body + 7), "ends too early"),
+        (flipped(body + 30), "a checksum is wrong"),
+        (header("\"rescue\":false", "\"rescue\":true"), "a checksum is wrong"),
+        (header("\"althing_backup\":1", "\"althing_backup\":2"), "has format version 2"),
+        (header("\"data_version\":2", "\"data_version\":3"), "has data of version 3"),
+        (header("\"program\":\"althing-market\"", "\"program\":\"lock\""), "is a backup of \"lock\""),
+        (header("\"members\":[0]", "\"members\":[0,1,2]"), "set another --cluster"),
+    ] {
+        let file = folder.path().join("backup");
+        fs::write(&file, bytes).expect("there is room");
+        restore(&file, &folder).expect(2, words);
+        assert!(!folder.path().join("data").exists(), "{words}");
+    }
+}

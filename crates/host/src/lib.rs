@@ -9,6 +9,7 @@
 
 #[cfg(feature = "certificates")]
 pub mod certificates;
+pub mod clients;
 pub mod journal;
 #[cfg(feature = "monitoring")]
 pub mod monitoring;

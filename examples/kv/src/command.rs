@@ -117,6 +117,11 @@ impl Request {
                 Some(by) => Command::Add(key.clone(), by),
                 None => return Self::Known(Reply::error("value is not an integer or out of range")),
             },
+            (b"DECRBY", [key, by]) => match integer(by).map(i64::checked_neg) {
+                Some(Some(by)) => Command::Add(key.clone(), by),
+                Some(None) => return Self::Known(Reply::error("decrement would overflow")),
+                None => return Self::Known(Reply::error("value is not an integer or out of range")),
+            },
             (_, arguments) => return Self::read_other(&name, arguments),
         };
         Self::Store(request)
@@ -137,6 +142,14 @@ impl Request {
                 Some(change) => return Self::ChangeMembers(change),
                 None => Reply::error("write MEMBERS, MEMBERS ADD 3, MEMBERS REMOVE 1 or MEMBERS REPLACE 1 3"),
             },
+            (b"SELECT", [number]) if &number[..] == b"0" => Reply::ok(),
+            (b"SELECT", [_]) => Reply::error("DB index is out of range"),
+            (b"CLIENT", [action, arguments @ ..]) => match (&action.to_ascii_uppercase()[..], arguments) {
+                // Clients introduce themselves when they connect. Nothing here shows their names.
+                (b"SETNAME", [_]) | (b"SETINFO", [_, _]) => Reply::ok(),
+                _ => Reply::error("unknown subcommand: this server supports only CLIENT SETNAME and SETINFO"),
+            },
+            (b"UNWATCH", []) => Reply::ok(),
             (b"QUIT", _) => return Self::Quit,
             (b"HELLO", []) => return Self::Hello(None, None),
             (b"HELLO", [version, options @ ..]) => match (&version[..], read_hello(options)) {
@@ -154,7 +167,8 @@ impl Request {
             }
             (
                 b"GET" | b"SET" | b"MGET" | b"DEL" | b"EXISTS" | b"INCR" | b"DECR" | b"INCRBY" | b"PING"
-                | b"ECHO" | b"AUTH",
+                | b"ECHO" | b"AUTH" | b"DECRBY" | b"SELECT" | b"CLIENT" | b"MULTI" | b"EXEC" | b"DISCARD"
+                | b"UNWATCH",
                 _,
             ) => {
                 let name = String::from_utf8_lossy(name).to_lowercase();

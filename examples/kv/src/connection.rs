@@ -1,130 +1,212 @@
 //! Serves a client.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use althing::replicated::{Published, Replicated, Rules};
-use althing_host::node::Node;
+use althing_host::node::{AskError, Node};
 use bytes::Bytes;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Instant, timeout_at};
 
 use crate::backup::{self, Backup};
 use crate::command::{Command, Reply, Request};
+use crate::flow::{Flow, unavailable};
+use crate::input::{Input, is_http};
 use crate::members;
-use crate::resp;
+use crate::memory::Usage;
+use crate::resp::Malformed;
 use crate::security::Session;
-use crate::store::Store;
+use crate::socket::Socket;
+use crate::store::{self, Store};
+use crate::transaction::{self, Step, Transaction};
 
 pub type Server<R = Published> = Node<Replicated<Store, R>>;
 
-/// How many bytes are read at once.
-const READ: usize = 64 << 10;
 /// How many commands travel together.
 const BATCH: usize = 1_024;
+/// A batch ends with the request that exceeds this size.
+const BATCH_BYTES: usize = 1 << 20;
 /// How long a client may take to give the password.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Serves a client until it leaves. Commands that arrive together are carried out together, in order.
+/// Serves a client until it leaves. Its commands are carried out in order.
 pub async fn serve<R: Rules>(
-    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    stream: impl AsyncRead + AsyncWrite + Unpin,
     server: Server<R>,
-    mut session: Session,
+    session: Session,
 ) -> std::io::Result<()> {
     let open_by = Instant::now() + PATIENCE;
-    let (mut input, mut output, mut resp3, mut backup) = (Vec::new(), Vec::new(), false, None);
+    let (mut socket, mut client) = (Socket::new(stream), Client::new(server, session));
     loop {
-        let (requests, taken, problem) = take_requests(&input, &mut session);
-        input.drain(..taken);
-        if requests.is_empty() && problem.is_none() {
-            input.reserve(READ);
-            let reading = stream.read_buf(&mut input);
-            let read = if session.is_open() { reading.await } else { timeout_at(open_by, reading).await? };
-            if read? == 0 {
-                return Ok(());
-            }
-            continue;
-        }
-        let is_last = requests.last() == Some(&Request::Quit) || problem.is_some();
-        for reply in answer(requests, &server, &mut resp3, &mut backup).await {
-            resp::write(&reply.0, reply.1, &mut output);
-        }
-        if let Some(resp::Malformed(problem)) = problem {
-            resp::write(&Reply::error(&format!("Protocol error: {problem}")), resp3, &mut output);
-        }
-        stream.write_all(&output).await?;
-        stream.flush().await?;
-        output.clear();
-        if is_last {
-            return stream.shutdown().await;
-        }
-    }
-}
-
-/// Reads requests up to the first that is incomplete, malformed or the last one, and says how many bytes they have.
-fn take_requests(input: &[u8], session: &mut Session) -> (Vec<Request>, usize, Option<resp::Malformed>) {
-    let (mut requests, mut taken) = (Vec::new(), 0);
-    // Parts of a backup are large, so there is only one at a time.
-    let is_last = |request: &Request| matches!(request, Request::Quit | Request::Backup { .. });
-    while requests.len() < BATCH && !requests.last().is_some_and(is_last) {
-        match resp::parse(&input[taken..]) {
-            Ok(Some((arguments, bytes))) => {
-                taken += bytes;
-                if !arguments.is_empty() {
-                    requests.push(session.admit(Request::read(arguments)));
+        let last = match client.take_batch(&mut socket.input) {
+            Some(End::Http) => return Ok(()),
+            Some(End::Close(reply)) => Some(reply),
+            None if client.steps.is_empty() => {
+                let received = match client.session.is_open() {
+                    true => socket.receive().await,
+                    false => timeout_at(open_by, socket.receive()).await?,
+                };
+                if !received? {
+                    return Ok(());
                 }
+                continue;
             }
-            Ok(None) if session.is_too_long(input.len() - taken) => {
-                return (requests, taken, Some(resp::Malformed("too big request before authentication")));
+            None => None,
+        };
+        while !client.steps.is_empty() {
+            client.answer_some(&mut socket).await;
+            if !socket.send(client.session.is_open()).await? {
+                if !client.session.is_open() {
+                    return Ok(());
+                }
+                let unanswered = client.steps.len();
+                drop(client);
+                return socket.refuse_the_rest(unanswered).await;
             }
-            Ok(None) => break,
-            Err(problem) => return (requests, taken, Some(problem)),
+        }
+        if last.is_some() {
+            return socket.close(last).await;
         }
     }
-    (requests, taken, None)
 }
 
-/// The replies, each with whether it is in RESP3.
-async fn answer<R: Rules>(
-    requests: Vec<Request>,
-    server: &Server<R>,
-    resp3: &mut bool,
-    backup: &mut Option<Backup>,
-) -> Vec<(Reply, bool)> {
-    let commands = requests.iter().filter_map(|request| match request {
-        Request::Store(command) => Some(command.clone()),
-        _ => None,
-    });
-    let mut answers = carry_out(commands.collect(), server).await.into_iter();
-    let mut replies = Vec::with_capacity(requests.len());
-    for request in requests {
-        let reply = match request {
-            Request::Store(_) => answers.next().unwrap_or(Reply::Null),
-            Request::Known(reply) => reply,
-            Request::Quit => Reply::ok(),
-            Request::Info => info(server).await,
-            Request::Backup { rescue } => backup::next(backup, server, rescue).await,
-            Request::Members => members::list(server).await,
-            Request::ChangeMembers(change) => members::change(server, change).await,
-            Request::Authenticate(_) => Reply::ok(),
-            Request::Hello(version, _) => {
-                *resp3 = version.map_or(*resp3, |version| version == 3);
-                greet(*resp3)
+/// Why a connection ends.
+enum End {
+    /// The client has quit or broken the protocol. It gets this reply after all others.
+    Close(Reply),
+    /// Nothing more is carried out or answered.
+    Http,
+}
+
+struct Client<R: Rules> {
+    server: Server<R>,
+    session: Session,
+    transaction: Transaction,
+    flow: Flow,
+    /// The requests of the current batch that have no reply yet.
+    steps: VecDeque<Step>,
+    usage: Usage,
+    resp3: bool,
+    backup: Option<Backup>,
+}
+
+impl<R: Rules> Client<R> {
+    fn new(server: Server<R>, session: Session) -> Self {
+        let (transaction, steps, usage) = Default::default();
+        Self { server, session, transaction, flow: Flow::new(), steps, usage, resp3: false, backup: None }
+    }
+
+    /// Takes the requests that have arrived, up to the size of a batch.
+    fn take_batch(&mut self, input: &mut Input) -> Option<End> {
+        let malformed = |problem| Some(End::Close(Reply::error(&format!("Protocol error: {problem}"))));
+        let mut bytes = 0;
+        self.usage.set(0);
+        while self.steps.len() < BATCH && bytes < BATCH_BYTES {
+            let incoming = match input.next() {
+                Ok(Some(Ok(arguments))) if is_http(&arguments) => return Some(End::Http),
+                Ok(Some(incoming)) => incoming,
+                Ok(None)
+                    if self.session.is_too_long(if input.is_skipping() {
+                        usize::MAX
+                    } else {
+                        input.len()
+                    }) =>
+                {
+                    return malformed("too big request before authentication");
+                }
+                Ok(None) => break,
+                Err(Malformed(problem)) => return malformed(problem),
+            };
+            bytes += incoming.as_deref().map_or(0, transaction::size);
+            self.usage.set(bytes);
+            match self.transaction.admit(incoming, &mut self.session) {
+                Step::Single(Request::Quit) => return Some(End::Close(Reply::ok())),
+                // Parts of a backup are large, so there is only one at a time.
+                step @ Step::Single(Request::Backup { .. }) => {
+                    self.steps.push_back(step);
+                    break;
+                }
+                step => self.steps.push_back(step),
             }
-        };
-        replies.push((reply, *resp3));
+        }
+        None
     }
-    replies
+
+    /// Answers a transaction, or the steps before the next one, as far as their replies fit into one answer of the store.
+    async fn answer_some(&mut self, socket: &mut Socket<impl AsyncRead + AsyncWrite + Unpin>) {
+        if let Some(Step::Exec(queue)) = self.steps.pop_front_if(|step| matches!(step, Step::Exec(_))) {
+            let reply = self.exec(queue.requests).await;
+            return socket.push(&reply, self.resp3);
+        }
+        let commands = self.steps.iter().map_while(single).filter_map(command);
+        let mut answer = match commands.clone().next() {
+            Some(_) => self.flow.ask(&self.server, commands).await.map(Vec::into_iter),
+            None => Ok(Vec::new().into_iter()),
+        };
+        while let Some(Step::Single(request)) = self.steps.pop_front_if(|step| single(step).is_some()) {
+            let reply = match (&request, &mut answer) {
+                (Request::Store(_), Ok(replies)) => replies.next().unwrap_or(Reply::Null),
+                (Request::Store(_), Err(error)) => error.clone(),
+                _ => {
+                    let reply = self.answer_here(request).await;
+                    socket.push(&reply, self.resp3);
+                    continue;
+                }
+            };
+            if store::is_postponed(&reply) {
+                return self.steps.push_front(Step::Single(request));
+            }
+            socket.push(&reply, self.resp3);
+        }
+    }
+
+    async fn exec(&mut self, requests: Vec<Request>) -> Reply {
+        let commands = [&store::TRANSACTION].into_iter().chain(requests.iter().filter_map(command));
+        let mut answer = match self.flow.ask(&self.server, commands).await {
+            Ok(replies) => replies.into_iter(),
+            // Each write is a log entry, and the next leader may have only the first ones.
+            Err(error) if error == unavailable(&AskError::Unknown) => {
+                return Reply::Error(format!("UNAVAILABLE {}, or only in part", AskError::Unknown));
+            }
+            Err(error) => return error,
+        };
+        if let Some(refusal @ Reply::Error(_)) = answer.next() {
+            return refusal;
+        }
+        let mut replies = Vec::with_capacity(requests.len());
+        for request in requests {
+            replies.push(match request {
+                Request::Store(_) => answer.next().unwrap_or(Reply::Null),
+                request => self.answer_here(request).await,
+            });
+        }
+        Reply::List(replies)
+    }
+
+    /// Answers a request that is not for the store.
+    async fn answer_here(&mut self, request: Request) -> Reply {
+        match request {
+            Request::Known(reply) => reply,
+            Request::Store(_) | Request::Quit | Request::Authenticate(_) => Reply::ok(),
+            Request::Info => info(&self.server).await,
+            Request::Backup { rescue } => backup::next(&mut self.backup, &self.server, rescue).await,
+            Request::Members => members::list(&self.server).await,
+            Request::ChangeMembers(change) => members::change(&self.server, change).await,
+            Request::Hello(version, _) => {
+                self.resp3 = version.map_or(self.resp3, |version| version == 3);
+                greet(self.resp3)
+            }
+        }
+    }
 }
 
-async fn carry_out<R: Rules>(commands: Vec<Command>, server: &Server<R>) -> Vec<Reply> {
-    let count = commands.len();
-    if count == 0 {
-        return Vec::new();
-    }
-    match server.ask(commands).await {
-        Ok(replies) => replies,
-        Err(error) => vec![Reply::Error(format!("UNAVAILABLE {error}")); count],
-    }
+fn single(step: &Step) -> Option<&Request> {
+    if let Step::Single(request) = step { Some(request) } else { None }
+}
+
+fn command(request: &Request) -> Option<&Command> {
+    if let Request::Store(command) = request { Some(command) } else { None }
 }
 
 fn greet(resp3: bool) -> Reply {
@@ -155,6 +237,6 @@ async fn info<R: Rules>(server: &Server<R>) -> Reply {
     });
     match status.await {
         Ok(status) => Reply::Text(status.into()),
-        Err(error) => Reply::Error(format!("UNAVAILABLE {error}")),
+        Err(error) => unavailable(&error),
     }
 }

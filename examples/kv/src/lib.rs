@@ -1,20 +1,26 @@
 //! A replicated key-value server that speaks the protocol of Redis.
 
+mod accept;
 pub mod audit;
 pub mod backup;
 pub mod certificates;
 pub mod client;
 pub mod command;
 pub mod connection;
+mod flow;
 pub mod history;
 pub mod http;
+mod input;
 pub mod members;
+mod memory;
 pub mod operations;
 pub mod resp;
 pub mod security;
 pub mod server;
+mod socket;
 pub mod store;
 mod text;
+mod transaction;
 pub mod workload;
 
 use althing::NodeSet;

@@ -9,6 +9,8 @@ use crate::command::Reply;
 pub const MAX_STRING: usize = 1 << 20;
 pub const MAX_REQUEST: usize = 4 << 20;
 const MAX_ARGUMENTS: usize = 1_024;
+pub(crate) const TOO_LARGE: &str =
+    "the request is too large: the limits are 1 MiB for a string, 4 MiB in all, and 1024 arguments";
 const MAX_LINE: usize = 64 << 10;
 /// The longest line that contains a length.
 const MAX_LENGTH: usize = 24;
@@ -50,7 +52,7 @@ pub fn parse(input: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>, Malformed> {
 }
 
 /// Reads a line such as `$5`, and says how many bytes it has.
-fn length(input: &[u8], problem: &'static str) -> Result<Option<(i64, usize)>, Malformed> {
+pub(crate) fn length(input: &[u8], problem: &'static str) -> Result<Option<(i64, usize)>, Malformed> {
     let line = &input[..input.len().min(MAX_LENGTH)];
     let Some(end) = line.iter().position(|byte| *byte == b'\n') else {
         return if line.len() < MAX_LENGTH { Ok(None) } else { Err(Malformed(problem)) };

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use althing::raft::{self, Membership};
@@ -16,19 +15,13 @@ use althing_host::node::{Config, Error, Recorder};
 use althing_host::{journal, network, told_to_stop};
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
-use tokio::time::timeout;
+use tokio::net::TcpListener;
 
-use crate::connection::{self, Server};
+use crate::accept::accept;
+use crate::connection::Server;
 use crate::http;
 use crate::numbers;
-use crate::security::{Security, Welcome};
-
-/// How many clients are served at once. Others wait. Most systems allow a process 1,024 files, and the server needs some.
-const CLIENTS: usize = 900;
-/// How long a client may take to agree on an encryption.
-const PATIENCE: Duration = Duration::from_secs(10);
+use crate::security::Security;
 
 /// In the name of a cluster, its founders follow this.
 pub const FOUNDERS: &str = " on servers ";
@@ -176,35 +169,4 @@ fn explain(error: Error) -> anyhow::Error {
         );
     }
     error.into()
-}
-
-/// Serves clients for ever.
-async fn accept<R: Rules>(listener: TcpListener, server: &Server<R>, welcome: &Welcome) {
-    let places = Arc::new(Semaphore::new(CLIENTS));
-    loop {
-        let place = places.clone().acquire_owned().await;
-        match listener.accept().await {
-            Ok((stream, _)) => {
-                let serve = serve(stream, server.clone(), welcome.clone());
-                tokio::spawn(async move {
-                    let _ = serve.await; // The client has gone.
-                    drop(place);
-                });
-            }
-            // There may be too many connections.
-            Err(_) => tokio::time::sleep(Duration::from_millis(10)).await,
-        }
-    }
-}
-
-async fn serve<R: Rules>(stream: TcpStream, server: Server<R>, welcome: Welcome) -> io::Result<()> {
-    stream.set_nodelay(true)?;
-    let session = welcome.session();
-    match welcome.acceptor {
-        None => connection::serve(stream, server, session).await,
-        Some(acceptor) => {
-            let stream = timeout(PATIENCE, acceptor.accept(stream)).await??;
-            connection::serve(stream, server, session).await
-        }
-    }
 }

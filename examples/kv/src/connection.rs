@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use althing::replicated::{Published, Replicated, Rules};
-use althing_host::node::{AskError, Node};
+use althing_host::node::Node;
 use bytes::Bytes;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Instant, timeout_at};
@@ -12,13 +12,14 @@ use tokio::time::{Instant, timeout_at};
 use crate::backup::{self, Backup};
 use crate::command::{Command, Reply, Request};
 use crate::flow::{Flow, unavailable};
+use crate::header::is_postponed;
 use crate::input::{Input, is_http};
 use crate::members;
 use crate::memory::Usage;
 use crate::resp::Malformed;
 use crate::security::Session;
 use crate::socket::Socket;
-use crate::store::{self, Store};
+use crate::store::Store;
 use crate::transaction::{self, Step, Transaction};
 
 pub type Server<R = Published> = Node<Replicated<Store, R>>;
@@ -141,7 +142,7 @@ impl<R: Rules> Client<R> {
         }
         let commands = self.steps.iter().map_while(single).filter_map(command);
         let mut answer = match commands.clone().next() {
-            Some(_) => self.flow.ask(&self.server, commands).await.map(Vec::into_iter),
+            Some(_) => self.flow.ask(&self.server, commands, false).await.map(Vec::into_iter),
             None => Ok(Vec::new().into_iter()),
         };
         while let Some(Step::Single(request)) = self.steps.pop_front_if(|step| single(step).is_some()) {
@@ -154,7 +155,7 @@ impl<R: Rules> Client<R> {
                     continue;
                 }
             };
-            if store::is_postponed(&reply) {
+            if is_postponed(&reply) {
                 return self.steps.push_front(Step::Single(request));
             }
             socket.push(&reply, self.resp3);
@@ -162,18 +163,10 @@ impl<R: Rules> Client<R> {
     }
 
     async fn exec(&mut self, requests: Vec<Request>) -> Reply {
-        let commands = [&store::TRANSACTION].into_iter().chain(requests.iter().filter_map(command));
-        let mut answer = match self.flow.ask(&self.server, commands).await {
+        let mut answer = match self.flow.ask(&self.server, requests.iter().filter_map(command), true).await {
             Ok(replies) => replies.into_iter(),
-            // Each write is a log entry, and the next leader may have only the first ones.
-            Err(error) if error == unavailable(&AskError::Unknown) => {
-                return Reply::Error(format!("UNAVAILABLE {}, or only in part", AskError::Unknown));
-            }
             Err(error) => return error,
         };
-        if let Some(refusal @ Reply::Error(_)) = answer.next() {
-            return refusal;
-        }
         let mut replies = Vec::with_capacity(requests.len());
         for request in requests {
             replies.push(match request {

@@ -8,6 +8,7 @@ pub mod client;
 pub mod command;
 pub mod connection;
 mod flow;
+mod header;
 pub mod history;
 pub mod http;
 mod input;

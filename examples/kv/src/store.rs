@@ -9,6 +9,7 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Condition, Reply};
+use crate::header::{self, Header};
 use crate::resp::integer;
 use crate::text;
 
@@ -18,20 +19,6 @@ const PART: usize = 1 << 20;
 /// How many bytes the replies to one request may have, plus one reply. So they fit into a message to another server, and
 /// a client can't use up the memory with a few bytes.
 const REPLIES: usize = 7 << 20;
-
-/// The reply to the commands beyond that limit. The connection sends them again.
-const POSTPONED: &str = "ERR the replies are too long together, so this was not carried out";
-
-/// The size limit for a transaction's commands, and for its replies. Each must fit into a message to another server.
-pub(crate) const MAX_TRANSACTION_BYTES: usize = 15 << 20;
-
-/// The first command of a transaction: the store carries out all of the others, or replies with a single error. No client
-/// can send it, and to a server without transactions it is a harmless `EXISTS`.
-pub(crate) static TRANSACTION: Command = Command::Count(Vec::new());
-
-pub(crate) fn is_postponed(reply: &Reply) -> bool {
-    matches!(reply, Reply::Error(text) if text == POSTPONED)
-}
 
 /// All keys and their values.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -120,17 +107,17 @@ impl Machine for Store {
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         if let Event::Input((number, commands)) = event {
-            let is_transaction = commands.first() == Some(&TRANSACTION);
-            if is_transaction && !self.replies_fit(&commands) {
-                let refusal = "EXECABORT Transaction discarded because its replies are larger than 15 MiB.";
-                return out.output((number, vec![Reply::Error(refusal.into())]));
+            if let Some(header) = Header::read(&commands) {
+                let mut replies = vec![Reply::Null; Header::LEN];
+                self.carry_out_within(header, &commands[Header::LEN..], &mut replies, out);
+                return out.output((number, replies));
             }
-            let (mut bytes, limit) = (0, if is_transaction { usize::MAX } else { REPLIES });
+            let mut bytes = 0;
             let replies = commands.into_iter().map(|command| {
-                if bytes > limit {
-                    return Reply::Error(POSTPONED.into());
+                if bytes > REPLIES {
+                    return header::postponed();
                 }
-                let reply = self.carry_out(command, limit, out);
+                let reply = self.carry_out(command, out);
                 bytes += reply.bytes();
                 reply
             });
@@ -141,25 +128,55 @@ impl Machine for Store {
 }
 
 impl Store {
-    /// Tries a transaction on a copy of the table.
-    fn replies_fit(&self, commands: &[Command]) -> bool {
-        /// The most bytes that a reply needs in a message, apart from its string.
-        const OVERHEAD: usize = 11;
-        let (mut copy, mut out, mut bytes) = (self.clone(), Outbox::new(), 0);
-        commands.iter().all(|command| {
-            let reply = copy.carry_out(command.clone(), usize::MAX, &mut out);
-            let elements = if let Reply::List(values) = &reply { values.len() } else { 0 };
-            bytes += reply.bytes() + (1 + elements) * OVERHEAD;
-            bytes <= MAX_TRANSACTION_BYTES
-        })
+    /// Carries out commands as long as their replies fit. A single reply postpones all the others.
+    fn carry_out_within(
+        &mut self,
+        header: Header,
+        commands: &[Command],
+        replies: &mut Vec<Reply>,
+        out: &mut Outbox<Self>,
+    ) {
+        if header.is_transaction {
+            let (mut copy, mut trial) = (self.clone(), Vec::new());
+            copy.carry_out_within(
+                Header { is_transaction: false, ..header },
+                commands,
+                &mut trial,
+                &mut Outbox::new(),
+            );
+            if trial.last().is_some_and(header::is_postponed) {
+                return replies.push(header::postponed());
+            }
+        }
+        let mut bytes = 0;
+        for command in commands {
+            let values = match command {
+                Command::Get(key) | Command::Set { key, get: true, .. } => Some(self.get(key)),
+                Command::GetMany(keys) => Some(Reply::List(keys.iter().map(|key| self.get(key)).collect())),
+                Command::Set { .. } | Command::Remove(_) | Command::Count(_) | Command::Add(..) => None,
+            };
+            if bytes + values.as_ref().map_or(0, header::size) > header.answer_bytes {
+                return replies.push(header::postponed());
+            }
+            let reply = match values {
+                Some(values) if !matches!(command, Command::Set { .. }) => values,
+                _ => self.carry_out(command.clone(), out),
+            };
+            bytes += header::size(&reply);
+            replies.push(reply);
+        }
     }
 
-    fn carry_out(&mut self, command: Command, limit: usize, out: &mut Outbox<Self>) -> Reply {
+    fn carry_out(&mut self, command: Command, out: &mut Outbox<Self>) -> Reply {
         match command {
             Command::Get(key) => self.get(&key),
             Command::GetMany(keys) => {
                 let values = Reply::List(keys.iter().map(|key| self.get(key)).collect());
-                if values.bytes() > limit { Reply::error("the values are too long together") } else { values }
+                if values.bytes() > REPLIES {
+                    Reply::error("the values are too long together")
+                } else {
+                    values
+                }
             }
             Command::Count(keys) => {
                 Reply::Integer(keys.iter().filter(|key| self.0.0.contains_key(*key)).count() as i64)

@@ -3,10 +3,10 @@
 use bytes::Bytes;
 
 use crate::command::{Reply, Request};
+use crate::header::MAX_BYTES;
 use crate::input::Incoming;
 use crate::memory::{self, Usage};
 use crate::security::Session;
-use crate::store::MAX_TRANSACTION_BYTES;
 
 /// What each argument counts in addition to its length.
 const ARGUMENT_BYTES: usize = 32;
@@ -102,7 +102,7 @@ impl Transaction {
         if let Some(queue) = self.queue.as_mut().filter(|_| !self.is_doomed) {
             queue.bytes += bytes;
             let memory = queue.bytes + queue.requests.capacity() * size_of::<Request>();
-            if queue.bytes > MAX_TRANSACTION_BYTES {
+            if queue.bytes > MAX_BYTES {
                 return Err(Reply::error("the transaction is larger than 15 MiB"));
             } else if !memory::allows(memory) {
                 return Err(memory::refusal());

@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
+from threading import Barrier
 from typing import Any
 
 import redis
@@ -104,6 +105,7 @@ def large_replies(port: int) -> Iterator[Any]:
     r = client(port)
     r.delete("n")
     r.set("big", bytes(100_000))
+    yield r.get("missing"), r.set("big", bytes(100_000), get=True)
     for transaction, count in (True, 100), (False, 400):
         pipeline = r.pipeline(transaction)
         for _ in range(count):
@@ -111,17 +113,22 @@ def large_replies(port: int) -> Iterator[Any]:
         yield pipeline.execute()
     pipeline = r.pipeline(transaction=False)
     for _ in range(5):
-        pipeline.mget(["big"] * 70).incr("n")
+        pipeline.mget(["big"] * 120).incr("n")
     yield pipeline.execute()
 
 
 def many_large_messages_at_once(port: int) -> Iterator[Any]:
     def work(number: int) -> Any:
-        pipeline = client(port).pipeline(transaction=False).delete(f"n{number}")
+        r = client(port)
+        # A small reply first, so that the large ones are a surprise.
+        r.get("missing")
+        pipeline = r.pipeline(transaction=number % 2 == 0).set(f"n{number}", 0)
         for _ in range(8):
             pipeline.get("big").incr(f"n{number}")
-        return [len(reply) if isinstance(reply, bytes) else reply for reply in pipeline.execute()[1:]]
+        barrier.wait(TIMEOUT)
+        return [len(reply) if isinstance(reply, bytes) else reply for reply in pipeline.execute()]
 
+    barrier = Barrier(12)
     client(port).set("big", bytes(MIB))
     with ThreadPoolExecutor(12) as pool:
         yield from pool.map(work, range(12))
@@ -143,7 +150,8 @@ def watch_is_refused(port: int) -> None:
 
 def set_if_equal(port: int) -> None:
     r = client(port)
-    assert [r.set("a", 1), r.set("a", 2, ifeq="0"), r.set("a", 3, ifeq="1"), r.get("a")] == [True, None, True, b"3"]
+    r.set("a", 1)
+    assert [r.execute_command("SET", "a", 2, "IFEQ", old) for old in (0, 1, 1)] == [None, True, None]
 
 
 def requests_that_are_too_large(port: int) -> None:
@@ -167,6 +175,8 @@ def transactions_that_are_too_large(port: int) -> None:
     assert "replies are larger than 15 MiB" in outcome(reads.execute)
     assert "transaction is larger than 15 MiB" in outcome(writes.execute)
     assert r.get("n") is None
+    values, count = r.pipeline(transaction=False).mget(["big"] * 16).incr("n").execute(raise_on_error=False)
+    assert "too long" in str(values) and count == 1
 
 
 def pipeline_that_is_too_long(port: int) -> None:

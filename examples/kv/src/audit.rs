@@ -2,9 +2,6 @@
 
 use std::path::Path;
 
-use althing::replicated::Replicated;
-use althing::replicated::invariants::{self, Past};
-use althing_check::Cluster;
 use althing_check::audit::{AuditError, Audited};
 
 use crate::store::Store;
@@ -14,12 +11,5 @@ use crate::store::Store;
 /// # Errors
 /// The first violation, with its server and line.
 pub fn audit(files: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Audited, AuditError> {
-    let mut cluster = Cluster::<Replicated<Store>, Past>::recorded();
-    for (name, holds) in invariants::of_steps() {
-        cluster = cluster.each_step(name, holds);
-    }
-    for (name, holds) in invariants::OF_PAST {
-        cluster = cluster.always(name, move |view| holds(view.history()));
-    }
-    cluster.audit(files)
+    althing_host::operator::audit::<Store>(files)
 }

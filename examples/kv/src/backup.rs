@@ -3,27 +3,23 @@
 //! The file consists of `SET` commands. So `redis-cli --pipe` can restore it, too, even into Redis itself. The last command
 //! says how many there are, and shows that the file is complete.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{Read, Write};
+use std::fs::File;
+use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use althing::Durable;
-use althing::hosted;
 use althing::replicated::Rules;
-use althing_host::node::Status;
+use althing_host::operator::NewFile;
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
-use tokio::time::{Instant, sleep};
 
 use crate::client::Connection;
 use crate::command::Reply;
 use crate::connection::Server;
+use crate::program::operator;
 use crate::resp;
 use crate::store::Table;
 
-/// How long a server may take to catch up with the others.
-const PATIENCE: Duration = Duration::from_secs(5);
 /// How many commands travel together.
 const BATCH: usize = 256;
 /// How many bytes of a file are read at once.
@@ -41,7 +37,7 @@ pub struct Backup {
 /// without a majority, too.
 pub async fn next<R: Rules>(backup: &mut Option<Backup>, server: &Server<R>, rescue: bool) -> Reply {
     if backup.is_none() {
-        match copy(server, rescue).await {
+        match operator(server).copy(rescue).await {
             Ok(table) => *backup = Some(Backup { table, latest: None, keys: 0, is_complete: false }),
             Err(error) => return Reply::Error(format!("UNAVAILABLE {error}")),
         }
@@ -53,38 +49,6 @@ pub async fn next<R: Rules>(backup: &mut Option<Backup>, server: &Server<R>, res
             Reply::Null
         }
     }
-}
-
-/// Takes a copy that includes everything that anybody was told before. To rescue means: whatever this server has.
-async fn copy<R: Rules>(server: &Server<R>, rescue: bool) -> Result<Table> {
-    const DAMAGED: &str = "the log contradicts the state";
-    if rescue {
-        return server.inspect(|replica| replica.latest()).await?.context(DAMAGED);
-    }
-    let mut term = leader(server).await?.term;
-    // Once a leader has answered a request, it knows everything that is committed. A later one may not know it yet.
-    let commit = loop {
-        server.ask(Vec::new()).await?;
-        let leader = leader(server).await?;
-        if leader.term == term {
-            break leader.commit;
-        }
-        term = leader.term;
-    };
-    let until = Instant::now() + PATIENCE;
-    while server.inspect(|replica| replica.raft().commit().get()).await? < commit {
-        ensure!(Instant::now() < until, "this server is too far behind the others");
-        sleep(Duration::from_millis(5)).await;
-    }
-    server.inspect(|replica| replica.committed()).await?.context(DAMAGED)
-}
-
-/// The leader, as it sees itself.
-async fn leader<R: Rules>(server: &Server<R>) -> Result<hosted::Status> {
-    let all = server.cluster().await?;
-    let leader = Status::latest(&all).filter(|(id, status)| status.machine.leader == Some(*id));
-    let (_, status) = leader.context("there is no leader. If the majority is gone for good, use --rescue")?;
-    Ok(status.machine)
 }
 
 impl Backup {
@@ -113,29 +77,15 @@ fn end(keys: usize) -> String {
 
 /// Writes all keys of the cluster to a new file. Returns how many bytes it has.
 pub async fn save(connection: &mut Connection, path: &Path, rescue: bool) -> Result<u64> {
-    let mut file = create(path)?;
-    let command = if rescue { "BACKUP RESCUE" } else { "BACKUP" };
-    let result = fetch(connection, command, &mut file).await;
-    if result.is_err() {
-        let _ = fs::remove_file(path); // Nobody should take it for a backup.
-    }
-    result
-}
-
-async fn fetch(connection: &mut Connection, command: &str, file: &mut File) -> Result<u64> {
-    let mut bytes = 0;
+    let mut file = NewFile::create(path)?;
     loop {
-        match connection.ask(command).await? {
-            Reply::Text(part) => {
-                file.write_all(&part)?;
-                bytes += part.len() as u64;
-            }
-            Reply::Null => break,
+        match connection.ask(if rescue { "BACKUP RESCUE" } else { "BACKUP" }).await? {
+            Reply::Text(part) => file.append(&part)?,
+            Reply::Null => return Ok(file.publish()?),
+            Reply::Error(error) => bail!("{}", error.trim_start_matches("UNAVAILABLE ")),
             other => bail!("the server replied {other:?}"),
-        }
+        };
     }
-    file.sync_all()?;
-    Ok(bytes)
 }
 
 /// Writes all keys of a file to the cluster. Those that exist stay as they are. Returns how many were written, and how many
@@ -215,13 +165,4 @@ impl Iterator for Requests {
     fn next(&mut self) -> Option<Self::Item> {
         self.read().transpose()
     }
-}
-
-/// Creates a new file that only its owner can read.
-fn create(file: &Path) -> Result<File> {
-    let mut options = OpenOptions::new();
-    options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(file).with_context(|| format!("cannot create {}", file.display()))
 }

@@ -1,48 +1,23 @@
 //! Creates the certificates of a cluster.
 
-use std::path::PathBuf;
-
-use althing::{NodeId, NodeSet};
-use althing_host::certificates::{AUTHORITY_DAYS, Certificates};
+use althing_host::certificates::Certificates;
+use althing_host::operator::CertificateFlags;
 use anyhow::Result;
 use clap::Args;
 
 use crate::numbers;
+use crate::program::Kv;
 
 #[derive(Args)]
 pub struct Certify {
-    /// Where to put them. If the folder has an authority already, it signs them
-    #[arg(value_name = "DIR")]
-    folder: PathBuf,
-    /// The numbers of the servers
-    #[arg(long, required = true, value_delimiter = ',', value_name = "NUMBER,...")]
-    servers: Vec<u8>,
-    /// Names and addresses with which clients reach these servers, besides localhost
-    #[arg(long, value_delimiter = ',', value_name = "NAME,...")]
-    hosts: Vec<String>,
-    /// How long they are valid
-    #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u32).range(1..=AUTHORITY_DAYS as i64))]
-    days: u32,
+    #[command(flatten)]
+    flags: CertificateFlags,
 }
 
 impl Certify {
     pub fn run(&self) -> Result<()> {
-        let ids = self.servers.iter().map(|number| Ok(NodeId::new(*number)?)).collect::<Result<Vec<_>>>()?;
-        let servers = ids.into_iter().collect();
-        let certificates = Certificates {
-            folder: self.folder.clone(),
-            program: "kv".into(),
-            nodes: servers,
-            hosts: self.hosts.clone(),
-            days: self.days,
-        };
-        certificates.create()?;
-        self.explain(servers);
-        Ok(())
-    }
-
-    fn explain(&self, servers: NodeSet) {
-        let (folder, days, numbers) = (self.folder.display(), self.days, numbers(servers));
+        let Certificates { folder, days, nodes, .. } = self.flags.create::<Kv>()?;
+        let (folder, numbers) = (folder.display(), numbers(nodes));
         println!(
             "{folder} has certificates for the servers {numbers}, valid for {days} days.
 
@@ -52,5 +27,6 @@ impl Certify {
 3. Clients need ca.pem and the password:
      redis-cli --tls --cacert {folder}/ca.pem --askpass"
         );
+        Ok(())
     }
 }

@@ -15,6 +15,7 @@ mod input;
 pub mod members;
 mod memory;
 pub mod operations;
+mod program;
 pub mod resp;
 pub mod security;
 pub mod server;
@@ -28,5 +29,5 @@ use althing::NodeSet;
 
 /// The numbers of these servers, such as `0,1,2`.
 pub fn numbers(servers: NodeSet) -> String {
-    servers.iter().map(|id| id.get().to_string()).collect::<Vec<_>>().join(",")
+    althing_host::operator::numbers(servers)
 }

@@ -2,19 +2,16 @@
 
 use std::path::PathBuf;
 
-use althing::NodeId;
-use althing_check::audit::Audited;
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use althing::hosted::Change;
+use althing_host::operator::{self, Progress, print_audit, print_status, repeat_change};
+use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 
-use crate::backup;
 use crate::certificates::Certify;
 use crate::client::Connection;
 use crate::command::Reply;
-use crate::members::{Member, Role};
-use crate::numbers;
 use crate::security::Security;
-use crate::server::read_number;
+use crate::{audit, backup};
 
 #[derive(Subcommand)]
 pub enum Operation {
@@ -59,32 +56,7 @@ pub enum Operation {
     },
 }
 
-#[derive(Subcommand)]
-pub enum Members {
-    /// Add a server, which must be running: it gets the data first, and then a vote
-    Add {
-        #[arg(value_parser = read_number)]
-        new: NodeId,
-        #[command(flatten)]
-        access: Access,
-    },
-    /// Remove a server, which may be down
-    Remove {
-        #[arg(value_parser = read_number)]
-        old: NodeId,
-        #[command(flatten)]
-        access: Access,
-    },
-    /// Add a server and remove another one, which may be down
-    Replace {
-        #[arg(value_parser = read_number)]
-        old: NodeId,
-        #[arg(value_parser = read_number)]
-        new: NodeId,
-        #[command(flatten)]
-        access: Access,
-    },
-}
+pub type Members = operator::Members<Access>;
 
 /// How to reach the cluster.
 #[derive(Args)]
@@ -107,16 +79,7 @@ impl Operation {
     pub async fn run(&self) -> Result<()> {
         match self {
             Self::Status { json, access } => status(access, *json).await,
-            Self::Members(Members::Add { new, access }) => {
-                change(access, &format!("ADD {}", new.get())).await
-            }
-            Self::Members(Members::Remove { old, access }) => {
-                change(access, &format!("REMOVE {}", old.get())).await
-            }
-            Self::Members(Members::Replace { old, new, access }) => {
-                ensure!(old != new, "a new server needs a new number");
-                change(access, &format!("REPLACE {} {}", old.get(), new.get())).await
-            }
+            Self::Members(members) => change(members.change()).await,
             Self::Backup { file, rescue, access } => {
                 let bytes = backup::save(&mut access.connect().await?, file, *rescue).await?;
                 println!("Wrote {bytes} bytes to {}.", file.display());
@@ -128,18 +91,9 @@ impl Operation {
                 Ok(())
             }
             Self::Certificates(certify) => certify.run(),
-            Self::Audit { files } => audit(files),
+            Self::Audit { files } => Ok(print_audit(audit::audit(files)?)?),
         }
     }
-}
-
-fn audit(files: &[PathBuf]) -> Result<()> {
-    let Audited { servers, starts, steps, skipped } = crate::audit::audit(files)?;
-    if skipped > 0 {
-        println!("{skipped} lines were skipped, because the start before them is missing");
-    }
-    println!("servers {}, {starts} starts, {steps} steps: no rule is violated", numbers(servers));
-    Ok(())
 }
 
 /// Prints what `MEMBERS` replies. Fails if nothing is served.
@@ -148,78 +102,28 @@ async fn status(access: &Access, json: bool) -> Result<()> {
         Reply::Text(lines) => String::from_utf8_lossy(&lines).into_owned(),
         other => bail!("the server replied {other:?}"),
     };
-    let members = lines.lines().map(serde_json::from_str).collect::<Result<Vec<Member>, _>>()?;
-    let verdict = verdict(&members);
-    if json {
-        print!("{lines}");
-        return verdict.map(drop);
-    }
-    println!("server  role      term    commit  behind      up  program     connected to");
-    for Member { server, role, state } in &members {
-        let role = format!("{role:?}").to_lowercase();
-        let Some(state) = state else {
-            println!("{server:>6}  {role:8}  does not answer");
-            continue;
-        };
-        let connected: Vec<_> = state.connected.iter().map(u32::to_string).collect();
-        let (term, commit, behind, program) = (state.term, state.commit, state.behind, &state.program);
-        let (up, connected) = (duration(state.up_seconds), connected.join(","));
-        println!(
-            "{server:>6}  {role:8} {term:>5} {commit:>9} {behind:>7} {up:>7}  {program:10}  {connected}"
-        );
-    }
-    println!("{}", verdict?);
-    Ok(())
+    Ok(print_status(&lines.lines().map(serde_json::from_str).collect::<Result<Vec<_>, _>>()?, json)?)
 }
 
-/// Whether the cluster serves, and how many servers it could lose.
-fn verdict(members: &[Member]) -> Result<String> {
-    let voters = members.iter().filter(|member| matches!(member.role, Role::Leader | Role::Follower));
-    let (up, down): (Vec<_>, Vec<_>) = voters.partition(|member| member.state.is_some());
-    let (count, all) = (up.len(), up.len() + down.len());
-    let needed = all / 2 + 1;
-    ensure!(count >= needed, "nothing is served: {count} of {all} voters answer, and {needed} are needed");
-    let leader =
-        up.iter().find(|member| member.role == Role::Leader).and_then(|member| member.state.as_ref());
-    let leader = leader.context("nothing is served at the moment, because there is no leader")?;
-    let led = duration(leader.led_seconds);
-    Ok(match count - needed {
-        0 => format!("It serves, with the same leader for {led}, but cannot lose another server."),
-        spare => format!("It serves, with the same leader for {led}, and can lose {spare} more."),
-    })
-}
-
-fn duration(seconds: u64) -> String {
-    match seconds {
-        0..100 => format!("{seconds}s"),
-        100..6_000 => format!("{}min", seconds / 60),
-        6_000..172_800 => format!("{}h", seconds / 3_600),
-        _ => format!("{}d", seconds / 86_400),
-    }
-}
-
-/// Repeats a change of the members until it is complete, and shows what it waits for.
-async fn change(access: &Access, change: &str) -> Result<()> {
-    let (mut connection, mut last) = (access.connect().await?, String::new());
-    loop {
-        let reply = connection.ask(&format!("MEMBERS {change}")).await;
-        match reply
-            .context("the connection was lost. Run this again to go on, and perhaps ask another server")?
-        {
-            Reply::Status(result) => {
-                println!("{result}");
-                return Ok(());
-            }
-            Reply::Error(error) => {
-                let Some(reason) = error.strip_prefix("TRYAGAIN ") else {
-                    return Err(anyhow!("{}", error.trim_start_matches("ERR ")));
-                };
-                if reason != last {
-                    eprintln!("waiting: {reason}");
-                    last = reason.to_string();
-                }
-            }
+/// Repeats `MEMBERS ADD`, `REMOVE` or `REPLACE` until the change is complete.
+async fn change((change, access): (Change, &Access)) -> Result<()> {
+    let command = match (change.remove, change.add) {
+        (old, new) if old == new => bail!("a new server needs a new number"),
+        (Some(old), Some(new)) => format!("MEMBERS REPLACE {} {}", old.get(), new.get()),
+        (Some(old), None) => format!("MEMBERS REMOVE {}", old.get()),
+        (None, new) => format!("MEMBERS ADD {}", new.context("name a server")?.get()),
+    };
+    let mut connection = access.connect().await?;
+    repeat_change(async || {
+        let lost = "the connection was lost. Run this again to go on, and perhaps ask another server";
+        match connection.ask(&command).await.context(lost)? {
+            Reply::Status(result) => Ok(Progress::complete(result)),
+            Reply::Error(error) => match error.strip_prefix("TRYAGAIN ") {
+                Some(reason) => Ok(Progress::waiting(reason)),
+                None => bail!("{}", error.trim_start_matches("ERR ")),
+            },
             other => bail!("the server replied {other:?}"),
         }
-    }
+    })
+    .await
 }

@@ -2,20 +2,16 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use althing::NodeId;
 use althing_host::network::Tls;
+use althing_host::operator::tls;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use subtle::ConstantTimeEq;
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tokio_rustls::rustls::version::TLS13;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use crate::client::Connection;
 use crate::command::{Credentials, Reply, Request};
@@ -41,20 +37,12 @@ impl Security {
 
     /// How this server talks to the others.
     pub fn tls(&self, id: NodeId) -> Option<Tls> {
-        let folder = self.certificates.as_ref()?;
-        let _ = default_provider().install_default(); // It may have happened before.
-        Some(Tls::in_folder(folder, id))
+        Some(tls::for_peers(self.certificates.as_ref()?, id))
     }
 
     /// How this server receives its clients.
     pub fn welcome(&self, id: NodeId) -> Result<Welcome> {
-        let acceptor = self.tls(id).map(|tls| {
-            let (chain, key) = (certificates(&tls.certificate)?, PrivateKeyDer::from_pem_file(&tls.key));
-            let key = key.with_context(|| format!("cannot read {}", tls.key.display()))?;
-            let config = ServerConfig::builder_with_provider(Arc::new(default_provider()));
-            let config = config.with_protocol_versions(&[&TLS13])?.with_no_client_auth();
-            anyhow::Ok(TlsAcceptor::from(Arc::new(config.with_single_cert(chain, key)?)))
-        });
+        let acceptor = self.tls(id).map(|files| tls::acceptor(&files.certificate, &files.key));
         Ok(Welcome { acceptor: acceptor.transpose()?, password: self.password()?.map(Into::into) })
     }
 
@@ -69,13 +57,8 @@ impl Security {
         let mut connection = match &self.certificates {
             None => Connection::open(address).await?,
             Some(folder) => {
-                let mut authorities = RootCertStore::empty();
-                for authority in certificates(&folder.join(Tls::AUTHORITY))? {
-                    authorities.add(authority)?;
-                }
-                let config = ClientConfig::builder_with_provider(Arc::new(default_provider()));
-                let config = config.with_protocol_versions(&[&TLS13])?.with_root_certificates(authorities);
-                Connection::open_encrypted(address, Arc::new(config.with_no_client_auth()).into()).await?
+                Connection::open_encrypted(address, tls::connector(Some(&folder.join(Tls::AUTHORITY)))?)
+                    .await?
             }
         };
         let answer = match self.password()? {
@@ -103,11 +86,6 @@ impl Security {
         );
         Ok(Some(password.to_string()))
     }
-}
-
-fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
-    let certificates = CertificateDer::pem_file_iter(file).and_then(Iterator::collect);
-    certificates.with_context(|| format!("cannot read {}", file.display()))
 }
 
 /// How a server receives its clients.

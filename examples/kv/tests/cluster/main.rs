@@ -4,6 +4,7 @@ mod farewell;
 mod members;
 mod operating;
 mod servers;
+mod wiped;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! The recipes of `docs/operating.md`.
+//! Monitoring, backups and restarts.
 
 use std::fs;
 use std::io::{Read, Write};

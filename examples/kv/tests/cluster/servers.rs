@@ -47,10 +47,29 @@ impl Cluster {
 
     /// Starts a server. Those of the beginning know only each other, and later ones also those before them.
     pub fn start(&mut self, id: usize) {
+        self.servers[id] =
+            Some(self.command(id).stderr(Stdio::null()).spawn().expect("the server can be started"));
+    }
+
+    /// Starts a server that must end with an error. Returns its last line.
+    pub fn fail_to_start(&mut self, id: usize) -> String {
+        let (log, started) = (self.file("log"), Instant::now());
+        let server = self.command(id).stderr(fs::File::create(&log).expect("there is room")).spawn();
+        let server = self.servers[id].insert(server.expect("the server can be started"));
+        while server.try_wait().expect("it is ours").is_none() {
+            assert!(started.elapsed() < LIMIT, "server {id} goes on");
+            sleep(Duration::from_millis(10));
+        }
+        assert!(!self.servers[id].take().expect("it was started").wait().expect("it has ended").success());
+        fs::read_to_string(log).expect("it is text").lines().last().unwrap_or_default().to_string()
+    }
+
+    fn command(&self, id: usize) -> Command {
         let (clients, servers) = self.ports[id];
         let known = self.ports.iter().take(FOUNDERS.max(id + 1)).enumerate();
         let peers: Vec<_> = known.map(|(id, (_, port))| format!("{id}=127.0.0.1:{port}")).collect();
-        let server = Command::new(env!("CARGO_BIN_EXE_kv"))
+        let mut server = Command::new(env!("CARGO_BIN_EXE_kv"));
+        server
             .args(["--id", &id.to_string()])
             .args(["--listen", &format!("127.0.0.1:{clients}")])
             .args(["--peer-listen", &format!("127.0.0.1:{servers}")])
@@ -58,10 +77,8 @@ impl Cluster {
             .args(["--founders", "0,1,2", "--peers", &peers.join(",")])
             .args(["--election-timeout", self.election_timeout])
             .arg("--data")
-            .arg(self.folder.join(id.to_string()))
-            .stderr(Stdio::null())
-            .spawn();
-        self.servers[id] = Some(server.expect("the server can be started"));
+            .arg(self.folder.join(id.to_string()));
+        server
     }
 
     pub fn kill(&mut self, id: usize) {

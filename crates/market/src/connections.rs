@@ -17,6 +17,7 @@ use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
 use crate::http::Site;
+use crate::stopping::stopped;
 
 /// How long a client may take to agree on an encryption, and then to send the head of a request.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -97,9 +98,4 @@ async fn answer(
         }
     };
     result.map_err(io::Error::other)
-}
-
-/// Waits until the server is about to stop.
-pub(crate) async fn stopped(mut stopping: watch::Receiver<bool>) {
-    let _ = stopping.wait_for(|stopping| *stopping).await; // Without a sender, it has stopped.
 }

@@ -31,6 +31,7 @@ mod program;
 mod replica;
 pub mod serve;
 pub mod service;
+mod stopping;
 mod threads;
 pub mod tokens;
 mod withdraw;

@@ -11,10 +11,10 @@ use tokio::task::yield_now;
 use tokio::time::timeout;
 
 use crate::backend::Backend;
-use crate::connections::stopped;
 use crate::feed::{Feed, Follower};
 use crate::json::{self, Ask, Deadline, Posting, Task, Tasks, Work};
 use crate::market::{LONGEST_WAIT, Market};
+use crate::stopping::stopped;
 use crate::withdraw::Call;
 
 /// The longest name, in bytes.

@@ -14,8 +14,8 @@ use tracing::{info, warn};
 use super::Work;
 use super::attempt::{self, Renewal};
 use crate::client::{Refused, Unavailable};
-use crate::connections::stopped;
 use crate::guard;
+use crate::stopping::stopped;
 
 /// How long to wait before the server is asked again if it cannot be reached.
 const PAUSE: Duration = Duration::from_millis(500);

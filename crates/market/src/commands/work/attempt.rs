@@ -16,8 +16,8 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::program::{Ended, Program};
-use crate::connections::stopped;
 use crate::guard::{self, now};
+use crate::stopping::stopped;
 
 /// One attempt at a task.
 pub(super) struct Attempt<'a> {

@@ -1,9 +1,9 @@
 //! Tokens show who makes a request. They are in a file, one in a line: a hash, the role of its owner, and the owner's name.
 
 use std::collections::HashMap;
-use std::fs::{self, OpenOptions};
-use std::io::{ErrorKind, Write};
-use std::path::PathBuf;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use althing::task_market::Text;
@@ -142,7 +142,7 @@ impl Tokens {
             }
             new => new.with_context(|| format!("cannot create {}", file.display()))?,
         };
-        let written = (|| {
+        let written: Result<()> = (|| {
             let mut owners = if self.file.exists() { self.owners()? } else { Vec::new() };
             change(&mut owners)?;
             for Owner { name, is_manager, hash } in owners {
@@ -154,7 +154,18 @@ impl Tokens {
         if written.is_err() {
             let _ = fs::remove_file(&file); // The first error says more.
         }
-        written
+        written?;
+        self.sync_folder()
+            .with_context(|| format!("{} has changed, but a power cut may undo that", self.file.display()))
+    }
+
+    /// Makes the rename durable. Otherwise, a removed token could be valid again after a power cut.
+    fn sync_folder(&self) -> io::Result<()> {
+        if cfg!(unix) {
+            let folder = self.file.parent().filter(|folder| !folder.as_os_str().is_empty());
+            File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
+        }
+        Ok(())
     }
 }
 

@@ -91,15 +91,35 @@ pub fn words(name: &str) -> Vec<String> {
 /// Escapes every character that would move the cursor, start a new line or change the writing direction.
 /// Text of more than 300 characters is shortened in the middle.
 pub fn one_line(text: &str) -> String {
-    shortened(text, 300).chars().fold(String::new(), |mut line, char| {
-        match char {
-            _ if char.is_control() => line.extend(char.escape_default()),
-            '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
-                line.extend(char.escape_default());
-            }
-            _ => line.push(char),
+    escaped(&shortened(text, 300))
+}
+
+/// Like [`one_line`], but never shortens the text.
+pub fn escaped(text: &str) -> String {
+    escape(text, &[], |char, text| text.extend(char.escape_default()))
+}
+
+/// Like [`escaped`], but keeps line breaks and tabs.
+pub fn escaped_lines(text: &str) -> String {
+    escape(text, &['\n', '\t'], |char, text| text.extend(char.escape_default()))
+}
+
+/// Writes the same characters as `\u` escapes in the strings of a JSON text. Its value stays the same.
+pub fn escaped_json(json: &str) -> String {
+    // In valid JSON, these three can only be white space between tokens.
+    escape(json, &['\n', '\r', '\t'], |char, json| json.push_str(&format!("\\u{:04x}", u32::from(char))))
+}
+
+fn escape(text: &str, kept: &[char], write: impl Fn(char, &mut String)) -> String {
+    text.chars().fold(String::with_capacity(text.len()), |mut text, char| {
+        // Unicode's Bidi_Control characters, and its separators of lines and paragraphs.
+        let is_layout = matches!(char, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        if (is_layout || char.is_control()) && !kept.contains(&char) {
+            write(char, &mut text);
+        } else {
+            text.push(char);
         }
-        line
+        text
     })
 }
 

@@ -11,6 +11,9 @@ mod work;
 
 use std::io::{self, Write};
 
+use althing_table::text::{escaped_json, escaped_lines};
+use serde::Serialize;
+
 pub use cancel::Cancel;
 pub use certificates::Certify;
 pub use post::Post;
@@ -20,15 +23,13 @@ pub use token::Token;
 #[cfg(target_os = "linux")]
 pub use work::Work;
 
-/// Writes a line to standard output. It is an error if nobody reads it any more.
+/// Writes a line to standard output. It is an error if nobody reads it any more. Control and direction characters are
+/// escaped, except for line breaks and tabs: what agents write could otherwise move the cursor or reorder the text.
 fn print(line: &str) -> io::Result<()> {
-    writeln!(io::stdout(), "{line}")
+    writeln!(io::stdout(), "{}", escaped_lines(line))
 }
 
-/// A text that a terminal shows as it is. What agents write could otherwise move the cursor or change colours.
-pub(crate) fn printable(text: &str) -> String {
-    let is_harmless = |character: char| !character.is_control() || matches!(character, '\n' | '\t');
-    text.chars()
-        .map(|it| if is_harmless(it) { it.to_string() } else { it.escape_default().to_string() })
-        .collect()
+/// Writes a value as a line of JSON, with `\u` escapes for those characters.
+fn print_json(value: &impl Serialize) -> io::Result<()> {
+    print(&escaped_json(&serde_json::to_string(value)?))
 }

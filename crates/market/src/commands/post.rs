@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::print;
+use super::{print, print_json};
 use crate::client::{Client, Unavailable};
 use crate::http::BODY;
 use crate::json::{State, Task};
@@ -100,7 +100,7 @@ impl Post {
         let mut code = ExitCode::SUCCESS;
         for number in numbers.into_iter().filter(|_| self.wait) {
             let task = self.wait_for(number).await?;
-            print(&serde_json::to_string(&task)?)?;
+            print_json(&task)?;
             if task.state != State::Done {
                 code = ExitCode::FAILURE;
             }

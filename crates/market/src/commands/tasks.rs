@@ -1,10 +1,11 @@
+use althing_table::text::escaped;
 use anyhow::Result;
 use axum::http::Method;
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{print, printable};
+use super::{print, print_json};
 use crate::client::Client;
 use crate::json::{State, Task};
 use crate::service::PAGE;
@@ -67,8 +68,7 @@ impl List {
     }
 
     fn print(&self, task: &Task, describe: fn(&Task) -> String) -> Result<()> {
-        let text = if self.json { serde_json::to_string(task)? } else { printable(&describe(task)) };
-        Ok(print(&text)?)
+        Ok(if self.json { print_json(task) } else { print(&describe(task)) }?)
     }
 }
 
@@ -96,6 +96,7 @@ fn line(task: &Task) -> String {
         (None, Some(agent)) => format!("by {agent}"),
         (None, None) => String::new(),
     };
+    let (title, remark) = (escaped(&title), escaped(&remark));
     format!("{:>6}  {:<11}  {title:<TITLE$}  {remark}", task.task, name(task.state)).trim_end().to_string()
 }
 
@@ -119,10 +120,10 @@ fn describe(task: &Task) -> String {
     ];
     let fields =
         fields.into_iter().filter_map(|(name, value)| Some((name, value.filter(|it| !it.is_empty())?)));
-    let fields: String = fields.map(|(name, value)| format!("\n{name:>12}: {value}")).collect();
+    let fields: String = fields.map(|(name, value)| format!("\n{name:>12}: {}", escaped(&value))).collect();
     let texts = [("Input", &task.input), ("Result", &task.result)];
     let texts = texts.into_iter().filter_map(|(name, value)| Some((name, text(value.as_ref()?))));
     let texts: String =
         texts.filter(|(_, it)| !it.is_empty()).map(|(name, it)| format!("\n\n{name}:\n{it}")).collect();
-    format!("Task {}: {}{fields}{texts}", task.task, task.title)
+    format!("Task {}: {}{fields}{texts}", task.task, escaped(&task.title))
 }

@@ -1,5 +1,6 @@
 use std::path::PathBuf;
 
+use althing_table::text::escaped;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 
@@ -51,7 +52,7 @@ impl Token {
         match &self.change {
             Change::Add { name, manager } => {
                 print(&tokens.add(name, *manager)?)?;
-                let file = self.tokens.display();
+                let (name, file) = (escaped(name), escaped(&self.tokens.to_string_lossy()));
                 eprintln!("Give this to `{name}` as ALTHING_TOKEN. The server needs --tokens {file}");
             }
             Change::List => {

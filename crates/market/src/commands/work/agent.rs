@@ -1,15 +1,17 @@
 use std::cell::Cell;
+use std::fmt;
 use std::sync::Mutex;
 use std::time::Duration;
 
 use althing::task_market::worker::Ending;
+use althing_table::text::escaped;
 use anyhow::{Context, Result, bail, ensure};
 use axum::http::{Method, StatusCode};
 use rustix::process::Pid;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use tracing::{info, warn};
+use tracing::info;
 
 use super::Work;
 use super::attempt::{self, Renewal};
@@ -111,7 +113,7 @@ impl Agent {
             match self.call("/v1/work", ask.clone()).await {
                 // An agent of the same name was killed a moment ago, for example.
                 Err(error) if is_refused(&error, StatusCode::CONFLICT) => {
-                    warn!("waits, because {error}");
+                    warn(format_args!("waits, because {error}"));
                     sleep(BUSY).await;
                 }
                 work => break work?,
@@ -177,7 +179,7 @@ impl Agent {
             Some(Err(error)) => {
                 let is_gone = error.is::<Unavailable>();
                 if !(is_gone && before.is_logged) {
-                    warn!("{error:#}");
+                    warn(format_args!("{error:#}"));
                 }
                 outage.set(Outage { is_logged: true, ..before });
                 Ok(if is_gone { Renewal::Unanswered } else { Renewal::Refused })
@@ -197,8 +199,8 @@ impl Agent {
             End::Interrupted(why) => (false, why.into()),
         };
         match self.tell(task, "give-back", json!({ "failed": failed, "why": why })).await {
-            Ok(_) => warn!("gave task {number} back: {why}"),
-            Err(error) => warn!("{error:#}"),
+            Ok(_) => warn(format_args!("gave task {number} back: {why}")),
+            Err(error) => warn(format_args!("{error:#}")),
         }
     }
 
@@ -215,7 +217,7 @@ impl Agent {
             match self.options.client.call(Method::POST, path, Some(&body)).await {
                 Err(error) if error.is::<Unavailable>() && !*self.stopping.borrow() => {
                     if !is_gone {
-                        warn!("{error:#}");
+                        warn(format_args!("{error:#}"));
                     }
                     is_gone = true;
                     sleep(PAUSE).await;
@@ -241,4 +243,9 @@ fn is_refused(error: &anyhow::Error, status: StatusCode) -> bool {
 /// JSON stays JSON, and everything else is a text, without the line break at its end.
 fn result(text: String) -> Value {
     serde_json::from_str(&text).unwrap_or_else(|_| text.trim_end_matches(['\r', '\n']).into())
+}
+
+/// Logs a problem, which may quote the server or the program.
+fn warn(problem: fmt::Arguments) {
+    tracing::warn!("{}", escaped(&problem.to_string()));
 }

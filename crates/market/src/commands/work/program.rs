@@ -4,6 +4,7 @@ use std::process::Stdio;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use althing_table::text::escaped_lines;
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::io::{self, AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -116,14 +117,21 @@ async fn read(output: ChildStdout) -> Output {
     String::from_utf8(bytes).map_err(|_| "it printed something that is not text".into())
 }
 
-/// Passes the log of the program on, and returns its last line.
+/// Passes the log of the program on, and returns its last line. The log may quote the task, so it is escaped.
 async fn log(mut errors: ChildStderr) -> String {
     let (mut part, mut end, mut log) = (vec![0; 8 << 10], Vec::new(), io::stderr());
+    let mut unwritten = Vec::new();
     while let Ok(length @ 1..) = errors.read(&mut part).await {
-        let _ = log.write_all(&part[..length]).await; // Nobody may read it.
+        unwritten.extend_from_slice(&part[..length]);
+        // The next part may complete the last character.
+        let cut = unwritten.utf8_chunks().last().map_or(0, |chunk| chunk.invalid().len());
+        let text =
+            escaped_lines(&String::from_utf8_lossy(unwritten.drain(..unwritten.len() - cut).as_slice()));
+        let _ = log.write_all(text.as_bytes()).await; // Nobody may read it.
         end.extend_from_slice(&part[..length]);
         end.drain(..end.len().saturating_sub(LINE));
     }
+    let _ = log.write_all(String::from_utf8_lossy(&unwritten).as_bytes()).await;
     let _ = log.flush().await;
     let last = String::from_utf8_lossy(&end);
     last.trim().lines().next_back().map(|line| format!(": {line}")).unwrap_or_default()

@@ -23,7 +23,7 @@ async fn main() -> ExitCode {
         if error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::BrokenPipe) {
             return ExitCode::SUCCESS; // `althing-market tasks | head` has seen enough.
         }
-        eprintln!("althing-market: {error:#}");
+        eprintln!("althing-market: {}", althing_table::text::escaped(&format!("{error:#}")));
         ExitCode::from(2)
     })
 }

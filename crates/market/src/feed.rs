@@ -1,13 +1,13 @@
 //! Tells all who follow the list about its changes. The list itself is only asked once for all of them.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use althing::task_market::{Answer, Request};
 use althing_host::node::AskError;
 use axum::body::Bytes;
-use tokio::sync::broadcast::error::RecvError;
-use tokio::sync::{Notify, broadcast};
+use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
 use crate::backend::Backend;
@@ -16,6 +16,8 @@ use crate::market::LONGEST_WAIT;
 
 /// How many news a follower may be late before it has to ask the list itself.
 const KEPT: usize = 1_000;
+/// The same in bytes of events.
+const KEPT_BYTES: usize = 16 << 20;
 /// The pause after an error.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -46,17 +48,41 @@ impl News {
     }
 }
 
+/// The latest news, oldest first.
+#[derive(Default)]
+struct Recent {
+    news: VecDeque<Arc<News>>,
+    /// The sum of the lengths of their events.
+    bytes: usize,
+}
+
+impl Recent {
+    /// Adds news, and forgets old ones beyond the limits.
+    fn push(&mut self, news: News) {
+        self.bytes += news.events.len();
+        self.news.push_back(news.into());
+        while self.news.len() > KEPT || self.bytes > KEPT_BYTES && self.news.len() > 1 {
+            self.bytes -= self.news.pop_front().map_or(0, |news| news.events.len());
+        }
+    }
+
+    /// The first news that lead beyond this version.
+    fn after(&self, version: u64) -> Option<Arc<News>> {
+        self.news.get(self.news.partition_point(|news| news.version <= version)).cloned()
+    }
+}
+
 /// Asks the list for news while anybody wants them.
 #[derive(Clone)]
 pub(crate) struct Feed {
     backend: Backend,
-    news: broadcast::Sender<Arc<News>>,
+    news: watch::Sender<Recent>,
     wanted: Arc<Notify>,
 }
 
 impl Feed {
     pub(crate) fn start(backend: Backend) -> Self {
-        let feed = Self { backend, news: broadcast::Sender::new(KEPT), wanted: Arc::default() };
+        let feed = Self { backend, news: watch::Sender::default(), wanted: Arc::default() };
         tokio::spawn(feed.clone().run());
         feed
     }
@@ -65,6 +91,7 @@ impl Feed {
         let (mut version, mut wait) = (0, Duration::ZERO);
         loop {
             if self.news.receiver_count() == 0 {
+                self.news.send_replace(Recent::default());
                 self.wanted.notified().await;
                 // Followers notice that they have missed something, and ask the list.
                 (version, wait) = (u64::MAX, Duration::ZERO);
@@ -72,7 +99,7 @@ impl Feed {
             match News::ask(&self.backend, version, wait).await {
                 Ok(news) => {
                     (version, wait) = (news.version, LONGEST_WAIT);
-                    let _ = self.news.send(news.into()); // Perhaps the last one has gone.
+                    self.news.send_modify(|recent| recent.push(news));
                 }
                 Err(_) => sleep(PAUSE).await,
             }
@@ -90,7 +117,7 @@ impl Feed {
 /// Somebody who follows the list.
 pub(crate) struct Follower {
     backend: Backend,
-    news: broadcast::Receiver<Arc<News>>,
+    news: watch::Receiver<Recent>,
     version: u64,
     /// There may be changes that will not be in the news.
     is_behind: bool,
@@ -108,14 +135,14 @@ impl Follower {
                     return Ok(news.into());
                 }
             }
-            match self.news.recv().await {
-                Ok(news) if news.version <= self.version => {}
-                Ok(news) if news.since <= self.version => {
+            let next = self.news.borrow_and_update().after(self.version);
+            match next {
+                Some(news) if news.since <= self.version => {
                     self.version = news.version;
                     return Ok(news);
                 }
-                Ok(_) | Err(RecvError::Lagged(_)) => self.is_behind = true,
-                Err(RecvError::Closed) => return Err(AskError::Stopped),
+                Some(_) => self.is_behind = true,
+                None => self.news.changed().await.map_err(|_| AskError::Stopped)?,
             }
         }
     }

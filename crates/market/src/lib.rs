@@ -8,6 +8,7 @@
 //! | `feed`, `withdraw` | tell waiting callers what happens, and notice when they have gone |
 //! | [`json`] | what tasks, requests and answers look like |
 //! | [`http`] | `/v1`, `/health` and `/metrics` |
+//! | `limits` | what clients can make the server keep |
 //! | `mcp` | `/mcp`, for LLM agents |
 //! | [`tokens`] | who may come in |
 //! | `serve`, `policy`, `connections` | the command `serve` |
@@ -24,6 +25,7 @@ mod feed;
 pub mod guard;
 pub mod http;
 pub mod json;
+mod limits;
 pub mod market;
 mod mcp;
 mod policy;

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
@@ -15,6 +16,7 @@ use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::answer::{Failure, Parameters};
+use crate::limits::Exchange;
 use crate::service::Service;
 
 /// How often the client hears something if nothing happens.
@@ -31,6 +33,7 @@ pub(super) struct Since {
 pub(super) async fn follow(
     State(service): State<Arc<Service>>,
     Parameters(Since { since }): Parameters<Since>,
+    Extension(exchange): Extension<Arc<Exchange>>,
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Failure> {
     let last = headers.get("last-event-id").map(|id| id.to_str().ok().and_then(|id| id.parse().ok()));
@@ -38,6 +41,7 @@ pub(super) async fn follow(
         let text = "the header Last-Event-ID must have the `id` of an event";
         return Err(Failure::new(StatusCode::BAD_REQUEST, text));
     }
+    exchange.admit_stream()?;
     let follower = service.follow(last.flatten().or(since)).await?;
     let events = stream::unfold((service, follower), async |(service, mut follower)| {
         let news = tokio::select! {

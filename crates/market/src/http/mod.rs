@@ -78,7 +78,7 @@ impl Site {
         let (mut head, body) = request.into_parts();
         let header = access::authorization(&head.headers)?;
         head.extensions.insert(self.access.caller(&header)?);
-        let body = Body::from(limit::read_body(body).await?);
+        let body = Body::from(limit::read_body(&head, body).await?);
         let Ok(response) = self.tasks.clone().call(Request::from_parts(head, body)).await;
         self.access.caller(&header)?;
         if response.body().size_hint().exact().is_some() {

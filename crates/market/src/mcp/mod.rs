@@ -23,6 +23,7 @@ use rmcp::service::RequestContext;
 use rmcp::transport::streamable_http_server::session::never::NeverSessionManager;
 use rmcp::transport::{StreamableHttpServerConfig, StreamableHttpService};
 use rmcp::{ErrorData, RoleServer, ServerHandler};
+use serde::Deserialize;
 
 use crate::service::{Caller, Service};
 use tool::Tool;
@@ -51,6 +52,23 @@ static TOOLS: LazyLock<[Tool; 7]> = LazyLock::new(|| {
 
 fn find(name: &str) -> Option<&'static Tool> {
     TOOLS.iter().find(|tool| tool.description.name == name)
+}
+
+/// Whether a message calls a tool that renews or ends a task in progress. The arguments are not kept.
+pub(crate) fn is_finishing(message: &[u8]) -> bool {
+    #[derive(Deserialize)]
+    struct Message {
+        method: String,
+        params: Parameters,
+    }
+    #[derive(Deserialize)]
+    struct Parameters {
+        name: String,
+    }
+    serde_json::from_slice(message).is_ok_and(|Message { method, params }| {
+        method == "tools/call"
+            && matches!(&*params.name, "still_working" | "deliver_result" | "give_task_back")
+    })
 }
 
 /// Answers agents. There are no sessions, so an agent notices nothing if the server restarts.

@@ -1,0 +1,73 @@
+//! A budget of bytes that makes room for new claims by evicting the oldest.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use tokio::sync::Notify;
+
+pub(crate) struct Pool {
+    max_bytes: usize,
+    state: Mutex<State>,
+}
+
+struct State {
+    /// In the order of their age.
+    holders: BTreeMap<u64, Holder>,
+    /// The sum over all holders.
+    bytes: usize,
+    next: u64,
+}
+
+struct Holder {
+    bytes: usize,
+    since: Instant,
+    evicted: Arc<Notify>,
+}
+
+/// Bytes of a pool, until this is dropped or evicted.
+pub(crate) struct Claim {
+    pool: &'static Pool,
+    number: u64,
+}
+
+impl Pool {
+    pub(crate) const fn new(max_bytes: usize) -> Self {
+        Self { max_bytes, state: Mutex::new(State { holders: BTreeMap::new(), bytes: 0, next: 0 }) }
+    }
+
+    /// Claims bytes, and evicts claims older than `grace` if necessary. Returns `None` if that makes too little room.
+    /// Once `evicted` is notified, the caller must free its bytes.
+    pub(crate) fn claim(
+        &'static self,
+        bytes: usize,
+        grace: Duration,
+        evicted: &Arc<Notify>,
+    ) -> Option<Claim> {
+        let mut state = self.lock();
+        while state.bytes + bytes > self.max_bytes {
+            let Some(oldest) = state.holders.first_entry() else { break };
+            if oldest.get().since.elapsed() < grace {
+                return None;
+            }
+            let oldest = oldest.remove();
+            state.bytes -= oldest.bytes;
+            oldest.evicted.notify_one();
+        }
+        let number = state.next;
+        (state.next, state.bytes) = (number + 1, state.bytes + bytes);
+        state.holders.insert(number, Holder { bytes, since: Instant::now(), evicted: evicted.clone() });
+        Some(Claim { pool: self, number })
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        let mut state = self.pool.lock();
+        state.bytes -= state.holders.remove(&self.number).map_or(0, |holder| holder.bytes);
+    }
+}

@@ -27,6 +27,7 @@ impl Backend {
         match self {
             Self::Market(market) => Ok((market.request(request).await?, market.lease())),
             Self::Replica(replica) => {
+                let _turn = crate::limits::reads::take_turn(&request).await?;
                 let answer = replica.request(request).await?;
                 let lease = answer.lease().unwrap_or(replica.lease());
                 Ok((answer.into(), lease))

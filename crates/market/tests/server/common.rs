@@ -33,8 +33,16 @@ impl Server {
 
     pub(crate) fn start_in(folder: TempDir, arguments: &[&str]) -> Self {
         let arguments: Vec<_> = arguments.iter().map(ToString::to_string).collect();
-        let (process, address) = spawn(&folder, "127.0.0.1:0", &arguments);
+        let (process, address) = spawn(program(), &folder, "127.0.0.1:0", &arguments);
         Self { folder, arguments, process: process.into(), address }
+    }
+
+    /// Starts a server through a command that ends by running the program.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn start_with(command: Command) -> Self {
+        let folder = TempDir::new().expect("there is room");
+        let (process, address) = spawn(command, &folder, "127.0.0.1:0", &[]);
+        Self { folder, arguments: Vec::new(), process: process.into(), address }
     }
 
     /// Kills the server, and starts it again at the same address.
@@ -42,7 +50,7 @@ impl Server {
         let mut process = self.process.lock().expect("nobody has panicked");
         process.kill().expect("it is running");
         process.wait().expect("it has ended");
-        *process = spawn(&self.folder, &self.address.to_string(), &self.arguments).0;
+        *process = spawn(program(), &self.folder, &self.address.to_string(), &self.arguments).0;
     }
 
     /// Kills the server, and starts it on the same data with other arguments.
@@ -139,8 +147,8 @@ impl Drop for Server {
     }
 }
 
-fn spawn(folder: &TempDir, listen: &str, arguments: &[String]) -> (Child, SocketAddr) {
-    let mut process = program()
+fn spawn(mut command: Command, folder: &TempDir, listen: &str, arguments: &[String]) -> (Child, SocketAddr) {
+    let mut process = command
         .args(["serve", "--data"])
         .arg(folder.path().join("data"))
         .args(["--listen", listen])

@@ -3,6 +3,8 @@
 mod attacks;
 #[cfg(target_os = "linux")]
 mod beats;
+#[cfg(target_os = "linux")]
+mod clients;
 mod commands;
 mod common;
 mod data;

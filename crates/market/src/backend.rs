@@ -5,6 +5,7 @@ use std::time::Duration;
 use althing::task_market::{Answer, Request};
 use althing_host::node::AskError;
 
+use crate::limits::reads::take_turn;
 use crate::market::Market;
 use crate::replica::Replica;
 
@@ -27,7 +28,7 @@ impl Backend {
         match self {
             Self::Market(market) => Ok((market.request(request).await?, market.lease())),
             Self::Replica(replica) => {
-                let _turn = crate::limits::reads::take_turn(&request).await?;
+                let _turn = take_turn(&request).await?;
                 let answer = replica.request(request).await?;
                 let lease = answer.lease().unwrap_or(replica.lease());
                 Ok((answer.into(), lease))

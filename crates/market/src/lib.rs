@@ -127,7 +127,7 @@ fn exit_code(result: anyhow::Result<()>) -> anyhow::Result<ExitCode> {
         Ok(()) => Ok(ExitCode::SUCCESS),
         Err(Ok(operator::Error::Output(error))) => Err(error.into()),
         Err(Ok(error)) if error.is_finding() => {
-            eprintln!("althing-market: {}", commands::printable(&error.to_string()));
+            eprintln!("althing-market: {}", althing_table::text::escaped_lines(&error.to_string()));
             Ok(ExitCode::FAILURE)
         }
         Err(error) => Err(error.map_or_else(|other| other, Into::into)),

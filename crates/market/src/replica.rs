@@ -30,7 +30,7 @@ const PROBE: Request = Request::List { after: None, most: 0 };
 #[derive(Clone)]
 pub(crate) struct Replica {
     node: Node<Replicated<TaskServer>>,
-    operator: Operator<Replicated<TaskServer>>,
+    operator: Arc<Operator<Replicated<TaskServer>>>,
     options: Options,
     /// What each request says about this server, until the list is known to be in the newest version.
     announcement: Arc<watch::Sender<Option<Announcement>>>,
@@ -49,7 +49,7 @@ impl Replica {
         (config.network.tls, config.network.allow_remote) = (tls, allow_remote);
         (config.network.version, config.patience) = (NETWORK_VERSION, REQUEST_TIMEOUT);
         let node = flags.start_migrating(open, migrations(), config, flags.replica(options)?).await?;
-        let operator = Operator::new::<AlthingMarket>(node.clone(), PROBE.into());
+        let operator = Operator::new::<AlthingMarket>(node.clone(), PROBE.into()).into();
         let announcement = watch::Sender::new(Some(announcement(&node, &options).await?)).into();
         let replica = Self { node, operator, options, announcement };
         tokio::spawn(replica.clone().announce());

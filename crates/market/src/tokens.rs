@@ -1,12 +1,13 @@
 //! Tokens show who makes a request. They are in a file, one in a line: a hash, the role of its owner, and the owner's name.
 
 use std::collections::HashMap;
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
-use std::path::{Path, PathBuf};
+use std::fs::{self, OpenOptions};
+use std::io::{ErrorKind, Write};
+use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 use althing::task_market::Text;
+use althing_host::journal::storage::sync_parent;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use aws_lc_rs::digest::{SHA256, digest};
 
@@ -155,17 +156,9 @@ impl Tokens {
             let _ = fs::remove_file(&file); // The first error says more.
         }
         written?;
-        self.sync_folder()
+        // Otherwise, a removed token could be valid again after a power cut.
+        sync_parent(&self.file)
             .with_context(|| format!("{} has changed, but a power cut may undo that", self.file.display()))
-    }
-
-    /// Makes the rename durable. Otherwise, a removed token could be valid again after a power cut.
-    fn sync_folder(&self) -> io::Result<()> {
-        if cfg!(unix) {
-            let folder = self.file.parent().filter(|folder| !folder.as_os_str().is_empty());
-            File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
-        }
-        Ok(())
     }
 }
 

@@ -28,7 +28,7 @@ fn main() -> ExitCode {
     match run(&Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("kv: {error:#}");
+            eprintln!("kv: {}", althing_table::text::escaped_lines(&format!("{error:#}")));
             ExitCode::FAILURE
         }
     }

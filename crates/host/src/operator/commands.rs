@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use althing::NodeId;
 use althing::hosted::Change;
-use althing_table::text::one_line;
+use althing_table::text::{escaped, escaped_json, escaped_lines};
 use axum::http::Method;
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -159,7 +159,7 @@ pub async fn repeat_change<E: From<Error>>(
             return Ok(print(&message)?);
         }
         if message != last {
-            eprintln!("waiting: {}", printable(&message));
+            eprintln!("waiting: {}", escaped(&message));
             last = message;
         }
     }
@@ -172,7 +172,9 @@ pub async fn repeat_change<E: From<Error>>(
 pub fn print_status(members: &[Member], json: bool) -> Result<(), Error> {
     if json {
         for member in members {
-            print(&serde_json::to_string(member).map_err(|error| Error::Output(error.into()))?)?;
+            print(&escaped_json(
+                &serde_json::to_string(member).map_err(|error| Error::Output(error.into()))?,
+            ))?;
         }
         return verdict(members).map(drop);
     }
@@ -186,7 +188,8 @@ pub fn print_status(members: &[Member], json: bool) -> Result<(), Error> {
             continue;
         };
         let connected: Vec<_> = state.connected.iter().map(u32::to_string).collect();
-        let (term, commit, behind, program) = (state.term, state.commit, state.behind, &state.program);
+        let (term, commit, behind, program) =
+            (state.term, state.commit, state.behind, escaped(&state.program));
         let (up, connected) = (duration(state.up_seconds), connected.join(","));
         print(&format!(
             "{server:>6}  {role:8} {term:>5} {commit:>9} {behind:>7} {up:>7}  {program:width$}  {connected}"
@@ -225,9 +228,5 @@ fn duration(seconds: u64) -> String {
 
 /// Writes lines to standard output. They may contain what a server or a file says, so they are escaped.
 pub(super) fn print(lines: &str) -> Result<(), Error> {
-    writeln!(io::stdout(), "{}", printable(lines)).map_err(Error::Output)
-}
-
-fn printable(text: &str) -> String {
-    text.split('\n').map(one_line).collect::<Vec<_>>().join("\n")
+    writeln!(io::stdout(), "{}", escaped_lines(lines)).map_err(Error::Output)
 }

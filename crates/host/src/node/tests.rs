@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
-use super::driver::Order;
+use super::order::Order;
 use super::{AskError, Config, Node};
 use crate::journal::simulated::Disk;
 use crate::network;

@@ -45,6 +45,8 @@ pub(crate) enum Overload {
     Uploads,
     #[error("the server has too many large requests in progress")]
     Requests,
+    #[error("the server has too many reads waiting")]
+    Reads,
     #[error("the server has too many large answers that clients have not read yet")]
     Answers,
 }
@@ -52,9 +54,13 @@ pub(crate) enum Overload {
 impl Overload {
     /// Counts the refusal, and returns what to tell the client.
     pub(crate) fn report(self) -> String {
+        self.count();
+        format!("{self}. Nothing was done. Try again")
+    }
+
+    fn count(self) {
         let limit = format!("{self:?}").to_lowercase();
         metrics::counter!("althing_http_overloads_total", "limit" => limit).increment(1);
-        format!("{self}. Nothing was done. Try again")
     }
 }
 

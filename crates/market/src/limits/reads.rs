@@ -4,6 +4,8 @@ use althing::task_market::Request;
 use althing_host::node::AskError;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
+use super::{Overload, wait_for};
+
 /// About the most that a task with its input and result has, and a page of tasks.
 const TASK_BYTES: usize = 512 << 10;
 const PAGE_BYTES: usize = 4 << 20;
@@ -18,5 +20,8 @@ pub(crate) async fn take_turn(request: &Request) -> Result<Option<SemaphorePermi
         Request::Watch { seconds: 0, .. } => PAGE_BYTES,
         _ => return Ok(None),
     };
-    super::wait_for(&READS, bytes).await.map(Some).ok_or(AskError::NoLeader)
+    wait_for(&READS, bytes).await.map(Some).ok_or_else(|| {
+        Overload::Reads.count();
+        AskError::NotSent(Overload::Reads.to_string())
+    })
 }

@@ -194,6 +194,27 @@ pub trait Rules: Value + Copy {
         true
     }
 
+    /// Task list, Limits: tasks are posted only if the `total` of the list, with them, is within the limit.
+    fn has_room_for_tasks(&self, total: u64, limit: u64) -> bool {
+        total <= limit
+    }
+
+    /// Task list, Limits: a long note is kept whole only if the `total` of the list, with it, is within the limit.
+    fn has_room_for_note(&self, total: u64, limit: u64) -> bool {
+        total <= limit
+    }
+
+    /// Task list, Limits: a task is awarded only while the `results`, with the longest one for each task in progress, are
+    /// below the limit. The total doesn't count, or a full list could never be worked off.
+    fn has_room_for_result(&self, results: u64, _total: u64, limit: u64) -> bool {
+        results < limit
+    }
+
+    /// Task list, Limits: agents join, and their requests wait, only within a limit of their own.
+    fn has_room_for_agents(&self, bytes: u64, limit: u64) -> bool {
+        bytes <= limit
+    }
+
     /// Task list, Restoring a backup: an award gets the task's `next` epoch, but at least the `first` token of the latest
     /// restore. Otherwise, it could repeat an epoch that was issued after the backup.
     fn epoch_after_restore(&self, next: Epoch, first: Epoch) -> Epoch {

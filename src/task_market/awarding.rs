@@ -2,7 +2,6 @@
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
-use core::num::NonZeroU32;
 use core::time::Duration;
 
 use crate::auction::problem::AssignmentProblem;
@@ -22,6 +21,9 @@ const LOTS: usize = 1_000;
 impl<R: Rules> TaskServer<R> {
     /// An agent asks for work. If it has asked before and the answer was lost, it gets the same task again.
     pub(super) fn ask(&mut self, request: u64, ask: Ask, out: &mut Out<R>) {
+        if let Err(denial) = self.admit_agent(&ask) {
+            return self.deny(request, denial, out);
+        }
         let agent = self.join(&ask, out);
         let held = self.held_by(agent);
         if let Some(&task) = held.iter().find(|task| self.is_award_of(**task, &ask)) {
@@ -40,30 +42,12 @@ impl<R: Rules> TaskServer<R> {
             return self.award_open_tasks(out);
         }
         if !self.rules().has_room(held.len() as u32, ask.capacity.get()) {
-            held.iter().for_each(|task| _ = self.unheard.remove(task));
-            let works = held.into_iter().filter_map(|task| self.describe_work(task)).collect();
+            let (works, mut bytes) = (held.into_iter().filter_map(|task| self.describe_work(task)), 0);
+            let works: Vec<_> = works.take_while(|work| self.fits_into_busy(work, &mut bytes)).collect();
+            works.iter().for_each(|work| _ = self.unheard.remove(&work.task));
             return self.answer(request, Answer::Busy(works), out);
         }
-        let seconds = NonZeroU32::new(ask.seconds);
-        let again = self.asking.iter_mut().find(|it| it.agent == agent && it.ask.id == ask.id);
-        match again {
-            // The agent has lost the first answer, or it is no longer interested.
-            Some(asking) => {
-                let before = core::mem::replace(&mut asking.request, request);
-                asking.ask = ask;
-                if before != request {
-                    self.answer(before, Answer::NoWork, out);
-                }
-            }
-            None => self.asking.push_back(Asking { request, agent, ask, offers: self.offers(agent) }),
-        }
-        self.award_open_tasks(out);
-        match seconds {
-            _ if !self.asking.iter().any(|asking| asking.request == request) => {} // It has a task.
-            Some(seconds) => self.arm(Timer::Patience(request, seconds), out),
-            None if self.is_collecting => {} // The answer comes when the window ends.
-            None => self.stop_waiting(request, out),
-        }
+        self.wait_for_work(request, agent, ask, out);
     }
 
     /// Makes the agent a member, with what it can do now.
@@ -94,7 +78,7 @@ impl<R: Rules> TaskServer<R> {
         self.asking.iter_mut().filter(|asking| asking.agent == agent).for_each(|it| it.offers = offers);
     }
 
-    fn offers(&self, agent: AgentId) -> Option<Capabilities> {
+    pub(super) fn offers(&self, agent: AgentId) -> Option<Capabilities> {
         let known = self.ledger().agent(agent)?;
         self.rules().has_room(known.load, known.capacity.get()).then_some(known.capabilities)
     }
@@ -155,13 +139,20 @@ impl<R: Rules> TaskServer<R> {
     fn wanted(&mut self, most: usize, again: bool) -> Vec<TaskId> {
         let (rules, asking, list) = (self.rules(), &self.asking, self.state.list());
         self.queue.update(list, rules);
-        if asking.is_empty() {
+        if asking.is_empty() || !self.may_award() {
             return Vec::new();
         }
         let lowest = |needs| asking.iter().filter(|it| it.can_do(rules, needs)).map(|it| it.ask.cost).min();
         self.queue.first(most, (list.ledger(), &self.reserved), rules, lowest, |task| {
             again || asking.iter().any(|it| it.could_have(rules, task) && !task.was_last_held_by(it.agent))
         })
+    }
+
+    /// Whether the agent would get a task if there were room for its result.
+    pub(super) fn has_task_for(&mut self, asking: &Asking) -> bool {
+        let (rules, list) = (self.rules(), self.state.list());
+        let cost = |needs| asking.can_do(rules, needs).then_some(asking.ask.cost);
+        !self.queue.first(1, (list.ledger(), &self.reserved), rules, cost, |_| true).is_empty()
     }
 
     /// The bids of all who could do the task within its price limit. An agent is known by its place in the queue. So, of
@@ -203,16 +194,13 @@ impl<R: Rules> TaskServer<R> {
         let bids = award::digest(bids.iter().map(|(place, bid)| (*place, bid)));
         let (agent, bid, price) = (asking.agent, choice.bid, choice.price);
         let command = |epoch| Command::Award { task, round, epoch, agent, bid, price, bids };
-        if self.ledger().decide(self.rules(), &command(epoch)).is_err() {
+        if !self.may_award() || self.ledger().decide(self.rules(), &command(epoch)).is_err() {
             return false;
         }
         // The ledger knows nothing of restores, so it checks the award with the task's next epoch.
         let epoch = self.rules().epoch_after_restore(epoch, self.state.first_token());
-        let Some(asking) = self.asking.remove(place) else { return false };
         self.record(Write::Command(command(epoch)), out);
-        if let Some(seconds) = NonZeroU32::new(asking.ask.seconds) {
-            self.disarm(Timer::Patience(asking.request, seconds), out);
-        }
+        let Some(asking) = self.stop_asking(place, out) else { return false };
         self.begin_attempt(task, Tenure { epoch, agent }, out);
         self.unheard.extend(asking.ask.call.map(|call| (task, call)));
         self.hand_over(asking.request, task, out);

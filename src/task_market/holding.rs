@@ -80,7 +80,7 @@ impl<R: Rules> TaskServer<R> {
         let cause = if failed { ReleaseReason::Failed } else { ReleaseReason::Declined };
         let release = Command::Release { task, tenure, cause };
         if self.ledger().decide(self.rules(), &release).is_ok() {
-            self.record(Write::GiveBack { task, tenure, cause, why }, out);
+            self.record(Write::GiveBack { task, tenure, cause, why: self.fitted_note(why) }, out);
             self.end_attempt(task, tenure, out);
         } else {
             self.confirm_stop(task, tenure, out);
@@ -202,7 +202,7 @@ impl<R: Rules> TaskServer<R> {
     }
 
     pub(super) fn check_length(&self, bytes: usize) -> Result<(), Refusal> {
-        let most = self.options.list.bytes;
+        let most = self.longest_text();
         if bytes > most { Err(Refusal::TooLong { bytes, most }) } else { Ok(()) }
     }
 }

@@ -48,10 +48,14 @@
 //! | finds the tasks that they could have | `queue` |
 //! | handles an award until it ends | `holding` |
 //! | adds tasks | `posting` |
+//! | decides what fits within the limits | `admission` |
+//! | measures tasks and agents | `size` |
+//! | keeps the requests that wait | `waiting` |
 //! | answers readers and watchers | `reading` |
 //! | switches a cluster to version 2 | `upgrade` |
 //! | says why a task waits | [`why`] |
 
+mod admission;
 mod awarding;
 mod holding;
 pub mod list;
@@ -60,9 +64,11 @@ mod queue;
 mod reading;
 pub mod request;
 pub mod server;
+mod size;
 mod skills;
 mod upgrade;
 mod version_1;
+mod waiting;
 pub mod why;
 pub mod worker;
 
@@ -165,11 +171,13 @@ pub struct TaskServer<R = Published> {
     unheard: BTreeMap<TaskId, u64>,
     /// Those who wait for work, in the order in which they came.
     asking: VecDeque<Asking>,
-    /// Those who wait until a task changes: their requests, and the last change that they know.
-    watching: BTreeMap<u64, u64>,
+    /// The sum of the sizes of the requests in `asking`.
+    asking_bytes: u64,
+    /// Those who wait until a task changes: their requests, the last change that they know, and the seconds of their timers.
+    watching: BTreeMap<u64, (u64, NonZeroU32)>,
     /// Whether [`Timer::Window`] is running.
     is_collecting: bool,
-    /// Whether tasks were refused for lack of room since the list was last tidied.
+    /// Whether tasks or agents were refused for lack of room since the list was last tidied.
     was_full: bool,
     /// The servers that can read version 2, while the list is in version 1.
     announced: BTreeMap<NodeId, Announcement>,
@@ -217,6 +225,7 @@ impl<R: Rules> Machine for TaskServer<R> {
             reserved: BTreeMap::new(),
             unheard: BTreeMap::new(),
             asking: VecDeque::new(),
+            asking_bytes: 0,
             watching: BTreeMap::new(),
             is_collecting: false,
             was_full: false,
@@ -327,12 +336,17 @@ impl<R: Rules> TaskServer<R> {
 
     /// Answers, and tells the agent for how long its task is safe.
     fn promise(&self, number: u64, answer: Answer, lease: Option<Duration>, out: &mut Out<R>) {
-        out.output((number, server::Answer::new(answer, self.state.version(), lease)));
+        let is_view = matches!(answer, Answer::Task(_) | Answer::Tasks { .. });
+        let answer = server::Answer::new(answer, self.state.version(), lease);
+        out.output((number, if is_view { answer.with_usage(self.usage(), None) } else { answer }));
     }
 
     fn handle(&mut self, number: u64, request: Request, out: &mut Out<R>) {
         let answer = match request {
-            Request::Post(tasks) => self.post(tasks, out),
+            Request::Post(tasks) => match self.post(tasks, out) {
+                Ok(answer) => Ok(answer),
+                Err(denial) => return self.deny(number, denial, out),
+            },
             Request::Ask(ask) => return self.ask(number, ask, out),
             Request::Renew(holding) => match self.renew(&holding, out) {
                 Ok(lease) => return self.promise(number, Answer::Renewed, Some(lease), out),
@@ -349,7 +363,6 @@ impl<R: Rules> TaskServer<R> {
             Request::List { after, most } => Ok(self.page(after, most)),
             Request::Watch { since, seconds } => return self.watch(number, since, seconds, out),
         };
-        self.was_full |= matches!(answer, Err(Refusal::Full(_))) && self.state.version() > 1;
         self.answer(number, answer.unwrap_or_else(Answer::Refused), out);
     }
 
@@ -368,23 +381,16 @@ impl<R: Rules> TaskServer<R> {
     }
 
     fn tidy(&mut self, out: &mut Out<R>) {
-        let Config { keep, tasks, .. } = self.options.list;
-        let is_full = core::mem::take(&mut self.was_full) || self.list().len() >= tasks;
+        let (keep, was_paused) = (self.options.list.keep, !self.may_award());
+        let is_full = core::mem::take(&mut self.was_full) || was_paused || self.is_full();
         if self.state.version() > 1 && self.rules().may_evict(is_full) {
             self.record(Change::Evict(keep), out);
         } else {
             self.record(Write::Tidy { keep }, out);
         }
         self.arm(Timer::Tidy, out);
-    }
-
-    /// Whoever made this request waits no longer.
-    fn stop_waiting(&mut self, request: u64, out: &mut Out<R>) {
-        if let Some(place) = self.asking.iter().position(|asking| asking.request == request) {
-            self.asking.remove(place);
-            self.answer(request, Answer::NoWork, out);
-        } else if self.watching.remove(&request).is_some() {
-            self.answer(request, self.changes(self.list().version()), out);
+        if was_paused {
+            self.award_open_tasks(out);
         }
     }
 

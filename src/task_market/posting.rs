@@ -9,6 +9,8 @@ use crate::contract_net::ledger::Phase;
 use crate::contract_net::message::Pricing;
 use crate::contract_net::rules::Rules;
 use crate::contract_net::terms::{Ratio, Terms};
+use crate::task_market::admission::Denial;
+use crate::task_market::skills::Skills;
 use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskRef, TaskServer, Text, Write};
 
 /// The reserve of a task without a price limit.
@@ -16,22 +18,26 @@ pub(super) const NO_LIMIT: Money = Money::new(u64::MAX);
 
 impl<R: Rules> TaskServer<R> {
     /// Adds all of these tasks, or none of them. Those that are in the list already stay as they are.
-    pub(super) fn post(&mut self, tasks: Vec<Posting>, out: &mut Out<R>) -> Result<Answer, Refusal> {
+    pub(super) fn post(&mut self, tasks: Vec<Posting>, out: &mut Out<R>) -> Result<Answer, Denial> {
         let planned = self.plan(&tasks)?;
         let needs_new = self.list().skills().new_ones(tasks.iter().flat_map(|posting| &posting.needs)) > 0;
-        let mut numbers = Vec::with_capacity(tasks.len());
-        for (posting, Planned { task, after, is_new }) in tasks.iter().zip(planned) {
-            numbers.push(task);
-            if is_new {
-                let terms = self.terms(posting, after);
-                self.record(Write::Post { task, terms, entry: Entry::new(posting).into() }, out);
-            }
+        let numbers = planned.iter().map(|planned| planned.task).collect();
+        let mut skills = self.list().skills().clone();
+        let new = tasks.iter().zip(planned).filter(|(_, planned)| planned.is_new);
+        let new: Vec<_> = new
+            .map(|(posting, it)| (it.task, Entry::new(posting), terms(posting, it.after, &mut skills)))
+            .collect();
+        self.admit_tasks(new.iter().map(|(_, entry, terms)| (entry, terms)))?;
+        for (task, entry, terms) in new {
+            self.record(Write::Post { task, terms, entry: entry.into() }, out);
         }
         if needs_new {
             // Those who wait may offer what was never needed before.
             let asks: Vec<_> = self.asking.iter().map(|asking| asking.ask.clone()).collect();
             for ask in asks {
-                self.join(&ask, out);
+                if self.admit_agent(&ask).is_ok() {
+                    self.join(&ask, out);
+                }
             }
         }
         Ok(Answer::Posted(numbers))
@@ -95,17 +101,17 @@ impl<R: Rules> TaskServer<R> {
             Pricing::SecondPrice | Pricing::SecondScore(_) => Err(Refusal::NeedsLimit(posting.title.clone())),
         }
     }
+}
 
-    fn terms(&self, posting: &Posting, after: BTreeSet<TaskId>) -> Terms {
-        let mut skills = self.list().skills().clone();
-        skills.need(&posting.needs);
-        let limit = posting.limit.unwrap_or(NO_LIMIT);
-        Terms::new(limit)
-            .offered(limit, Ratio::ONE, posting.attempts)
-            .needing(skills.numbers(&posting.needs))
-            .touching(posting.touches.iter().map(Text::clone))
-            .after(after)
-    }
+/// The terms of a new task. Adds its needs to `skills`, as the list will.
+fn terms(posting: &Posting, after: BTreeSet<TaskId>, skills: &mut Skills) -> Terms {
+    skills.need(&posting.needs);
+    let limit = posting.limit.unwrap_or(NO_LIMIT);
+    Terms::new(limit)
+        .offered(limit, Ratio::ONE, posting.attempts)
+        .needing(skills.numbers(&posting.needs))
+        .touching(posting.touches.iter().map(Text::clone))
+        .after(after)
 }
 
 /// A task that is posted.

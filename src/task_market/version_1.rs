@@ -27,7 +27,8 @@ impl<R: Rules> Machine for TaskMarket<R> {
 
     fn restart(config: Config<R>, list: TaskList, out: &mut Outbox<Self>) -> Self {
         // Only announcements need the node, and the durations of timers are left out.
-        let (options, mut ops) = (Options::new(NodeId::default(), config, Duration::ZERO), Outbox::new());
+        let (mut options, mut ops) = (Options::new(NodeId::default(), config, Duration::ZERO), Outbox::new());
+        options.limits = None;
         let server = TaskServer::restart(options, list.into(), &mut ops);
         pass_on(ops, out);
         Self(server)

@@ -16,11 +16,11 @@ impl Ledger {
         ledger
     }
 
-    /// These tasks, and perhaps the agents.
-    pub(crate) fn part(&self, tasks: &BTreeSet<TaskId>, with_agents: bool) -> Self {
+    /// These tasks and agents.
+    pub(crate) fn part(&self, tasks: &BTreeSet<TaskId>, agents: impl Iterator<Item = AgentId>) -> Self {
         let tasks = tasks.iter().filter_map(|task| Some((*task, self.task(*task)?.clone())));
-        let agents = if with_agents { self.agents.clone() } else { BTreeMap::new() };
-        Self::of(tasks.collect(), agents, self.forgotten)
+        let agents = agents.filter_map(|agent| Some((agent, *self.agent(agent)?)));
+        Self::of(tasks.collect(), agents.collect(), self.forgotten)
     }
 
     /// Forgets the agents that have left, except these. No task may name any other.

@@ -21,7 +21,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::request::{AnswerExtension, RequestExtension};
 use super::state::Promises;
-use super::{Announcement, Policy, State, VERSION, Write};
+use super::{Announcement, Limits, Policy, State, Usage, VERSION, Write};
 use crate::task_market::{self, TaskList};
 
 /// Encodes a struct so that it can gain fields at its end. Missing fields get their defaults, and last fields that have
@@ -86,7 +86,9 @@ record!(Policy { lease, pricing, keep });
 record!(Promises { policies, leases, first_token });
 record!(Announcement { node, version, members, policy });
 record!(RequestExtension { announcement });
-record!(AnswerExtension { version, lease });
+record!(AnswerExtension { version, lease, usage, exceeded });
+record!(Limits { bytes, agent_bytes });
+record!(Usage { tasks, results, agents, limits, is_paused });
 
 /// Reads a value, beginning with this default.
 struct Reader<T>(T);

@@ -13,6 +13,27 @@
 //!
 //! A cancelled task keeps what it touches until its agent gives it back or delivers, or its lease ends.
 //!
+//! # Limits
+//!
+//! Tasks, results and agents each have their own budget, so that a list full of one still has room for the others. With
+//! `L` for [`Limits::bytes`], `A` for [`Limits::agent_bytes`] and `R` for the longest result:
+//!
+//! | what grows | when | otherwise |
+//! |---|---|---|
+//! | a task is posted | the whole list stays within `L` | it is refused |
+//! | a task is given back with a long note | the whole list stays within `L` | the note is cut to 256 bytes |
+//! | a task is awarded | the results, and `R` for each task in progress, are below `L` | it stays open, and an agent that has waited for it in vain is told why |
+//! | an agent joins, or offers more | the agents stay within `A` | it is refused |
+//! | a request waits | the waiting requests of its kind stay within `A` | it is refused |
+//!
+//! So a task in progress can always be renewed, delivered and given back, and a list that began within its limits always
+//! has less than `2 L + A + R`. Awards resume when tasks end with shorter results, or results expire. A result doesn't
+//! expire while another task depends on it: if such results alone reach `L`, raise the limit or cancel those tasks.
+//!
+//! No write, answer or part of the state is longer than 16 MiB in a compact encoding. For that, a task and an agent may each
+//! have up to 4 MiB with all their names and dependencies, no text more than 2 MiB, and the name of an agent or a needed
+//! capability up to 4 KiB. [`Busy`](super::Answer::Busy) lists as many tasks as fit.
+//!
 //! # Restoring a backup
 //!
 //! A backup doesn't know the awards that came after it, but their agents may still report. So [`State::restored`] ends all
@@ -29,13 +50,16 @@
 
 #[cfg(feature = "serde")]
 mod encoding;
+mod limits;
 mod options;
 mod request;
 mod restore;
 mod state;
 
+pub use limits::{Exceeded, Limits, Usage};
 pub use options::{Options, Purpose, Timer};
 pub use request::{Announcement, Answer, Request};
+pub(super) use state::AGENTS_IN_ONE_PART;
 pub use state::{Change, Policy, State, Write};
 
 /// The newest version of the list's data.

@@ -5,7 +5,7 @@ use core::time::Duration;
 use crate::clock::Drift;
 use crate::contract_net::rules::{Published, Rules};
 use crate::node::NodeId;
-use crate::task_market::server::Policy;
+use crate::task_market::server::{Limits, Policy};
 use crate::task_market::{self, Config};
 
 /// No clock gains or loses more than 2.5 %.
@@ -27,6 +27,8 @@ pub struct Options<R = Published> {
     pub(in crate::task_market) node: NodeId,
     pub(in crate::task_market) list: Config<R>,
     pub(in crate::task_market) lease: Duration,
+    /// `None` for a [`TaskMarket`](task_market::TaskMarket).
+    pub(in crate::task_market) limits: Option<Limits>,
     drift: Drift,
     slack: Duration,
 }
@@ -36,13 +38,19 @@ impl<R: Rules> Options<R> {
     ///
     /// They assume that no clock is off by more than 2.5 %, and that a worker stops within a second.
     pub fn new(node: NodeId, list: Config<R>, lease: Duration) -> Self {
-        Self { node, list, lease, drift: DRIFT, slack: SLACK }
+        Self { node, list, lease, limits: Some(Limits::default()), drift: DRIFT, slack: SLACK }
     }
 
     /// Replaces the assumptions about clocks and workers. They must be true of the whole cluster.
     #[must_use]
     pub fn with_margin(self, drift: Drift, slack: Duration) -> Self {
         Self { drift, slack, ..self }
+    }
+
+    /// Replaces the default limits.
+    #[must_use]
+    pub fn with_limits(self, limits: Limits) -> Self {
+        Self { limits: Some(limits), ..self }
     }
 
     /// What this server promises for new tasks and awards while it leads.

@@ -5,7 +5,7 @@ use core::time::Duration;
 use crate::contract_net::rules::Rules;
 use crate::node::{NodeId, NodeSet};
 use crate::task_market;
-use crate::task_market::server::{Options, Policy, VERSION};
+use crate::task_market::server::{Exceeded, Options, Policy, Usage, VERSION};
 
 /// A request. Make one with `into`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -69,6 +69,8 @@ pub struct Answer {
 pub(super) struct AnswerExtension {
     pub version: Option<u32>,
     pub lease: Option<Duration>,
+    pub usage: Option<alloc::boxed::Box<Usage>>,
+    pub exceeded: Option<Exceeded>,
 }
 
 impl Answer {
@@ -77,7 +79,24 @@ impl Answer {
         version: u32,
         lease: Option<Duration>,
     ) -> Self {
-        Self { answer, more: AnswerExtension { version: Some(version), lease } }
+        Self { answer, more: AnswerExtension { version: Some(version), lease, ..AnswerExtension::default() } }
+    }
+
+    pub(in crate::task_market) fn with_usage(mut self, usage: Usage, exceeded: Option<Exceeded>) -> Self {
+        (self.more.usage, self.more.exceeded) = (Some(usage.into()), exceeded);
+        self
+    }
+
+    /// With [`Task`](task_market::Answer::Task), [`Tasks`](task_market::Answer::Tasks) and [`exceeded`](Self::exceeded):
+    /// the size of the list. A leader of an earlier release doesn't report it.
+    pub fn usage(&self) -> Option<Usage> {
+        self.more.usage.as_deref().copied()
+    }
+
+    /// The limit for which the request was refused. In the terms of version 1, the answer is
+    /// [`Full`](task_market::Refusal::Full).
+    pub fn exceeded(&self) -> Option<Exceeded> {
+        self.more.exceeded
     }
 
     /// The version of the list's data.

@@ -10,6 +10,9 @@ use crate::machine::Durable;
 use crate::task_market::server::VERSION;
 use crate::task_market::{self, TaskList};
 
+/// How many encoded bytes of agents the first part of version 1 can hold, in a message of 16 MiB.
+pub(in crate::task_market) const AGENTS_IN_ONE_PART: u64 = 15 << 20;
+
 /// What is on the disk. In version 1, it is encoded like a [`TaskList`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct State {
@@ -145,9 +148,14 @@ impl Durable for State {
     }
 
     /// Each part has the leases of its tasks. The first one also has all policies.
+    ///
+    /// Version 1 has all agents in the first part, unless no message could hold them. Then its parts are encoded in
+    /// version 2, without any promises, so that an older server fails on them instead of dropping agents.
     fn part_after(&self, before: Option<&Self>) -> Option<Self> {
-        let list = self.list.part_after(before.map(|before| &before.list))?;
-        let promises = self.promises.as_ref().map(|all| Promises {
+        let nothing = (self.list.sizes().encoded_agents > AGENTS_IN_ONE_PART).then(Promises::default);
+        let all = self.promises.as_ref().or(nothing.as_ref());
+        let list = self.list.cut(before.map(|before| &before.list), all.is_some())?;
+        let promises = all.map(|all| Promises {
             policies: if before.is_none() { all.policies.clone() } else { BTreeMap::new() },
             leases: list.after(None).filter_map(|task| Some((task, *all.leases.get(&task)?))).collect(),
             first_token: all.first_token,
@@ -157,7 +165,9 @@ impl Durable for State {
 
     fn add_part(&mut self, part: Self) {
         self.list.add_part(part.list);
-        if let Some(Promises { policies, leases, first_token }) = part.promises {
+        if let Some(Promises { policies, leases, first_token }) = part.promises
+            && (self.promises.is_some() || !policies.is_empty())
+        {
             let promises = self.promises.get_or_insert_default();
             promises.policies.extend(policies);
             promises.leases.extend(leases);

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 
 use super::server::{Server, holding, options};
 
-fn bytes(value: &impl Serialize) -> Vec<u8> {
+pub(super) fn bytes(value: &impl Serialize) -> Vec<u8> {
     postcard::to_stdvec(value).expect("it can be encoded")
 }
 

@@ -1,6 +1,8 @@
 //! The task list: what the model `task-list` leaves out.
 
 mod encoding;
+mod frames;
+mod limits;
 mod queue;
 mod restore;
 mod server;

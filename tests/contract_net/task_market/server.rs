@@ -13,7 +13,7 @@ use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
 pub(super) struct Server {
     pub(super) options: Options,
     pub(super) machine: TaskServer,
-    timers: BTreeSet<server::Timer>,
+    pub(super) timers: BTreeSet<server::Timer>,
     pub(super) writes: Vec<Write>,
 }
 
@@ -62,7 +62,7 @@ impl Server {
         last
     }
 
-    fn step(&mut self, event: Event<TaskServer>) -> Option<server::Answer> {
+    pub(super) fn step(&mut self, event: Event<TaskServer>) -> Option<server::Answer> {
         let mut out = Outbox::new();
         self.machine.step(event, &mut out);
         self.perform(out)
@@ -84,13 +84,13 @@ impl Server {
         self.request(request.announcing(Announcement::new(&from, NodeSet::first(members)))).version()
     }
 
-    fn timer(&self, is_meant: impl Fn(Purpose) -> bool) -> server::Timer {
+    pub(super) fn timer(&self, is_meant: impl Fn(Purpose) -> bool) -> server::Timer {
         let found: Vec<_> = self.timers.iter().filter(|timer| is_meant(timer.purpose())).collect();
         assert_eq!(found.len(), 1, "{found:?}");
         *found[0]
     }
 
-    fn expire(&mut self, timer: server::Timer) {
+    pub(super) fn expire(&mut self, timer: server::Timer) {
         self.timers.remove(&timer);
         self.step(Event::Timer(timer));
     }
@@ -103,7 +103,7 @@ impl Server {
         self.timer(|purpose| matches!(purpose, Purpose::List(Timer::Lease(..))))
     }
 
-    fn tasks(&self) -> Vec<u64> {
+    pub(super) fn tasks(&self) -> Vec<u64> {
         self.machine.state().list().ledger().tasks().map(|(task, _)| task.get()).collect()
     }
 }

@@ -1,5 +1,7 @@
 //! What is on the disk: the ledger, and the texts of the tasks.
 
+mod part;
+
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use core::num::NonZeroU32;
@@ -10,14 +12,18 @@ use crate::contract_net::ledger::{Command, Ledger, ReleaseReason};
 use crate::contract_net::terms::Terms;
 use crate::machine::Durable;
 use crate::task_market::Text;
+use crate::task_market::size::Sizes;
 use crate::task_market::skills::Skills;
 
 /// The list, as it is on the disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(from = "part::Stored"))]
 pub struct TaskList {
     /// Who has which task, and who is paid what.
-    #[cfg_attr(feature = "serde", serde(with = "crate::contract_net::ledger::unchecked"))]
+    #[cfg_attr(
+        feature = "serde",
+        serde(serialize_with = "crate::contract_net::ledger::unchecked::serialize")
+    )]
     ledger: Ledger,
     /// The texts of the tasks in the ledger.
     entries: BTreeMap<TaskId, Arc<Entry>>,
@@ -35,6 +41,9 @@ pub struct TaskList {
     tidied: u64,
     /// The tasks that have ended, and how often the list had been tidied by then.
     ended: BTreeMap<TaskId, u64>,
+    /// The sums over `entries` and `agents`.
+    #[cfg_attr(feature = "serde", serde(skip_serializing))]
+    sizes: Sizes,
 }
 
 /// What a task is about.
@@ -131,11 +140,14 @@ impl Durable for TaskList {
                 self.skills.need(&entry.needs);
                 self.keys.extend(entry.key.clone().map(|key| (key, *task)));
                 self.entries.insert(*task, entry.clone());
+                self.sizes = self.sizes.plus(Sizes::of_task(entry, terms));
                 self.command(&Command::Create { task: *task, terms: terms.clone() });
             }
             Write::Join { agent, name, can, capacity } => {
                 self.names.insert(name.clone(), *agent);
-                self.agents.insert(*agent, Member { name: name.clone(), can: can.clone() });
+                let before = self.agents.insert(*agent, Member { name: name.clone(), can: can.clone() });
+                let before = before.as_ref().map(Member::size).unwrap_or_default();
+                self.sizes = self.sizes.minus(before).plus(Sizes::of_agent(name, can));
                 let capabilities = self.skills.numbers(can);
                 self.command(&Command::Join { agent: *agent, capabilities, capacity: *capacity });
             }
@@ -152,57 +164,13 @@ impl Durable for TaskList {
         }
     }
 
-    /// A part ends after about a megabyte of texts, or after a thousand tasks. The first part also contains all agents.
+    /// A part has about a megabyte, or a thousand tasks. The first part contains all agents, however large they are.
     fn part_after(&self, before: Option<&Self>) -> Option<Self> {
-        const TASKS: usize = 1_000;
-        const BYTES: usize = 1 << 20;
-        let last = match before {
-            None => None,
-            Some(before) => Some(*before.entries.last_key_value()?.0),
-        };
-        let (mut tasks, mut bytes) = (BTreeSet::new(), 0);
-        for task in self.after(last) {
-            tasks.insert(task);
-            bytes += self.bytes(task);
-            if tasks.len() == TASKS || bytes >= BYTES {
-                break;
-            }
-        }
-        if before.is_some() && tasks.is_empty() {
-            return None;
-        }
-        let entries = tasks.iter().filter_map(|task| Some((*task, self.entries.get(task)?.clone())));
-        let entries: BTreeMap<_, _> = entries.collect();
-        let keys = entries.iter().filter_map(|(task, entry)| Some((entry.key.clone()?, *task)));
-        let changes = entries.iter().map(|(task, entry)| (entry.changed, *task));
-        let ended = tasks.iter().filter_map(|task| Some((*task, *self.ended.get(task)?)));
-        let part = Self {
-            ledger: self.ledger.part(&tasks, before.is_none()),
-            keys: keys.collect(),
-            changes: changes.collect(),
-            ended: ended.collect(),
-            entries,
-            ..Self::default()
-        };
-        Some(if before.is_some() {
-            part
-        } else {
-            let (latest, version, tidied) = (self.latest, self.version, self.tidied);
-            let (agents, names, skills) = (self.agents.clone(), self.names.clone(), self.skills.clone());
-            Self { agents, names, skills, latest, version, tidied, ..part }
-        })
+        self.cut(before, false)
     }
 
     fn add_part(&mut self, part: Self) {
-        if self.latest == TaskId::default() {
-            *self = part;
-            return;
-        }
-        self.ledger.add_part(part.ledger);
-        self.entries.extend(part.entries);
-        self.keys.extend(part.keys);
-        self.changes.extend(part.changes);
-        self.ended.extend(part.ended);
+        self.join(part);
     }
 }
 
@@ -293,13 +261,14 @@ impl TaskList {
         self.entries.len()
     }
 
-    /// The length of all texts of a task.
-    pub(super) fn bytes(&self, task: TaskId) -> usize {
-        let (Some(entry), Some(known)) = (self.entry(task), self.ledger.task(task)) else { return 0 };
-        let texts = [Some(&entry.title), Some(&entry.input), entry.key.as_ref(), entry.result.as_ref()];
-        let texts =
-            texts.into_iter().flatten().chain(&entry.note).chain(&entry.needs).chain(&known.terms.touches);
-        texts.map(|text| text.len()).sum::<usize>() + known.terms.after.len()
+    pub(super) fn sizes(&self) -> Sizes {
+        self.sizes
+    }
+
+    /// The size of a task in memory; nothing if it is unknown.
+    fn size_of(&self, task: TaskId) -> Sizes {
+        let known = self.entry(task).zip(self.ledger.task(task));
+        known.map_or(Sizes::default(), |(entry, known)| Sizes::of_task(entry, &known.terms))
     }
 
     /// How many tasks have not ended.
@@ -321,7 +290,9 @@ impl TaskList {
 
     fn edit(&mut self, task: TaskId, edit: impl FnOnce(&mut Entry)) {
         if let Some(entry) = self.entries.get_mut(&task) {
+            let before = Sizes::of_reports(entry);
             edit(Arc::make_mut(entry));
+            self.sizes = self.sizes.minus(before).plus(Sizes::of_reports(entry));
         }
     }
 
@@ -361,7 +332,9 @@ impl TaskList {
         let is_old = |task, since: u64| keep(task).is_some_and(|keep| self.tidied - since > u64::from(keep));
         let old = self.ended.iter().rev().filter(|(task, since)| is_old(**task, **since));
         for task in old.map(|(task, _)| *task).collect::<alloc::vec::Vec<_>>() {
+            let size = self.size_of(task);
             if self.ledger.apply(Command::Forget { task }).is_ok() {
+                self.sizes = self.sizes.minus(size);
                 self.ended.remove(&task);
                 let Some(entry) = self.entries.remove(&task) else { continue };
                 self.changes.remove(&entry.changed);
@@ -375,7 +348,8 @@ impl TaskList {
             self.ledger.tasks().filter_map(|(_, task)| task.award).map(|it| it.agent).collect();
         self.ledger.forget_agents(&named);
         let (agents, ledger) = (&mut self.agents, &self.ledger);
-        agents.retain(|agent, _| ledger.agent(*agent).is_some());
+        let gone = agents.extract_if(.., |agent, _| ledger.agent(*agent).is_none());
+        self.sizes = gone.fold(self.sizes, |sizes, (_, member)| sizes.minus(member.size()));
         self.names.retain(|_, agent| agents.contains_key(agent));
     }
 }
@@ -384,6 +358,12 @@ impl TaskList {
 fn digest(text: &str) -> Digest {
     let add = |sum: u64, byte| (sum ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
     Digest::new(text.bytes().fold(0xcbf2_9ce4_8422_2325, add))
+}
+
+impl Member {
+    fn size(&self) -> Sizes {
+        Sizes::of_agent(&self.name, &self.can)
+    }
 }
 
 impl Entry {

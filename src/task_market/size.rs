@@ -1,0 +1,137 @@
+//! How large tasks and agents are: in a server's memory, for the [limits](super::server::Limits), and in a message.
+
+use alloc::collections::BTreeSet;
+
+use crate::contract_net::terms::Terms;
+use crate::task_market::{Entry, Text, View, Why};
+
+// Memory besides the texts, measured with the bench `memory` of `althing-market`. It includes that a leader has up to
+// three copies of the list's maps: the machine's, the saved one, and one for a checkpoint. The copies share the texts.
+const TASK: u64 = 2_048;
+const AGENT: u64 = 1_536;
+/// A request that waits, with its timer.
+pub(super) const REQUEST: u64 = 1_024;
+/// A set of names or dependencies that isn't empty.
+const SET: u64 = 512;
+const ELEMENT: u64 = 128;
+/// [`TASK`] includes room for a note of this length.
+pub(super) const SHORT_NOTE: usize = 256;
+
+// Upper bounds for a compact encoding such as `postcard`.
+const ENCODED_TASK: usize = 384;
+const ENCODED_AGENT: usize = 80;
+const ENCODED_NUMBER: usize = 10;
+
+/// The sums over a list.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Sizes {
+    /// The memory of the tasks with their notes, but without their results.
+    pub tasks: u64,
+    pub results: u64,
+    pub agents: u64,
+    pub encoded_agents: u64,
+}
+
+impl Sizes {
+    pub(super) fn of_task(entry: &Entry, terms: &Terms) -> Self {
+        let texts = entry.title.len() + entry.input.len() + length(&entry.key);
+        let sets = names(&entry.needs) + names(&terms.touches) + set(terms.after.len());
+        Self { tasks: TASK + texts as u64 + sets, ..Self::default() }.plus(Self::of_reports(entry))
+    }
+
+    /// What agents have added to a task.
+    pub(super) fn of_reports(entry: &Entry) -> Self {
+        let tasks = length(&entry.note).saturating_sub(SHORT_NOTE) as u64;
+        Self { tasks, results: length(&entry.result) as u64, ..Self::default() }
+    }
+
+    pub(super) fn of_agent(name: &str, can: &BTreeSet<Text>) -> Self {
+        // The list stores the name twice.
+        let agents = AGENT + 2 * name.len() as u64 + names(can);
+        Self { agents, encoded_agents: encoded_agent(name, can) as u64, ..Self::default() }
+    }
+
+    pub(super) fn total(self) -> u64 {
+        self.tasks.saturating_add(self.results).saturating_add(self.agents)
+    }
+
+    #[must_use]
+    pub(super) fn plus(self, other: Self) -> Self {
+        self.combine(other, u64::saturating_add)
+    }
+
+    #[must_use]
+    pub(super) fn minus(self, other: Self) -> Self {
+        self.combine(other, u64::saturating_sub)
+    }
+
+    fn combine(self, other: Self, with: fn(u64, u64) -> u64) -> Self {
+        Self {
+            tasks: with(self.tasks, other.tasks),
+            results: with(self.results, other.results),
+            agents: with(self.agents, other.agents),
+            encoded_agents: with(self.encoded_agents, other.encoded_agents),
+        }
+    }
+}
+
+/// The memory of a set of names.
+pub(super) fn names(names: &BTreeSet<Text>) -> u64 {
+    set(names.len()) + names.iter().map(|name| name.len() as u64).sum::<u64>()
+}
+
+fn set(elements: usize) -> u64 {
+    if elements == 0 { 0 } else { SET + ELEMENT * elements as u64 }
+}
+
+/// The most that a task adds to a part of the list. A part has its key twice.
+pub(super) fn encoded_task(entry: &Entry, terms: &Terms) -> usize {
+    encoded_entry(entry)
+        + length(&entry.key)
+        + encoded_names(&terms.touches)
+        + ENCODED_NUMBER * terms.after.len()
+}
+
+/// The same for a task without its terms.
+pub(super) fn encoded_entry(entry: &Entry) -> usize {
+    let Entry { title, input, needs, key, result, note, .. } = entry;
+    ENCODED_TASK
+        + title.len()
+        + input.len()
+        + encoded_names(needs)
+        + length(key)
+        + length(result)
+        + length(note)
+}
+
+/// The most that a task adds to a page.
+pub(super) fn encoded_view(view: &View) -> usize {
+    let why = match &view.why {
+        Some(Why::Touched { thing: name, .. } | Why::Missing(name)) => name.len(),
+        Some(Why::After(_) | Why::Apart | Why::TooExpensive | Why::Busy | Why::NoAgents) | None => 0,
+    };
+    encoded_task(&view.entry, &view.terms) + length(&view.agent) + why
+}
+
+/// The most that the result of a dependency adds to an answer.
+pub(super) fn encoded_result(result: &str) -> usize {
+    ENCODED_NUMBER + encoded_text(result)
+}
+
+/// The most that an agent adds to a part of the list.
+pub(super) fn encoded_agent(name: &str, can: &BTreeSet<Text>) -> usize {
+    ENCODED_AGENT + 2 * encoded_text(name) + encoded_names(can)
+}
+
+fn encoded_names(names: &BTreeSet<Text>) -> usize {
+    names.iter().map(|name| encoded_text(name)).sum()
+}
+
+/// A length takes a byte for every seven bits.
+fn encoded_text(text: &str) -> usize {
+    text.len() + text.len().checked_ilog2().unwrap_or(0) as usize / 7 + 1
+}
+
+fn length(text: &Option<Text>) -> usize {
+    text.as_ref().map_or(0, |text| text.len())
+}

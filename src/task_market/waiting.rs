@@ -1,0 +1,95 @@
+//! The requests that wait for work or for changes. Each has a timer for as long as it waits, and no longer.
+
+use core::num::NonZeroU32;
+
+use crate::contract_net::ids::AgentId;
+use crate::contract_net::rules::Rules;
+use crate::task_market::admission::Denial;
+use crate::task_market::server::Exceeded;
+use crate::task_market::{Answer, Ask, Asking, Out, TaskServer, Timer, size};
+
+impl<R: Rules> TaskServer<R> {
+    /// Gives the agent a task if there is one, and lets it wait otherwise.
+    pub(super) fn wait_for_work(&mut self, request: u64, agent: AgentId, ask: Ask, out: &mut Out<R>) {
+        let seconds = NonZeroU32::new(ask.seconds);
+        self.asking_bytes += ask.size();
+        match self.asking.iter_mut().find(|it| it.agent == agent && it.ask.id == ask.id) {
+            // The agent has lost the first answer, or it is no longer interested.
+            Some(asking) => {
+                let before = core::mem::replace(&mut asking.request, request);
+                let earlier = core::mem::replace(&mut asking.ask, ask);
+                self.release(before, &earlier, out);
+                if before != request {
+                    self.answer(before, Answer::NoWork, out);
+                }
+            }
+            None => self.asking.push_back(Asking { request, agent, ask, offers: self.offers(agent) }),
+        }
+        self.award_open_tasks(out);
+        let Some(place) = self.asking.iter().position(|asking| asking.request == request) else {
+            return; // It has a task.
+        };
+        match seconds {
+            None if !self.is_collecting => self.stop_waiting(request, out),
+            _ if !self.may_wait(self.asking_bytes) => {
+                self.stop_asking(place, out);
+                self.deny(request, Denial::Exceeded(Exceeded::Waiting), out);
+            }
+            Some(seconds) => self.arm(Timer::Patience(request, seconds), out),
+            None => {} // The answer comes when the window ends.
+        }
+    }
+
+    /// Takes the request at this place out of the queue, without answering it.
+    pub(super) fn stop_asking(&mut self, place: usize, out: &mut Out<R>) -> Option<Asking> {
+        self.asking.remove(place).inspect(|asking| self.release(asking.request, &asking.ask, out))
+    }
+
+    fn release(&mut self, request: u64, ask: &Ask, out: &mut Out<R>) {
+        self.asking_bytes -= ask.size();
+        if let Some(seconds) = NonZeroU32::new(ask.seconds) {
+            self.disarm(Timer::Patience(request, seconds), out);
+        }
+    }
+
+    /// Whoever made this request waits no longer.
+    pub(super) fn stop_waiting(&mut self, request: u64, out: &mut Out<R>) {
+        if let Some(place) = self.asking.iter().position(|asking| asking.request == request) {
+            let asking = self.stop_asking(place, out);
+            if !self.may_award() && asking.is_some_and(|asking| self.has_task_for(&asking)) {
+                return self.deny(request, Denial::Exceeded(Exceeded::Results), out);
+            }
+            self.answer(request, Answer::NoWork, out);
+        } else if self.watching.remove(&request).is_some() {
+            self.answer(request, self.changes(self.list().version()), out);
+        }
+    }
+
+    /// Waits for a change, unless there is one already.
+    pub(super) fn watch(&mut self, number: u64, since: u64, seconds: u32, out: &mut Out<R>) {
+        let Some(seconds) = NonZeroU32::new(seconds).filter(|_| self.list().version() <= since) else {
+            return self.answer(number, self.changes(since), out);
+        };
+        if !self.may_wait((self.watching.len() as u64 + 1) * size::REQUEST) {
+            return self.deny(number, Denial::Exceeded(Exceeded::Waiting), out);
+        }
+        self.watching.insert(number, (since, seconds));
+        self.arm(Timer::Patience(number, seconds), out);
+    }
+
+    pub(super) fn tell_watchers(&mut self, out: &mut Out<R>) {
+        let version = self.list().version();
+        let told = self.watching.extract_if(.., |_, (since, _)| *since < version);
+        for (number, (since, seconds)) in told.collect::<alloc::vec::Vec<_>>() {
+            self.disarm(Timer::Patience(number, seconds), out);
+            self.answer(number, self.changes(since), out);
+        }
+    }
+}
+
+impl Ask {
+    /// The memory that it takes while it waits.
+    fn size(&self) -> u64 {
+        size::REQUEST + self.agent.len() as u64 + size::names(&self.can)
+    }
+}

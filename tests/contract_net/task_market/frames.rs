@@ -1,0 +1,196 @@
+//! Whatever the list accepts, its parts, writes and answers fit into the host's messages.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use althing::contract_net::{AgentId, TaskId};
+use althing::raft::Command;
+use althing::task_market::server::{Exceeded, Limits, Options, State};
+use althing::task_market::{self, Answer, Ask, Config, Posting, Refusal, Request, TaskList, TaskRef, Text};
+use althing::{Durable, NodeId};
+use proptest::prelude::*;
+
+use super::encoding::bytes;
+use super::server::{Server, holding};
+
+const MIB: usize = 1 << 20;
+/// The host's limit, less room for what it adds.
+const FRAME: usize = 16 * MIB - 1_000;
+
+/// No limit that can be configured is in the way.
+fn options() -> Options {
+    let list = Config { bytes: usize::MAX, ..Config::default() };
+    Options::new(NodeId::default(), list, Duration::ZERO).with_limits(Limits::new(u64::MAX))
+}
+
+fn names(count: usize, length: usize) -> BTreeSet<Text> {
+    (0..count).map(|number| (number.to_string() + &"x".repeat(length)).into()).collect()
+}
+
+fn ask(agent: &str, can: BTreeSet<Text>) -> Request {
+    Request::Ask(Ask { can, ..Ask::new(agent, 1) })
+}
+
+/// Sends the state, and returns the encoded parts.
+fn transfer(state: &State) -> Vec<Vec<u8>> {
+    let parts = std::iter::successors(state.part_after(None), |part| state.part_after(Some(part)));
+    let (parts, mut received) = (parts.map(|part| bytes(&part)).collect::<Vec<_>>(), State::default());
+    parts.iter().for_each(|part| received.add_part(postcard::from_bytes(part).expect("it was just encoded")));
+    assert!(received == *state);
+    assert!(parts.iter().all(|part| part.len() <= FRAME));
+    parts
+}
+
+fn is_read_by_version_1(part: &[u8]) -> bool {
+    // In a message, `is_last` follows a part.
+    postcard::from_bytes::<(TaskList, bool)>(&[part, &[1]].concat()).is_ok()
+}
+
+/// Up to 40 requests of one kind. None has more than 128 KiB.
+fn add(server: &mut Server, (kind, count, elements): (u8, usize, usize)) {
+    let length = 100_000 / elements;
+    for _ in 0..count {
+        let (number, empty) = (server.writes.len().to_string(), Posting::new("", ""));
+        let after = server.tasks().into_iter().take(elements).map(|task| TaskRef::Number(TaskId::new(task)));
+        let request = match kind {
+            0 => ask(&number, names(elements, length)),
+            1 => Request::Post(vec![Posting {
+                key: Some((number.clone() + &"x".repeat(length / 2)).into()),
+                ..empty
+            }]),
+            2 => Request::Post(vec![Posting { touches: names(elements, length), ..empty }]),
+            3 => Request::Post(vec![Posting { after: after.collect(), ..empty }]),
+            _ => Request::Post(vec![empty; elements / 10 + 1]),
+        };
+        if let Answer::Work(work) = server.request(request).into() {
+            server.request(Request::Deliver(holding(&number, work.task.get()), "x".repeat(length).into()));
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn parts_are_small_and_add_up_to_the_state(
+        groups in prop::collection::vec((0..5_u8, 0..40_usize, prop_oneof![1..3_usize, 1..1_000_usize]), 0..8),
+        is_upgraded: bool,
+    ) {
+        let mut server =
+            if is_upgraded { Server::upgraded(options()) } else { Server::start(options(), State::default()) };
+        groups.into_iter().for_each(|group| add(&mut server, group));
+        for (number, part) in transfer(server.machine.state()).iter().enumerate() {
+            prop_assert_eq!(is_read_by_version_1(part), !is_upgraded);
+            prop_assert!(part.len() <= MIB + MIB / 4 || number == 0 && !is_upgraded, "{}", part.len());
+        }
+        for write in &server.writes {
+            prop_assert!(bytes(write).len() as u64 <= write.bytes());
+        }
+    }
+}
+
+#[test]
+fn dependencies_count_towards_the_size_of_parts_and_pages() {
+    // After a restore, a task's number takes three bytes.
+    let mut server = Server::start(options(), State::default().restored(options().policy(), 1));
+    server.request(Request::Post(vec![Posting::new("", ""); 1_000]));
+    let after: Vec<_> = server.tasks().into_iter().map(|task| TaskRef::Number(TaskId::new(task))).collect();
+    server.request(Request::Post(vec![Posting { after, ..Posting::new("", "") }; 500]));
+    assert!(transfer(server.machine.state()).iter().all(|part| part.len() <= MIB));
+    let Answer::Tasks { tasks, .. } = server.request(Request::List { after: None, most: u32::MAX }).into()
+    else {
+        panic!("it is a page")
+    };
+    assert!((1_001..1_500).contains(&tasks.len()), "{}", tasks.len());
+}
+
+#[test]
+fn version_1_takes_only_the_agents_that_its_first_part_can_hold() {
+    let mut server = Server::start(options(), State::default());
+    server.request(Request::Post(vec![
+        Posting {
+            needs: ["rust".into()].into(),
+            ..Posting::new("", &"x".repeat(MIB))
+        };
+        2
+    ]));
+    let refusals = (0..17).map(|name| server.request(ask(&name.to_string(), names(1_000, 1_000))).exceeded());
+    assert!(refusals.eq([None; 15].into_iter().chain([Some(Exceeded::AgentsInVersion1); 2])));
+    assert!(transfer(server.machine.state()).iter().all(|part| is_read_by_version_1(part)));
+
+    (0..2).for_each(|_| _ = server.announce(options(), 1));
+    (15..20).for_each(|name| {
+        assert_eq!(server.request(ask(&name.to_string(), names(1_000, 1_000))).exceeded(), None)
+    });
+    assert!(transfer(server.machine.state()).iter().all(|part| part.len() <= 3 * MIB));
+}
+
+#[test]
+fn a_stored_list_with_huge_agents_travels_in_parts_that_version_1_refuses() {
+    for tasks in [0, 3] {
+        let mut server = Server::start(options(), State::default());
+        server.request(Request::Post(vec![Posting::new("", ""); tasks]));
+        let mut state = server.machine.state().clone();
+        for number in 0..20 {
+            let (agent, name, can) = (AgentId::new(number), number.to_string().into(), names(1_000, 1_000));
+            state.apply(&task_market::Write::Join { agent, name, can, capacity: NonZeroU32::MIN }.into());
+        }
+        assert!(!transfer(&state).iter().any(|part| is_read_by_version_1(part)));
+    }
+}
+
+#[test]
+fn the_largest_tasks_fit_into_every_answer() {
+    let (mut server, longest) = (Server::upgraded(options()), Text::from("x".repeat(2 * MIB)));
+    let request = |server: &mut Server, request| {
+        let answer = server.request(request);
+        assert!(bytes(&answer).len() <= FRAME);
+        Answer::from(answer)
+    };
+    let ask = |id, capacity: u32| {
+        Request::Ask(Ask { capacity: capacity.try_into().expect("it is not zero"), ..Ask::new("ada", id) })
+    };
+    request(&mut server, Request::Post(vec![Posting::new("", &longest); 9]));
+    for task in 1..=9 {
+        request(&mut server, ask(task, 1));
+        request(&mut server, Request::Deliver(holding("ada", task), longest.clone()));
+    }
+    let after = (1..=9).map(|task| TaskRef::Number(TaskId::new(task))).collect();
+    let key = |key: usize| Some((key.to_string() + &longest[1_000..]).into());
+    let task = Posting { after, ..Posting::new("", "") };
+    request(&mut server, Request::Post((1..=4).map(|it| Posting { key: key(it), ..task.clone() }).collect()));
+    for task in 10..=13 {
+        assert!(matches!(request(&mut server, ask(task, 4)), Answer::Work(work) if work.results.len() == 2));
+    }
+    assert!(matches!(request(&mut server, ask(14, 4)), Answer::Busy(works) if works.len() == 1));
+    request(
+        &mut server,
+        Request::GiveBack { holding: holding("ada", 10), failed: true, why: longest.clone() },
+    );
+    request(&mut server, ask(15, 4));
+    let again = task_market::Holding { epoch: althing::contract_net::Epoch::new(2), ..holding("ada", 10) };
+    assert!(matches!(request(&mut server, Request::Deliver(again, longest)), Answer::Accepted { .. }));
+    request(&mut server, Request::Read(TaskId::new(10)));
+    request(&mut server, Request::List { after: None, most: u32::MAX });
+    request(&mut server, Request::Watch { since: 0, seconds: 0 });
+    transfer(server.machine.state());
+    assert!(
+        server.writes.iter().all(|write| write.bytes() <= althing::replicated::Limits::default().write_bytes)
+    );
+}
+
+#[test]
+fn what_might_not_fit_is_refused() {
+    let (mut server, empty) = (Server::upgraded(options()), Posting::new("", ""));
+    for request in [
+        Request::Post(vec![Posting::new("", &"x".repeat(2 * MIB + 1))]),
+        Request::Post(vec![Posting { needs: names(1, 4 << 10), ..empty.clone() }]),
+        Request::Post(vec![Posting { touches: names(200_000, 0), ..empty }]),
+        ask(&"x".repeat(5_000), BTreeSet::new()),
+        ask("ada", names(5, MIB)),
+    ] {
+        assert!(matches!(server.request(request).into(), Answer::Refused(Refusal::TooLong { .. })));
+    }
+    assert_eq!(server.machine.usage().total(), 0);
+}

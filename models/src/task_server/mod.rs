@@ -10,6 +10,8 @@
 //! - **Crashes** of replicas and of agents, other leaders, and snapshots of the list.
 //! - **Cancellation**, time limits, and programs that take until their deadline to die.
 //! - **The switch to version 2**, while tasks are in progress.
+//! - **Restores** of a backup from any moment, also twice, and **limits** on bytes. These two are explored on one server
+//!   without clocks, with agents that report about any award that they were ever told.
 //!
 //! # What it leaves out
 //!
@@ -28,6 +30,10 @@
 //! | `PricingKept` | the price follows the pricing of the server that took the task |
 //! | `ResultsKept` | a task stays for as long as the server that took it would keep it, unless the list is full |
 //! | `UpgradeWaits` | the list switches to version 2 only after every replica has announced that it can read it |
+//! | `OldTokensVoid` | a token from before a restore renews nothing and changes nothing |
+//! | `RestoreKeeps` | a restore keeps the tasks, attempts, results and payments of its backup |
+//! | `BytesBounded` | tasks, results and agents stay within their limits, and the server counts them correctly |
+//! | `FullListDrains` | a task in progress can always report, and an open one only waits for room for its result |
 
 mod agent;
 mod clocks;
@@ -36,6 +42,7 @@ mod mutants;
 mod profiles;
 mod properties;
 mod server;
+mod single;
 
 pub use profiles::model;
 
@@ -52,7 +59,7 @@ use althing::{Event, NodeId, NodeSet};
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, ENDLESS, ENDLESS_TERMS, Surroundings};
-use althing_check::{Cluster, Faults, bounds};
+use althing_check::{Cluster, Faults, Space, bounds};
 
 use crate::contract_net_timed::clocks::{DRIFT, SLACK};
 use clocks::Clocks;
@@ -81,6 +88,8 @@ bounds! {
         interrupts: bool = Key::new("1: users may stop agents", 0, 1, 0),
         tidy: u8 = Key::new("times that the list is tidied; the first options keep all tasks, the second none", 0, 9, 0),
         full: bool = Key::new("1: the list has no room for more tasks", 0, 1, 0),
+        room: u8 = Key::new("tasks that fit into the limit on bytes, on one server without clocks; 0: no such limit", 0, 4, 0),
+        restores: u8 = Key::new("times that one backup is restored, on one server without clocks", 0, 3, 0),
         announcements: u8 = Key::new("0: the list is in version 2; otherwise it is in version 1, and this many announcements are made; 255: any number", 0, ENDLESS, 0),
         terms: u64 = Key::new("highest term that an election timeout can start", 1, ENDLESS_TERMS, 1),
         candidates: u8 = Key::new("replicas, beginning with the last, whose election timers may expire; 0: all", 0, 5, 0),
@@ -116,7 +125,19 @@ impl Bounds {
     }
 }
 
-/// The cluster to explore. Mutants have other rules, or a host that tampers.
+/// What to explore. Mutants have other rules, or a host that tampers or restores wrongly.
+fn space<R: Rules>(
+    bounds: &Bounds,
+    rules: R,
+    tamper: Tamper<Member<R>>,
+    bug: Option<single::RestoreBug>,
+) -> Result<Space, BoundsError> {
+    if bounds.room > 0 || bounds.restores > 0 {
+        return single::space(bounds, rules, bug);
+    }
+    cluster(bounds, rules, tamper).map(Cluster::into_space)
+}
+
 fn cluster<R: Rules>(
     bounds: &Bounds,
     rules: R,

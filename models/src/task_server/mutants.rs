@@ -7,7 +7,7 @@ use althing::contract_net::award::Pricing;
 use althing::contract_net::ids::Claim;
 use althing::contract_net::lease::LeaseTooLong;
 use althing::contract_net::rules::Moment;
-use althing::contract_net::{Money, Published, Rules};
+use althing::contract_net::{Epoch, Money, Published, Rules};
 use althing::{NodeSet, Op, replicated};
 
 use althing_check::cell::Tamper;
@@ -15,6 +15,7 @@ use althing_check::model::{Missing, Mutation};
 
 use super::Bounds;
 use super::member::{Member, Message, Reply, Timer};
+use super::single::RestoreBug;
 
 /// The rule that a mutant breaks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -31,6 +32,20 @@ pub(super) enum Broken {
     NoSlack,
     LeaseBegins,
     GoCounts,
+    EpochAfterRestore,
+    RoomForTasks,
+    RoomForNote,
+    RoomForResult,
+    ResultsNeedTotal,
+    RoomForAgents,
+    /// No rule: the host restores wrongly.
+    Restore(RestoreBug),
+}
+
+impl Broken {
+    pub(super) fn restore_bug(self) -> Option<RestoreBug> {
+        if let Self::Restore(bug) = self { Some(bug) } else { None }
+    }
 }
 
 impl Missing for Broken {
@@ -86,6 +101,27 @@ impl Rules for Broken {
     fn go_counts(&self, granted: Claim, running: Option<Claim>) -> bool {
         *self == Self::GoCounts || Published.go_counts(granted, running)
     }
+
+    fn epoch_after_restore(&self, next: Epoch, first: Epoch) -> Epoch {
+        if *self == Self::EpochAfterRestore { next } else { Published.epoch_after_restore(next, first) }
+    }
+
+    fn has_room_for_tasks(&self, total: u64, limit: u64) -> bool {
+        *self == Self::RoomForTasks || Published.has_room_for_tasks(total, limit)
+    }
+
+    fn has_room_for_note(&self, total: u64, limit: u64) -> bool {
+        *self == Self::RoomForNote || Published.has_room_for_note(total, limit)
+    }
+
+    fn has_room_for_result(&self, results: u64, total: u64, limit: u64) -> bool {
+        let has_room = Published.has_room_for_result(results, total, limit);
+        *self == Self::RoomForResult || has_room && (*self != Self::ResultsNeedTotal || total < limit)
+    }
+
+    fn has_room_for_agents(&self, bytes: u64, limit: u64) -> bool {
+        *self == Self::RoomForAgents || Published.has_room_for_agents(bytes, limit)
+    }
 }
 
 type Mutant = Mutation<Bounds, Broken, Member<Broken>>;
@@ -132,6 +168,8 @@ const WORKS: Bounds = Bounds { begin: 2, ..Bounds::DEFAULT };
 /// The server restarts with a shorter lease, and pays the second price.
 const OTHER_OPTIONS: Bounds = Bounds { options: 1, lease: 2, crashes: 1, terms: 2, ..Bounds::DEFAULT };
 const CANCELS: Bounds = Bounds { tasks: 2, attempts: 1, cancels: true, renewals: 2, ..WORKS };
+const RESTORE: Bounds = Bounds { restores: 1, agents: 1, ..Bounds::DEFAULT };
+const FULL: Bounds = Bounds { begin: 0, room: 2, tasks: 3, attempts: 1, ..Bounds::DEFAULT };
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::of_rules(
@@ -238,5 +276,68 @@ pub(super) const MUTANTS: &[Mutant] = &[
         || Tamper { performs: pays_nothing, ..Tamper::default() },
         "PaidAsTold",
         WORKS,
+    ),
+    Mutant::of_rules(
+        "restore-repeats-tokens",
+        "a restored list goes on counting each task's tokens (epoch_after_restore)",
+        Broken::EpochAfterRestore,
+        "OldTokensVoid",
+        RESTORE,
+    ),
+    Mutant::of_rules(
+        "restore-copies-backup",
+        "the host starts from the backup as it is",
+        Broken::Restore(RestoreBug::Copies),
+        "OldTokensVoid",
+        RESTORE,
+    ),
+    Mutant::of_rules(
+        "restore-ignores-time",
+        "the host passes the same first token to each restore",
+        Broken::Restore(RestoreBug::SameTime),
+        "OldTokensVoid",
+        Bounds { restores: 2, ..RESTORE },
+    ),
+    Mutant::of_rules(
+        "restore-spends-attempts",
+        "the host gives the tasks in progress back before it restores",
+        Broken::Restore(RestoreBug::GivesBack),
+        "RestoreKeeps",
+        RESTORE,
+    ),
+    Mutant::of_rules(
+        "posts-ignore-bytes",
+        "a full list takes new tasks (has_room_for_tasks)",
+        Broken::RoomForTasks,
+        "BytesBounded",
+        FULL,
+    ),
+    Mutant::of_rules(
+        "notes-ignore-bytes",
+        "a full list keeps long notes (has_room_for_note)",
+        Broken::RoomForNote,
+        "BytesBounded",
+        FULL,
+    ),
+    Mutant::of_rules(
+        "awards-ignore-results",
+        "tasks are awarded without room for their results (has_room_for_result)",
+        Broken::RoomForResult,
+        "BytesBounded",
+        Bounds { begin: 1, tasks: 2, agents: 1, ..FULL },
+    ),
+    Mutant::of_rules(
+        "agents-ignore-bytes",
+        "agents may offer any number of capabilities (has_room_for_agents)",
+        Broken::RoomForAgents,
+        "BytesBounded",
+        FULL,
+    ),
+    Mutant::of_rules(
+        "full-list-awards-nothing",
+        "a list that is full of tasks awards none (has_room_for_result)",
+        Broken::ResultsNeedTotal,
+        "FullListDrains",
+        FULL,
     ),
 ];

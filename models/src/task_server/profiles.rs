@@ -4,25 +4,21 @@ use althing::contract_net::Published;
 use althing_check::cell::Tamper;
 use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::walk::Draw;
-use althing_check::{Cluster, Faults, Model};
+use althing_check::{Faults, Model};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, cluster};
+use super::{Bounds, space};
 
 /// The model `task-server`.
 pub fn model() -> Model {
     Model::new(
         "task-server",
         "the replicated task list and its workers, as `althing-market` runs them",
-        |bounds| cluster(bounds, Published, Tamper::default()).map(Cluster::into_space),
+        |bounds| space(bounds, Published, Tamper::default(), None),
     )
     .profiles(QUICK, FULL)
     .walks(draw)
-    .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        MUTANTS,
-        &[],
-    )
+    .mutants(|bounds, broken, tamper| space(bounds, broken, tamper, broken.restore_bug()), MUTANTS, &[])
 }
 
 type Profiles = &'static [(&'static str, Bounds)];
@@ -40,6 +36,8 @@ const ALONE: Bounds = Bounds { agents: 1, attempts: 1, ..WORKS };
 const TAKEOVER: Bounds = Bounds { options: 1, lease: 2, terms: 2, candidates: 1, ..ALONE };
 /// The last of three replicas has other options, and leads with a list that it has received.
 const RESTORED: Bounds = Bounds { restored: true, replicas: 3, log: 1, options: 1, lease: 2, ..ALONE };
+/// One agent gets each task once. Tasks are posted at any moment.
+const FROM_EMPTY: Bounds = Bounds { begin: 0, ..ALONE };
 
 /// Explored by default, in seconds.
 const QUICK: Profiles = &[
@@ -60,12 +58,19 @@ const QUICK: Profiles = &[
     ("upgrade-two-replicas", Bounds { announcements: 3, replicas: 2, ..ALONE }),
     ("other-leader", Bounds { replicas: 2, ..TAKEOVER }),
     ("snapshot", RESTORED),
+    ("restore", Bounds { restores: 1, attempts: 1, cancels: true, renewals: 2, ..Bounds::DEFAULT }),
+    ("restore-and-crash", Bounds { restores: 1, agents: 1, crashes: 1, ..Bounds::DEFAULT }),
+    ("restore-twice", Bounds { restores: 2, tasks: 2, announcements: 1, ..FROM_EMPTY }),
+    ("full-by-bytes", Bounds { room: 2, tasks: 3, tidy: 1, renewals: 2, ..FROM_EMPTY }),
+    ("full-of-results", Bounds { room: 3, tasks: 3, agents: 1, attempts: 1, ..Bounds::DEFAULT }),
+    ("full-of-agents", Bounds { room: 1, agents: 3, attempts: 1, ..Bounds::DEFAULT }),
 ];
 
 /// Explored with `--bounds full`, in minutes.
 const FULL: Profiles = &[
     ("three-replicas", Bounds { replicas: 3, ..TAKEOVER }),
     ("duplicates", Bounds { renewals: 3, repeats: 1, losses: Faults::ENDLESS, duplicates: 1, ..WORKS }),
+    ("full-two-agents", Bounds { room: 3, tasks: 3, attempts: 1, ..Bounds::DEFAULT }),
 ];
 
 /// Three or five replicas, with any options, clocks and faults.
@@ -91,6 +96,8 @@ fn draw(draw: &mut Draw) -> Bounds {
         interrupts: draw.one_in(4),
         tidy: draw.one_of([0, 0, 9]),
         full: draw.one_in(8),
+        room: 0,
+        restores: 0,
         announcements: if is_old { Faults::ENDLESS } else { 0 },
         terms: ENDLESS_TERMS,
         candidates: 0,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use althing::task_market::server::{Exceeded, Usage};
 use althing::task_market::{Answer, Request};
 use althing_host::node::AskError;
 
@@ -16,22 +17,34 @@ pub(crate) enum Backend {
     Replica(Replica),
 }
 
+/// An answer, with what version 2 adds to it.
+pub(crate) struct Reply {
+    pub(crate) answer: Answer,
+    /// The lease that the answer promises. A leader of version 1 doesn't report it, so this server's own `--lease` stands
+    /// in.
+    pub(crate) lease: Duration,
+    pub(crate) usage: Option<Usage>,
+    pub(crate) exceeded: Option<Exceeded>,
+}
+
 impl Backend {
     /// Makes a request, and repeats it if its answer is lost.
     pub(crate) async fn request(&self, request: Request) -> Result<Answer, AskError> {
-        Ok(self.request_with_lease(request).await?.0)
+        Ok(self.reply(request).await?.answer)
     }
 
-    /// Also returns the lease that the answer promises. A leader of version 1 doesn't report it, so this
-    /// server's own `--lease` stands in.
-    pub(crate) async fn request_with_lease(&self, request: Request) -> Result<(Answer, Duration), AskError> {
+    pub(crate) async fn reply(&self, request: Request) -> Result<Reply, AskError> {
         match self {
-            Self::Market(market) => Ok((market.request(request).await?, market.lease())),
+            Self::Market(market) => {
+                let answer = market.request(request).await?;
+                Ok(Reply { answer, lease: market.lease(), usage: None, exceeded: None })
+            }
             Self::Replica(replica) => {
                 let _turn = take_turn(&request).await?;
                 let answer = replica.request(request).await?;
-                let lease = answer.lease().unwrap_or(replica.lease());
-                Ok((answer.into(), lease))
+                let (lease, usage, exceeded) =
+                    (answer.lease().unwrap_or(replica.lease()), answer.usage(), answer.exceeded());
+                Ok(Reply { answer: answer.into(), lease, usage, exceeded })
             }
         }
     }

@@ -3,16 +3,18 @@
 use std::time::{Duration, SystemTime};
 
 use althing::contract_net::ids::{BidId, Epoch, Money, TaskId};
-use althing::task_market::{self, Answer, Holding, Refusal, Request, Text, View};
+use althing::task_market::server::Usage;
+use althing::task_market::{self, Answer, Holding, Refusal, Request, Text, View, Why};
 use althing_host::node::AskError;
 use serde_json::Value;
 use tokio::sync::watch;
 use tokio::task::yield_now;
 use tokio::time::timeout;
 
-use crate::backend::Backend;
+use crate::backend::{Backend, Reply};
 use crate::feed::{Feed, Follower};
 use crate::json::{self, Ask, Deadline, Posting, Task, Tasks, Work};
+use crate::list_limits;
 use crate::market::{LONGEST_WAIT, Market};
 use crate::stopping::stopped;
 use crate::withdraw::Call;
@@ -76,6 +78,13 @@ pub enum Problem {
     /// The list has given an answer to another question. That would be a bug.
     #[error("the server has misunderstood the request")]
     Confused,
+}
+
+impl Problem {
+    /// Whether a limit on the size of the list has refused the request. This type cannot gain a variant for that.
+    pub(crate) fn is_full(&self) -> bool {
+        matches!(self, Self::Invalid(text) if text.starts_with(list_limits::FULL))
+    }
 }
 
 fn describe(tasks: &[Work]) -> String {
@@ -269,19 +278,20 @@ impl Service {
                 () = self.stopping() => {}
             }
         }
-        Ok(Task::complete(&self.view(task).await?))
+        let (view, usage) = self.view(task).await?;
+        Ok(with_pause(Task::complete(&view), &view, usage))
     }
 
-    async fn view(&self, task: u64) -> Result<View, Problem> {
-        match self.request(Request::Read(TaskId::new(task))).await? {
-            Answer::Task(view) => Ok(*view),
+    async fn view(&self, task: u64) -> Result<(View, Option<Usage>), Problem> {
+        match self.reply(Request::Read(TaskId::new(task))).await? {
+            Reply { answer: Answer::Task(view), usage, .. } => Ok((*view, usage)),
             _ => Err(Problem::Confused),
         }
     }
 
     async fn wait_for_end(&self, task: u64) -> Result<(), Problem> {
         let mut follower = self.follow(None).await?;
-        if !self.view(task).await?.phase.is_terminal() {
+        if !self.view(task).await?.0.phase.is_terminal() {
             while !follower.next().await?.ended.contains(&task) {}
         }
         Ok(())
@@ -290,9 +300,10 @@ impl Service {
     /// The tasks with higher numbers than `after`. There may be fewer than `most`, although others follow.
     pub async fn list(&self, after: Option<u64>, most: u32) -> Result<Tasks, Problem> {
         let request = Request::List { after: after.map(TaskId::new), most: most.min(PAGE) };
-        match self.request(request).await? {
-            Answer::Tasks { tasks, version, unfinished, last } => {
-                let tasks = tasks.iter().map(Task::without_texts).collect();
+        match self.reply(request).await? {
+            Reply { answer: Answer::Tasks { tasks, version, unfinished, last }, usage, .. } => {
+                let tasks =
+                    tasks.iter().map(|view| with_pause(Task::without_texts(view), view, usage)).collect();
                 Ok(Tasks { tasks, unfinished, last: last.map_or(0, TaskId::get), version })
             }
             _ => Err(Problem::Confused),
@@ -321,11 +332,24 @@ impl Service {
     }
 
     async fn request_with_lease(&self, request: Request) -> Result<(Answer, Duration), Problem> {
-        match self.backend.request_with_lease(request).await? {
-            (Answer::Refused(refusal), _) => Err(refusal.into()),
-            answer => Ok(answer),
+        self.reply(request).await.map(|reply| (reply.answer, reply.lease))
+    }
+
+    async fn reply(&self, request: Request) -> Result<Reply, Problem> {
+        match self.backend.reply(request).await? {
+            Reply { exceeded: Some(limit), usage: Some(usage), .. } => {
+                Err(Problem::Invalid(list_limits::explain(limit, &usage)))
+            }
+            Reply { answer: Answer::Refused(refusal), .. } => Err(refusal.into()),
+            reply => Ok(reply),
         }
     }
+}
+
+/// While no task is awarded, a task that seems to wait for an agent waits for room instead.
+fn with_pause(task: Task, view: &View, usage: Option<Usage>) -> Task {
+    let is_paused = usage.is_some_and(|usage| usage.is_paused) && view.why == Some(Why::Busy);
+    if is_paused { Task { why: Some(list_limits::PAUSED.into()), ..task } } else { task }
 }
 
 fn holding(agent: Text, task: u64, token: u64) -> Holding {

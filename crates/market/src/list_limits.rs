@@ -1,0 +1,110 @@
+//! The limits on the size of the list: their flags, refusals and metrics.
+
+use std::time::Duration;
+
+use althing::task_market::Request;
+use althing::task_market::server::{Exceeded, Limits, Usage};
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use metrics::gauge;
+use tokio::time::timeout;
+
+use crate::backend::Backend;
+
+/// How every refusal for a limit begins.
+pub(crate) const FULL: &str = "the list is full: ";
+/// Why an open task waits while no task is awarded.
+pub(crate) const PAUSED: &str = "waits until there is room for its result within --max-bytes";
+
+const UNITS: [(&str, u64); 4] = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
+const DECIMAL_UNITS: [(&str, u64); 6] =
+    [("TB", 1_000_000_000_000), ("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1_000), ("B", 1), ("", 1)];
+/// Less would be a mistake, such as a missing unit.
+const MIN_BYTES: u64 = 64 << 10;
+/// Without a leader, the gauges keep their values after this time.
+const USAGE_TIMEOUT: Duration = Duration::from_millis(500);
+
+#[derive(Args)]
+#[command(next_help_heading = "Limits on memory (the leader's apply)")]
+pub(crate) struct Flags {
+    /// Refuse new tasks when the list has this size in memory. Results may take as much again
+    #[arg(long, default_value = "4GiB", value_parser = read_size, value_name = "SIZE")]
+    max_bytes: u64,
+    /// Refuse new agents when all of them, with their capabilities, have this size. Their waiting requests may take as much
+    /// again [default: a quarter of --max-bytes]
+    #[arg(long, value_parser = read_size, value_name = "SIZE")]
+    max_agent_bytes: Option<u64>,
+}
+
+impl Flags {
+    pub(crate) fn limits(&self) -> Limits {
+        let mut limits = Limits::new(self.max_bytes);
+        limits.agent_bytes = self.max_agent_bytes.unwrap_or(limits.agent_bytes);
+        limits
+    }
+}
+
+fn read_size(text: &str) -> Result<u64> {
+    let (number, unit) = text.split_at(text.find(|it: char| !it.is_ascii_digit()).unwrap_or(text.len()));
+    let unit = UNITS.iter().chain(&DECIMAL_UNITS).find(|(name, _)| name.eq_ignore_ascii_case(unit.trim()));
+    let (number, (_, unit)) = number
+        .parse::<u64>()
+        .ok()
+        .zip(unit)
+        .context("write a whole number and a unit, such as 512MiB or 2GB")?;
+    let bytes = number.checked_mul(*unit).context("it is too large")?;
+    ensure!(bytes >= MIN_BYTES, "it must be at least {}", show(MIN_BYTES));
+    Ok(bytes)
+}
+
+fn show(bytes: u64) -> String {
+    match UNITS.iter().find(|(_, unit)| bytes >= *unit) {
+        Some((name, unit)) if bytes.is_multiple_of(*unit) => format!("{} {name}", bytes / unit),
+        Some((name, unit)) => format!("{:.1} {name}", bytes as f64 / *unit as f64),
+        None => format!("{bytes} bytes"),
+    }
+}
+
+/// Says which limit has refused a request, and what to do.
+pub(crate) fn explain(exceeded: Exceeded, usage: &Usage) -> String {
+    let (most, most_for_agents) = (show(usage.limits.bytes), show(usage.limits.agent_bytes));
+    let reason = match exceeded {
+        Exceeded::Bytes => format!(
+            "it has {}, and with these tasks it would have more than {most}. Wait until ended tasks expire, shorten \
+             --keep, or raise --max-bytes",
+            show(usage.total())
+        ),
+        Exceeded::Results => format!(
+            "its results have {} of {most}, and each task in progress reserves room for one more. Ask again when tasks \
+             have ended or expired, shorten --keep, or raise --max-bytes",
+            show(usage.results)
+        ),
+        Exceeded::Agents => format!(
+            "its agents have {}, and with this name and these capabilities they would have more than {most_for_agents}. \
+             Offer fewer capabilities, use a name that it knows, or raise --max-agent-bytes",
+            show(usage.agents)
+        ),
+        Exceeded::AgentsInVersion1 => {
+            "it has too many agents and capabilities for version 1 of its data. Offer fewer \
+             capabilities, or upgrade and start all servers"
+                .into()
+        }
+        Exceeded::Waiting => format!(
+            "the requests that wait would have more than {most_for_agents}. Ask again later, or raise --max-agent-bytes"
+        ),
+        _ => "a limit of its leader is reached".into(),
+    };
+    format!("{FULL}{reason}")
+}
+
+/// Asks the leader for the size of the list, and sets the gauges.
+pub(crate) async fn measure(backend: &Backend) {
+    let reply = timeout(USAGE_TIMEOUT, backend.reply(Request::List { after: None, most: 0 })).await;
+    let Some(usage) = reply.ok().and_then(|reply| reply.ok()?.usage) else { return };
+    gauge!("althing_list_bytes").set(usage.total() as f64);
+    gauge!("althing_list_max_bytes").set(usage.limits.bytes as f64);
+    gauge!("althing_list_result_bytes").set(usage.results as f64);
+    gauge!("althing_list_agent_bytes").set(usage.agents as f64);
+    gauge!("althing_list_max_agent_bytes").set(usage.limits.agent_bytes as f64);
+    gauge!("althing_list_awards_paused").set(u8::from(usage.is_paused));
+}

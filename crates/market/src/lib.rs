@@ -8,7 +8,7 @@
 //! | `feed`, `withdraw` | tell waiting callers what happens, and notice when they have gone |
 //! | [`json`] | what tasks, requests and answers look like |
 //! | [`http`] | `/v1`, `/health` and `/metrics` |
-//! | `limits` | what clients can make the server keep |
+//! | `limits`, `list_limits` | what clients can make the HTTP server keep, and the list |
 //! | `mcp` | `/mcp`, for LLM agents |
 //! | [`tokens`] | who may come in |
 //! | `serve`, `policy`, `connections` | the command `serve` |
@@ -26,6 +26,7 @@ pub mod guard;
 pub mod http;
 pub mod json;
 mod limits;
+mod list_limits;
 pub mod market;
 mod mcp;
 mod policy;

@@ -19,6 +19,7 @@ use crate::client::DEFAULT_URL;
 use crate::connections;
 use crate::http::Site;
 use crate::http::access::Access;
+use crate::list_limits;
 use crate::policy::PolicyFlags;
 use crate::program::AlthingMarket;
 use crate::replica::Replica;
@@ -42,6 +43,8 @@ pub struct Options {
     /// Give tasks out together, ten times a second, so that the sum of all costs is the least possible
     #[arg(long)]
     windows: bool,
+    #[command(flatten)]
+    limits: list_limits::Flags,
     #[command(flatten)]
     security: Security,
     #[command(flatten)]
@@ -98,6 +101,7 @@ impl Options {
         let measured = Measured::begin()?;
         let options =
             self.policy.options(self.cluster.id(), Config { windows: self.windows, ..Config::default() });
+        let options = options.with_limits(self.limits.limits());
         let replica = Replica::start(&self.cluster, options, (for_peers, *insecure), open).await?;
 
         let (stop, stopping) = watch::channel(false);

@@ -64,6 +64,7 @@ impl IntoResponse for Overload {
 impl From<Problem> for Failure {
     fn from(problem: Problem) -> Self {
         let status = match &problem {
+            Problem::Invalid(_) if problem.is_full() => StatusCode::CONFLICT,
             Problem::Invalid(_) => StatusCode::BAD_REQUEST,
             Problem::Forbidden(_) => StatusCode::FORBIDDEN,
             Problem::Busy { .. } => StatusCode::CONFLICT,

@@ -6,6 +6,8 @@ use axum::Router;
 use axum::extract::Request;
 use axum::middleware::map_request;
 
+use crate::backend::Backend;
+use crate::list_limits;
 use crate::replica::Replica;
 
 /// Serves `/health` and `/metrics`. They reveal nothing about the tasks, so they need no token.
@@ -18,6 +20,7 @@ pub(super) fn router(replica: Replica, measured: Measured) -> Router {
 async fn set_gauges(replica: Replica, request: Request) -> Request {
     if request.uri().path() == "/metrics" {
         metrics::gauge!("althing_data_version").set(replica.version());
+        list_limits::measure(&Backend::Replica(replica)).await;
     }
     request
 }

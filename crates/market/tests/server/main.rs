@@ -11,6 +11,7 @@ mod data;
 mod description;
 mod failures;
 mod life;
+mod limits;
 mod mcp;
 #[cfg(target_os = "linux")]
 mod operating;

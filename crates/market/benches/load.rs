@@ -8,23 +8,21 @@
 //! The server is the real program, with a disk that it syncs. Each agent has its own connection, and all begin at the same
 //! moment. They share the processors with the server, so they speak only as much HTTP as they have to.
 
-use std::io::BufRead;
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
+mod common;
+
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use common::{Client, SKILLS, Server, task};
+
 const AGENTS: usize = 1_000;
 const TASKS: usize = 100_000;
-const SKILLS: usize = 8;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
@@ -85,20 +83,13 @@ async fn growth() -> Result<()> {
             }
         }
         server.post((0..TASKS).map(task)).await?;
-        let status = std::fs::read_to_string(format!("/proc/{}/status", server.process.id()))?;
-        let memory = status.split_whitespace().skip_while(|word| *word != "VmRSS:").nth(1);
-        let megabytes = memory.context("the system doesn't tell the memory")?.parse::<u64>()? / 1_000;
+        let megabytes = server.memory("VmRSS:")? / 1_000;
         drop(server);
         let start = Instant::now();
         server = Server::start(folder.path()).await?;
         println!("| {} | {TASKS} | {megabytes} MB | {:.1} s |", round * TASKS, start.elapsed().as_secs_f64());
     }
     Ok(())
-}
-
-fn task(number: usize) -> Value {
-    let (skill, file) = (format!("skill-{}", number % SKILLS), format!("src/{number}.rs"));
-    json!({ "title": "Review a file", "input": "x".repeat(100), "needs": [skill], "touches": [file] })
 }
 
 /// A task that no agent can have, for one of three reasons.
@@ -135,38 +126,7 @@ async fn agent(mut client: Client, number: usize, millis: u64, wait: u32) -> Res
     }
 }
 
-struct Server {
-    process: Child,
-    address: String,
-}
-
 impl Server {
-    /// Starts a server, and waits until it answers.
-    async fn start(folder: &Path) -> Result<Self> {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_althing-market"));
-        command.args(["serve", "--listen", "127.0.0.1:0", "--keep", "0s", "--data"]).arg(folder);
-        let mut process = command.stdout(Stdio::piped()).spawn()?;
-        let output = std::io::BufReader::new(process.stdout.take().context("the output is not piped")?);
-        let line = output.lines().next().context("the server has not started")??;
-        let server = Self { process, address: line.rsplit('/').next().unwrap_or_default().into() };
-        server.connect().await?.call("GET /v1/tasks?limit=1", "").await?;
-        Ok(server)
-    }
-
-    async fn connect(&self) -> Result<Client> {
-        let stream = TcpStream::connect(&self.address).await?;
-        stream.set_nodelay(true)?;
-        Ok(Client { stream: BufReader::new(stream), times: Vec::new() })
-    }
-
-    async fn post(&self, tasks: impl Iterator<Item = Value>) -> Result<()> {
-        let (mut client, mut tasks) = (self.connect().await?, tasks.peekable());
-        while tasks.peek().is_some() {
-            client.call("POST /v1/tasks", &Value::from_iter(tasks.by_ref().take(1_000)).to_string()).await?;
-        }
-        Ok(())
-    }
-
     /// Posts tasks that none of the agents can have.
     async fn block(&self, tasks: usize) -> Result<()> {
         self.post((0..tasks).map(obstacle)).await?;
@@ -184,35 +144,5 @@ impl Server {
         let done: usize = agents.iter().map(|(done, _)| done).sum();
         ensure!(done == TASKS, "{done} tasks were done");
         Ok((agents.into_iter().flat_map(|(_, times)| times).collect(), start.elapsed()))
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.process.kill(); // It may have ended.
-        let _ = self.process.wait();
-    }
-}
-
-struct Client {
-    stream: BufReader<TcpStream>,
-    /// How long each call took.
-    times: Vec<Duration>,
-}
-
-impl Client {
-    /// Makes a request that must succeed, and returns the body of the answer.
-    async fn call(&mut self, request: &str, body: &str) -> Result<Vec<u8>> {
-        let (start, length) = (Instant::now(), body.len());
-        let text = format!("{request} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {length}\r\n\r\n{body}");
-        self.stream.write_all(text.as_bytes()).await?;
-        let mut head = String::with_capacity(256);
-        while self.stream.read_line(&mut head).await? > 2 {}
-        let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
-        let mut body = vec![0; length.map_or(Ok(0), str::parse)?];
-        self.stream.read_exact(&mut body).await?;
-        ensure!(head.starts_with("HTTP/1.1 2"), "{request}: {head}{}", String::from_utf8_lossy(&body));
-        self.times.push(start.elapsed());
-        Ok(body)
     }
 }

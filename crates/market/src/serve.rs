@@ -19,6 +19,7 @@ use crate::client::DEFAULT_URL;
 use crate::connections;
 use crate::http::Site;
 use crate::http::access::Access;
+use crate::limits;
 use crate::list_limits;
 use crate::policy::PolicyFlags;
 use crate::program::AlthingMarket;
@@ -43,6 +44,9 @@ pub struct Options {
     /// Give tasks out together, ten times a second, so that the sum of all costs is the least possible
     #[arg(long)]
     windows: bool,
+    /// Multiply the memory for requests and answers in progress, which is 416 MiB
+    #[arg(long, default_value = "1", value_parser = clap::value_parser!(u8).range(1..), value_name = "NUMBER")]
+    buffer_factor: u8,
     #[command(flatten)]
     limits: list_limits::Flags,
     #[command(flatten)]
@@ -98,6 +102,7 @@ impl Options {
         let listener = TcpListener::bind(self.listen).await;
         let listener = listener.map_err(|error| anyhow!("cannot listen on {}: {error}", self.listen))?;
         let listen = listener.local_addr()?;
+        limits::raise(self.buffer_factor);
         let measured = Measured::begin()?;
         let options =
             self.policy.options(self.cluster.id(), Config { windows: self.windows, ..Config::default() });

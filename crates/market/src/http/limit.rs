@@ -1,8 +1,8 @@
 //! Limits on the bodies of requests.
 
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use axum::http::StatusCode;
@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::answer::Failure;
 use crate::limits::pool::{Claim, Pool};
-use crate::limits::{Exchange, Overload, SMALL_BYTES};
+use crate::limits::{Exchange, Overload, SMALL_BYTES, raised};
 use crate::mcp;
 
 /// How many bytes a body may have.
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 const RESERVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The bodies that are arriving, or wait for their turn.
-static UPLOADS: Pool = Pool::new(64 << 20);
+static UPLOADS: LazyLock<Pool> = LazyLock::new(|| Pool::new(raised(64 << 20)));
 
 /// Reads the body before anything else happens, and reserves the memory for the request.
 pub(super) async fn read_body(head: &Parts, body: Incoming) -> Result<Bytes, Failure> {

@@ -1,7 +1,7 @@
 //! Counts each answer until the socket has taken all of it.
 
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -9,12 +9,12 @@ use axum::body::{Body, Bytes, HttpBody};
 use hyper::body::{Frame, SizeHint};
 
 use super::pool::{Claim, Pool};
-use super::{Exchange, Overload, SMALL_BYTES};
+use super::{Exchange, Overload, SMALL_BYTES, raised};
 
 /// How long a client may take to read its answer before a `GET` of another client may evict it.
 const GRACE: Duration = Duration::from_secs(5);
 
-static UNSENT: Pool = Pool::new(128 << 20);
+static UNSENT: LazyLock<Pool> = LazyLock::new(|| Pool::new(raised(128 << 20)));
 
 /// The body of an answer. It also keeps what its request has reserved.
 pub(crate) struct CountedBody {

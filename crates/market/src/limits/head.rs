@@ -3,21 +3,21 @@
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::Connection;
+use super::{Connection, raised};
 
 /// Just below 16 KiB: hyper doubles its buffer when a read fills it.
 const MAX_READ_BYTES: usize = 16_000;
 /// A longer head needs a permit, which its connection keeps.
 const SHORT_HEAD_BYTES: usize = 8 << 10;
 
-static LONG_HEADS: Semaphore = Semaphore::const_new(256);
+static LONG_HEADS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(raised(256)));
 
 /// A stream whose reads fail if the head of a request is long, and too many others are.
 pub(crate) struct MeteredStream<S> {

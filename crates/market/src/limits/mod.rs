@@ -16,7 +16,7 @@ pub(crate) mod pool;
 pub(crate) mod reads;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
@@ -29,8 +29,20 @@ const QUEUE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most that one request counts, so that any request fits if the server is idle.
 const MAX_REQUEST_BYTES: usize = 32 << 20;
 
-static REQUESTS: Semaphore = Semaphore::const_new(128 << 20);
-static FINISHING_REQUESTS: Semaphore = Semaphore::const_new(64 << 20);
+static REQUESTS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(raised(128 << 20)));
+static FINISHING_REQUESTS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(raised(64 << 20)));
+
+static FACTOR: OnceLock<usize> = OnceLock::new();
+
+/// Multiplies all these limits. Call it before the first request.
+pub(crate) fn raise(factor: u8) {
+    let _ = FACTOR.set(factor.into()); // A process has one server.
+}
+
+/// A limit, multiplied by `--buffer-factor`.
+pub(crate) fn raised(limit: usize) -> usize {
+    limit.saturating_mul(FACTOR.get().copied().unwrap_or(1)).min(Semaphore::MAX_PERMITS)
+}
 
 /// Which limit a request has hit.
 #[derive(Clone, Copy, Debug, thiserror::Error)]

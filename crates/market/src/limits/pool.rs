@@ -32,7 +32,7 @@ pub(crate) struct Claim {
 }
 
 impl Pool {
-    pub(crate) const fn new(max_bytes: usize) -> Self {
+    pub(crate) fn new(max_bytes: usize) -> Self {
         Self { max_bytes, state: Mutex::new(State { holders: BTreeMap::new(), bytes: 0, next: 0 }) }
     }
 

@@ -1,8 +1,12 @@
 //! Lets reads from the list take turns. A short request can have a long answer, and nobody knows its size in advance.
 
+use std::sync::LazyLock;
+
 use althing::task_market::Request;
 use althing_host::node::AskError;
 use tokio::sync::{Semaphore, SemaphorePermit};
+
+use super::raised;
 
 use super::{Overload, wait_for};
 
@@ -10,7 +14,7 @@ use super::{Overload, wait_for};
 const TASK_BYTES: usize = 512 << 10;
 const PAGE_BYTES: usize = 4 << 20;
 
-static READS: Semaphore = Semaphore::const_new(32 << 20);
+static READS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(raised(32 << 20)));
 
 /// Waits until there is room for the largest answer to this request. Requests that wait for a change need no turn.
 pub(crate) async fn take_turn(request: &Request) -> Result<Option<SemaphorePermit<'static>>, AskError> {

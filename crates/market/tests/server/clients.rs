@@ -110,11 +110,15 @@ fn large_requests_in_progress_leave_room_for_running_tasks() {
 
 #[test]
 fn only_some_connections_may_have_long_heads() {
-    let server = Server::start(&[]);
+    fill_with_long_heads(&Server::start(&[]), 256);
+    fill_with_long_heads(&Server::start(&["--buffer-factor", "2"]), 512);
+}
+
+fn fill_with_long_heads(server: &Server, limit: usize) {
     let padding = format!("Padding: {}", "x".repeat(40_000));
-    let request = format!("GET /health HTTP/1.1\r\nHost: localhost\r\n{padding}\r\n\r\n");
-    let mut open: Vec<_> = (0..256).map(|_| connect(&server, &request)).collect();
-    open.iter_mut().for_each(|connection| _ = status(connection));
+    let request = format!("GET /page/icon.svg HTTP/1.1\r\nHost: localhost\r\n{padding}\r\n\r\n");
+    let mut open: Vec<_> = (0..limit).map(|_| connect(server, &request)).collect();
+    open.iter_mut().for_each(|connection| assert_eq!(status(connection), 200));
     assert_refused(server.send(&["GET", "/v1/tasks", &padding], ""), 503, "long request headers");
     server.must("/v1/tasks", &json!({ "title": "a long body is no head", "input": "x".repeat(200_000) }));
     drop(open);

@@ -231,7 +231,8 @@ impl Server {
             return Ok(Box::new(stream));
         }
         let name = ServerName::try_from(self.host().to_string())?;
-        let advice = if authority.is_none() { " without --ca" } else { "" };
+        let advice =
+            if authority.is_none() { " (if the cluster has its own authority, set --ca)" } else { "" };
         let distrust = || format!("cannot trust {}{advice}", self.0);
         // The error's text includes its cause.
         let connector =

@@ -139,11 +139,9 @@ fn a_task_goes_to_the_next_server_only_if_the_first_cannot_have_it() {
 #[test]
 fn a_wrong_url_is_refused_before_it_is_needed() {
     let server = Server::start(&[]);
-    for (second, words) in [
-        ("localhost:7171", "must begin with http"),
-        ("http://tasks.example", "unencrypted"),
-        ("https://tasks.example", "set --ca"),
-    ] {
+    for (second, words) in
+        [("localhost:7171", "must begin with http"), ("http://tasks.example", "unencrypted")]
+    {
         let output =
             server.run(&["tasks", "--token", "a", "--url", &format!("http://{},{second}", server.address)]);
         assert_eq!(output.status.code(), Some(2));

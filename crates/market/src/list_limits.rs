@@ -25,7 +25,7 @@ const MIN_BYTES: u64 = 64 << 10;
 const USAGE_TIMEOUT: Duration = Duration::from_millis(500);
 
 #[derive(Args)]
-#[command(next_help_heading = "Limits on memory (the leader's apply)")]
+#[command(next_help_heading = "Limits on memory; in a cluster, those of the leader apply")]
 pub(crate) struct Flags {
     /// Refuse new tasks when the list has this size in memory. Results may take as much again
     #[arg(long, default_value = "4GiB", value_parser = read_size, value_name = "SIZE")]

@@ -38,6 +38,12 @@ impl Budgets {
         Self(u32::from_le_bytes(left))
     }
 
+    /// Whether at least as much is left of each budget as in `other`.
+    #[inline]
+    pub(crate) fn includes(self, other: Self) -> bool {
+        self == other || (0..MOST_BUDGETS).all(|budget| self.left(budget) >= other.left(budget))
+    }
+
     /// How many events are left in all budgets that are not endless.
     pub(crate) fn finite(self) -> usize {
         let finite = self.0.to_le_bytes().into_iter().filter(|left| *left != Self::ENDLESS);

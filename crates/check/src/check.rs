@@ -5,6 +5,9 @@ use std::fmt;
 use crate::limits::{Cut, Progress};
 use crate::trace::Trace;
 
+/// Above this chance of a fingerprint collision, a search is only probably complete.
+const MAX_COLLISION_CHANCE: f64 = 0.001;
+
 /// The result for a property.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Status {
@@ -65,7 +68,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether every reachable state was explored.
+    /// Whether no limit or violation ended the search. Every reachable state was then explored, unless
+    /// [fingerprints collided](Self::may_have_collided).
     pub fn is_complete(&self) -> bool {
         self.cut.is_none()
     }
@@ -87,9 +91,36 @@ impl Report {
     /// An upper bound on the probability that two different states were mistaken for one. States are
     /// compared by 64-bit fingerprints.
     pub fn collision_bound(&self) -> f64 {
-        let n = self.progress.unique_states as f64;
-        n * n / 2_f64.powi(65)
+        collision_bound(&self.progress)
     }
+
+    /// Whether the [chance of a collision](Self::collision_bound) is over 0.1 %, which takes 192 million states. Such a
+    /// search is only called *probably complete*, and a caveat gives the chance.
+    pub fn may_have_collided(&self) -> bool {
+        collision_caveat(&self.progress).is_some()
+    }
+}
+
+fn collision_bound(progress: &Progress) -> f64 {
+    let n = progress.unique_states as f64;
+    n * n / 2_f64.powi(65)
+}
+
+/// The caveat for a search with so many states that a collision of fingerprints must be reckoned with.
+pub(crate) fn collision_caveat(progress: &Progress) -> Option<String> {
+    let chance = collision_bound(progress);
+    (chance > MAX_COLLISION_CHANCE).then(|| {
+        let percent = 100.0 * chance.min(1.0);
+        format!(
+            "with so many states, there is a chance of up to {percent:.1} % that two of them had the same fingerprint, \
+             and one was skipped"
+        )
+    })
+}
+
+/// What to call a search that no limit has ended.
+pub(crate) fn completeness(progress: &Progress) -> &'static str {
+    if collision_caveat(progress).is_some() { "probably complete" } else { "complete" }
 }
 
 impl fmt::Display for Report {
@@ -106,7 +137,7 @@ impl fmt::Display for Report {
             )?,
         }
         match self.cut {
-            None => write!(f, "complete")?,
+            None => f.write_str(completeness(&self.progress))?,
             Some(_) if self.is_violated() => write!(f, "violated")?,
             Some(cut) => write!(f, "incomplete ({cut})")?,
         }

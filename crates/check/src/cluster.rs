@@ -49,6 +49,9 @@ const MAX_TRANSITIONS: usize = u64::BITS as usize;
 /// The default of [`Cluster::symmetry_tests`]. A million tests take a few seconds.
 const SYMMETRY_TESTS: u64 = 1_000_000;
 
+/// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
+const SHORTEST_WITHIN: usize = 10_000_000;
+
 /// A cluster to check: nodes that all run the same machine, what may happen to them, and what must
 /// hold.
 ///
@@ -508,6 +511,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             is_timed: self.host.windows.is_some(),
             is_symmetric: self.renamer.is_some(),
             symmetry_tests: self.symmetry_tests,
+            shortest_within: SHORTEST_WITHIN,
             only: None,
             replaced: self.calls.replaced().to_vec(),
             transitions: self.transitions.clone(),

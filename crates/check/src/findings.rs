@@ -14,9 +14,23 @@ pub struct Findings<R = Report> {
     pub(crate) report: R,
     pub(crate) scope: Scope,
     pub(crate) caveats: Vec<String>,
+    pub(crate) combinations: Option<usize>,
+}
+
+impl Findings {
+    /// How many combinations of nodes and history are reachable. With symmetry, those that are alike count as one.
+    /// [`verify`](crate::Space::verify) and [`verify_in_full`](crate::Space::verify_in_full) find the same number. `None`
+    /// after other checks, after a violation, or if the search is incomplete.
+    pub fn combinations(&self) -> Option<usize> {
+        self.combinations
+    }
 }
 
 impl<R> Findings<R> {
+    pub(crate) fn new(report: R, scope: Scope, caveats: Vec<String>) -> Self {
+        Self { report, scope, caveats, combinations: None }
+    }
+
     /// What was explored.
     pub fn scope(&self) -> &Scope {
         &self.scope

@@ -129,6 +129,7 @@ pub mod model;
 mod panics;
 pub mod property;
 pub mod recover;
+mod reduced;
 mod released;
 mod scope;
 pub mod search;

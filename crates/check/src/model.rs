@@ -352,7 +352,7 @@ impl Mutant {
             return Ok(self.space()?.only(self.expected).verify_at_random(WALKS, STEPS, limits).into());
         }
         let limits = Limits { until: Some(self.expected), ..limits.clone() };
-        let report = self.space()?.only(self.expected).verify(&limits);
+        let report = self.space()?.only(self.expected).shortest_within(usize::MAX).verify(&limits);
         if report.is_violated() || report.cut.is_some() {
             return Ok(report.into());
         }

@@ -1,6 +1,7 @@
 //! Properties of a cluster, and what they can look at.
 
 use std::ops::Deref;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
@@ -122,15 +123,25 @@ pub struct Scene<'a, M: Machine, H: History<M>> {
     view: View<'a, M, H>,
     values: &'a Values<M, H>,
     network: &'a Messages,
+    /// Set when someone looks at the network.
+    has_looked: Option<&'a AtomicBool>,
 }
 
 impl<'a, M: Machine, H: History<M>> Scene<'a, M, H> {
     pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes, network: &'a Messages) -> Self {
-        Self { view: View::new(values, nodes), values, network }
+        Self { view: View::new(values, nodes), values, network, has_looked: None }
+    }
+
+    /// The same, but it sets this flag when someone looks at the network.
+    pub(crate) fn watched(self, has_looked: &'a AtomicBool) -> Self {
+        Self { has_looked: Some(has_looked), ..self }
     }
 
     /// The messages in the network, each with its receiver.
     pub fn network(&self) -> impl Iterator<Item = &'a Stimulus<M>> + use<'a, M, H> {
+        if let Some(flag) = self.has_looked.filter(|flag| !flag.load(Ordering::Relaxed)) {
+            flag.store(true, Ordering::Relaxed);
+        }
         let values = self.values;
         self.network.iter().map(|message| values.stimuli.get(message))
     }

@@ -11,17 +11,18 @@ use crate::search::{Spill, SpillError};
 use crate::space::Space;
 
 impl<M: Machine, H: History<M>> Cluster<M, H> {
-    /// Like [`verify`](Self::verify), but returns only the report. Caveats go to standard error.
+    /// Like [`Space::verify_in_full`], but returns only the report. Caveats go to standard error.
+    /// [`verify`](Self::verify) is much faster.
     pub fn check(self, limits: &Limits) -> Report {
-        self.verify(limits).warn()
+        self.into_space().check(limits)
     }
 }
 
 /// The same checks, but they return only the report. Caveats go to standard error.
 impl Space {
-    /// See [`verify`](Self::verify).
+    /// See [`verify_in_full`](Self::verify_in_full).
     pub fn check(&self, limits: &Limits) -> Report {
-        self.verify(limits).warn()
+        self.verify_in_full(limits).warn()
     }
 
     /// See [`verify_at_random`](Self::verify_at_random).

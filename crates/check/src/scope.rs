@@ -36,6 +36,11 @@ pub struct Scope {
     pub dead: bool,
     /// Whether steps that only emit [notes](crate::Cluster::notes) are skipped.
     pub notes: bool,
+    /// Whether the [reduced search](Space::verify) gave the verdicts and the counts. If not, no state was skipped because
+    /// another has more messages.
+    pub subsumption: bool,
+    /// With `subsumption`, the witnesses that it left to the full search.
+    pub left_to_full_search: Vec<&'static str>,
     /// The [only](Space::only) property that is checked.
     pub only: Option<String>,
 }
@@ -64,6 +69,8 @@ impl Space {
             symmetry: settings.is_symmetric,
             dead: settings.dead_is_dead.is_some(),
             notes: settings.has_notes,
+            subsumption: false,
+            left_to_full_search: Vec::new(),
             only: settings.only.clone(),
         }
     }
@@ -90,6 +97,7 @@ impl fmt::Display for Scope {
             (self.timed, "timers have windows".into()),
         ];
         let reductions = [
+            (self.subsumption, "subsumption".into()),
             (self.symmetry, "symmetry".into()),
             (self.dead, "dead messages are dropped, and assumed to stay dead".into()),
             (self.notes, "steps that only emit notes are skipped".into()),
@@ -104,6 +112,9 @@ impl fmt::Display for Scope {
         writeln!(f, "  events      {}", list(chosen(events), ""))?;
         writeln!(f, "  budgets     {}", list(self.budgets.iter().copied().map(how_many), "none"))?;
         write!(f, "  reductions  {}", list(chosen(reductions), "none"))?;
+        if !self.left_to_full_search.is_empty() {
+            write!(f, "\n  full search {}", self.left_to_full_search.join("; "))?;
+        }
         self.only.as_ref().map_or(Ok(()), |name| write!(f, "\n  properties  only {name}"))
     }
 }

@@ -73,6 +73,13 @@ impl Faults {
         u64::from_le_bytes([crashes, losses, duplicates, cuts, late_timers, 0, 0, 0])
     }
 
+    /// Whether each fault may happen at least as often as in `other`.
+    #[inline]
+    pub(crate) fn includes(self, other: Self) -> bool {
+        let [own, other] = [self, other].map(|faults| faults.bits().to_le_bytes());
+        own == other || own.iter().zip(other).all(|(own, other)| *own >= other)
+    }
+
     /// A number to sort by. Different budgets rarely share it.
     pub(crate) fn mixed(self) -> u32 {
         (self.bits().wrapping_mul(0x9e37_79b9_7f4a_7c15) >> u32::BITS) as u32
@@ -117,6 +124,8 @@ pub(crate) struct Settings {
     pub(crate) is_symmetric: bool,
     /// See [`Cluster::symmetry_tests`](crate::Cluster::symmetry_tests).
     pub(crate) symmetry_tests: u64,
+    /// See [`Space::shortest_within`](crate::Space::shortest_within).
+    pub(crate) shortest_within: usize,
     /// The name that was given to [`Space::only`](crate::Space::only).
     pub(crate) only: Option<String>,
     /// Calls that have replaced what an earlier one declared.

@@ -5,13 +5,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use crate::check::{PropertyReport, Report, Status};
+use crate::check::{PropertyReport, Report, Status, collision_caveat};
 use crate::claim::{About, CONTRACT};
 use crate::findings::Findings;
 use crate::flaw::Flaw;
 use crate::limits::{Cut, Limits, Progress};
 use crate::panics::describe;
 use crate::search::{Exploration, search};
+use crate::settings::Network;
 use crate::space::Space;
 use crate::space::commutes::Tester;
 use crate::space::state::{Action, State};
@@ -28,12 +29,21 @@ pub(crate) enum Searched {
     Unordered,
     /// Random walks, without symmetry. Their ways can be shortened.
     AtRandom,
+    /// The reduced search. It uses symmetry, but its ways have the nodes' own names. They can be shortened.
+    Reduced,
 }
 
 impl Space {
-    /// Explores every reachable state and reports which properties hold. Counterexamples are as short
-    /// as possible. They are the same in every run, unless a limit ends the search early. Each is replayed with the
-    /// nodes' own names before it is reported.
+    /// Reports which properties hold in every reachable state. Counterexamples are the same in every run, unless a limit
+    /// ends the search early. Each is replayed with the nodes' own names before it is reported.
+    ///
+    /// With [`Network::Monotone`], it uses the *reduced search*, which skips a state if another has the same nodes and more
+    /// messages. That reaches the same combinations of nodes and the same steps, in far fewer states. The
+    /// [full search](Self::verify_in_full) takes over where that is not enough, and the [scope](Findings::scope) says so:
+    ///
+    /// - After a violation, it finds the shortest counterexample, unless that takes [too many](Self::shortest_within) states.
+    /// - It looks for a missing witness that reads the network.
+    /// - It explores clusters with [`Network::InFlight`].
     ///
     /// Two more properties appear in the report only if they are violated. Then no other property counts as true.
     ///
@@ -44,30 +54,45 @@ impl Space {
     ///
     /// A property that panics is violated. [`Trace::cause`] says what has happened.
     pub fn verify(&self, limits: &Limits) -> Findings {
-        let Ok(findings) = self.guarded(limits, || {
-            let watcher = self.watcher(limits);
-            let exploration = search(self, &watcher.limits);
-            let mut findings = None;
-            if exploration.cut == Some(Cut::Found) && limits.threads() > 1 && self.has_violation(&exploration)
-            {
-                findings = self.search_alone(&exploration, &watcher);
-            }
-            let conclude = || self.conclude(exploration, Searched::Shortest, &watcher);
-            Ok::<_, Infallible>(findings.unwrap_or_else(conclude))
-        });
-        findings
+        match self.settings.network {
+            Network::Monotone => self.verify_with(limits, Self::explore_reduced),
+            Network::InFlight => self.verify_in_full(limits),
+        }
     }
 
-    fn has_violation(&self, exploration: &Exploration<Action>) -> bool {
+    /// Like [`verify`](Self::verify), but it visits every reachable state. So it counts as many as other model checkers do,
+    /// and its counterexamples are always as short as possible.
+    pub fn verify_in_full(&self, limits: &Limits) -> Findings {
+        self.verify_with(limits, Self::explore_in_full)
+    }
+
+    fn verify_with(&self, limits: &Limits, explore: fn(&Self, &Watcher) -> Findings) -> Findings {
+        let Ok(findings) = self.guarded(limits, || Ok::<_, Infallible>(explore(self, &self.watcher(limits))));
+        let is_counted = findings.is_complete() && !findings.is_violated();
+        Findings { combinations: is_counted.then(|| self.combinations()), ..findings }
+    }
+
+    fn explore_in_full(&self, watcher: &Watcher) -> Findings {
+        let exploration = search(self, &watcher.limits);
+        let mut findings = None;
+        if exploration.cut == Some(Cut::Found)
+            && watcher.limits.threads() > 1
+            && self.has_violation(&exploration)
+        {
+            findings = self.search_alone(&exploration, watcher);
+        }
+        findings.unwrap_or_else(|| self.conclude(exploration, Searched::Shortest, watcher))
+    }
+
+    pub(crate) fn has_violation(&self, exploration: &Exploration<Action>) -> bool {
         self.claims().iter().zip(&exploration.found).any(|(claim, way)| !claim.is_witness() && way.is_some())
     }
 
     /// With several threads, chance decides which of the shortest counterexamples is found. To report the same one
     /// every time, a single thread searches again from the beginning.
     fn search_alone(&self, first: &Exploration<Action>, watcher: &Watcher) -> Option<Findings> {
-        let anew = self.anew();
-        anew.behaviour.be_thorough();
-        let again = search(&anew, &Limits { threads: 1, watch: None, ..watcher.remaining() });
+        let (anew, limits) = self.alone(watcher);
+        let again = search(&anew, &Limits { watch: None, ..limits });
         let progress = Progress { elapsed: watcher.elapsed(), ..first.progress };
         let again = Exploration { progress, table_bytes: first.table_bytes, ..again };
         (again.cut == Some(Cut::Found)).then(|| anew.conclude(again, Searched::Shortest, watcher))
@@ -85,7 +110,7 @@ impl Space {
             let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
             let mut report = self.report(&nothing);
             self.blame(&mut report, &flaw);
-            Ok(Findings { report, scope: self.scope(), caveats: self.settings.replaced.clone() })
+            Ok(Findings::new(report, self.scope(), self.settings.replaced.clone()))
         })
     }
 
@@ -110,8 +135,9 @@ impl Space {
     ) -> Findings {
         let (mut report, mut scope) = (self.report(&exploration), self.scope());
         scope.symmetry &= searched != Searched::AtRandom;
+        scope.subsumption = searched == Searched::Reduced;
         report.symmetry = scope.symmetry;
-        let mut caveats = self.caveats(exploration.cut, watcher);
+        let mut caveats = self.caveats(&exploration.progress, exploration.cut, watcher);
         caveats.extend(self.unchecked(&watcher.limits));
         let (mut unconfirmed, mut properties) = (None, self.invariants());
         let asked = (0..self.claims().len()).filter(|index| self.asks(*index));
@@ -148,7 +174,7 @@ impl Space {
         } else if exploration.found[CONTRACT].is_some() {
             doubt(&mut report);
         }
-        Findings { report, scope, caveats }
+        Findings::new(report, scope, caveats)
     }
 
     /// The report without traces.
@@ -197,8 +223,10 @@ impl Space {
                 self.evaluate(index, self.tables.nodes.get(state.nodes), &state.network) == Ok(true)
             }
         };
-        let run =
-            if is_reduced { self.concrete(way) } else { self.follow(way).map(|end| (way.to_vec(), end)) };
+        let run = match is_reduced && searched != Searched::Reduced {
+            true => self.concrete(way),
+            false => self.follow(way).map(|end| (way.to_vec(), end)),
+        };
         let Some((mut actions, end)) = run.filter(|(_, end)| is_true(end) == claim.is_witness()) else {
             let cause = format!("the run that decides {} is not confirmed when it is replayed", claim.name);
             return Err(match is_reduced {
@@ -230,7 +258,7 @@ impl Space {
     }
 
     /// The caveats of every kind of check.
-    pub(crate) fn caveats(&self, cut: Option<Cut>, watcher: &Watcher) -> Vec<String> {
+    pub(crate) fn caveats(&self, progress: &Progress, cut: Option<Cut>, watcher: &Watcher) -> Vec<String> {
         let mut caveats = self.settings.replaced.clone();
         caveats.extend(self.behaviour.caveats());
         if self.beginning().as_ref().is_ok_and(|beginning| beginning.has_used_messages) {
@@ -249,6 +277,7 @@ impl Space {
         if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
             caveats.extend(watcher.hint());
         }
+        caveats.extend(collision_caveat(progress).filter(|_| cut.is_none()));
         caveats
     }
 

@@ -27,7 +27,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         World::new(self)
     }
 
-    /// Explores every reachable state and reports which properties hold: see [`Space::verify`].
+    /// Reports which properties hold in every reachable state: see [`Space::verify`].
     pub fn verify(self, limits: &Limits) -> Findings {
         self.world().verify(limits)
     }

@@ -283,6 +283,10 @@ const FULL: Profiles = &[
     ),
     ("late-timers-two-contractors", Bounds { rounds: 2, late_timers: 1, ..Bounds::DEFAULT }),
     ("three-rounds", Bounds { rounds: 3, lapses: false, ..Bounds::DEFAULT }),
+    (
+        "three-rounds-manager-crash",
+        Bounds { rounds: 3, lapses: false, manager_crashes: 1, ..Bounds::DEFAULT },
+    ),
     ("two-tasks-lapses", Bounds { tasks: 2, rounds: 1, ..Bounds::DEFAULT }),
     ("windows-all", Bounds { tasks: 2, rounds: 1, windows: true, ..Bounds::DEFAULT }),
     (

@@ -165,6 +165,7 @@ const FULL: Profiles = &[
         "five-servers-two-terms",
         Bounds { nodes: 5, terms: 2, check_quorum: true, symmetry: true, ..Bounds::DEFAULT },
     ),
+    ("five-servers-three-terms", Bounds { nodes: 5, terms: 3, symmetry: true, ..Bounds::DEFAULT }),
 ];
 
 /// Explored by `althing liveness`: each combination of the options, an outdated server, and other numbers of

@@ -12,6 +12,7 @@ mod mutants;
 mod oracle;
 mod pairs;
 mod raft_single_server;
+mod reduced_search;
 mod reductions;
 mod searches;
 mod spill;

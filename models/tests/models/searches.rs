@@ -16,7 +16,7 @@ use althing_models::election::{self, Bounds, Server};
 
 /// Profiles that are small enough for a build without optimisation. `althing check --engine both` compares
 /// the others.
-const SMALL: [(&str, &[&str]); 8] = [
+pub(crate) const SMALL: [(&str, &[&str]); 8] = [
     (
         "raft-election",
         &["one-server", "four-servers", "five-servers-check-quorum", "faults", "faults-check-quorum"],

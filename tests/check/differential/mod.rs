@@ -6,6 +6,7 @@
 mod case;
 mod machine;
 mod naive;
+mod reduced;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ use althing::relabel::Relabel;
 use althing::{Event, NodeSet, Op};
 use althing_check::limits::{Cut, Progress};
 use althing_check::time::Window;
-use althing_check::{Cluster, Faults, Limits, Network, Report, Status};
+use althing_check::{Cluster, Faults, Findings, Limits, Network, Report, Space, Status};
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
 
@@ -30,6 +31,29 @@ const CASES: u32 = 1000;
 
 #[test]
 fn the_kit_agrees_with_a_naive_explorer() {
+    let kinds =
+        ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"];
+    for_random_cases(&kinds, |case, count| {
+        let explored = explore(case, false);
+        if explored == Explored::TooLarge {
+            count("too large, and replaced");
+            return Err(TestCaseError::reject("too large"));
+        }
+        compare(case, &explored, Space::verify_in_full, count)?;
+        if case.faults.copies.is_none() {
+            compare(case, &explored, Space::verify, &|_| ())?;
+        }
+        match explored {
+            Explored::Complete(shortest, _) if shortest[CONTRACT].is_none() => {
+                needs_no_other_crashes(case, &shortest)
+            }
+            _ => Ok(()),
+        }
+    });
+}
+
+/// Runs a test that counts the kinds of its cases. Each of these `kinds` must be common enough.
+fn for_random_cases(kinds: &[&str], test: impl Fn(&Case, &dyn Fn(&'static str)) -> TestCaseResult) {
     let cases = std::env::var("PROPTEST_CASES").map_or(CASES, |cases| cases.parse().expect("a number"));
     let config = ProptestConfig {
         cases,
@@ -39,33 +63,31 @@ fn the_kit_agrees_with_a_naive_explorer() {
     };
     let met = RefCell::new(BTreeMap::<_, u32>::new());
     let count = |kind| *met.borrow_mut().entry(kind).or_default() += 1;
-    let result = TestRunner::new(config).run(&case::case(), |case| compare(&case, &count));
+    let result = TestRunner::new(config).run(&case::case(), |case| test(&case, &count));
     result.unwrap_or_else(|failure| panic!("{failure}"));
     let met = met.into_inner();
     println!("{cases} cases: {met:?}");
-    for kind in
-        ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"]
-    {
+    for kind in kinds {
         assert!(met.get(kind).copied().unwrap_or(0) >= cases / 500, "too few cases are `{kind}`: {met:?}");
     }
 }
 
-fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
-    let explored = explore(case, false);
-    if explored == Explored::TooLarge {
-        count("too large, and replaced");
-        return Err(TestCaseError::reject("too large"));
-    }
-    let space = cluster(case).into_space();
+fn compare(
+    case: &Case,
+    explored: &Explored,
+    verify: fn(&Space, &Limits) -> Findings,
+    count: &dyn Fn(&'static str),
+) -> TestCaseResult {
+    let space = with_properties(cluster::<Writers>(case), case, |writers| writers.0.len()).into_space();
     let limits = limits(case);
-    let Explored::Complete(shortest, is_active) = explored else {
-        let report = space.verify(&limits);
+    let Explored::Complete(shortest, is_active) = *explored else {
+        let report = verify(&space, &limits);
         prop_assert!(is_violated(&report, "Contract") || is_violated(&report, "Declaration"), "{report}");
         return Ok(());
     };
     if let Some(steps) = shortest[CONTRACT] {
         // The naive explorer does not follow a broken machine any further.
-        let report = space.verify(&Limits { until: Some("Contract"), ..limits });
+        let report = verify(&space, &Limits { until: Some("Contract"), ..limits });
         count("breach");
         let is_asymmetric = is_refused(&report) && case.names_a_node();
         let is_endless =
@@ -76,7 +98,7 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
         );
         return Ok(());
     }
-    let report = space.verify(&limits);
+    let report = verify(&space, &limits);
     if is_refused(&report) {
         count("asymmetric");
         prop_assert!(case.names_a_node(), "{report}");
@@ -114,7 +136,6 @@ fn compare(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
     if case.is_symmetric() && report.progress.unique_states > 10 {
         count("reduced by symmetry");
     }
-    needs_no_other_crashes(case, &shortest)?;
     is_sound(&space.verify_at_random(3, 20, &limits), &shortest)
 }
 
@@ -128,11 +149,16 @@ fn needs_no_other_crashes(case: &Case, shortest: &[Option<usize>; NAMES.len()]) 
 }
 
 fn limits(case: &Case) -> Limits {
-    let until = NEVER.filter(|_| case.search.is_exhaustive);
     // A false symmetry can lead to far more states than there are.
+    limits_within(case, 100_000)
+}
+
+/// Interrupts a search soon after this many states.
+fn limits_within(case: &Case, states: usize) -> Limits {
+    let until = NEVER.filter(|_| case.search.is_exhaustive);
     let stop = Arc::new(AtomicBool::new(false));
     let flag = stop.clone();
-    let watch = move |progress: &Progress| flag.store(progress.unique_states > 100_000, Ordering::Relaxed);
+    let watch = move |progress: &Progress| flag.store(progress.unique_states > states, Ordering::Relaxed);
     let (interrupt, threads) = (Some(stop), case.search.threads);
     Limits { threads, until, interrupt, watch: Some(Arc::new(watch)), ..Limits::default() }
 }
@@ -177,29 +203,45 @@ impl History<Node> for Writers {
     }
 }
 
-fn cluster(case: &Case) -> Cluster<Node, Writers> {
-    let (program, shared) = (Program(Arc::new(case.table.clone())), Arc::new(case.clone()));
-    let mut cluster =
-        Cluster::new((0..case.table.nodes).map(|id| Config { id: node(id), program: program.clone() }));
+/// Adds the properties of `NAMES`. `writers` counts the nodes in a history.
+fn with_properties<H: History<Node>>(
+    mut cluster: Cluster<Node, H>,
+    case: &Case,
+    writers: fn(&H) -> u8,
+) -> Cluster<Node, H> {
+    let shared = Arc::new(case.clone());
     for (index, name) in NAMES[1..6].iter().enumerate() {
         let case = shared.clone();
-        cluster = cluster.always(name, move |view: &althing_check::property::View<'_, Node, Writers>| {
-            case.invariants(&view.machines().collect::<Vec<_>>(), view.history().0.len())[index]
+        cluster = cluster.always(name, move |view: &althing_check::property::View<'_, Node, H>| {
+            case.invariants(&view.machines().collect::<Vec<_>>(), writers(view.history()))[index]
         });
     }
-    let [a, b, c] = [(); 3].map(|()| shared.clone());
-    let case::Faults { copies, crashes, losses, duplicates, cuts, late_timers } = case.faults;
-    let events = &case.events;
-    cluster = cluster
+    let [a, b] = [(); 2].map(|()| shared.clone());
+    let cluster = cluster
         .each_node("EachNode", move |cell| a.each_node(&cell.machine))
         .each_step("EachSend", |step| step.sends().all(|(disk, _, message)| may_send(*message, disk.0)))
-        .sometimes("witness", move |view| b.witness(&view.machines().collect::<Vec<_>>()))
-        .environment(move |machine, _| c.allows(machine))
-        .inputs(0..events.inputs)
-        .first(events.first.iter().map(|(id, input)| (node(*id), *input)))
-        .prologue(events.prologue.iter().map(|(id, input)| (node(*id), Event::Input(*input))))
-        .crashes(crashes)
-        .faults(Faults { crashes: 0, losses, duplicates, cuts, late_timers });
+        .sometimes("witness", move |view| b.witness(&view.machines().collect::<Vec<_>>()));
+    with_dead(cluster, case)
+}
+
+/// This adds the property `DeadIsDead`.
+fn with_dead<H: History<Node>>(cluster: Cluster<Node, H>, case: &Case) -> Cluster<Node, H> {
+    if case.search.dead { cluster.dead(|_, _, receiver| receiver.disk.0 == RETIRED) } else { cluster }
+}
+
+/// What can happen, without any property.
+fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
+    let (program, shared) = (Program(Arc::new(case.table.clone())), case.clone());
+    let case::Faults { copies, crashes, losses, duplicates, cuts, late_timers } = case.faults;
+    let events = &case.events;
+    let mut cluster =
+        Cluster::new((0..case.table.nodes).map(|id| Config { id: node(id), program: program.clone() }))
+            .environment(move |machine, _| shared.allows(machine))
+            .inputs(0..events.inputs)
+            .first(events.first.iter().map(|(id, input)| (node(*id), *input)))
+            .prologue(events.prologue.iter().map(|(id, input)| (node(*id), Event::Input(*input))))
+            .crashes(crashes)
+            .faults(Faults { crashes: 0, losses, duplicates, cuts, late_timers });
     if let Some(copies) = copies {
         cluster = cluster.network(Network::InFlight).copies(copies);
     }
@@ -212,10 +254,9 @@ fn cluster(case: &Case) -> Cluster<Node, Writers> {
             (earliest, None) => Window::from(earliest),
         });
     }
-    let options: [(bool, fn(Cluster<Node, Writers>) -> Cluster<Node, Writers>); 5] = [
+    let options: [(bool, fn(Cluster<Node, H>) -> Cluster<Node, H>); 4] = [
         (events.repeats_prologue, Cluster::repeat_prologue),
         (events.crashes_spend, |cluster| cluster.crashes_spend(|_| Some(0))),
-        (case.search.dead, |cluster| cluster.dead(|_, _, receiver| receiver.disk.0 == RETIRED)),
         (case.search.notes, |cluster| cluster.notes(|()| true)),
         (case.is_symmetric(), Cluster::symmetric),
     ];

@@ -180,7 +180,7 @@ Explored:
   faults      only those of the network
   events      inputs: 1
   budgets     none
-  reductions  none";
+  reductions  subsumption";
     let text = verify(lock::<0, false>()).to_string();
     assert!(text.ends_with(plain), "{text}");
     let cluster = counters()

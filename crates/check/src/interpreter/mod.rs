@@ -39,6 +39,8 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) values: Values<M, H>,
     /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
+    /// For each property, whether it has looked at the network.
+    has_looked: Vec<AtomicBool>,
     /// See [`Behaviour::be_thorough`].
     is_thorough: AtomicBool,
     caveats: Mutex<BTreeSet<String>>,
@@ -48,7 +50,16 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(crate) fn new(cluster: Arc<Cluster<M, H>>) -> Self {
         let settings = cluster.settings();
         let (values, is_thorough) = (Values::new(settings.nodes), AtomicBool::new(false));
-        Self { values, cluster, settings, recovers: Memo::new(), is_thorough, caveats: Mutex::default() }
+        let has_looked = settings.claims.iter().map(|_| AtomicBool::new(false)).collect();
+        Self {
+            values,
+            cluster,
+            settings,
+            recovers: Memo::new(),
+            has_looked,
+            is_thorough,
+            caveats: Mutex::default(),
+        }
     }
 
     pub(crate) fn settings(&self) -> &Settings {
@@ -212,12 +223,18 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
             Condition::Contract | Condition::DeadIsDead => true,
             Condition::Step(_) | Condition::Node(_) => true,
             Condition::Always(holds) => holds(&View::new(&self.values, *nodes)),
-            Condition::Sometimes(happens) => happens(&Scene::new(&self.values, *nodes, network)),
+            Condition::Sometimes(happens) => {
+                happens(&Scene::new(&self.values, *nodes, network).watched(&self.has_looked[property]))
+            }
             Condition::Recoverable(recovery) => self.recovers.answer((property, nodes.cells), || {
                 let cells = View::new(&self.values, *nodes).cells().cloned().collect();
                 recovery.succeeds(cells, &self.cluster.host)
             }),
         }
+    }
+
+    fn has_read_network(&self, property: usize) -> bool {
+        self.has_looked[property].load(atomic::Ordering::Relaxed)
     }
 
     fn rename_cell(&self, cell: u32, renaming: &Renaming) -> u32 {

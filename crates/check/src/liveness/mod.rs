@@ -61,7 +61,7 @@ impl Space {
         let (explored, elapsed) = (Progress::default(), Duration::ZERO);
         let report =
             LivenessReport { explored, ends: 0, states: 0, steps: 0, cut: None, elapsed, goals: Vec::new() };
-        let mut findings = Findings { report, scope: space.scope(), caveats: Vec::new() };
+        let mut findings = Findings::new(report, space.scope(), Vec::new());
         findings.scope.only = None;
         if self.settings.goals.is_empty() {
             findings.caveats.push("liveness was not checked, because live() declares no goals".into());
@@ -119,7 +119,7 @@ impl Space {
     fn explore_calm(&self, findings: &mut Findings<LivenessReport>, watcher: &Watcher) -> Result<(), Flaw> {
         let Findings { report, caveats, .. } = findings;
         let ends = self.ends(report, &watcher.limits);
-        *caveats = self.caveats(report.cut, watcher);
+        *caveats = self.caveats(&report.explored, report.cut, watcher);
         self.overspent()?;
         if report.cut.is_some() {
             return self.breach(watcher);

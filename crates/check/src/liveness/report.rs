@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::check::Status;
+use crate::check::{Status, collision_caveat, completeness};
 use crate::limits::{Cut, Progress};
 use crate::trace::Trace;
 
@@ -48,6 +48,11 @@ impl LivenessReport {
         let good = |goal: &GoalReport| goal.status == Status::Holds && goal.missing > 0;
         self.cut.is_none() && !self.goals.is_empty() && self.goals.iter().all(good)
     }
+
+    /// See [`Report::may_have_collided`](crate::Report::may_have_collided).
+    pub fn may_have_collided(&self) -> bool {
+        collision_caveat(&self.explored).is_some()
+    }
 }
 
 impl fmt::Display for LivenessReport {
@@ -63,7 +68,7 @@ impl fmt::Display for LivenessReport {
             None if self.goals.is_empty() => {
                 write!(f, "nothing was checked, because live() declares no goals")?
             }
-            None => write!(f, "complete")?,
+            None => f.write_str(completeness(&self.explored))?,
             Some(Cut::Found) => write!(f, "violated")?,
             Some(cut) => write!(f, "incomplete ({cut})")?,
         }

@@ -11,10 +11,12 @@
 //! You can search anything that implements [`Graph`]. Clusters do. The feature `stateright` adds every
 //! `stateright::Model`, and lets stateright's checkers search a `Graph`.
 //!
-//! A cluster can also be searched [on disk](crate::Space::verify_on_disk).
+//! A cluster can also be searched [on disk](crate::Space::verify_on_disk), or by a [reduced search](crate::Space::verify)
+//! that skips most states.
 
 mod level;
 mod parts;
+mod reduced;
 mod spill;
 mod table;
 mod tally;
@@ -30,6 +32,7 @@ use parking_lot::Mutex;
 use crate::claim::Claim;
 use crate::limits::{Cut, Limits, Progress};
 use level::Level;
+pub(crate) use reduced::search_reduced;
 pub use spill::{Spill, SpillError};
 use table::{Fingerprint, Table};
 use tally::Tally;
@@ -133,9 +136,19 @@ pub trait Successors<T> {
 /// # Panics
 /// If the graph panics, or does something else when it is asked again.
 pub fn search<G: Graph>(graph: &G, limits: &Limits) -> Exploration<G::Action> {
+    search_until(graph, limits, |_, _| false)
+}
+
+/// Like [`search`], but it also ends after a level if `is_enough` says so, and then counts as interrupted. The arguments are
+/// the number of states so far, and the properties that are still undecided, as bits.
+pub(crate) fn search_until<G: Graph>(
+    graph: &G,
+    limits: &Limits,
+    is_enough: impl Fn(usize, u64) -> bool,
+) -> Exploration<G::Action> {
     let level = Level::new(graph, limits, Tally::new(graph.claims().len()));
-    let (ways, limit) = level.watch(|| levels(&level));
-    let (progress, cut) = (level.progress(), level.cut(limit));
+    let (ways, limit) = level.watch(|| levels(&level, is_enough));
+    let (progress, cut) = (level.progress(), level.cut(limit.or(Some(Cut::Interrupt))));
     let way = |place| {
         let Ok(way) = way(graph, place, |level, number| Ok::<_, Infallible>(ways[level][number]));
         way
@@ -149,7 +162,7 @@ pub fn search<G: Graph>(graph: &G, limits: &Limits) -> Exploration<G::Action> {
 }
 
 /// Explores one level after another. Returns how the states of each level were reached.
-fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Reached>> {
+fn levels<G: Graph>(level: &Level<'_, G>, is_enough: impl Fn(usize, u64) -> bool) -> Vec<Vec<Reached>> {
     let (mut ways, mut parts) = (Vec::new(), level.first());
     loop {
         let (chunks, reached) = parts::chunks(parts, level.threads);
@@ -160,7 +173,11 @@ fn levels<G: Graph>(level: &Level<'_, G>) -> Vec<Vec<Reached>> {
             return ways;
         }
         level.tally.lock().end_level();
-        if count == 0 || level.has_found() {
+        let (states, undecided) = {
+            let tally = level.tally.lock();
+            (tally.states(), tally.undecided())
+        };
+        if count == 0 || level.has_found() || is_enough(states, undecided) {
             return ways;
         }
         let chunks = Mutex::new(chunks.into_iter());

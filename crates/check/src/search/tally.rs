@@ -76,6 +76,13 @@ impl Tally {
         self.levels.push(std::mem::take(&mut self.next));
     }
 
+    /// Takes back states of the last complete level that need not be expanded after all.
+    pub(super) fn withdraw(&mut self, states: usize) {
+        if let Some(level) = self.levels.last_mut() {
+            *level -= states;
+        }
+    }
+
     /// The number of distinct states, without the candidates.
     pub(super) fn states(&self) -> usize {
         self.levels.iter().sum::<usize>() + self.next

@@ -70,6 +70,8 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// Whether a property of states is true. It panics if the property does.
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool;
+    /// Whether a witness has looked at the network so far.
+    fn has_read_network(&self, property: usize) -> bool;
 
     /// The cell after its nodes were renamed.
     fn rename_cell(&self, cell: u32, renaming: &Renaming) -> u32;

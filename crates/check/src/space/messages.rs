@@ -70,6 +70,20 @@ impl Messages {
         mapped
     }
 
+    /// Whether it has all messages of the other set.
+    #[inline]
+    pub(crate) fn includes(&self, other: &Self) -> bool {
+        let (own, other) = (self.as_words(), other.as_words());
+        own.len() >= other.len() && own.iter().zip(other).all(|(own, other)| other & !own == 0)
+    }
+
+    /// The messages that both sets have.
+    pub(crate) fn intersection(&self, other: &Self) -> Self {
+        let mut both = Self(self.0.iter().zip(&other.0).map(|(a, b)| a & b).collect());
+        both.trim();
+        both
+    }
+
     /// Calls `see` for each word, with the messages that only one of the two sets has.
     #[inline(always)]
     pub(crate) fn compare(&self, other: &Self, mut see: impl FnMut(usize, u64)) {

@@ -13,6 +13,7 @@ pub(crate) mod initial;
 pub(crate) mod messages;
 pub(crate) mod numbering;
 mod revival;
+mod saturation;
 pub(crate) mod state;
 mod symmetry;
 pub(crate) mod tables;
@@ -98,6 +99,22 @@ impl Space {
     pub fn symmetry_tests(mut self, limit: u64) -> Self {
         self.settings.symmetry_tests = limit;
         self
+    }
+
+    /// Limits the full search with which [`verify`](Self::verify) looks for the shortest counterexample: it begins no new
+    /// level after this many states. The counterexample of the reduced search is then shrunk instead, and a caveat says so.
+    /// The default is ten million.
+    #[must_use]
+    pub fn shortest_within(mut self, states: usize) -> Self {
+        self.settings.shortest_within = states;
+        self
+    }
+
+    /// In how many representative combinations of nodes and history the invariants have been judged so far.
+    pub(crate) fn combinations(&self) -> usize {
+        let nodes = &self.tables.nodes;
+        let judged = (0..nodes.len() as u32).filter(|number| nodes.derived(*number).violated.get().is_some());
+        judged.filter(|number| self.nodes_represented(*number).0 == *number).count()
     }
 
     /// Whether it checks the property with this index.

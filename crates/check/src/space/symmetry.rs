@@ -93,7 +93,7 @@ impl Space {
 
     /// Like [`Self::represented`], also without symmetry.
     #[inline]
-    pub(super) fn nodes_represented(&self, nodes: u32) -> (u32, &[u16]) {
+    pub(crate) fn nodes_represented(&self, nodes: u32) -> (u32, &[u16]) {
         let Some(symmetry) = &self.symmetry else { return (nodes, &[IDENTITY]) };
         let (nodes, renamings) = self.represented(symmetry, nodes);
         (*nodes, renamings)

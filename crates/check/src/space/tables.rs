@@ -45,6 +45,8 @@ pub(crate) struct Known {
     pub(crate) steps: Row,
     /// Whether nothing comes of a step: see [`Outcome::is_quiet`].
     pub(crate) quiet: Answers,
+    /// Whether a step sends something and leaves the cell as it is.
+    pub(crate) only_sends: Answers,
     /// Whether a message is dead.
     pub(crate) dead: Answers,
     /// The messages that were declared dead but would still change something.

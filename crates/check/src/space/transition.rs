@@ -368,9 +368,18 @@ impl Space {
         self.known(cell, word).quiet.yes(word, messages, |message| self.step_of(cell, message).is_quiet)
     }
 
+    /// The stimuli in a word whose steps send something and leave the cell as it is.
+    pub(super) fn only_send(&self, cells: &[u32], word: usize, stimuli: u64) -> u64 {
+        let cell = cells[self.locate(word).0];
+        self.known(cell, word).only_sends.yes(word, stimuli, |stimulus| {
+            let step = self.step_of(cell, stimulus);
+            step.after == cell && !step.sends.as_words().is_empty()
+        })
+    }
+
     /// The messages in a word that are dead, and those that were declared dead but would still change
     /// something.
-    fn deaths(&self, cells: &[u32], word: usize, messages: u64) -> (u64, u64) {
+    pub(super) fn deaths(&self, cells: &[u32], word: usize, messages: u64) -> (u64, u64) {
         if messages == 0 || self.settings.dead_is_dead.is_none() {
             return (0, 0);
         }
@@ -403,7 +412,7 @@ impl Space {
     }
 
     /// Whether a timer has reached its deadline, so that nothing else can happen before it expires.
-    fn is_pressed(&self, state: &State) -> bool {
+    pub(super) fn is_pressed(&self, state: &State) -> bool {
         self.settings.is_timed && self.overdue(state).next().is_some()
     }
 

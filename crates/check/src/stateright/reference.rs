@@ -15,7 +15,7 @@ use crate::stateright::Checked;
 use crate::verify::Searched;
 
 impl Space {
-    /// Like [`verify`](Self::verify), but with stateright's breadth-first search. It is slower. Its
+    /// Like [`verify_in_full`](Self::verify_in_full), but with stateright's breadth-first search. It is slower. Its
     /// counterexamples are not always the shortest, but no step can be left out of them.
     pub fn verify_by_stateright(&self, limits: &Limits) -> Findings {
         let Ok(findings) = self.guarded(limits, || Ok::<_, Infallible>(self.search_by_stateright(limits)));

@@ -115,13 +115,18 @@ impl Space {
         let mut state = self.initial();
         let mut concrete = Vec::new();
         for action in actions {
-            let action = match self.representative(&state).1 {
-                Some(renaming) => self.rename_action(*action, &renaming.inverse()),
-                None => *action,
-            };
+            let action = self.with_own_names(&state, *action);
             state = self.try_apply(&state, action)?;
             concrete.push(action);
         }
         Some((concrete, state))
+    }
+
+    /// Translates an action of the representative of a state to one of that state.
+    pub(crate) fn with_own_names(&self, state: &State, action: Action) -> Action {
+        match self.representative(state).1 {
+            Some(renaming) => self.rename_action(action, &renaming.inverse()),
+            None => action,
+        }
     }
 }

@@ -157,6 +157,7 @@ impl Case<'_> {
             right(format!("{:.2}", report.elapsed.as_secs_f64())),
             Cell::new(goals.join("\n")),
             Cell::new(match (verdict, self.mutant) {
+                (Verdict::Good, None) if report.may_have_collided() => "PROBABLY COMPLETE",
                 (Verdict::Good, None) => "COMPLETE",
                 (Verdict::Good, Some(_)) => "caught",
                 (Verdict::Bad, None) => "VIOLATED",

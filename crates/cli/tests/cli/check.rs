@@ -14,7 +14,7 @@ use crate::command::{self, folder, json_lines, missing, run, text};
 /// Bounds that are explored in a moment.
 const SMALL: &str = "nodes=3,terms=1";
 /// Bounds that would take far too long to explore completely.
-const ENDLESS: &str = "nodes=3,terms=4,pre_vote=1,symmetry=1";
+const ENDLESS: &str = "nodes=3,terms=6,pre_vote=1,symmetry=1";
 
 fn spawn(args: &[&str]) -> Child {
     let mut command = Command::new(env!("CARGO_BIN_EXE_althing"));
@@ -69,6 +69,21 @@ fn check_prints_a_table_with_verdicts() {
     let table = text(&output.stdout);
     for word in ["model", "profile", "states", "depth", "seconds", "raft-election", "COMPLETE"] {
         assert!(table.contains(word), "{table}");
+    }
+}
+
+#[test]
+fn the_full_search_has_more_states_but_the_same_results() {
+    let check = |more: &[&str]| {
+        let args = [&["check", "raft-election", "--bounds", "nodes=3,terms=2", "--json"], more].concat();
+        json_lines(&run(&args)).remove(0)
+    };
+    let (reduced, full, both) = (check(&[]), check(&["--full-search"]), check(&["--engine", "both"]));
+    assert!(reduced["scope"]["subsumption"] == true && full["scope"]["subsumption"] == false);
+    assert!(reduced["unique_states"].as_u64() < full["unique_states"].as_u64());
+    assert_eq!(full["unique_states"], both["unique_states"]);
+    for figure in ["combinations", "properties", "transitions_uncovered", "ok"] {
+        assert!(reduced[figure] == full[figure] && !full[figure].is_null(), "{figure}");
     }
 }
 
@@ -336,9 +351,13 @@ fn after_a_memory_limit_the_exit_code_is_3() {
     // Without optimisation, the program takes about 26 MB before it has any states.
     const LIMIT: u64 = 40_000_000;
     let limit = LIMIT.to_string();
-    let args = ["check", "raft-election", "--bounds", "four-terms", "--memory-limit", &limit, "--json"];
-    for engine in ["althing", "stateright"] {
-        let args = [&args[..], &["--engine", engine]].concat();
+    let args = ["check", "raft-election", "--memory-limit", &limit, "--json"];
+    for (engine, more) in [
+        ("althing", &["--bounds", "nodes=4,terms=4"][..]),
+        ("althing", &["--bounds", "four-terms", "--full-search"]),
+        ("stateright", &["--bounds", "four-terms"]),
+    ] {
+        let args = [&args[..], &["--engine", engine], more].concat();
         refused(&args, &["terms=4", "--force"]);
         let output = run(&[&args[..], &["--force"]].concat());
         assert_eq!(output.status.code(), Some(3), "{engine}: {}", text(&output.stderr));

@@ -9,7 +9,8 @@ use crate::command::{folder, json_lines, printed, refused, run, text};
 const ALTHING: &str = env!("CARGO_BIN_EXE_althing");
 
 /// Spin finds as many states within these bounds.
-const CHECK: [&str; 6] = ["check", "raft-election", "--bounds", "reduce=0", "--threads", "2"];
+const CHECK: [&str; 7] =
+    ["check", "raft-election", "--bounds", "reduce=0", "--threads", "2", "--full-search"];
 const STATES: u64 = 1_279_461;
 
 #[cfg(target_os = "linux")]

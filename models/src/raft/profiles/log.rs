@@ -255,6 +255,10 @@ pub(super) const FULL: Profiles = &[
         },
     ),
     ("three-terms-longer", Bounds { terms: 3, log: 2, heartbeats: false, symmetry: true, ..Bounds::DEFAULT }),
+    (
+        "three-terms-crash",
+        Bounds { terms: 3, log: 1, crashes: 1, heartbeats: false, symmetry: true, ..Bounds::DEFAULT },
+    ),
     ("heartbeats-longer", Bounds { terms: 2, log: 2, symmetry: true, ..Bounds::DEFAULT }),
     (
         "two-reads-two-terms",

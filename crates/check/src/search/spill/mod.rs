@@ -80,7 +80,7 @@ pub enum SpillError {
 }
 
 impl Space {
-    /// Like [`verify`](Self::verify), but keeps the states on disk. If a limit or a crash ends the search, call it again
+    /// Like [`verify_in_full`](Self::verify_in_full), but keeps the states on disk. If a limit or a crash ends the search, call it again
     /// to resume. You may change the limits and the number of threads. The time limit applies to each call.
     ///
     /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the

@@ -7,7 +7,7 @@ mod print;
 use std::path::{Path, PathBuf};
 
 use althing_check::check::Status;
-use althing_check::{Findings, Limits, Report, Space, Spill};
+use althing_check::{Findings, Limits, Network, Report, Space, Spill};
 use bytesize::ByteSize;
 use clap::{Args, ValueEnum};
 
@@ -28,6 +28,7 @@ Models and bounds:
 
 Verdicts:
   COMPLETE     every state was explored and every property holds
+               (PROBABLY COMPLETE if the chance that two states shared a fingerprint is over 0.1 %)
   VIOLATED     a property is violated; the output shows a run that leads there
   UNWITNESSED  something that should be possible never happened, so the check proves too little
   NOT COVERED  some transition of the protocol never happened
@@ -41,6 +42,13 @@ Examples:
   althing check --bounds four-terms --spill states         on disk; the same command resumes after Ctrl-C
   althing check contract-net-timed --bounds claims=1,drift=0,short=1
                                                            a lease that is too short: two agents do one task";
+
+/// Models estimate the states of the full search. The reduced search of a large election has about that number to this
+/// power. Other models gain less, so some bounds that don't fit are not refused, and end at the memory limit instead.
+const REDUCED_EXPONENT: f64 = 0.65;
+
+/// Measured like [`Engine::bytes_per_state`], with `replace-one-of-three-two-terms`. Smaller searches need more.
+const REDUCED_BYTES_PER_STATE: f64 = 270.0;
 
 #[derive(Args, Default)]
 pub struct CheckArgs {
@@ -61,6 +69,13 @@ pub struct CheckArgs {
     /// is null if a limit ended one search and no difference was found.
     #[arg(long, value_name = "ENGINE", value_enum, default_value_t, verbatim_doc_comment)]
     engine: EngineArg,
+    /// Visit every state, also those that another state subsumes
+    ///
+    /// By default, the search skips a state if another has the same nodes and more messages. That
+    /// gives the same verdicts much sooner. The full search counts the same states as other model
+    /// checkers. --spill and the other engines always use it.
+    #[arg(long, verbatim_doc_comment)]
+    full_search: bool,
     /// Start even if the states will probably not fit into memory
     ///
     /// At the memory limit, the check stops, shows what it has found so far, and exits with 3.
@@ -89,6 +104,11 @@ impl CheckArgs {
     /// The arguments for `althing` without a command.
     pub fn quick() -> Self {
         Self { bounds: "quick".into(), ..Self::default() }
+    }
+
+    /// Whether to use the reduced search where it is sound.
+    fn reduces(&self) -> bool {
+        !self.full_search && self.spill.is_none() && matches!(self.engine, EngineArg::Althing)
     }
 }
 
@@ -128,9 +148,10 @@ impl Engine {
         }
     }
 
-    fn check(self, space: &Space, limits: &Limits) -> Findings {
+    fn check(self, space: &Space, limits: &Limits, reduces: bool) -> Findings {
         match self {
-            Self::Althing => space.verify(limits),
+            Self::Althing if reduces => space.verify(limits),
+            Self::Althing => space.verify_in_full(limits),
             Self::Stateright => space.verify_by_stateright(limits),
         }
     }
@@ -208,8 +229,14 @@ fn at_once(profiles: usize, threads: usize, memory: Option<u64>) -> usize {
 fn refuse_too_large(selected: &Selected, args: &CheckArgs) -> Result<(), CommandError> {
     let Some(limit) = args.limits.memory() else { return Ok(()) };
     let Selected { model, bounds, .. } = selected;
-    let states = model.estimate(bounds);
-    let bytes = args.engine.engines().iter().map(|engine| engine.bytes_per_state()).fold(0.0, f64::max);
+    let is_monotone = || model.space(bounds).is_ok_and(|space| space.scope().network == Network::Monotone);
+    let (exponent, bytes) = match args.reduces() && is_monotone() {
+        true => (REDUCED_EXPONENT, REDUCED_BYTES_PER_STATE),
+        false => {
+            (1.0, args.engine.engines().iter().map(|engine| engine.bytes_per_state()).fold(0.0, f64::max))
+        }
+    };
+    let states = model.estimate(bounds).powf(exponent);
     let needed = states * bytes;
     if needed <= limit as f64 {
         return Ok(());
@@ -220,7 +247,7 @@ fn refuse_too_large(selected: &Selected, args: &CheckArgs) -> Result<(), Command
         states,
         needed: if needed < 1e18 { ByteSize(needed as u64).to_string() } else { "over 1 EB".into() },
         limit: ByteSize(limit),
-        advice: model.advice(bounds, limit as f64 / bytes),
+        advice: model.advice(bounds, (limit as f64 / bytes).powf(exponent.recip())),
     })
 }
 
@@ -248,7 +275,7 @@ impl<'a> Explored<'a> {
             let title = format!("{name} ({})", engine.name());
             let report = session.explore(&title, |limits| match &args.spill {
                 Some(folder) => space.verify_on_disk(limits, &spill(folder, selected)),
-                None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() })),
+                None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() }, args.reduces())),
             });
             runs.push((engine, report?));
         }

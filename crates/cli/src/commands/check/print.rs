@@ -64,6 +64,7 @@ impl Explored<'_> {
             "engine": engine.name(),
             "states": report.progress.states,
             "unique_states": report.progress.unique_states,
+            "combinations": report.combinations(),
             "estimated_states": report.progress.estimate,
             "max_depth": report.progress.depth,
             "seconds": report.progress.elapsed.as_secs_f64(),
@@ -112,10 +113,16 @@ pub fn report(
     let seconds = time.as_secs_f64();
     let is_ok = |explored: &&Explored| explored.runs.iter().all(|(_, report)| report.is_ok());
     let complete = all.iter().filter(is_ok).count();
+    let is_doubtful =
+        |explored: &&Explored| explored.runs.iter().any(|(_, report)| report.may_have_collided());
+    let doubt = match all.iter().filter(is_ok).filter(is_doubtful).count() {
+        0 => String::new(),
+        count => format!(" ({count} only probably)"),
+    };
     let mut out = stdout();
     writeln!(
         out,
-        "{complete} of {planned} explored completely, with every property true, in {seconds:.1} s"
+        "{complete} of {planned} explored completely{doubt}, with every property true, in {seconds:.1} s"
     )?;
     if is_compared {
         let agree = all.iter().filter_map(|explored| explored.agreement.as_ref()?.agrees);
@@ -166,6 +173,7 @@ fn row(report: &Report) -> [Cell; 6] {
 fn described(report: &Report) -> (String, AnsiColor) {
     let found = |status| report.properties.iter().any(|property| property.status == status);
     match verdict(report) {
+        Verdict::Good if report.may_have_collided() => ("PROBABLY COMPLETE".into(), AnsiColor::BrightYellow),
         Verdict::Good => ("COMPLETE".into(), AnsiColor::BrightGreen),
         Verdict::Bad if found(Status::Violated) => ("VIOLATED".into(), AnsiColor::BrightRed),
         Verdict::Bad if found(Status::Unwitnessed) => ("UNWITNESSED".into(), AnsiColor::BrightRed),
@@ -213,14 +221,6 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
                 output.tell(&title, trace)?;
             }
         }
-        if report.is_complete() && report.collision_bound() >= 0.001 {
-            let percent = (100.0 * report.collision_bound()).min(100.0);
-            writeln!(
-                out,
-                "{title}: with so many states, there is a chance of up to {percent:.1} % that two of them had the same \
-                 fingerprint, and one was skipped"
-            )?;
-        }
         if report.is_complete() && !report.transitions_uncovered.is_empty() {
             writeln!(
                 out,
@@ -228,7 +228,7 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
                 report.transitions_uncovered.join("; ")
             )?;
         }
-        if is_alone || !report.is_ok() {
+        if is_alone || !report.is_ok() || report.may_have_collided() {
             tell_scope(&title, report)?;
         }
     }
@@ -236,4 +236,30 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
         writeln!(out, "{title}: the engines disagree on {difference}")?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use althing_check::limits::Progress;
+
+    use super::*;
+
+    #[test]
+    fn a_search_that_may_have_a_collision_is_only_probably_complete() {
+        for (unique_states, verdict, summary) in [
+            (192_000_000, "COMPLETE", "s: complete"),
+            (193_000_000, "PROBABLY COMPLETE", "s: probably complete"),
+        ] {
+            let report = Report {
+                progress: Progress { unique_states, ..Progress::default() },
+                cut: None,
+                symmetry: false,
+                table_bytes: 0,
+                properties: Vec::new(),
+                transitions_uncovered: Vec::new(),
+            };
+            assert_eq!(described(&report).0, verdict);
+            assert!(report.to_string().ends_with(summary), "{report}");
+        }
+    }
 }

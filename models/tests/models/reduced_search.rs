@@ -1,0 +1,77 @@
+//! The reduced search agrees with the full one on the shipped models.
+
+use althing_check::trace::read_header;
+use althing_check::{Findings, Limits, Status};
+use althing_models::election;
+
+use crate::searches::SMALL;
+
+fn verdicts(findings: &Findings) -> (Vec<(&'static str, Status)>, Option<usize>) {
+    assert!(findings.is_ok(), "{findings}");
+    (findings.properties.iter().map(|it| (it.name, it.status)).collect(), findings.combinations())
+}
+
+/// The reduced search only reaches states that the full one does. So if it finds as many combinations, they are the same.
+fn compare(is_chosen: impl Fn(&str, &str) -> bool) {
+    for model in althing_models::all() {
+        for (name, bounds) in model.quick.iter().filter(|(name, _)| is_chosen(model.name, name)) {
+            let space = || model.space(bounds).expect("the bounds of a profile agree");
+            let [reduced, full] =
+                [space().verify(&Limits::default()), space().verify_in_full(&Limits::default())];
+            assert_eq!(verdicts(&reduced), verdicts(&full), "{} {name}", model.name);
+        }
+    }
+}
+
+#[test]
+fn small_profiles_have_the_same_verdicts_and_combinations() {
+    compare(|model, profile| {
+        SMALL.iter().any(|(name, profiles)| *name == model && profiles.contains(&profile))
+    });
+}
+
+#[test]
+#[ignore = "takes minutes; .ci/checker runs it"]
+fn all_quick_profiles_have_the_same_verdicts_and_combinations() {
+    compare(|_, _| true);
+}
+
+#[test]
+fn the_counts_are_the_same_for_any_number_of_threads() {
+    for bounds in ["terms=3", "terms=3,crashes=1,symmetry=1"] {
+        let counts = |threads| {
+            let space = election::model().space(bounds).expect("the bounds agree");
+            let findings = space.verify(&Limits { threads, ..Limits::default() });
+            let progress = findings.progress;
+            (verdicts(&findings), progress.unique_states, progress.states, progress.depth)
+        };
+        let alone = counts(1);
+        [2, 5]
+            .into_iter()
+            .for_each(|threads| assert_eq!(counts(threads), alone, "{bounds}: {threads} threads"));
+    }
+}
+
+#[test]
+fn shrunk_counterexamples_can_be_replayed_and_are_the_same_for_any_number_of_threads() {
+    let model = election::model();
+    for mutant in &model.mutants {
+        let [alone, trace] = [1, 3].map(|threads| {
+            let space = mutant.space().expect("the bounds agree").only(mutant.expected).shortest_within(0);
+            let mut properties = space
+                .verify(&Limits { threads, until: Some(mutant.expected), ..Limits::default() })
+                .into_report()
+                .properties
+                .into_iter();
+            properties
+                .find(|it| it.name == mutant.expected)
+                .and_then(|it| it.trace)
+                .expect("the mutant is caught")
+        });
+        assert_eq!(trace, alone, "{}", mutant.name);
+        let file = trace.to_file(&model.header(&mutant.bounds, Some(mutant.name)));
+        let mut file = file.as_bytes();
+        let replay = model.replay(&read_header(&mut file).expect("a header"), file).expect("it conforms");
+        assert!(replay.violation.is_some(), "{}", mutant.name);
+    }
+}

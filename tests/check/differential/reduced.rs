@@ -1,0 +1,107 @@
+//! On random machines, the reduced search must reach the same combinations of nodes as the full search, and give the same
+//! verdicts.
+
+use std::collections::HashSet;
+use std::sync::Mutex;
+
+use althing_check::cell::Cell;
+use althing_check::property::Scene;
+
+use super::*;
+
+/// The most states of a case. Many small ones find more mistakes in the same time than a few large ones.
+const MAX_STATES: usize = 2_000;
+
+#[test]
+fn the_reduced_search_agrees_with_the_full_one() {
+    let kinds =
+        ["fewer states", "fewer with symmetry", "fewer with crashes", "shrunk", "left to the full search"];
+    for_random_cases(&kinds, |case, count| {
+        let mut case = case.clone();
+        (case.faults.copies, case.faults.cuts, case.search.is_exhaustive) = (None, 0, true);
+        // The comparison with the naive explorer covers false symmetries.
+        case.search.symmetry &= !case.names_a_node();
+        let size = cluster::<Senders>(&case)
+            .into_space()
+            .symmetry_tests(1)
+            .verify_in_full(&limits_within(&case, MAX_STATES));
+        if size.progress.unique_states > MAX_STATES {
+            count("too large, and replaced");
+            return Err(TestCaseError::reject("too large"));
+        }
+        same_combinations(&case, count)?;
+        same_verdicts(&case, count)
+    });
+}
+
+/// The nodes that have sent a 1. So a step may change the history without changing its node.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Relabel)]
+struct Senders(NodeSet);
+
+impl History<Node> for Senders {
+    fn observe(&mut self, step: &Step<'_, Node>) {
+        if step.sends().any(|(_, _, message)| *message == 1) {
+            self.0 = self.0.with(step.node);
+        }
+    }
+}
+
+fn same_combinations(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
+    let (full, all) = combinations(case, Space::verify_in_full);
+    let (reduced, reached) = combinations(case, Space::verify);
+    prop_assert_eq!(reduced.combinations(), full.combinations(), "{}\n{}", reduced, full);
+    // The tests of symmetry show the invariant every renaming, and by chance some states within the script too.
+    let is_scripted = !case.events.first.is_empty() || !case.events.prologue.is_empty();
+    prop_assert!(reached == all || case.is_symmetric() && is_scripted, "{reduced}\n{full}");
+    if reduced.progress.unique_states < full.progress.unique_states {
+        count("fewer states");
+        case.is_symmetric().then(|| count("fewer with symmetry"));
+        (case.faults.crashes > 0).then(|| count("fewer with crashes"));
+    }
+    Ok(())
+}
+
+/// Also returns everything that an invariant was shown.
+fn combinations(
+    case: &Case,
+    verify: fn(&Space, &Limits) -> Findings,
+) -> (Findings, HashSet<(Vec<Cell<Node>>, Senders)>) {
+    let shown = Arc::new(Mutex::new(HashSet::new()));
+    let record = shown.clone();
+    let cluster = with_dead(cluster::<Senders>(case), case).always("Recorded", move |view| {
+        record.lock().expect("no panic").insert((view.cells().cloned().collect(), view.history().clone()));
+        true
+    });
+    let findings = verify(&cluster.into_space().shortest_within(0).symmetry_tests(u64::MAX), &limits(case));
+    (findings, std::mem::take(&mut shown.lock().expect("no panic")))
+}
+
+/// The full search gets no chance to replace what the reduced one says about invariants.
+fn same_verdicts(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
+    let [a, b, ..] = case.phases;
+    let has = |scene: &Scene<'_, Node, Senders>, phase| scene.machines().any(|it| it.phase == phase);
+    let space = || {
+        with_properties(cluster::<Senders>(case), case, |senders| senders.0.len())
+            .sometimes("a 1 was sent", move |scene| has(scene, a) && scene.messages().any(|it| *it == 1))
+            .sometimes("no 0 was sent", move |scene| has(scene, b) && scene.messages().all(|it| *it != 0))
+            .into_space()
+            .shortest_within(0)
+    };
+    let [full, reduced] =
+        [Space::verify_in_full, Space::verify].map(|verify| verify(&space(), &limits(case)));
+    let verdicts =
+        |report: &Report| report.properties.iter().map(|it| (it.name, it.status)).collect::<Vec<_>>();
+    prop_assert_eq!((verdicts(&reduced), reduced.cut), (verdicts(&full), full.cut), "{}\n{}", reduced, full);
+    let is_shrunk = reduced.caveats().iter().any(|caveat| caveat.contains("shrunk"));
+    for property in &full.properties {
+        let [found, shortest] = [&reduced, &full].map(|report| length(report, property.name));
+        prop_assert!(
+            found == shortest || is_shrunk && found > shortest,
+            "{}: {reduced}\n{full}",
+            property.name
+        );
+    }
+    is_shrunk.then(|| count("shrunk"));
+    (!reduced.scope().left_to_full_search.is_empty()).then(|| count("left to the full search"));
+    Ok(())
+}

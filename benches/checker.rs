@@ -18,6 +18,9 @@
 //! version leaves that out. `ActorModel` cannot forget dead messages, so it is measured only in bounds in
 //! which the others keep them too.
 //!
+//! The kit runs twice: with the full search, which visits these states, and with the reduced search of `verify`,
+//! which gives the same verdicts from fewer. So compare the times, not the states per second.
+//!
 //! Each measurement is a complete run: the model is built, explored and freed. So the kit's caches start
 //! empty every time. Spin's time includes the start of its process, but not the compilation of its
 //! verifier. criterion measures, and the tables show its medians.
@@ -36,7 +39,7 @@ use std::time::{Duration, SystemTime};
 use althing::raft::election::invariants::Elections;
 use althing_check::bounds::NamedBounds;
 use althing_check::stateright::{Checked, Engine};
-use althing_check::{Cluster, Limits, Space};
+use althing_check::{Cluster, Findings, Limits, Space};
 use althing_models::election::{self, Server};
 use comfy_table::{CellAlignment, Table, presets};
 use criterion::measurement::WallTime;
@@ -69,13 +72,15 @@ fn main() {
         Case::new(Bounds::new(4, 1).with_check_quorum(), 118_153),
         Case { all: false, ..Case::new(Bounds::new(3, 2), 1_279_461) },
         Case { all: false, forgets: true, ..Case::new(Bounds::new(3, 3), 179_836) },
+        // The nodes determine the network, so no state subsumes another.
+        Case { all: false, forgets: true, ..Case::new(Bounds::new(5, 1), 5_817) },
     ]
     .map(|case| compare(&mut criterion, &case, spin));
     criterion.final_summary();
     let measured: Vec<_> = comparisons.iter().filter(|comparison| comparison.is_measured()).collect();
     if !measured.is_empty() {
         println!(
-            "\nMedians. Relative times: 1 is the kit with the cluster and 2 threads. Tables: bytes per state."
+            "\nMedians. Relative times: 1 is the reduced search of the cluster with 2 threads. Tables: bytes per state."
         );
     }
     measured.into_iter().for_each(Comparison::print);
@@ -143,14 +148,10 @@ fn compare(criterion: &mut Criterion, case: &Case, spin: bool) -> Comparison {
         }
     }
     lines.by_stateright(CLUSTER, threads, states, || Checked::new(case.cluster().into_space()));
-    for threads in [1, 2] {
-        lines.by(CLUSTER, KIT, threads, states, || explore_by_kit(&case.cluster().into_space(), threads));
-    }
-    for threads in [1, 2] {
-        let space =
-            || election::model().space(&case.of_model().text()).expect("the bounds are valid for the model");
-        lines.by("cluster as shipped", KIT, threads, states, || explore_by_kit(&space(), threads));
-    }
+    lines.by_kit(CLUSTER, states, || case.cluster().into_space());
+    let shipped =
+        || election::model().space(&case.of_model().text()).expect("the bounds are valid for the model");
+    lines.by_kit("cluster as shipped", states, shipped);
     if spin {
         let verifier = || Verifier::compile(&case.of_model(), Mutant::Nothing);
         lines.by_prepared("Promela", SPIN, 1, states, verifier, explore_by_spin);
@@ -163,7 +164,8 @@ fn compare(criterion: &mut Criterion, case: &Case, spin: bool) -> Comparison {
 // ---- Checkers ------------------------------------------------------------------------------
 
 const CLUSTER: &str = "cluster";
-const KIT: &str = "althing";
+const KIT: &str = "althing, full";
+const REDUCED: &str = "althing, reduced";
 const SPIN: &str = "Spin";
 
 /// The number of states that a run found, and the size of its table of states, if the checker reports it.
@@ -172,8 +174,8 @@ struct Run {
     table_bytes: Option<u64>,
 }
 
-fn explore_by_kit(space: &Space, threads: usize) -> Run {
-    let report = space.check(&Limits { threads, ..Limits::default() });
+fn explore_by_kit(space: &Space, verify: fn(&Space, &Limits) -> Findings, threads: usize) -> Run {
+    let report = verify(space, &Limits { threads, ..Limits::default() });
     assert!(report.is_complete() && !report.is_violated(), "{report}");
     Run { states: report.progress.unique_states, table_bytes: Some(report.table_bytes) }
 }
@@ -246,6 +248,15 @@ impl<'a> Lines<'a> {
             self.by(model, "stateright depth-first", threads, states, || {
                 run(build().checker().threads(threads).spawn_dfs().join().unique_state_count())
             });
+        }
+    }
+
+    /// Measures the full search, which must find this many states, and the reduced one.
+    fn by_kit(&mut self, model: &'static str, states: usize, space: impl Fn() -> Space) {
+        let fewer = explore_by_kit(&space(), Space::verify, 1).states;
+        for threads in [1, 2] {
+            self.by(model, KIT, threads, states, || explore_by_kit(&space(), Space::verify_in_full, threads));
+            self.by(model, REDUCED, threads, fewer, || explore_by_kit(&space(), Space::verify, threads));
         }
     }
 
@@ -343,7 +354,7 @@ impl Comparison {
             "table",
         ]);
         table.column_iter_mut().skip(2).for_each(|column| column.set_cell_alignment(CellAlignment::Right));
-        let base = self.lines.iter().find(|l| (l.model, l.checker, l.threads) == (CLUSTER, KIT, 2));
+        let base = self.lines.iter().find(|l| (l.model, l.checker, l.threads) == (CLUSTER, REDUCED, 2));
         let base = base.and_then(|line| line.median);
         self.lines.iter().for_each(|line| {
             table.add_row(line.cells(base));

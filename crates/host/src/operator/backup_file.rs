@@ -3,7 +3,7 @@
 //! | part | bytes |
 //! |---|---|
 //! | header | a line of JSON that begins with `{"althing_backup":` and the version of the format |
-//! | each [part](Durable::part_after) of the state | 8 length, the part in `postcard`, 8 checksum |
+//! | each [part](Durable::part_after) of the state | 8 length of the part plus 8, the part in `postcard`, 8 checksum |
 //! | end | 8 zeros, 8 checksum |
 //!
 //! Numbers are little-endian. Each checksum is XXH3, seeded with the previous one; the first seed is the header's checksum.

@@ -14,7 +14,7 @@ use super::error::Error;
 use super::flags::read_number;
 use super::program::{Program, full_name, quoted};
 use crate::journal::storage::{Folder, Storage};
-use crate::journal::{Journal, Migrations};
+use crate::journal::{Checkpoint, Journal, Migrations};
 use crate::node::Portable;
 
 /// The command `restore`. The new cluster has a single founder, so its members cannot begin with different data.
@@ -42,7 +42,7 @@ impl<P: Program> Restore<P> {
     /// Writes the folder, and prints how to go on. `prepare` may change the state, for example to invalidate fencing tokens.
     ///
     /// # Errors
-    /// If the backup is damaged, or the folder is in use. Nothing was written then.
+    /// If the backup is damaged, the folder is not empty, or the disk is full. The folder gains no data then.
     pub fn run<D>(&self, prepare: impl FnOnce(D) -> D) -> Result<(), Error>
     where
         D: Durable<Write: Command + Portable> + Portable,
@@ -61,9 +61,14 @@ impl<P: Program> Restore<P> {
             )));
         }
         let owner = format!("{cluster}, {}", self.id);
-        let mut opened =
-            Journal::<Disk<D>>::open_migrating(folder, &owner, P::DATA_VERSION, Migrations::new())?;
-        opened.journal.checkpoint(disk)?.write()?;
+        let opened =
+            Journal::<Disk<D>>::open_migrating(folder.clone(), &owner, P::DATA_VERSION, Migrations::new());
+        let mut journal = opened?.journal;
+        if let Err(error) = journal.checkpoint(disk).and_then(Checkpoint::write) {
+            // A server would take what is left for an empty cluster. The first error says more than any here.
+            folder.list().iter().flatten().for_each(|name| drop(folder.remove(name)));
+            return Err(error.into());
+        }
         self.explain(&header)
     }
 

@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use super::cluster::{Cluster, Printed};
 use super::team::Team;
-use super::voters;
+use super::{voters, with_small_disk};
 use crate::common::{Server, assert_refused, program};
 
 const FIXTURE: &str = "tests/data/backup-1";
@@ -139,4 +139,15 @@ fn a_file_that_is_not_an_intact_backup_restores_nothing() {
         restore(&file, &folder).expect(2, words);
         assert!(!folder.path().join("data").exists(), "{words}");
     }
+}
+
+#[test]
+fn a_restore_that_fills_the_disk_leaves_no_data_behind() {
+    let (server, folder) = (Server::start(&[]), TempDir::new().expect("there is room"));
+    let (file, data) = (server.folder.path().join("saved"), folder.path().join("data"));
+    server.must("/v1/tasks", &json!({ "title": "large", "input": "x".repeat(150_000) }));
+    Printed::of(server.command(&["backup"]).arg(&file)).expect(0, "Wrote");
+    let limited = &mut with_small_disk(program().arg("restore").arg(&file).arg("--data").arg(&data));
+    Printed::of(limited).expect(2, "File too large");
+    restore(&file, &folder).expect(0, "Restored");
 }

@@ -20,6 +20,14 @@ fn voters(cluster: &Cluster) -> Vec<Value> {
     cluster.members().into_iter().filter(is_voter).map(|member| member["server"].clone()).collect()
 }
 
+/// The same command, but no file may grow beyond 100 blocks, which are 50 or 100 kB, depending on the shell.
+fn with_small_disk(command: &Command) -> Command {
+    let mut limited = Command::new("sh");
+    limited.args(["-c", "trap '' XFSZ; ulimit -f 100; exec \"$@\"", "sh"]);
+    limited.arg(command.get_program()).args(command.get_args());
+    limited
+}
+
 /// Server 1 loses its disk, and comes back together with server 2, which has missed a task. They would be a majority.
 #[test]
 fn a_wiped_server_is_refused_and_replaced_and_nothing_is_lost() {
@@ -82,10 +90,8 @@ fn a_full_disk_needs_a_restart_and_a_damaged_one_a_new_server() {
     let mut cluster = Cluster::deploy(&[]);
     let team = Team::start(&cluster);
     cluster.stop(2);
-    // No file may grow beyond 100 kB.
-    let (serve, mut limited) = (cluster.serve(2, FOUNDERS, FOUNDERS), Command::new("sh"));
-    limited.args(["-c", "trap '' XFSZ; ulimit -f 200; exec \"$@\"", "sh"]).arg(serve.get_program());
-    limited.args(serve.get_args()).current_dir(cluster.path(""));
+    let mut limited = with_small_disk(&cluster.serve(2, FOUNDERS, FOUNDERS));
+    limited.current_dir(cluster.path(""));
     cluster.spawn(2, limited);
     fs::write(
         cluster.path("large.json"),

@@ -36,9 +36,9 @@ const HEAD: usize = 64 << 10;
 const FAREWELL: Duration = Duration::from_secs(2);
 /// How long a client may read nothing while an answer waits.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
-/// One in this many places is a reserve. A connection there gets one answer: a refusal, unless it renews or ends a task.
+/// One connection slot in this many is reserved. It serves one request, and refuses those that neither renew nor end a task.
 const RESERVE_SHARE: usize = 32;
-/// Replaces the other timeouts in the reserve, so that its places are free again soon.
+/// The short timeout for connections in the reserve, so that their slots are soon free again.
 const RESERVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many encrypted bytes may wait for the socket.
 const TLS_BUFFER_BYTES: usize = 16 << 10;

@@ -134,7 +134,7 @@ impl<R: Rules> Client<R> {
         None
     }
 
-    /// Answers a transaction, or the steps before the next one, as far as their replies fit into one answer of the store.
+    /// Runs the next transaction, or the commands before it. Commands whose replies exceed the size limit stay queued.
     async fn answer_some(&mut self, socket: &mut Socket<impl AsyncRead + AsyncWrite + Unpin>) {
         if let Some(Step::Exec(queue)) = self.steps.pop_front_if(|step| matches!(step, Step::Exec(_))) {
             let reply = self.exec(queue.requests).await;

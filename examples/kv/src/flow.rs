@@ -16,7 +16,7 @@ use crate::memory;
 use crate::resp::MAX_STRING;
 use crate::store::Store;
 
-/// How many bytes of requests and expected answers may be under way.
+/// The flow control window: bytes of requests and expected answers in flight.
 const WINDOW_BYTES: usize = MAX_WAITING_BYTES / 2;
 /// A smaller request does not count. One from each client still fits into the other half of a peer's queue.
 const SMALL_BYTES: usize = 16 << 10;
@@ -95,7 +95,7 @@ impl Flow {
     }
 }
 
-/// Waits until this many more bytes may be under way.
+/// Waits for room for this many bytes in the flow control window.
 async fn take_turn(bytes: usize) -> Result<Option<SemaphorePermit<'static>>, Reply> {
     if bytes <= SMALL_BYTES {
         return Ok(None);

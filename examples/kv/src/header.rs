@@ -20,7 +20,7 @@ pub(crate) struct Header {
 }
 
 impl Header {
-    /// The number of commands in a header. Each has a reply, which means nothing.
+    /// The number of commands in a header. Their replies are discarded.
     pub(crate) const LEN: usize = 2;
 
     pub(crate) fn write(self) -> [Command; Self::LEN] {
@@ -39,10 +39,10 @@ impl Header {
     }
 }
 
-/// The most bytes that a reply needs in a message, apart from its strings.
+/// An upper bound on a reply's encoding overhead, in bytes.
 pub(crate) const REPLY_OVERHEAD: usize = 11;
 
-/// The most bytes that a reply needs in a message.
+/// An upper bound on a reply's encoded size, in bytes.
 pub(crate) fn size(reply: &Reply) -> usize {
     let elements = if let Reply::List(values) = reply { values.len() } else { 0 };
     reply.bytes() + (1 + elements) * REPLY_OVERHEAD

@@ -8,7 +8,7 @@ use crate::resp::{self, Malformed};
 
 /// The least room for a read.
 const READ_BYTES: usize = 64 << 10;
-/// How far a client may write ahead without reading its replies.
+/// The limit on buffered requests from a client that pipelines without reading its replies.
 const MAX_BACKLOG_BYTES: usize = 64 << 20;
 /// Redis takes a longer string for a protocol error, too.
 const MAX_SKIPPED_STRING: usize = 512 << 20;

@@ -36,7 +36,7 @@ const ALONE: Bounds = Bounds { agents: 1, attempts: 1, ..WORKS };
 const TAKEOVER: Bounds = Bounds { options: 1, lease: 2, terms: 2, candidates: 1, ..ALONE };
 /// The last of three replicas has other options, and leads with a list that it has received.
 const RESTORED: Bounds = Bounds { restored: true, replicas: 3, log: 1, options: 1, lease: 2, ..ALONE };
-/// One agent gets each task once. Tasks are posted at any moment.
+/// Like `ALONE`, but the list starts empty, and tasks may be posted at any time.
 const FROM_EMPTY: Bounds = Bounds { begin: 0, ..ALONE };
 
 /// Explored by default, in seconds.

@@ -226,7 +226,7 @@ fn duration(seconds: u64) -> String {
     }
 }
 
-/// Writes lines to standard output. They may contain what a server or a file says, so they are escaped.
+/// Prints lines with control characters escaped, because they may quote a server or a file.
 pub(super) fn print(lines: &str) -> Result<(), Error> {
     writeln!(io::stdout(), "{}", escaped_lines(lines)).map_err(Error::Output)
 }

@@ -78,9 +78,9 @@ impl Overload {
 
 /// What the limits know about a connection.
 pub(crate) struct Connection {
-    /// All ordinary places are taken, so it may only renew or end a task.
+    /// All ordinary slots are taken, so it may only renew or end a task.
     pub(crate) is_reserve: bool,
-    /// The places for event streams, which all connections share.
+    /// The slots for event streams, which all connections share.
     pub(crate) streams: Arc<Semaphore>,
     /// Tells the connection to close, because its answer needs room that others want.
     pub(crate) evicted: Arc<Notify>,
@@ -121,7 +121,7 @@ impl Exchange {
         Ok(())
     }
 
-    /// Takes one of the places for event streams.
+    /// Takes one of the slots for event streams.
     pub(crate) fn admit_stream(&self) -> Result<(), Overload> {
         let place = self.connection.streams.clone().try_acquire_owned().map_err(|_| Overload::Streams)?;
         let _ = self.stream.set(place);

@@ -1,4 +1,4 @@
-//! Lets reads from the list take turns. A short request can have a long answer, and nobody knows its size in advance.
+//! Limits concurrent reads from the list. A short request can have a long answer, and nobody knows its size in advance.
 
 use std::sync::LazyLock;
 

@@ -25,6 +25,8 @@
 //!   often as [`Faults`] allows. With the default network all of this happens anyway.
 //! - In a cluster with [time](Cluster::timed), a tick passes.
 
+use std::sync::Arc;
+
 use althing::machine::{Event, Machine, WriteOf};
 use althing::node::{NodeId, NodeSet};
 use althing::observe::{History, Step};
@@ -33,6 +35,7 @@ use althing::relabel::Relabel;
 use crate::budget::{Budgets, MOST_BUDGETS};
 use crate::calls::Calls;
 use crate::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
+use crate::foreign::Digests;
 use crate::goal::Liveness;
 use crate::host::Host;
 use crate::property::{Condition, Property, Scene, View};
@@ -102,6 +105,8 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     /// How to rename nodes everywhere. `None` if the cluster is not symmetric.
     pub(crate) renamer: Option<Renamer<M, H>>,
     pub(crate) codecs: Codecs<M>,
+    /// `None` unless the machines are digests of [foreign](crate::foreign) nodes.
+    pub(crate) digests: Option<Arc<dyn Digests>>,
 }
 
 type Spends<M> = dyn Fn(&Event<M>) -> Option<usize> + Send + Sync;
@@ -165,6 +170,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             liveness: None,
             renamer: None,
             codecs: Codecs::words(),
+            digests: None,
         };
         cluster.property("Contract", Condition::Contract)
     }
@@ -513,6 +519,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             symmetry_tests: self.symmetry_tests,
             shortest_within: SHORTEST_WITHIN,
             only: None,
+            digests: self.digests.clone(),
             replaced: self.calls.replaced().to_vec(),
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(Property::claim).collect(),

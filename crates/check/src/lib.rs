@@ -115,9 +115,12 @@ mod calls;
 pub mod cell;
 pub mod check;
 mod claim;
+#[cfg(feature = "cli")]
+pub mod cli;
 pub mod cluster;
 mod findings;
 mod flaw;
+pub mod foreign;
 pub mod goal;
 pub mod history;
 pub mod host;
@@ -139,6 +142,7 @@ mod space;
 #[cfg(feature = "stateright")]
 pub mod stateright;
 pub mod surroundings;
+pub mod testing;
 pub mod time;
 pub mod trace;
 mod values;

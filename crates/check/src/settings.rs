@@ -1,9 +1,12 @@
 //! Plain data that a cluster declares and a search needs.
 
+use std::sync::Arc;
+
 use althing::node::NodeId;
 
 use crate::budget::Budgets;
 use crate::claim::Claim;
+use crate::foreign::Digests;
 use crate::goal::How;
 
 /// The most nodes that a cluster can have.
@@ -128,6 +131,8 @@ pub(crate) struct Settings {
     pub(crate) shortest_within: usize,
     /// The name that was given to [`Space::only`](crate::Space::only).
     pub(crate) only: Option<String>,
+    /// `None` unless the machines are digests of [foreign](crate::foreign) nodes.
+    pub(crate) digests: Option<Arc<dyn Digests>>,
     /// Calls that have replaced what an earlier one declared.
     pub(crate) replaced: Vec<String>,
     pub(crate) transitions: Vec<&'static str>,

@@ -1,0 +1,3 @@
+//! Foreign nodes.
+
+pub(crate) trait Digests: Send + Sync {}

@@ -34,9 +34,46 @@ pub mod recording;
 pub mod relabel;
 #[cfg(feature = "replicated")]
 pub mod replicated;
+#[doc(hidden)]
+pub mod role;
 #[cfg(feature = "contract-net")]
 pub mod task_market;
 
+/// Makes one [`Machine`] of an enum of machines, for a cluster with several types of node. They must have the same `Message`.
+///
+/// The enum gets a type parameter for each variant, so it also holds the configurations, inputs, timers, outputs and disks
+/// of its roles. A role ignores the inputs of the others.
+///
+/// ```
+/// # use althing::{Event, Machine, Outbox};
+/// # macro_rules! machine { ($name:ident, $config:ty, $input:ty) => {
+/// #     #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+/// #     struct $name($config);
+/// #     impl Machine for $name {
+/// #         type Config = $config; type Durable = (); type Input = $input; type Message = (); type Timer = (); type Output = $input;
+/// #         fn restart(config: $config, (): (), _: &mut Outbox<Self>) -> Self { Self(config) }
+/// #         fn durable(&self) {}
+/// #         fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) { if let Event::Input(it) = event { out.output(it) } }
+/// #     }
+/// # } }
+/// # machine!(Server, (), ());
+/// # machine!(Client, u8, &'static str);
+/// #[althing::roles]
+/// enum Node {
+///     Server(Server),
+///     Client(Client),
+/// }
+///
+/// let mut out = Outbox::new();
+/// let mut node = Node::restart(Node::Client(7), Default::default(), &mut out); // the client's configuration
+/// node.step(Event::Input(Node::Client("read")), &mut out); // the client's input
+/// assert_eq!(node.as_client(), Some(&Client(7)));
+/// ```
+///
+/// Each role gets two methods, such as `as_client` and `into_client`. The macro implements `Clone`, `Copy`, `Debug`, `Hash`
+/// and the comparisons; `Debug` prints only the value inside. Derive `Relabel` and serde's traits below the attribute if
+/// you need them.
+pub use althing_derive::roles;
 pub use capabilities::Capabilities;
 pub use hosted::Hosted;
 pub use machine::{Durable, Event, Machine};

@@ -63,6 +63,13 @@ pub trait Durable: Value + Default {
     }
 }
 
+/// No disk, for a machine that forgets everything in a crash.
+impl Durable for () {
+    type Write = ();
+
+    fn apply(&mut self, (): &()) {}
+}
+
 /// The type of a machine's writes.
 pub type WriteOf<M> = <<M as Machine>::Durable as Durable>::Write;
 

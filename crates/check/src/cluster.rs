@@ -36,8 +36,9 @@ use crate::budget::{Budgets, MOST_BUDGETS};
 use crate::calls::Calls;
 use crate::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
 use crate::foreign::Digests;
-use crate::goal::Liveness;
+use crate::goal::{Goal, Liveness};
 use crate::host::Host;
+use crate::linearizable::Sequential;
 use crate::property::{Condition, Property, Scene, View};
 use crate::recover::Recovery;
 use crate::search::MAX_PROPERTIES;
@@ -55,16 +56,16 @@ const SYMMETRY_TESTS: u64 = 1_000_000;
 /// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
 const SHORTEST_WITHIN: usize = 10_000_000;
 
-/// A cluster to check: nodes that all run the same machine, what may happen to them, and what must
-/// hold.
+/// A cluster to check: its nodes, what may happen to them, and what must hold. All nodes run the same machine; for
+/// several types of node, combine them with [`roles`](althing::roles).
 ///
 /// Only [`new`](Self::new) is required. Everything else has a default:
 ///
 /// | to | use |
 /// |---|---|
-/// | say what can happen | [`inputs`](Self::inputs), [`environment`](Self::environment), [`budgets`](Self::budgets), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
-/// | say what can go wrong | [`crashes`](Self::crashes), [`network`](Self::network), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
-/// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`recoverable`](Self::recoverable), [`live`](Self::live) |
+/// | say what can happen | [`inputs`](Self::inputs), [`choices`](Self::choices), [`environment`](Self::environment), [`budgets`](Self::budgets), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
+/// | say what can go wrong | [`crashes`](Self::crashes), [`can_crash`](Self::can_crash), [`network`](Self::network), [`ordered_links`](Self::ordered_links), [`breaks`](Self::breaks), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
+/// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`linearizable`](Self::linearizable), [`deadlock_free`](Self::deadlock_free), [`recoverable`](Self::recoverable), [`eventually`](Self::eventually), [`live`](Self::live) |
 /// | have fewer states | [`symmetric`](Self::symmetric), [`dead`](Self::dead), [`notes`](Self::notes) |
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
 /// | explore it | [`verify`](Self::verify), [`world`](Self::world), [`into_space`](Self::into_space) |
@@ -79,6 +80,12 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     network: Network,
     faults: Faults,
     copies: u8,
+    /// `None` unless links are ordered.
+    pub(crate) link_capacity: Option<u8>,
+    /// How often a connection may break, and the input that tells a node so.
+    pub(crate) breaks: Option<(u8, fn(NodeId) -> M::Input)>,
+    pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
+    pub(crate) choices: Option<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
     repeats_prologue: bool,
     symmetry_tests: u64,
     calls: Calls,
@@ -102,6 +109,9 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     pub(crate) host: Host<M>,
     pub(crate) properties: Vec<Property<M, H>>,
     pub(crate) liveness: Option<Liveness<M>>,
+    /// The goals that were declared one by one. They join `liveness` when the cluster is explored.
+    pub(crate) goals: Vec<Goal<M>>,
+    pub(crate) specification: Option<Box<dyn Sequential<M>>>,
     /// How to rename nodes everywhere. `None` if the cluster is not symmetric.
     pub(crate) renamer: Option<Renamer<M, H>>,
     pub(crate) codecs: Codecs<M>,
@@ -149,6 +159,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             network: Network::default(),
             faults: Faults::default(),
             copies: 1,
+            link_capacity: None,
+            breaks: None,
+            can_crash: None,
+            choices: None,
             repeats_prologue: false,
             symmetry_tests: SYMMETRY_TESTS,
             calls: Calls::default(),
@@ -168,6 +182,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             host: Host::default(),
             properties: Vec::new(),
             liveness: None,
+            goals: Vec::new(),
+            specification: None,
             renamer: None,
             codecs: Codecs::words(),
             digests: None,
@@ -219,6 +235,24 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     pub fn crashes(mut self, crashes: u8) -> Self {
         self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);
         self
+    }
+
+    /// Which nodes can [crash](Self::crashes). The default is all. With several [roles](althing::roles), for example,
+    /// `|node| node.as_replica().is_some()` spares the clients. It is asked about the machine before the step.
+    #[must_use]
+    pub fn can_crash(self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
+        Self { can_crash: Some(Box::new(can_crash)), ..self.called("can_crash") }
+    }
+
+    /// Random choices. A machine has no randomness, so it waits for its host to draw one of several inputs. `choices`
+    /// returns these inputs, or none if the machine waits for no draw. Every one of them is explored. The environment and
+    /// the budgets do not apply.
+    ///
+    /// For safety, other events may come before the draw. For [liveness](Self::eventually), the host draws at once, and goals
+    /// must be reached with probability 1: a run that misses a goal only through endless bad luck does not count.
+    #[must_use]
+    pub fn choices(self, choices: impl Fn(&M) -> Vec<M::Input> + Send + Sync + 'static) -> Self {
+        Self { choices: Some(Box::new(choices)), ..self.called("choices") }
     }
 
     /// The inputs that the application may give: any of them, to any node, at any time.
@@ -421,6 +455,18 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.property(name, Condition::Sometimes(Box::new(happens)))
     }
 
+    /// Adds the invariant `NoDeadlock`: whenever the cluster comes to rest, `is_done` must be true. It is at rest if no
+    /// timer is armed, no write or [choice](Self::choices) is waited for, and no message is in flight. Only an input could
+    /// then change anything, so `is_done` should also be true if the nodes rightly wait for the application.
+    ///
+    /// The default network may lose every message, so there a protocol must resend on a timer. If yours relies on delivery,
+    /// use [`Network::InFlight`] or [`ordered_links`](Self::ordered_links). Nodes that stay busy without progress are not
+    /// at rest: [`eventually`](Self::eventually) finds those.
+    #[must_use]
+    pub fn deadlock_free(self, is_done: impl Fn(&View<'_, M, H>) -> bool + Send + Sync + 'static) -> Self {
+        self.property("NoDeadlock", Condition::DoneAtRest(Box::new(is_done)))
+    }
+
     /// Liveness as an invariant: from every reachable state, the cluster must recover soon after faults
     /// end.
     #[must_use]
@@ -494,15 +540,24 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// The declaration as plain data, without the types of the machine.
     pub(crate) fn settings(&self) -> Settings {
-        let is_even = self.network == Network::Monotone && self.faults.cuts == 0;
+        let network = if self.link_capacity.is_some() { Network::InFlight } else { self.network };
+        let is_even = network == Network::Monotone && self.faults.cuts == 0;
         assert!(self.renamer.is_none() || is_even, "a symmetric cluster needs Network::Monotone and no cuts");
         let is_dead = |property: &Property<M, H>| matches!(property.condition, Condition::DeadIsDead);
         let goals = self.liveness.iter().flat_map(|liveness| &liveness.goals);
         Settings {
             nodes: self.configs.len(),
-            network: self.network,
-            faults: self.faults,
-            copies: if self.network == Network::InFlight { self.copies } else { 1 },
+            network,
+            faults: Faults { losses: self.breaks.map_or(self.faults.losses, |(breaks, _)| breaks), ..self.faults },
+            copies: if network == Network::InFlight { self.copies } else { 1 },
+            link_capacity: self.link_capacity,
+            has_breaks: self.breaks.is_some(),
+            conflict: self.conflict(),
+            spares_nodes: self.can_crash.is_some(),
+            has_choices: self.choices.is_some(),
+            of_rest: self.properties.iter().enumerate().fold(0, |bits, (index, property)| {
+                bits | u64::from(matches!(property.condition, Condition::DoneAtRest(_))) << index
+            }),
             inputs: self.inputs.len(),
             first: self.first.iter().map(|(node, _)| *node).collect(),
             prologue: self.prologue.iter().map(|(node, _)| *node).collect(),
@@ -527,12 +582,22 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         }
     }
 
-    fn called(mut self, method: &'static str) -> Self {
+    /// Two calls that contradict each other.
+    fn conflict(&self) -> Option<&'static str> {
+        let is_unordered = self.copies > 1 || self.calls.has("network") && self.network == Network::Monotone;
+        if self.link_capacity.is_some() && is_unordered {
+            return Some("ordered_links() cannot be combined with copies() or Network::Monotone");
+        }
+        let loses = self.breaks.is_some() && self.faults.losses > 0;
+        loses.then_some("breaks() cannot be combined with Faults::losses: only a break loses messages")
+    }
+
+    pub(crate) fn called(mut self, method: &'static str) -> Self {
         self.calls.add(method);
         self
     }
 
-    fn property(mut self, name: &'static str, condition: Condition<M, H>) -> Self {
+    pub(crate) fn property(mut self, name: &'static str, condition: Condition<M, H>) -> Self {
         assert!(self.properties.len() < MAX_PROPERTIES, "a cluster has at most {MAX_PROPERTIES} properties");
         self.properties.push(Property { name, condition });
         self

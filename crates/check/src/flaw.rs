@@ -70,6 +70,9 @@ impl Space {
         if settings.nodes == 0 {
             return wrong("the cluster has no nodes: Cluster::recorded() is only for audits".into());
         }
+        if let Some(mistake) = self.misdeclared_links() {
+            return wrong(mistake.into());
+        }
         for (method, targets) in [("first", &settings.first), ("prologue", &settings.prologue)] {
             if let Some(node) = targets.iter().find(|node| !nodes.contains(**node)) {
                 return wrong(format!(
@@ -177,7 +180,7 @@ impl Space {
         let still =
             "no step has changed any node; does the environment forbid the timers and inputs that would?";
         let caveats =
-            [(is_still, still), (never_crashes, "no crash was possible, because its budget is empty")];
+            [(is_still, still), (never_crashes, "no crash was possible, because its budget is empty or can_crash() forbids it")];
         caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
     }
 

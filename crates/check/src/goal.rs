@@ -2,6 +2,45 @@
 
 use althing::machine::Machine;
 use althing::node::NodeId;
+use althing::observe::History;
+
+use crate::cluster::Cluster;
+
+/// Liveness goals in one line.
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// A liveness goal: wherever faults end, every fair run makes `reached` true, and does so again whenever it has become
+    /// false. [`Space::verify_liveness`](crate::Space::verify_liveness) checks it.
+    ///
+    /// Unless [`live`](Self::live) says otherwise, no node is down, and all timers run equally long. So a protocol that
+    /// breaks ties with random timeouts needs `live`.
+    #[must_use]
+    pub fn eventually(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
+        self.goals.push(Goal { name, how: How::Eventually, reached });
+        self
+    }
+
+    /// Like [`eventually`](Self::eventually), but from some moment on, `reached` must stay true for ever.
+    #[must_use]
+    pub fn eventually_always(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
+        self.goals.push(Goal { name, how: How::AtLast, reached });
+        self
+    }
+
+    /// Moves all goals into `liveness`.
+    pub(crate) fn with_goals_gathered(mut self) -> Self {
+        if !self.goals.is_empty() {
+            let plain = || Liveness {
+                expires: |_, _| 1,
+                may_be_first: |_, _| true,
+                may_be_down: |_| false,
+                within: Box::new(|_| true),
+                goals: Vec::new(),
+            };
+            self.liveness.get_or_insert_with(plain).goals.append(&mut self.goals);
+        }
+        self
+    }
+}
 
 /// What must happen once faults have ended, and how timers behave from then on.
 ///

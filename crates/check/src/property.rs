@@ -27,6 +27,11 @@ pub(crate) enum Condition<M: Machine, H: History<M>> {
     Step(Box<dyn Fn(&Step<'_, M>) -> bool + Send + Sync>),
     Node(Box<dyn Fn(&Cell<M>) -> bool + Send + Sync>),
     Always(Box<dyn Fn(&View<'_, M, H>) -> bool + Send + Sync>),
+    /// It must be true of a cluster that has come to rest.
+    DoneAtRest(Box<dyn Fn(&View<'_, M, H>) -> bool + Send + Sync>),
+    Linearizable,
+    /// The witness of `Linearizable`.
+    Answered,
     Recoverable(Recovery<M>),
     Sometimes(Box<dyn Fn(&Scene<'_, M, H>) -> bool + Send + Sync>),
 }
@@ -36,9 +41,9 @@ impl<M: Machine, H: History<M>> Property<M, H> {
         let about = match self.condition {
             Condition::Contract | Condition::DeadIsDead => About::Steps,
             Condition::Step(_) | Condition::Node(_) => About::Steps,
-            Condition::Always(_) => About::States,
+            Condition::Always(_) | Condition::DoneAtRest(_) | Condition::Linearizable => About::States,
             Condition::Recoverable(_) => About::Recovery,
-            Condition::Sometimes(_) => About::Witness,
+            Condition::Sometimes(_) | Condition::Answered => About::Witness,
         };
         Claim { name: self.name, about }
     }
@@ -84,7 +89,7 @@ impl<'a, M: Machine, H: History<M>> Cells<'a, M, H> {
 
 impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
     pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes) -> Self {
-        Self { cells: Cells::Explored(values, nodes), history: values.histories.get(nodes.history) }
+        Self { cells: Cells::Explored(values, nodes), history: &values.histories.get(nodes.history).0 }
     }
 
     pub(crate) fn of_running(cells: &'a [Cell<M>], history: &'a H) -> Self {

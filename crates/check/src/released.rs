@@ -44,8 +44,8 @@ impl Space {
         self.verify_by_stateright(limits).warn()
     }
 
-    /// See [`verify_liveness`](Self::verify_liveness).
+    /// Like [`verify_liveness`](Self::verify_liveness), but without its reductions, so it counts more states.
     pub fn check_liveness(&self, limits: &Limits) -> LivenessReport {
-        self.verify_liveness(limits).warn()
+        self.judge_liveness(limits, false).warn()
     }
 }

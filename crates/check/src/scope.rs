@@ -18,6 +18,14 @@ pub struct Scope {
     pub network: Network,
     /// How many equal messages can be in flight. `None` if a message can arrive any number of times.
     pub copies: Option<u8>,
+    /// How many messages an [ordered link](crate::Cluster::ordered_links) holds. `None` if links are not ordered.
+    pub link_capacity: Option<u8>,
+    /// Whether nodes are told of [broken connections](crate::Cluster::breaks). `faults.losses` then counts the breaks.
+    pub breaks: bool,
+    /// Whether only some nodes [can crash](crate::Cluster::can_crash).
+    pub spares_nodes: bool,
+    /// Whether the host draws [random choices](crate::Cluster::choices).
+    pub choices: bool,
     /// How often each fault may happen.
     pub faults: Faults,
     /// How many inputs the application may give.
@@ -60,6 +68,10 @@ impl Space {
             nodes: settings.nodes,
             network: settings.network,
             copies: (settings.network == Network::InFlight).then_some(settings.copies),
+            link_capacity: settings.link_capacity,
+            breaks: settings.has_breaks,
+            spares_nodes: settings.spares_nodes,
+            choices: settings.has_choices,
             faults: settings.faults,
             inputs: settings.inputs,
             scripted: settings.first.len() + settings.prologue.len(),
@@ -79,6 +91,9 @@ impl Space {
 impl fmt::Display for Scope {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let network = match self.copies {
+            _ if let Some(capacity) = self.link_capacity => {
+                format!("messages arrive in order; a link holds up to {capacity}")
+            }
             None => "messages arrive in any order, any number of times or never".into(),
             Some(1) => "messages arrive in any order; equal messages in flight count as one".into(),
             Some(copies) => {
@@ -89,11 +104,16 @@ impl fmt::Display for Scope {
         let is_counted = |name: &str| self.copies.is_some() || !["losses", "duplicates"].contains(&name);
         let faults = faults.named().map(|(name, count)| (name, *count)).into_iter();
         let faults = faults.filter(|(name, count)| *count > 0 && is_counted(name));
-        let faults = faults.map(|(name, count)| format!("{}: {}", name.replace('_', " "), how_many(count)));
+        let faults = faults.map(|(name, count)| match name {
+            "crashes" if self.spares_nodes => format!("crashes of some nodes: {}", how_many(count)),
+            "losses" if self.breaks => format!("broken connections: {}", how_many(count)),
+            _ => format!("{}: {}", name.replace('_', " "), how_many(count)),
+        });
         let events = [
             (true, format!("inputs: {}", self.inputs)),
             (self.scripted > 0, format!("events before the initial state: {}", self.scripted)),
             (self.environment, "limited by an environment".into()),
+            (self.choices, "random choices".into()),
             (self.timed, "timers have windows".into()),
         ];
         let reductions = [

@@ -103,6 +103,17 @@ pub(crate) struct Settings {
     pub(crate) faults: Faults,
     /// How many copies of one message can be in flight. Always 1 with [`Network::Monotone`].
     pub(crate) copies: u8,
+    /// How many messages a link holds. `None` unless links are ordered.
+    pub(crate) link_capacity: Option<u8>,
+    /// Whether nodes are told of broken connections. [`Faults::losses`] then counts the breaks.
+    pub(crate) has_breaks: bool,
+    /// Calls about the network that contradict each other.
+    pub(crate) conflict: Option<&'static str>,
+    /// Whether some nodes may be unable to crash.
+    pub(crate) spares_nodes: bool,
+    pub(crate) has_choices: bool,
+    /// Bit `i`: property `i` speaks only of a cluster at rest.
+    pub(crate) of_rest: u64,
     /// How many inputs the application may give.
     pub(crate) inputs: usize,
     /// The nodes that get the first inputs, and those of the events of the prologue.
@@ -139,4 +150,11 @@ pub(crate) struct Settings {
     pub(crate) claims: Vec<Claim>,
     /// What must be reached once faults have ended.
     pub(crate) goals: Vec<(&'static str, How)>,
+}
+
+impl Settings {
+    /// Whether some messages are sure to arrive, because the network cannot lose them all.
+    pub(crate) fn keeps_messages(&self) -> bool {
+        self.network == Network::InFlight && (self.faults.losses != Faults::ENDLESS || self.has_breaks)
+    }
 }

@@ -10,6 +10,7 @@ use foldhash::quality::FixedState;
 
 use crate::cell::{Cell, Stimulus};
 use crate::intern::Interner;
+use crate::linearizable::Monitor;
 use crate::settings::MAX_NODES;
 use crate::space::messages::BITS;
 
@@ -17,7 +18,7 @@ use crate::space::messages::BITS;
 pub(crate) struct Values<M: Machine, H> {
     pub(crate) cells: Interner<Cell<M>>,
     pub(crate) stimuli: Stimuli<M>,
-    pub(crate) histories: Interner<H>,
+    pub(crate) histories: Interner<(H, Monitor)>,
     deeds: boxcar::Vec<Deed<M>>,
 }
 
@@ -124,7 +125,12 @@ impl<M: Machine> Stimuli<M> {
 
     /// The stimulus with this number.
     pub(crate) fn get(&self, number: u32) -> &Stimulus<M> {
+        &self.get_copy(number).0
+    }
+
+    /// The stimulus with this number, and which copy it is.
+    pub(crate) fn get_copy(&self, number: u32) -> &(Stimulus<M>, u8) {
         let (word, nodes) = (number / BITS, self.of_node.len() as u32);
-        &self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS).0
+        self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS)
     }
 }

@@ -274,6 +274,7 @@ impl Space {
                  copies({more}) allows one more"
             ));
         }
+        caveats.extend(self.overflow());
         if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
             caveats.extend(watcher.hint());
         }

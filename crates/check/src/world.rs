@@ -11,6 +11,7 @@ use crate::cluster::Cluster;
 use crate::findings::Findings;
 use crate::interpreter::Interpreter;
 use crate::limits::Limits;
+use crate::linearizable::Monitor;
 use crate::property::Scene;
 use crate::space::Space;
 use crate::space::state::{Action, State};
@@ -44,7 +45,7 @@ pub struct World<M: Machine, H: History<M> = ()> {
 
 impl<M: Machine, H: History<M>> World<M, H> {
     pub(crate) fn new(cluster: Cluster<M, H>) -> Self {
-        let interpreter = Arc::new(Interpreter::new(Arc::new(cluster)));
+        let interpreter = Arc::new(Interpreter::new(Arc::new(cluster.with_goals_gathered())));
         let space = Space::new(interpreter.settings().clone(), interpreter.clone());
         Self { interpreter, space }
     }
@@ -62,7 +63,7 @@ impl<M: Machine, H: History<M>> World<M, H> {
 
     /// Builds a state from its parts. Its faults and budgets are those of the initial state.
     pub fn state(&self, cells: &[Cell<M>], network: Vec<Stimulus<M>>, history: H) -> State {
-        let nodes = self.interpreter.intern(cells.to_vec(), history);
+        let nodes = self.interpreter.intern(cells.to_vec(), (history, Monitor::default()));
         let stimuli = &self.interpreter.values.stimuli;
         State {
             nodes: self.space.tables.nodes.intern(nodes),

@@ -15,12 +15,23 @@ pub(super) const ENDLESS: u8 = 255;
 pub(super) struct Case {
     pub(super) table: Table,
     pub(super) faults: Faults,
+    /// `None` unless links are ordered.
+    pub(super) links: Option<Links>,
     pub(super) events: Events,
     pub(super) search: Search,
     /// The phases that the properties look for.
     pub(super) phases: [u8; 4],
     /// The only node that some properties look at, which is not symmetric.
     pub(super) watched: Option<u8>,
+    /// The phase in which no node may be when the cluster rests.
+    pub(super) waiting_phase: Option<u8>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Links {
+    pub(super) capacity: u8,
+    /// Whether the losses are broken connections.
+    pub(super) breaks: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -46,6 +57,10 @@ pub(super) struct Events {
     pub(super) closed_phase: Option<u8>,
     /// The node for which it allows nothing, which is not symmetric.
     pub(super) closed_node: Option<u8>,
+    /// The phase in which a node waits for a draw.
+    pub(super) choice_phase: Option<u8>,
+    /// The phase in which a node cannot crash.
+    pub(super) safe_phase: Option<u8>,
     /// Inputs spend the first budget, and timers the second.
     pub(super) budgets: Option<[u8; 2]>,
     /// Whether crashes spend the first budget too.
@@ -101,6 +116,10 @@ impl Case {
         ]
     }
 
+    pub(super) fn is_done(&self, machines: &[&Node]) -> bool {
+        machines.iter().all(|machine| Some(machine.phase) != self.waiting_phase)
+    }
+
     pub(super) fn each_node(&self, machine: &Node) -> bool {
         machine.phase != self.phases[3] || !self.watches(machine)
     }
@@ -127,13 +146,16 @@ pub(super) fn case() -> impl Strategy<Value = Case> {
     prop_oneof![1 => Just(1_u8), 6 => Just(2), 4 => Just(3), 1 => Just(4)].prop_flat_map(|nodes| {
         let parts =
             (table(nodes), faults(), events(nodes), search(), uniform4(1..PHASES), weighted(0.1, 0..nodes));
-        parts.prop_map(|(table, faults, events, search, phases, watched)| Case {
-            table,
-            faults,
-            events,
-            search,
-            phases,
-            watched,
+        let links = (1..=3_u8, any::<bool>()).prop_map(|(capacity, breaks)| Links { capacity, breaks });
+        (parts, weighted(0.25, links), weighted(0.3, 0..PHASES)).prop_map(|(parts, links, waiting_phase)| {
+            let (table, mut faults, mut events, mut search, phases, watched) = parts;
+            if links.is_some() {
+                (faults.copies, events.repeats_prologue) = (Some(1), false);
+            } else if faults.copies.is_some() && waiting_phase.is_some() {
+                // Without its dead messages, the cluster would rest sooner.
+                search.dead = false;
+            }
+            Case { table, faults, links, events, search, phases, watched, waiting_phase }
         })
     })
 }
@@ -189,7 +211,8 @@ fn faults() -> impl Strategy<Value = Faults> {
 
 fn events(nodes: u8) -> impl Strategy<Value = Events> {
     let script = || weighted(0.15, vec((0..nodes, 0..2_u8), 1..3)).prop_map(Option::unwrap_or_default);
-    let closed = (weighted(0.5, 1..PHASES), weighted(0.1, 0..nodes));
+    let phase = || weighted(0.2, 0..PHASES);
+    let closed = (weighted(0.5, 1..PHASES), weighted(0.1, 0..nodes), phase(), phase());
     let budgets = (
         weighted(0.7, uniform2(prop_oneof![1 => Just(0), 12 => 1..5_u8, 1 => Just(ENDLESS)])),
         proptest::bool::weighted(0.2),
@@ -202,7 +225,7 @@ fn events(nodes: u8) -> impl Strategy<Value = Events> {
                 first,
                 prologue,
                 repeats_prologue,
-                (closed_phase, closed_node),
+                (closed_phase, closed_node, choice_phase, safe_phase),
                 (budgets, spend),
                 windows,
             )| {
@@ -214,6 +237,8 @@ fn events(nodes: u8) -> impl Strategy<Value = Events> {
                     repeats_prologue,
                     closed_phase,
                     closed_node,
+                    choice_phase,
+                    safe_phase,
                     budgets,
                     crashes_spend,
                     windows,

@@ -13,7 +13,10 @@ pub(super) const PHASES: u8 = 4;
 /// With this on its disk, a node ignores everything for ever. So messages to it are dead.
 pub(super) const RETIRED: u8 = 2;
 
-/// Two inputs, two timers and two messages.
+/// The inputs of which the host draws one.
+pub(super) const CHOICES: [u8; 2] = [20, 21];
+
+/// Even and odd inputs, two timers and two messages.
 pub(super) const EVENTS: usize = 6;
 
 #[derive(Clone, Debug)]
@@ -104,6 +107,11 @@ pub(super) fn node(number: u8) -> NodeId {
     NodeId::new(number).expect("a node")
 }
 
+/// The input after a broken connection.
+pub(super) fn reset(peer: NodeId) -> u8 {
+    10 + peer.get() as u8
+}
+
 impl Machine for Node {
     type Config = Config;
     type Durable = Disk;
@@ -127,7 +135,7 @@ impl Machine for Node {
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         let (column, sender) = match event {
-            Event::Input(input) => (input, None),
+            Event::Input(input) => (input % 2, None),
             Event::Timer(timer) => (2 + timer, None),
             Event::Message { from, message } => (4 + message, Some(from)),
         };

@@ -4,9 +4,12 @@
 //! `PROPTEST_CASES` sets the number of cases, and `PROPTEST_RNG_SEED` fixes them.
 
 mod case;
+mod linearizable;
+mod liveness;
 mod machine;
 mod naive;
 mod reduced;
+mod roles;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -24,7 +27,7 @@ use proptest::test_runner::{TestCaseResult, TestRunner};
 
 use crate::NEVER;
 use case::{Case, budget_of, may_send};
-use machine::{Config, Node, Program, RETIRED, node};
+use machine::{CHOICES, Config, Node, Program, RETIRED, node, reset};
 use naive::{CONTRACT, Explored, NAMES, WITNESS, explore};
 
 const CASES: u32 = 1000;
@@ -33,7 +36,8 @@ const CASES: u32 = 1000;
 fn the_kit_agrees_with_a_naive_explorer() {
     let kinds =
         ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"];
-    for_random_cases(&kinds, |case, count| {
+    let features = ["ordered", "broken connections", "full link", "drawn", "spared", "deadlock"];
+    for_random_cases(&[&kinds[..], &features].concat(), |case, count| {
         let explored = explore(case, false);
         if explored == Explored::TooLarge {
             count("too large, and replaced");
@@ -54,22 +58,25 @@ fn the_kit_agrees_with_a_naive_explorer() {
 
 /// Runs a test that counts the kinds of its cases. Each of these `kinds` must be common enough.
 fn for_random_cases(kinds: &[&str], test: impl Fn(&Case, &dyn Fn(&'static str)) -> TestCaseResult) {
-    let cases = std::env::var("PROPTEST_CASES").map_or(CASES, |cases| cases.parse().expect("a number"));
-    let config = ProptestConfig {
-        cases,
-        failure_persistence: None,
-        max_global_rejects: 2 * cases.max(100),
-        ..Default::default()
-    };
+    let cases = cases();
     let met = RefCell::new(BTreeMap::<_, u32>::new());
     let count = |kind| *met.borrow_mut().entry(kind).or_default() += 1;
-    let result = TestRunner::new(config).run(&case::case(), |case| test(&case, &count));
+    let result = runner(cases).run(&case::case(), |case| test(&case, &count));
     result.unwrap_or_else(|failure| panic!("{failure}"));
     let met = met.into_inner();
     println!("{cases} cases: {met:?}");
     for kind in kinds {
         assert!(met.get(kind).copied().unwrap_or(0) >= cases / 500, "too few cases are `{kind}`: {met:?}");
     }
+}
+
+fn cases() -> u32 {
+    std::env::var("PROPTEST_CASES").map_or(CASES, |cases| cases.parse().expect("a number"))
+}
+
+fn runner(cases: u32) -> TestRunner {
+    let max_global_rejects = 4 * cases.max(100);
+    TestRunner::new(ProptestConfig { cases, failure_persistence: None, max_global_rejects, ..Default::default() })
 }
 
 fn compare(
@@ -133,10 +140,22 @@ fn compare(
         expected.1.filter(|steps| *steps >= 5).inspect(|_| count("deep"));
         expected.1.filter(|steps| *steps == 0).inspect(|_| count("at the start"));
     }
-    if case.is_symmetric() && report.progress.unique_states > 10 {
-        count("reduced by symmetry");
-    }
+    count_features(case, &report, count);
     is_sound(&space.verify_at_random(3, 20, &limits), &shortest)
+}
+
+fn count_features(case: &Case, report: &Findings, count: &dyn Fn(&'static str)) {
+    let features = [
+        (case.is_symmetric(), "reduced by symmetry"),
+        (case.links.is_some(), "ordered"),
+        (case.links.is_some_and(|links| links.breaks) && case.faults.losses > 0, "broken connections"),
+        (report.caveats().iter().any(|caveat| caveat.contains("capacity")), "full link"),
+        (case.events.choice_phase.is_some(), "drawn"),
+        (case.events.safe_phase.is_some() && case.faults.crashes > 0, "spared"),
+        (is_violated(report, "NoDeadlock"), "deadlock"),
+    ];
+    let is_large = report.progress.unique_states > 10;
+    features.into_iter().filter(|(is_used, _)| *is_used && is_large).for_each(|(_, feature)| count(feature));
 }
 
 /// The monotone network leaves out crashes between two messages. That may lengthen a run, but changes no verdict.
@@ -216,10 +235,11 @@ fn with_properties<H: History<Node>>(
             case.invariants(&view.machines().collect::<Vec<_>>(), writers(view.history()))[index]
         });
     }
-    let [a, b] = [(); 2].map(|()| shared.clone());
+    let [a, b, c] = [(); 3].map(|()| shared.clone());
     let cluster = cluster
         .each_node("EachNode", move |cell| a.each_node(&cell.machine))
         .each_step("EachSend", |step| step.sends().all(|(disk, _, message)| may_send(*message, disk.0)))
+        .deadlock_free(move |view| c.is_done(&view.machines().collect::<Vec<_>>()))
         .sometimes("witness", move |view| b.witness(&view.machines().collect::<Vec<_>>()));
     with_dead(cluster, case)
 }
@@ -233,7 +253,7 @@ fn with_dead<H: History<Node>>(cluster: Cluster<Node, H>, case: &Case) -> Cluste
 fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
     let (program, shared) = (Program(Arc::new(case.table.clone())), case.clone());
     let case::Faults { copies, crashes, losses, duplicates, cuts, late_timers } = case.faults;
-    let events = &case.events;
+    let (events, breaks) = (&case.events, case.links.is_some_and(|links| links.breaks));
     let mut cluster =
         Cluster::new((0..case.table.nodes).map(|id| Config { id: node(id), program: program.clone() }))
             .environment(move |machine, _| shared.allows(machine))
@@ -241,7 +261,19 @@ fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
             .first(events.first.iter().map(|(id, input)| (node(*id), *input)))
             .prologue(events.prologue.iter().map(|(id, input)| (node(*id), Event::Input(*input))))
             .crashes(crashes)
-            .faults(Faults { crashes: 0, losses, duplicates, cuts, late_timers });
+            .faults(Faults { crashes: 0, losses: if breaks { 0 } else { losses }, duplicates, cuts, late_timers });
+    if let Some(links) = case.links {
+        cluster = cluster.ordered_links(links.capacity);
+    }
+    if breaks {
+        cluster = cluster.breaks(losses, reset);
+    }
+    if let Some(phase) = events.choice_phase {
+        cluster = cluster.choices(move |machine| if machine.phase == phase { CHOICES.into() } else { Vec::new() });
+    }
+    if let Some(phase) = events.safe_phase {
+        cluster = cluster.can_crash(move |machine| machine.phase != phase);
+    }
     if let Some(copies) = copies {
         cluster = cluster.network(Network::InFlight).copies(copies);
     }

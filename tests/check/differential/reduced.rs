@@ -18,7 +18,7 @@ fn the_reduced_search_agrees_with_the_full_one() {
         ["fewer states", "fewer with symmetry", "fewer with crashes", "shrunk", "left to the full search"];
     for_random_cases(&kinds, |case, count| {
         let mut case = case.clone();
-        (case.faults.copies, case.faults.cuts, case.search.is_exhaustive) = (None, 0, true);
+        (case.faults.copies, case.links, case.faults.cuts, case.search.is_exhaustive) = (None, None, 0, true);
         // The comparison with the naive explorer covers false symmetries.
         case.search.symmetry &= !case.names_a_node();
         let size = cluster::<Senders>(&case)

@@ -4,6 +4,7 @@ mod contract;
 mod declaration;
 mod liveness;
 mod network;
+mod protocols;
 mod reduced;
 mod searches;
 mod symmetry;

@@ -95,6 +95,10 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
     }
 
     fn start(&mut self, start: StartOf<M>) -> Result<Vec<Op<M>>, Wrong> {
+        if self.cluster.specification.is_some() {
+            let why = "an audit cannot judge linearizable(), because recordings share no clock; use history::judge";
+            return Err(Wrong::Violates("Declaration", why.into()));
+        }
         let Start { node, config, disk, effects, .. } = start;
         let mut out = Outbox::new();
         let run = || M::restart(config.clone(), disk.clone(), &mut out);
@@ -191,7 +195,8 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
             Condition::Node(holds) => holds(&self.cells[place]),
             Condition::Always(holds) => holds(&View::of_running(&self.cells, &self.history)),
             Condition::Contract | Condition::DeadIsDead | Condition::Step(_) => true,
-            Condition::Recoverable(_) | Condition::Sometimes(_) => true,
+            Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => true,
+            Condition::Linearizable | Condition::Answered => true,
         };
         let broken = |condition| !catch_unwind(AssertUnwindSafe(|| holds(condition))).unwrap_or(false);
         self.cluster
@@ -212,7 +217,8 @@ fn see<M: Machine, H: History<M>>(
     let broken = |condition: &Condition<M, H>| match condition {
         Condition::Step(holds) => !catch_unwind(AssertUnwindSafe(|| holds(step))).unwrap_or(false),
         Condition::Contract | Condition::DeadIsDead | Condition::Node(_) | Condition::Always(_) => false,
-        Condition::Recoverable(_) | Condition::Sometimes(_) => false,
+        Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => false,
+        Condition::Linearizable | Condition::Answered => false,
     };
     cluster.properties.iter().find(|property| broken(&property.condition)).map(|property| property.name)
 }

@@ -115,8 +115,8 @@ pub struct Violation {
 }
 
 impl<M: Recorded, H: History<M>> Cluster<M, H> {
-    /// Runs recorded machines again, and checks that they do the same and that every invariant holds. Witnesses and
-    /// recoverability don't count.
+    /// Runs recorded machines again, and checks that they do the same and that every invariant holds. Witnesses,
+    /// recoverability and deadlocks don't count.
     ///
     /// If a server has done something else than its machine, that violates `Contract`. But if what it did violates an
     /// invariant, that one is named instead.

@@ -18,16 +18,17 @@ use althing::machine::{Event, Machine};
 use althing::node::{NodeId, NodeSet};
 use althing::observe::History;
 use althing::outbox::Op;
-use althing::relabel::Renaming;
+use althing::relabel::{Relabel, Renaming};
 use parking_lot::Mutex;
 
 use crate::cell::{Cell, Renamer, Stimulus};
 use crate::cluster::Cluster;
 use crate::intern::Memo;
+use crate::linearizable::Monitor;
 use crate::panics::catch;
 use crate::property::{Condition, Scene, View};
 use crate::settings::{MAX_NODES, Settings};
-use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome, Started};
+use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome, Sends, Started};
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
 use crate::trace::{self, Effect, Happening, Line};
@@ -67,7 +68,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     }
 
     /// The numbers of these values. Places of nodes that do not exist are 0.
-    pub(crate) fn intern(&self, cells: Vec<Cell<M>>, history: H) -> Nodes {
+    pub(crate) fn intern(&self, cells: Vec<Cell<M>>, history: (H, Monitor)) -> Nodes {
         let mut numbers = [0; MAX_NODES];
         for (number, cell) in numbers.iter_mut().zip(cells) {
             *number = self.values.cells.intern(cell);
@@ -82,6 +83,22 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     fn timers(&self, node: NodeId, timers: impl Iterator<Item = M::Timer>) -> Vec<u32> {
         let stimulus = |timer| Stimulus { node, event: Event::Timer(timer) };
         timers.map(|timer| self.values.stimuli.intern(stimulus(timer))).collect()
+    }
+
+    fn choices(&self, cell: &Cell<M>) -> Vec<M::Input> {
+        self.cluster.choices.as_ref().map_or_else(Vec::new, |choices| choices(&cell.machine))
+    }
+
+    /// Whether nothing will happen without an input or a fault.
+    fn is_at_rest(&self, view: &View<'_, M, H>, network: &Messages) -> bool {
+        let rests = |cell: &Cell<M>| {
+            cell.timers.is_empty() && self.cluster.host.due(cell).is_none() && self.choices(cell).is_empty()
+        };
+        (network.is_empty() || !self.settings.keeps_messages()) && view.cells().all(rests)
+    }
+
+    fn monitor(&self, nodes: &Nodes) -> &Monitor {
+        &self.values.histories.get(nodes.history).1
     }
 
     fn renamer(&self) -> &Renamer<M, H> {
@@ -159,6 +176,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         Offers {
             events: allowed.map(stimulus).collect(),
             late: self.timers(cell.node, cell.stopped.iter().copied().filter(expires)),
+            choices: self.choices(cell).into_iter().map(Event::Input).map(stimulus).collect(),
             due: host.due(cell).map(Event::Input).map(stimulus),
             overdue: self.timers(cell.node, host.overdue(cell)),
         }
@@ -173,8 +191,14 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn observe(&self, history: u32, deed: u32) -> u32 {
         let before = self.values.histories.get(history);
         let mut after = before.clone();
-        self.observe_survival(self.values.deed(deed), &mut after);
-        self.values.each_step(self.values.deed(deed), |step| after.observe(step));
+        self.observe_survival(self.values.deed(deed), &mut after.0);
+        let specification = self.cluster.specification.as_ref().filter(|_| !self.is_quiet(self.values.deed(deed)));
+        self.values.each_step(self.values.deed(deed), |step| {
+            after.0.observe(step);
+            if let Some(specification) = specification {
+                after.1.observe(&**specification, step);
+            }
+        });
         if after == *before { history } else { self.values.histories.intern(after) }
     }
 
@@ -188,6 +212,20 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn copy(&self, message: u32, nth: u8) -> u32 {
         self.values.stimuli.intern_copy(self.values.stimuli.get(message).clone(), nth)
+    }
+
+    fn nth(&self, copy: u32) -> u8 {
+        self.values.stimuli.get_copy(copy).1
+    }
+
+    fn resets(&self) -> Vec<(u32, NodeId)> {
+        self.intern_resets()
+    }
+
+    fn sends(&self, deed: u32) -> Sends {
+        let deed = self.values.deed(deed);
+        let sent = |ops| self.sent_by(self.values.cells.get(deed.before).node, ops);
+        Sends { before_crash: sent(&deed.performed), at_restart: deed.crashed.as_ref().map(|(_, ops)| sent(ops)) }
     }
 
     fn sender(&self, stimulus: u32) -> Option<NodeId> {
@@ -223,6 +261,12 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
             Condition::Contract | Condition::DeadIsDead => true,
             Condition::Step(_) | Condition::Node(_) => true,
             Condition::Always(holds) => holds(&View::new(&self.values, *nodes)),
+            Condition::DoneAtRest(is_done) => {
+                let view = View::new(&self.values, *nodes);
+                !self.is_at_rest(&view, network) || is_done(&view)
+            }
+            Condition::Linearizable => self.monitor(nodes).violation().is_none(),
+            Condition::Answered => self.monitor(nodes).has_answered(),
             Condition::Sometimes(happens) => {
                 happens(&Scene::new(&self.values, *nodes, network).watched(&self.has_looked[property]))
             }
@@ -231,6 +275,23 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
                 recovery.succeeds(cells, &self.cluster.host)
             }),
         }
+    }
+
+    fn why_false(&self, property: usize, nodes: &Nodes) -> Option<String> {
+        let cause = match &self.cluster.properties[property].condition {
+            Condition::Linearizable => self.monitor(nodes).violation()?,
+            Condition::DoneAtRest(_) if self.settings.keeps_messages() => {
+                "no message is in flight and no timer is armed, but the nodes are not done"
+            }
+            Condition::DoneAtRest(_) => {
+                "the nodes are not done, no timer is armed, and this network may lose every message in flight"
+            }
+            Condition::Recoverable(_) => {
+                "faults end here and all messages are lost, but the recovery does not reach its goal in its rounds"
+            }
+            _ => return None,
+        };
+        Some(cause.into())
     }
 
     fn has_read_network(&self, property: usize) -> bool {
@@ -249,7 +310,8 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn rename_history(&self, history: u32, renaming: &Renaming) -> u32 {
         let histories = &self.values.histories;
-        histories.intern((self.renamer().history)(histories.get(history), renaming))
+        let (history, monitor) = histories.get(history);
+        histories.intern(((self.renamer().history)(history, renaming), monitor.relabel(renaming)))
     }
 
     fn calm(&self, cell: u32) -> CalmCell {
@@ -333,7 +395,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn describe_history(&self, history: u32) -> String {
-        format!("{:?}", self.values.histories.get(history))
+        match (self.values.histories.get(history), &self.cluster.specification) {
+            ((history, _), None) => format!("{history:?}"),
+            ((history, monitor), Some(_)) => format!("{history:?} and, for linearizable(), {monitor:?}"),
+        }
     }
 
     fn event(&self, stimulus: u32) -> trace::Event {

@@ -4,8 +4,10 @@ use althing::machine::{Event, Machine};
 use althing::node::NodeId;
 use althing::observe::History;
 
+use crate::cell::Stimulus;
 use crate::claim::CONTRACT;
 use crate::interpreter::Interpreter;
+use crate::linearizable::Monitor;
 use crate::panics::catch;
 use crate::space::behaviour::{Causes, Started};
 
@@ -28,7 +30,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             starts.push((cell, ops, causes));
         }
         // Symmetry relies on history 0 being the one that names no node.
-        self.values.histories.intern(H::default());
+        self.values.histories.intern((H::default(), Monitor::default()));
         let timer = starts.iter().find_map(|(cell, ..)| cell.timers.first().copied());
         let event = self.any_event(timer, &started.sends);
         let (mut history, mut cells) = (H::default(), Vec::new());
@@ -37,7 +39,22 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             started.causes.add_all(&causes, || self.at_first_start(cell.node, &cell.machine));
             cells.push(cell);
         }
-        Ok(Started { nodes: self.intern(cells, history), ..started })
+        Ok(Started { nodes: self.intern(cells, (history, Monitor::default())), ..started })
+    }
+
+    /// See [`Behaviour::resets`](crate::space::behaviour::Behaviour::resets).
+    pub(super) fn intern_resets(&self) -> Vec<(u32, NodeId)> {
+        let Some((_, reset)) = self.cluster.breaks else { return Vec::new() };
+        let (nodes, mut resets) = (self.cluster.nodes(), Vec::new());
+        for (node, peer) in nodes.iter().flat_map(|node| nodes.without(node).iter().map(move |peer| (node, peer))) {
+            let input = reset(peer);
+            assert!(!self.cluster.inputs.contains(&input), "{input:?} comes from both breaks() and inputs()");
+            let stimulus = self.values.stimuli.intern(Stimulus { node, event: Event::Input(input.clone()) });
+            let is_new = resets.iter().all(|(other, _)| *other != stimulus);
+            assert!(is_new, "breaks() gives the input {input:?} for several peers");
+            resets.push((stimulus, peer));
+        }
+        resets
     }
 
     fn at_first_start(&self, node: NodeId, machine: &M) -> String {

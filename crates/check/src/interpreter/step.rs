@@ -85,6 +85,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// The outcomes if the node crashes in the middle of a step.
     pub(super) fn compute_crashes(&self, before: u32, stimulus: u32) -> Box<[Outcome]> {
+        if !self.can_crash(before) {
+            return Box::default();
+        }
         let made = match self.make(before, stimulus) {
             Ok(made) => made,
             Err(cause) => return Box::new([self.breach(before, Some(stimulus), cause)]),
@@ -115,10 +118,17 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// The outcomes of a crash between two steps, one for each number of writes behind that can
     /// survive.
     pub(super) fn compute_restarts(&self, before: u32) -> Box<[Outcome]> {
+        if !self.can_crash(before) {
+            return Box::default();
+        }
         let cell = self.values.cells.get(before).clone();
         let most = cell.unsynced();
         let made = Made { before, stimulus: None, cell, durable: Vec::new(), ops: Vec::new() };
         (0..=most).map(|kept| self.crash(&made, 0, kept)).collect()
+    }
+
+    fn can_crash(&self, cell: u32) -> bool {
+        self.cluster.can_crash.as_ref().is_none_or(|can_crash| can_crash(&self.values.cells.get(cell).machine))
     }
 
     /// The node performs the first `count` operations and crashes. `kept` of its writes behind reach
@@ -195,12 +205,17 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         }
     }
 
-    fn store(&self, deed: Deed<M>, sends: &[u32], causes: Causes, transitions: u64) -> Outcome {
+    /// Whether a step has changed nothing, and has emitted only notes.
+    pub(super) fn is_quiet(&self, deed: &Deed<M>) -> bool {
         let is_silent = deed.performed.iter().all(|op| match op {
             Op::Output(output) => (self.cluster.is_note)(output),
             Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
         });
-        let is_quiet = deed.before == deed.after && is_silent && deed.crashed.is_none();
+        deed.before == deed.after && is_silent && deed.crashed.is_none()
+    }
+
+    fn store(&self, deed: Deed<M>, sends: &[u32], causes: Causes, transitions: u64) -> Outcome {
+        let is_quiet = self.is_quiet(&deed);
         if is_quiet && !deed.performed.is_empty() && self.values.deeds() < RUN_BUDGET {
             self.note_if_observed(&deed);
         }

@@ -15,6 +15,7 @@
 //! | equal messages in flight to a node are one message, unless [`copies`](crate::Cluster::copies) allows more | a message that arrives twice |
 //! | messages end at some point | what timers do while nodes keep answering each other; in that case no goal counts as reached |
 //! | the application gives no inputs | inputs |
+//! | the host draws a [choice](crate::Cluster::choices) at once | events that come before the draw |
 //! | at most one node is down, from then on | two nodes that are down; one that comes back |
 //!
 //! The [environment](crate::Cluster::environment) no longer applies. It only bounds the part with
@@ -23,9 +24,10 @@
 use althing::node::{NodeId, NodeSet};
 use smallvec::SmallVec;
 
-use crate::settings::{Faults, MAX_NODES, Network};
+use crate::settings::MAX_NODES;
 use crate::space::Space;
-use crate::space::behaviour::CalmCell;
+use crate::space::behaviour::{CalmCell, Outcome};
+use crate::space::links::Flight;
 use crate::space::state::State;
 
 /// A state of the cluster after faults have ended.
@@ -36,8 +38,8 @@ pub(super) struct Calm {
     /// For each armed timer, how many ticks ago it was armed. Node by node, in the order of their
     /// timers.
     ages: SmallVec<[u8; 16]>,
-    /// The messages in flight, by number, in ascending order.
-    flight: SmallVec<[u32; 6]>,
+    /// The messages in flight, by number. Unless links are ordered, they are in ascending order.
+    pub(super) flight: Flight,
     /// The node that is first: its timers may be shorter. It is chosen when the messages from before have arrived.
     first: Option<NodeId>,
     /// The nodes that run. The others are down for good.
@@ -48,8 +50,8 @@ pub(super) struct Calm {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct End {
     pub(super) cells: [u32; MAX_NODES],
-    /// The messages that will arrive, in ascending order.
-    pub(super) flight: SmallVec<[u32; 6]>,
+    /// The messages that will arrive, in the order of [`Calm::flight`].
+    pub(super) flight: Flight,
 }
 
 impl End {
@@ -61,6 +63,11 @@ impl End {
 impl Calm {
     pub(super) fn has_first(&self) -> bool {
         self.first.is_some()
+    }
+
+    /// One state for all that differ only in which node is first.
+    pub(super) fn with_any_first(self) -> Self {
+        Self { first: self.first.map(|_| NodeId::default()), ..self }
     }
 
     /// Where faults have ended, if this is a state right after that.
@@ -76,23 +83,22 @@ pub(super) type Happens = u32;
 pub(super) const TICK: Happens = u32::MAX;
 
 impl Space {
-    /// Whether the messages in flight arrive when faults end, because the network cannot lose them all.
-    pub(super) fn keeps_messages(&self) -> bool {
-        self.settings.network == Network::InFlight && self.settings.faults.losses != Faults::ENDLESS
-    }
-
-    /// How faults can end in this state. A cut may have delayed the messages across it, or dropped them.
+    /// How faults can end in this state. A cut may have delayed the messages across it or, unless links are ordered,
+    /// dropped them.
     pub(super) fn ends_in(&self, state: &State) -> impl Iterator<Item = End> {
         let end = move |is_dropped: bool| {
             let mut end = End::without_messages(*self.cells(state));
-            if self.keeps_messages() {
-                let kept = state.network.iter().filter(|message| !is_dropped || self.passes(state, *message));
+            let is_kept = |message: &u32| !is_dropped || self.passes(state, *message);
+            if self.settings.keeps_messages() && self.is_ordered() {
+                end.flight = self.flight(&state.network);
+            } else if self.settings.keeps_messages() {
+                let kept = state.network.iter().filter(is_kept);
                 end.flight = kept.map(|message| self.copy(message, 0)).collect();
                 end.flight.sort_unstable();
             }
             end
         };
-        [false, true].into_iter().take(1 + usize::from(state.cut != 0)).map(end)
+        [false, true].into_iter().take(1 + usize::from(state.cut != 0 && !self.is_ordered())).map(end)
     }
 
     /// A symmetric cluster keeps no messages, so only the cells are renamed.
@@ -136,44 +142,78 @@ impl Space {
         if up.contains(node) { &self.calm_cell(cells[node.index()]).timers } else { &[] }
     }
 
+    /// Whether an armed timer runs for another time at the node that is first.
+    pub(super) fn favours_first(&self, cells: &[u32; MAX_NODES]) -> bool {
+        let mut timers = cells[..self.settings.nodes].iter().flat_map(|cell| &self.calm_cell(*cell).timers);
+        timers.any(|(_, [if_first, if_not])| if_first != if_not)
+    }
+
     /// Whether runs that reach this state are not followed further.
     pub(super) fn is_beyond(&self, state: &Calm) -> bool {
         state.cells[..self.settings.nodes].iter().any(|cell| !self.calm_cell(*cell).is_within)
+            || self.is_ordered() && self.overflows(&state.flight)
     }
 
-    /// Adds everything that can happen next, with the state after it. Adds nothing if runs are not
-    /// followed further.
-    pub(super) fn go_on(&self, state: &Calm, next: &mut Vec<(Happens, Calm)>) {
+    /// The inputs of which one is drawn next, before anything else happens. Empty if no node waits for a draw.
+    pub(super) fn draws(&self, state: &Calm) -> &[u32] {
+        let running = state.up.iter().filter(|_| self.settings.has_choices);
+        let mut choices = running.map(|node| &self.offers(state.cells[node.index()]).choices);
+        choices.find(|choices| !choices.is_empty()).map_or(&[], Vec::as_slice)
+    }
+
+    /// Calls `add` with everything that can happen next, and the state after it. Nothing can if runs are not followed further.
+    pub(super) fn go_on(&self, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
         if self.is_beyond(state) {
             return;
         }
         if state.first.is_none() && state.flight.is_empty() {
             let may =
                 state.up.iter().filter(|first| self.behaviour.may_be_first(&state.cells, state.up, *first));
-            return next.extend(may.map(|first| (TICK, Calm { first: Some(first), ..state.clone() })));
+            return may.for_each(|first| add(TICK, Calm { first: Some(first), ..state.clone() }));
         }
-        for (place, message) in state.flight.iter().enumerate() {
-            let mut rest = state.clone();
-            rest.flight.remove(place);
-            let is_heard = state.up.contains(self.node_of(*message));
-            next.push(if is_heard { (*message, self.after(rest, *message)) } else { (TICK, rest) });
+        if let draws @ [_, ..] = self.draws(state) {
+            return draws.iter().for_each(|choice| add(*choice, self.after(state.clone(), *choice)));
         }
-        for stimulus in state.up.iter().filter_map(|node| self.offers(state.cells[node.index()]).due) {
-            next.push((stimulus, self.after(state.clone(), stimulus)));
-        }
+        self.deliver_any(state, add);
+        let mut is_idle = state.flight.is_empty();
+        let mut take = |stimulus| {
+            add(stimulus, self.after(state.clone(), stimulus));
+            is_idle = false;
+        };
+        state.up.iter().filter_map(|node| self.offers(state.cells[node.index()]).due).for_each(&mut take);
         let Some(first) = state.first else { return };
         let mut ages = state.ages.iter();
         for node in state.up {
             let timers = self.timers(&state.cells, state.up, node);
             for ((timer, [if_first, if_not]), age) in timers.iter().zip(&mut ages) {
                 if age >= if node == first { if_first } else { if_not } {
-                    next.push((*timer, self.after(state.clone(), *timer)));
+                    take(*timer);
                 }
             }
         }
-        if next.is_empty() && !state.ages.is_empty() {
+        if is_idle && !state.ages.is_empty() {
             let ages = state.ages.iter().map(|age| age.saturating_add(1)).collect();
-            next.push((TICK, Calm { ages, ..state.clone() }));
+            add(TICK, Calm { ages, ..state.clone() });
+        }
+    }
+
+    /// Calls `add` with each message that can arrive, and the state after it.
+    fn deliver_any(&self, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
+        let mut arrive = |message, rest: Calm| match state.up.contains(self.node_of(message)) {
+            true => add(message, self.after(rest, message)),
+            false => add(TICK, rest),
+        };
+        if self.is_ordered() {
+            for message in self.arrivals(&state.flight) {
+                let mut rest = state.clone();
+                self.take(&mut rest.flight, message);
+                arrive(message, rest);
+            }
+        } else {
+            for place in 0..state.flight.len() {
+                let mut rest = state.clone();
+                arrive(rest.flight.remove(place), rest);
+            }
         }
     }
 
@@ -198,6 +238,11 @@ impl Space {
         others.extend_from_slice(&state.ages[start + old.len()..]);
         state.ages = others;
         state.cells[node.index()] = outcome.after;
+        if self.is_ordered() {
+            self.send_all(&mut state.flight, outcome);
+            state.flight.retain(|message| state.up.contains(self.node_of(*message)));
+            return state;
+        }
         let sends = outcome.sends.iter().chain(outcome.repeats.iter().copied());
         for sent in sends.filter(|sent| state.up.contains(self.node_of(*sent))) {
             let place = state.flight.partition_point(|other| *other < sent);
@@ -206,6 +251,11 @@ impl Space {
             }
         }
         state
+    }
+
+    /// The steps that were taken after faults had ended.
+    pub(super) fn calm_steps(&self) -> impl Iterator<Item = &Outcome> {
+        self.tables.steps().filter(|step| self.tables.armed.at(step.deed).get().is_some())
     }
 
     /// The sets of nodes that may run for ever after faults have ended in a state like this.

@@ -20,8 +20,7 @@ impl Space {
     ) -> Result<(), String> {
         let cells = self.tables.cells.iter().filter(|(_, of)| of.calm.get().is_some());
         let cells: Vec<_> = cells.map(|(cell, _)| cell).collect();
-        let steps: Vec<_> =
-            self.tables.steps().filter(|step| self.tables.armed.at(step.deed).get().is_some()).collect();
+        let steps: Vec<_> = self.calm_steps().collect();
         tester.test_space(0)?;
         tester.each(cells.len(), cells.iter(), |cell, r| {
             let (own, other) = (self.calm_cell(*cell), self.calm_cell(self.renamed_cell(*cell, r)));

@@ -13,15 +13,24 @@
 //! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`](crate::Network::InFlight),
 //! the messages in flight arrive, except that a cut may drop those across it. A crash drops none: if it can in your
 //! system, allow losses.
+//!
+//! Three reductions change no verdict:
+//!
+//! - With the default network, only the nodes remain when faults end, and the [reduced search](Space::verify) finds all
+//!   their combinations.
+//! - If every timer runs equally long at all nodes, it does not matter which node is first.
+//! - Messages that can no longer matter are dropped (see `stale.rs`).
 
 mod calm;
 mod commutes;
+mod graph;
 mod report;
 mod runs;
+mod stale;
 mod story;
 
 use std::collections::HashSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use althing::node::{NodeId, NodeSet};
 use parking_lot::Mutex;
@@ -32,14 +41,16 @@ use crate::claim::CONTRACT;
 use crate::findings::Findings;
 use crate::flaw::Flaw;
 use crate::goal::How;
-use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
+use crate::limits::{Cut, Limits, Progress};
 use crate::panics::catch;
+use crate::settings::Network;
 use crate::space::Space;
 use crate::space::behaviour::Causes;
 use crate::space::commutes::Tester;
 use crate::space::state::{Nodes, State};
 use crate::watch::Watcher;
 use calm::{Calm, End, Happens, TICK};
+use graph::Reductions;
 pub use report::{GoalReport, LivenessReport};
 use runs::{Lasso, Runs};
 
@@ -55,6 +66,10 @@ impl Space {
     /// the environment forbids it. So a run that misses a goal may only be possible in a cluster with a
     /// more generous environment.
     pub fn verify_liveness(&self, limits: &Limits) -> Findings<LivenessReport> {
+        self.judge_liveness(limits, true)
+    }
+
+    pub(crate) fn judge_liveness(&self, limits: &Limits, is_reduced: bool) -> Findings<LivenessReport> {
         // Faults end in all node states that the search finds, so it must start with none. It need not ask
         // the properties, which takes long.
         let space = self.asking(|_| false);
@@ -63,6 +78,7 @@ impl Space {
             LivenessReport { explored, ends: 0, states: 0, steps: 0, cut: None, elapsed, goals: Vec::new() };
         let mut findings = Findings::new(report, space.scope(), Vec::new());
         findings.scope.only = None;
+        findings.scope.subsumption = is_reduced && self.settings.network == Network::Monotone;
         if self.settings.goals.is_empty() {
             findings.caveats.push("liveness was not checked, because live() declares no goals".into());
             return findings;
@@ -73,7 +89,7 @@ impl Space {
         let is_of_goal = self.settings.only.as_deref().is_some_and(|name| self.is_goal(name));
         let checked = if is_of_goal { Ok(()) } else { self.misnamed() };
         let checked = checked
-            .and_then(|()| space.unless_flawed(limits, || space.explore_calm(&mut findings, &watcher)));
+            .and_then(|()| space.unless_flawed(limits, || space.explore_calm(&mut findings, is_reduced, &watcher)));
         findings.caveats.extend(space.liveness_caveats(findings.report.cut));
         let report = &mut findings.report;
         if let Err(flaw) = checked.and_then(|trusted| trusted) {
@@ -116,9 +132,14 @@ impl Space {
     ///
     /// # Errors
     /// Why they cannot be trusted.
-    fn explore_calm(&self, findings: &mut Findings<LivenessReport>, watcher: &Watcher) -> Result<(), Flaw> {
-        let Findings { report, caveats, .. } = findings;
-        let ends = self.ends(report, &watcher.limits);
+    fn explore_calm(
+        &self,
+        findings: &mut Findings<LivenessReport>,
+        is_reduced: bool,
+        watcher: &Watcher,
+    ) -> Result<(), Flaw> {
+        let Findings { report, caveats, scope, .. } = findings;
+        let ends = self.ends(report, scope.subsumption, &watcher.limits);
         *caveats = self.caveats(&report.explored, report.cut, watcher);
         self.overspent()?;
         if report.cut.is_some() {
@@ -126,7 +147,8 @@ impl Space {
         }
         let after_faults =
             |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
-        let graph = match catch(|| self.calm_graph(&ends, watcher)).map_err(after_faults)? {
+        let reductions = Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !self.is_ordered() };
+        let graph = match catch(|| self.calm_graph(&ends, reductions, watcher)).map_err(after_faults)? {
             Ok(graph) => graph,
             Err(cut) => {
                 report.cut = Some(cut);
@@ -137,6 +159,7 @@ impl Space {
         (report.states, report.steps) = (graph.len(), graph.edge_count());
         if graph.states().any(|state| self.is_beyond(state)) {
             report.cut = Some(Cut::Bounds);
+            caveats.extend(self.overflow().filter(|overflow| !caveats.contains(overflow)));
         } else if graph.goes_round_without(TICK) {
             // Time stops in this cycle, so nobody knows what timers would do.
             report.cut = Some(Cut::Restless);
@@ -169,20 +192,20 @@ impl Space {
 
     /// Explores the cluster with its faults. Returns where they can end, in order. Under symmetry, one for all that are
     /// alike.
-    fn ends(&self, report: &mut LivenessReport, limits: &Limits) -> Vec<End> {
+    fn ends(&self, report: &mut LivenessReport, subsumes: bool, limits: &Limits) -> Vec<End> {
         let ends = Mutex::new((Vec::new(), HashSet::with_hasher(FxBuildHasher)));
         let add = |end: End| {
             let (ends, met) = &mut *ends.lock();
             ends.extend(met.insert(end.clone()).then_some(end));
         };
         let see = |state: &State| {
-            if self.keeps_messages() {
+            if self.settings.keeps_messages() {
                 self.ends_in(state).for_each(add);
             }
             false
         };
-        let exploration = self.towards(&see, limits);
-        if !self.keeps_messages() {
+        let exploration = if subsumes { self.reduced_towards(&see, limits) } else { self.towards(&see, limits) };
+        if !self.settings.keeps_messages() {
             let all: Vec<_> =
                 self.tables.nodes.iter().map(|nodes| End::without_messages(nodes.cells)).collect();
             all.into_iter().for_each(|end| add(self.represented_end(end)));
@@ -217,28 +240,6 @@ impl Space {
             // The environment allows no run to this step.
             None => flaw(&step.causes).with(&self.told_step(step)),
         })
-    }
-
-    fn calm_graph(&self, ends: &[End], watcher: &Watcher) -> Result<Runs<Calm, Happens>, Cut> {
-        let (mut cut, mut looked) = (None, Instant::now());
-        let go_on = |expanded| {
-            if looked.elapsed() >= LOOK {
-                looked = Instant::now();
-                let (elapsed, memory) = (watcher.elapsed(), memory_held());
-                let (states, unique_states) = (expanded, expanded);
-                cut = watcher.limits.look(&Progress {
-                    states,
-                    unique_states,
-                    elapsed,
-                    memory,
-                    ..Progress::default()
-                });
-            }
-            cut.is_none()
-        };
-        let starts = ends.iter().flat_map(|end| self.calm(end));
-        let successors = |state: &Calm, next: &mut Vec<_>| self.go_on(state, next);
-        Runs::explore(starts, successors, go_on).ok_or(cut.unwrap_or(Cut::Interrupt))
     }
 
     /// In how many states a goal is not reached, and a run that misses it.
@@ -286,9 +287,10 @@ impl Space {
         states.first().is_some_and(|state| self.running(state).into_iter().any(misses))
     }
 
-    /// Whether no timer is armed, so that nothing happens once all messages have arrived.
+    /// Whether no timer is armed and nothing is drawn, so that nothing happens once all messages have arrived.
     pub(crate) fn stands_still(&self, state: &State) -> bool {
-        let is_still = |node: NodeId| self.calm_cell(self.cell(state, node)).timers.is_empty();
+        let rests = |cell| self.calm_cell(cell).timers.is_empty() && self.offers(cell).choices.is_empty();
+        let is_still = |node: NodeId| rests(self.cell(state, node));
         self.running(state).into_iter().any(|up| up.iter().all(is_still))
     }
 }

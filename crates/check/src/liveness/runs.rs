@@ -4,6 +4,10 @@
 //! and again. Weak fairness demands that an event which is always possible happens at some point. So a
 //! run cannot stay in a component where some event is possible in every state but always leads outside.
 //! Nor can it stay in a part of the component. In all other components it can.
+//!
+//! In a *chance state*, the edge is drawn at random. A run that comes there again and again takes every edge, with
+//! probability 1. So it cannot stay in a component with such a state if one of its edges leads outside. What remains
+//! without these states are the *end components* (de Alfaro, 1997).
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -26,6 +30,8 @@ pub(super) struct Runs<S, E> {
     edges: Vec<Edge<E>>,
     /// The state from which each state was first reached. An initial state has its own number.
     from: Vec<u32>,
+    /// The chance states, in ascending order.
+    chance: Vec<u32>,
 }
 
 /// An endless run: the events in `before` happen once, and then those in `cycle` for ever.
@@ -70,7 +76,17 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
                 first.push(edges.len());
             }
         }
-        Some(Self { states, first, edges, from })
+        Some(Self { states, first, edges, from, chance: Vec::new() })
+    }
+
+    /// Marks the states in which the edge is drawn at random.
+    pub(super) fn with_chance(self, is_chance: impl Fn(&S) -> bool) -> Self {
+        let chance = (0..).zip(self.states()).filter(|(_, state)| is_chance(state));
+        Self { chance: chance.map(|(number, _)| number).collect(), ..self }
+    }
+
+    fn is_chance(&self, state: u32) -> bool {
+        self.chance.binary_search(&state).is_ok()
     }
 
     pub(super) fn len(&self) -> usize {
@@ -107,7 +123,7 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
     ) -> Option<Lasso<E>> {
         // States are numbered in the order in which they were reached, so the least of a component is
         // the nearest.
-        let components = self.components(&within);
+        let components = self.end_components(&within, &|_| true);
         let bad =
             components.into_iter().filter(|c| c.iter().any(|s| through(*s)) && self.is_fair(c, &is_end));
         let component = bad.min_by_key(|component| component[0])?;
@@ -118,29 +134,38 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
 
     /// Whether a run can go on for ever without this event.
     pub(super) fn goes_round_without(&self, event: E) -> bool {
-        let other = |edge: &&Edge<E>| edge.event != event;
-        // Counts the edges into each state, and removes states that have none until only cycles are
-        // left.
-        let mut ways = vec![0_usize; self.len()];
-        self.edges.iter().filter(other).for_each(|edge| ways[edge.to as usize] += 1);
-        let mut open: Vec<u32> = (0..self.len() as u32).filter(|s| ways[*s as usize] == 0).collect();
-        let mut taken = 0;
-        while let Some(state) = open.pop() {
-            taken += 1;
-            for edge in self.edges(state).iter().filter(other) {
-                ways[edge.to as usize] -= 1;
-                if ways[edge.to as usize] == 0 {
-                    open.push(edge.to);
-                }
-            }
-        }
-        taken < self.len()
+        let other = |edge: &Edge<E>| edge.event != event;
+        let has_cycle = |component: &Vec<u32>| match component[..] {
+            [only] => self.edges(only).iter().any(|edge| edge.to == only && other(edge)),
+            _ => true,
+        };
+        self.end_components(&|_| true, &other).iter().any(has_cycle)
     }
 
-    /// The strongly connected components of the allowed states, each in ascending order. This is
+    /// The components that a run can stay in with a probability above 0, if it takes only edges that `via` allows.
+    fn end_components(&self, within: &impl Fn(u32) -> bool, via: &impl Fn(&Edge<E>) -> bool) -> Vec<Vec<u32>> {
+        let mut leaks = vec![false; self.len()];
+        loop {
+            let components = self.components(&|state| within(state) && !leaks[state as usize], via);
+            let mut has_leaked = false;
+            for component in &components {
+                let leaves = |edge: &Edge<E>| component.binary_search(&edge.to).is_err();
+                for state in component.iter().filter(|state| self.is_chance(**state)) {
+                    leaks[*state as usize] = self.edges(*state).iter().any(leaves);
+                    has_leaked |= leaks[*state as usize];
+                }
+            }
+            if !has_leaked {
+                return components;
+            }
+        }
+    }
+
+    /// The strongly connected components of the allowed states and edges, each in ascending order. It leaves out single
+    /// states that no run can stay in. This is
     /// Tarjan's algorithm (1972) with an explicit stack, because a path may be longer than the
     /// program's stack.
-    fn components(&self, within: &impl Fn(u32) -> bool) -> Vec<Vec<u32>> {
+    fn components(&self, within: &impl Fn(u32) -> bool, via: &impl Fn(&Edge<E>) -> bool) -> Vec<Vec<u32>> {
         const UNSEEN: u32 = u32::MAX;
         let mut components = Vec::new();
         // When each state was visited, and the earliest visit that can be reached from it.
@@ -160,9 +185,9 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
                     met += 1;
                 }
                 if *edge < self.first[at + 1] {
-                    let to = self.edges[*edge].to;
+                    let next @ Edge { to, .. } = self.edges[*edge];
                     *edge += 1;
-                    if !within(to) {
+                    if !within(to) || !via(&next) {
                         continue;
                     }
                     if order[to as usize] == UNSEEN {
@@ -178,10 +203,13 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
                 }
                 if least[at] == order[at] {
                     let place = open.iter().rposition(|s| *s as usize == at).unwrap_or_default();
-                    let mut component = open.split_off(place);
-                    component.iter().for_each(|s| is_open[*s as usize] = false);
-                    component.sort_unstable();
-                    components.push(component);
+                    open[place..].iter().for_each(|s| is_open[*s as usize] = false);
+                    let edges = self.edges(at as u32);
+                    if place + 1 < open.len() || edges.is_empty() || edges.iter().any(|it| it.to as usize == at) {
+                        open[place..].sort_unstable();
+                        components.push(open[place..].to_vec());
+                    }
+                    open.truncate(place);
                 }
             }
         }
@@ -198,8 +226,11 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
             return self.edges(*only).is_empty() && is_end(*only);
         }
         // The events that are possible in every state so far and always lead outside.
-        let mut everywhere: Vec<E> = self.edges(component[0]).iter().map(|edge| edge.event).collect();
-        for state in component {
+        // A draw takes no time, so an event that only has to wait for it stays possible.
+        let mut states = component.iter().filter(|state| !self.is_chance(**state)).peekable();
+        let Some(first) = states.peek() else { return true };
+        let mut everywhere: Vec<E> = self.edges(**first).iter().map(|edge| edge.event).collect();
+        for state in states {
             let edges = self.edges(*state);
             everywhere.retain(|event| {
                 let mut by = edges.iter().filter(|edge| edge.event == *event).peekable();

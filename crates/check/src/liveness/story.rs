@@ -1,6 +1,7 @@
 //! Reconstructs the run behind a missed goal, with the nodes' own names.
 
 use super::calm::{Calm, End, Happens, TICK};
+use super::graph::Reductions;
 use super::runs::{Lasso, Runs};
 use crate::limits::Limits;
 use crate::space::Space;
@@ -25,9 +26,10 @@ impl Space {
             |state: &State| self.ends_in(state).find(|end| self.represented_end(end.clone()) == wanted);
         let is_there = |state: &State| end_in(state).is_some();
         let limits = Limits { watch: None, ..watcher.remaining() };
-        let (mut before, mut state) = self.concrete(&self.towards(&is_there, &limits).found.pop()??)?;
+        let (mut before, mut state) = self.run_to(&is_there, &limits)?;
         // From here on with the nodes' own names.
-        let graph = self.calm_graph(&[end_in(&state)?], watcher).ok()?;
+        let every_message = Reductions { merges_firsts: true, drops_stale: false };
+        let graph = self.calm_graph(&[end_in(&state)?], every_message, watcher).ok()?;
         let (lasso, panic) = self.judge_goal(&graph, goal).1?;
         if state.cut != 0 {
             state = self.apply(&state, Action::Heal)?;
@@ -90,7 +92,8 @@ impl Space {
         let mut actions = Vec::new();
         for stimulus in happens.iter().filter(|happens| **happens != TICK) {
             let action = Action::Step(*stimulus);
-            if !self.step(state, *stimulus).is_quiet
+            // With ordered links, even a message that changes nothing must make way for the next.
+            if (self.is_ordered() || !self.step(state, *stimulus).is_quiet)
                 && let Some(next) = self.apply(state, action)
             {
                 *state = next;

@@ -32,7 +32,7 @@ use parking_lot::Mutex;
 use crate::claim::Claim;
 use crate::limits::{Cut, Limits, Progress};
 use level::Level;
-pub(crate) use reduced::search_reduced;
+pub(crate) use reduced::{search_reduced, search_reduced_towards};
 pub use spill::{Spill, SpillError};
 use table::{Fingerprint, Table};
 use tally::Tally;

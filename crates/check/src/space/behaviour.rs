@@ -59,6 +59,15 @@ pub(crate) trait Behaviour: Send + Sync {
     fn owner(&self, cell: u32) -> Option<NodeId>;
     /// The number of a [copy](super::copies) of a message. Copy 0 is the message itself.
     fn copy(&self, message: u32, nth: u8) -> u32;
+    /// Which copy of its message this is.
+    fn nth(&self, copy: u32) -> u8;
+    /// The inputs that tell a node of a broken connection, each with the peer.
+    ///
+    /// # Panics
+    /// If such an input also means something else.
+    fn resets(&self) -> Vec<(u32, NodeId)>;
+    /// The messages of a deed, in order.
+    fn sends(&self, deed: u32) -> Sends;
     /// The sender of a message. `None` if the stimulus is not a message.
     fn sender(&self, stimulus: u32) -> Option<NodeId>;
     /// Whether the stimulus is a timer that expires.
@@ -70,6 +79,8 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// Whether a property of states is true. It panics if the property does.
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool;
+    /// Why an invariant of states is false, if there is more to say than that.
+    fn why_false(&self, property: usize, nodes: &Nodes) -> Option<String>;
     /// Whether a witness has looked at the network so far.
     fn has_read_network(&self, property: usize) -> bool;
 
@@ -153,6 +164,14 @@ impl Outcome {
     }
 }
 
+/// The messages that a node has sent, as stimuli, in order.
+pub(crate) struct Sends {
+    /// Those of the step.
+    pub(crate) before_crash: Vec<u32>,
+    /// `None` unless the node has crashed.
+    pub(crate) at_restart: Option<Vec<u32>>,
+}
+
 /// Invariants of single steps that are violated, and why.
 #[derive(Default)]
 pub(crate) struct Causes {
@@ -208,6 +227,8 @@ pub(crate) struct Started {
 pub(crate) struct Offers {
     /// The timers and inputs that the environment allows.
     pub(crate) events: Vec<u32>,
+    /// The inputs of which the host draws one.
+    pub(crate) choices: Vec<u32>,
     /// The next acknowledgement of a write.
     pub(crate) due: Option<u32>,
     /// The timers that were stopped and may expire late.

@@ -129,7 +129,7 @@ impl Space {
         let is_scripted = !self.settings.first.is_empty() || !self.settings.prologue.is_empty();
         let Some(input) = step.stimulus.filter(|it| is_scripted && is_input(it)) else { return true };
         let offers = self.tables.cells.at(step.before).offers.get();
-        offers.is_some_and(|offers| offers.events.contains(&input) || offers.due == Some(input))
+        offers.is_some_and(|it| it.events.iter().chain(&it.choices).chain(&it.due).any(|it| *it == input))
     }
 
     /// The outcome of the same step or crash after renaming. `None` if it has no such point to crash.
@@ -179,8 +179,8 @@ impl Space {
 
     fn offers_commute(&self, cell: u32, r: u16) -> Result<(), String> {
         let renamed = self.renamed_cell(cell, r);
-        let lists = |Offers { events, due, late, overdue }: &Offers| -> [Messages; 4] {
-            [&events[..], due.as_slice(), late, overdue].map(|list| list.iter().copied().collect())
+        let lists = |Offers { events, choices, due, late, overdue }: &Offers| -> [Messages; 5] {
+            [&events[..], choices, due.as_slice(), late, overdue].map(|list| list.iter().copied().collect())
         };
         let told = |stimulus, cell| {
             let event = describe_event(&self.behaviour.event(stimulus));
@@ -196,6 +196,10 @@ impl Space {
                     "the environment or the inputs single out a node\n{event} {verdict}, unlike before renaming {renaming}"
                 ));
             }
+        }
+        if self.settings.spares_nodes && self.restarts(cell).is_empty() != self.restarts(renamed).is_empty() {
+            let (state, renaming) = (self.behaviour.describe(cell), self.told(r));
+            return Err(format!("can_crash() judges the state {state} differently after renaming {renaming}"));
         }
         let Offers { events, late, .. } = self.offers(cell);
         let is_dearer = |it: &&u32| self.spent_by(**it) != self.spent_by(self.renamed_stimulus(**it, r));

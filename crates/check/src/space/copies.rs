@@ -18,16 +18,16 @@ pub(crate) fn repeats(sends: &[u32]) -> Box<[u32]> {
 impl Space {
     /// The number of a copy of a message. Copy 0 is the message itself.
     pub(crate) fn copy(&self, message: u32, nth: u8) -> u32 {
-        if self.settings.copies == 1 {
+        if self.settings.copies == 1 && !self.is_ordered() {
             return message;
         }
         let ask = || self.ask(Question::Copy { message, nth }, || self.behaviour.copy(message, nth));
         self.tables.copies.answer((message, nth), ask)
     }
 
-    /// The messages in the network, without their extra copies.
+    /// The messages in the network, without their extra copies. With ordered links, the oldest of each link.
     pub(super) fn distinct<'a>(&'a self, state: &'a State) -> impl Iterator<Item = u32> + 'a {
-        state.network.iter().filter(|message| self.copy(*message, 0) == *message)
+        state.network.iter().filter(|message| self.copy(*message, 0) == *message && !self.is_reset(*message))
     }
 
     /// The copy that leaves the network if this message arrives or is lost.

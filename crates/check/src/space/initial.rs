@@ -40,7 +40,7 @@ impl Space {
             let Started { nodes, sends, causes } = self.behaviour.start()?;
             let state = State {
                 nodes: self.tables.nodes.intern(nodes),
-                network: self.first_messages(&sends),
+                network: self.first_messages(&nodes.cells, &sends),
                 violated: causes.violated & self.asked,
                 left: self.settings.faults,
                 budgets: self.settings.budgets,
@@ -53,7 +53,12 @@ impl Space {
         })
     }
 
-    fn first_messages(&self, sends: &[u32]) -> Messages {
+    fn first_messages(&self, cells: &[u32], sends: &[u32]) -> Messages {
+        if self.is_ordered() {
+            // A search on disk relies on the resets being numbered with the initial state.
+            self.resets();
+            return self.first_queues(cells, sends);
+        }
         let (sent, mut copies): (Messages, _) = (sends.iter().copied().collect(), Change::default());
         if self.settings.network == Network::InFlight {
             sent.words()
@@ -67,7 +72,7 @@ impl Space {
         for stimulus in self.behaviour.prologue() {
             self.play(beginning, stimulus, false);
             for count in 0.. {
-                let Some(message) = beginning.state.network.iter().next() else { break };
+                let Some(message) = self.next_of_prologue(&beginning.state.network) else { break };
                 assert!(count < LONGEST_PROLOGUE, "the messages of the prologue never end");
                 delivered.insert(message);
                 self.play(beginning, message, true);
@@ -78,6 +83,10 @@ impl Space {
         } else {
             beginning.has_used_messages = delivered != Messages::default();
         }
+    }
+
+    fn next_of_prologue(&self, network: &Messages) -> Option<u32> {
+        if self.is_ordered() { self.flight(network).first().copied() } else { network.iter().next() }
     }
 
     /// Takes a step whatever the environment and the budgets say. `used` removes the message from the network.

@@ -32,6 +32,10 @@ impl Messages {
         self.0.iter().copied().enumerate().filter(|(_, bits)| *bits != 0)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The messages, in ascending order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = u32> {
         self.words().flat_map(|(word, bits)| numbers(word, bits))

@@ -10,6 +10,7 @@ pub(crate) mod copies;
 mod expand;
 mod fingerprints;
 pub(crate) mod initial;
+pub(crate) mod links;
 pub(crate) mod messages;
 pub(crate) mod numbering;
 mod revival;
@@ -183,7 +184,9 @@ impl Space {
     /// that differ only in their networks.
     pub(crate) fn nodes_violate(&self, state: &State) -> u64 {
         let ask = || self.false_of(self.tables.nodes.get(state.nodes), self.invariants());
-        *self.tables.nodes.derived(state.nodes).violated.get_or_init(ask)
+        let violated = *self.tables.nodes.derived(state.nodes).violated.get_or_init(ask);
+        let is_busy = violated != 0 && self.settings.keeps_messages() && !state.network.is_empty();
+        if is_busy { violated & !self.settings.of_rest } else { violated }
     }
 
     /// The names of the invariants that this state violates.

@@ -25,7 +25,7 @@ impl Space {
             let free = offers.events.iter().filter(|it| self.is_free(**it) && !offers.late.contains(it));
             free.for_each(|stimulus| stimuli.insert(*stimulus));
         }
-        while !stimuli.as_words().is_empty() {
+        while !stimuli.is_empty() {
             if added >= MAX_ADDED {
                 return false;
             }
@@ -38,7 +38,7 @@ impl Space {
                 for (word, sent) in outcome.sends.words().map(unsent) {
                     new.add(word, sent & !self.deaths(&nodes.cells, word, sent).0);
                 }
-                if new.as_words().is_empty() || self.observed(nodes.history, outcome.deed) != nodes.history {
+                if new.is_empty() || self.observed(nodes.history, outcome.deed) != nodes.history {
                     continue;
                 }
                 for (word, bits) in new.words() {

@@ -3,8 +3,10 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use althing::node::NodeId;
+
 use crate::intern::{Boxes, Interner, Memo, Numbers, Places, Row};
-use crate::space::behaviour::{CalmCell, Offers, Outcome};
+use crate::space::behaviour::{CalmCell, Offers, Outcome, Sends};
 use crate::space::initial::Beginning;
 use crate::space::messages::Answers;
 use crate::space::state::Nodes;
@@ -80,6 +82,12 @@ pub(crate) struct Tables {
     pub(crate) copies: Memo<(u32, u8), u32>,
     /// Whether a message was not added because enough equal ones were in flight.
     pub(crate) has_merged: AtomicBool,
+    /// With ordered links, the messages of each deed.
+    pub(crate) sends: Boxes<OnceLock<Sends>>,
+    /// See [`Space::resets`](super::Space::resets).
+    pub(crate) resets: OnceLock<Vec<(u32, (NodeId, NodeId))>>,
+    /// Whether a run was left out because a link was full.
+    pub(crate) has_overflowed: AtomicBool,
     /// Bit `i`: transition `i` was taken.
     covered: AtomicU64,
 }
@@ -97,6 +105,9 @@ impl Tables {
             armed: Boxes::default(),
             copies: Memo::new(),
             has_merged: AtomicBool::new(false),
+            sends: Boxes::default(),
+            resets: OnceLock::new(),
+            has_overflowed: AtomicBool::new(false),
             covered: AtomicU64::new(0),
         }
     }

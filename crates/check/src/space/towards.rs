@@ -2,7 +2,8 @@
 
 use crate::claim::Claim;
 use crate::limits::Limits;
-use crate::search::{Exploration, Graph, Successors, search};
+use crate::search::{Exploration, Graph, Successors, search, search_reduced_towards, search_until};
+use crate::settings::Network;
 use crate::space::Space;
 use crate::space::state::{Action, State};
 
@@ -17,11 +18,39 @@ impl Space {
         is_wanted: &(dyn Fn(&State) -> bool + Sync),
         limits: &Limits,
     ) -> Exploration<Action> {
-        search(
-            &Towards { space: self, is_wanted },
-            &Limits { until: Some(WANTED), threads: 1, ..limits.clone() },
-        )
+        search(&Towards { space: self, is_wanted }, &alone(limits))
     }
+
+    /// The same with the reduced search, so `is_wanted` must look only at the nodes. The way has the nodes' own names.
+    pub(crate) fn reduced_towards(
+        &self,
+        is_wanted: &(dyn Fn(&State) -> bool + Sync),
+        limits: &Limits,
+    ) -> Exploration<Action> {
+        search_reduced_towards(self, is_wanted, &alone(limits))
+    }
+
+    /// A run to a wanted state with the nodes' own names, and that state. With the default network, `is_wanted` must look
+    /// only at the nodes, and the run is only shrunk if the shortest takes [too many](Self::shortest_within) states.
+    pub(crate) fn run_to(
+        &self,
+        is_wanted: &(dyn Fn(&State) -> bool + Sync),
+        limits: &Limits,
+    ) -> Option<(Vec<Action>, State)> {
+        let can_reduce = self.settings.network == Network::Monotone;
+        let is_enough = |states, _| can_reduce && states > self.settings.shortest_within;
+        let mut full = search_until(&Towards { space: self, is_wanted }, &alone(limits), is_enough);
+        if let Some(way) = full.found.pop()? {
+            return self.concrete(&way);
+        }
+        let limits = can_reduce.then(|| limits.after(full.progress.elapsed))?;
+        let run = self.shrink(self.reduced_towards(is_wanted, &limits).found.pop()??, is_wanted);
+        self.follow(&run).map(|end| (run, end))
+    }
+}
+
+fn alone(limits: &Limits) -> Limits {
+    Limits { until: Some(WANTED), threads: 1, ..limits.clone() }
 }
 
 struct Towards<'a> {

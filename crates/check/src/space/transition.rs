@@ -47,6 +47,16 @@ impl Space {
     /// Adds everything that can happen in a state, except steps that certainly change nothing.
     pub fn enabled(&self, state: &State, actions: &mut Vec<Action>) {
         let start = actions.len();
+        self.enabled_with_room(state, actions);
+        if self.is_ordered() {
+            let offered = actions.split_off(start);
+            actions.extend(offered.into_iter().filter(|action| self.effect(state, *action).is_some()));
+        }
+    }
+
+    /// The same if no link is ever full.
+    fn enabled_with_room(&self, state: &State, actions: &mut Vec<Action>) {
+        let start = actions.len();
         if self.is_pressed(state) {
             actions.extend(self.overdue(state).map(Action::Step));
             if state.left.crashes > 0 {
@@ -55,10 +65,10 @@ impl Space {
             return;
         }
         for &cell in &self.cells(state)[..self.settings.nodes] {
-            let Offers { events, due, late, overdue: _ } = self.offers(cell);
+            let Offers { events, choices, due, late, overdue: _ } = self.offers(cell);
             let late = late.iter().filter(|_| state.left.late_timers > 0);
             let paid = events.iter().chain(late).filter(|stimulus| self.is_paid_for(state, **stimulus));
-            actions.extend(paid.chain(due).map(|stimulus| Action::Step(*stimulus)));
+            actions.extend(paid.chain(due).chain(choices).map(|stimulus| Action::Step(*stimulus)));
         }
         if self.settings.network == Network::Monotone && state.violated == 0 {
             for (word, bits) in state.network.words() {
@@ -68,6 +78,9 @@ impl Space {
         } else {
             let arriving = self.distinct(state).filter(|m| self.passes(state, *m));
             actions.extend(arriving.map(Action::Step));
+            if self.settings.has_breaks {
+                self.enabled_resets(state, actions);
+            }
         }
         if state.left.crashes > 0 {
             self.enabled_crashes(state, start, actions);
@@ -100,7 +113,7 @@ impl Space {
     }
 
     fn enabled_network_faults(&self, state: &State, actions: &mut Vec<Action>) {
-        if state.left.losses > 0 {
+        if state.left.losses > 0 && !self.settings.has_breaks {
             actions.extend(self.distinct(state).map(Action::Lose));
         }
         if state.left.duplicates > 0 {
@@ -146,28 +159,39 @@ impl Space {
     pub(super) fn work_out(&self, state: &State, action: Action, effect: &mut Effect) -> Option<()> {
         let (after, used) = (&mut effect.after, self.settings.network == Network::InFlight);
         after.violated = 0;
+        if let Action::Step(stimulus) | Action::StepThenCrash(stimulus, _) = action
+            && self.breaks(state, stimulus)
+        {
+            after.left.losses = Faults::spend(after.left.losses)?;
+        }
+        let advance = |outcome, used, effect: &mut Effect| {
+            self.note_room(self.advance(state, outcome, used, effect)).then_some(())
+        };
         match action {
             Action::Step(stimulus) => {
                 self.pay_for(stimulus, after)?;
-                self.advance(state, self.step(state, stimulus), used, effect);
+                advance(self.step(state, stimulus), used, effect)?;
             }
             Action::Duplicate(message) => {
                 after.left.duplicates = Faults::spend(after.left.duplicates)?;
-                self.advance(state, self.step(state, message), false, effect);
+                advance(self.step(state, message), false, effect)?;
             }
             Action::StepThenCrash(stimulus, point) => {
                 self.pay_for(stimulus, after)?;
                 self.pay_for_crash(self.node_of(stimulus), after)?;
-                self.advance(state, self.crashes(state, stimulus).get(usize::from(point))?, used, effect);
+                advance(self.crashes(state, stimulus).get(usize::from(point))?, used, effect)?;
             }
             Action::Restart(node, kept) => {
                 self.pay_for_crash(NodeId::new(node).ok()?, after)?;
                 let restarts = self.restarts(self.cells(state)[usize::from(node)]);
-                self.advance(state, restarts.get(usize::from(kept))?, false, effect);
+                advance(restarts.get(usize::from(kept))?, false, effect)?;
             }
             Action::Lose(message) => {
                 after.left.losses = Faults::spend(after.left.losses)?;
-                effect.remove(self.last_copy(state, message));
+                match self.is_ordered() {
+                    true => self.lose_oldest(state, message, effect),
+                    false => effect.remove(self.last_copy(state, message)),
+                }
             }
             Action::Cut(cut) => (after.cut, after.left.cuts) = (cut, Faults::spend(after.left.cuts)?),
             Action::Heal => after.cut = 0,
@@ -191,6 +215,8 @@ impl Space {
         if self.settings.has_budgets
             && let Some(budget) = self.spent_by(stimulus)
             && offers(state).due != Some(stimulus)
+            && !offers(state).choices.contains(&stimulus)
+            && !self.is_reset(stimulus)
         {
             state.budgets = state.budgets.less(budget);
         }
@@ -227,12 +253,12 @@ impl Space {
     }
 
     /// Turns the outcome for one node into the effect on the state. `used` removes the message from the
-    /// network.
-    pub(super) fn advance(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) {
+    /// network. Returns whether the links had room for what was sent.
+    pub(super) fn advance(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) -> bool {
         let Effect { after, network } = effect;
         after.violated = outcome.causes.violated;
         if !used && outcome.is_quiet {
-            return;
+            return true;
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
         let history = self.observed(nodes.history, outcome.deed);
@@ -240,6 +266,9 @@ impl Space {
         if (outcome.after, history) != (outcome.before, nodes.history) {
             (nodes.cells[outcome.node.index()], nodes.history) = (outcome.after, history);
             after.nodes = self.tables.nodes.intern(nodes);
+        }
+        if self.is_ordered() {
+            return self.advance_links(state, outcome, used, effect);
         }
         for (word, sent) in outcome.sends.words() {
             let (dead, undead) = self.deaths(&nodes.cells, word, sent);
@@ -261,6 +290,7 @@ impl Space {
         if used && let Some(message) = outcome.stimulus {
             effect.remove(self.last_copy(state, message));
         }
+        true
     }
 
     /// The history after a deed. Most deeds do not change most histories.
@@ -373,7 +403,7 @@ impl Space {
         let cell = cells[self.locate(word).0];
         self.known(cell, word).only_sends.yes(word, stimuli, |stimulus| {
             let step = self.step_of(cell, stimulus);
-            step.after == cell && !step.sends.as_words().is_empty()
+            step.after == cell && !step.sends.is_empty()
         })
     }
 

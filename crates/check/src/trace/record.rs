@@ -82,10 +82,9 @@ impl Space {
     pub(crate) fn cause(&self, index: usize, actions: &[Action]) -> Option<String> {
         if self.claims()[index].about != About::Steps {
             let end = self.follow(actions)?;
-            let panic = self.evaluate(index, self.tables.nodes.get(end.nodes), &end.network).err();
-            let stuck = "faults end here and all messages are lost, but the recovery does not reach its goal in its rounds";
-            let stuck = (self.claims()[index].about == About::Recovery).then(|| stuck.into());
-            return panic.map(|panic| format!("the property {panic}")).or(stuck);
+            let nodes = self.tables.nodes.get(end.nodes);
+            let panic = self.evaluate(index, nodes, &end.network).err();
+            return panic.map(|panic| format!("the property {panic}")).or_else(|| self.behaviour.why_false(index, nodes));
         }
         if self.settings.dead_is_dead == Some(index) {
             let end = self.follow(actions)?;

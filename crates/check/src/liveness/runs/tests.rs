@@ -52,6 +52,20 @@ fn a_cycle_where_the_event_that_leaves_is_not_always_possible_is_fair() {
 }
 
 #[test]
+fn a_run_cannot_rely_on_endless_bad_luck() {
+    let stays = |edges: Edges<'_>, chance: u32| {
+        let graph = graph(edges, &[0]).with_chance(|state| *state == chance);
+        let is_fair = graph.lasso(|_| true, |state| *graph.state(state) == 0, |_| true).is_some();
+        assert_eq!(graph.goes_round_without('t'), is_fair);
+        is_fair
+    };
+    let coin: Edges<'_> = &[&[('a', 1)], &[('0', 0), ('1', 2)], &[]];
+    assert!(stays(coin, 9) && !stays(coin, 1));
+    assert!(stays(&[&[('a', 1)], &[('0', 0), ('1', 2)], &[('b', 0)]], 1), "both sides lead back");
+    assert!(stays(&[&[('a', 1), ('b', 3)], &[('0', 0), ('1', 2)], &[], &[('c', 0)]], 1), "the coin can be avoided");
+}
+
+#[test]
 fn a_run_avoids_an_event_for_ever_only_in_a_cycle_without_it() {
     let without_t = |edges| graph(edges, &[0]).goes_round_without('t');
     assert!(!without_t(&[&[('a', 1)], &[('t', 0), ('b', 2)], &[]]));
@@ -284,7 +298,9 @@ proptest! {
         let mut expected: Vec<_> = expected.collect();
         expected.sort();
         expected.dedup();
-        let mut found = graph.components(&is_within);
+        let can_stay = |state: u32| graph.edges(state).is_empty() || graph.edges(state).iter().any(|it| it.to == state);
+        expected.retain(|component| component.len() > 1 || can_stay(component[0]));
+        let mut found = graph.components(&is_within, &|_| true);
         found.sort();
         prop_assert_eq!(found, expected);
     }

@@ -26,7 +26,8 @@
 //!
 //! | | |
 //! |---|---|
-//! | invariants of states, recovery | exactly: they see only the nodes and the history |
+//! | invariants of states, recovery, deadlock | exactly: they see only the nodes and the history |
+//! | where faults can end, for liveness | exactly: all messages are lost then |
 //! | invariants of steps and nodes, `Contract`, `DeadIsDead`, transitions | exactly: the same cells meet the same stimuli |
 //! | a witness that it finds | exactly: the state is reachable |
 //! | a missing witness that never looked at the network | exactly: it is false of the same nodes with any network |
@@ -46,6 +47,7 @@
 
 mod antichain;
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
@@ -69,21 +71,23 @@ const CHUNK: usize = 128;
 /// Like [`search`](super::search), for a space with the monotone network. The ways that it finds have the nodes' own names,
 /// and may be far from the shortest.
 pub(crate) fn search_reduced(space: &Space, limits: &Limits) -> Exploration<Action> {
-    let search = Search {
-        space,
-        level: Level::new(space, limits, Tally::new(space.claims().len())),
-        antichains: Places::default(),
-        origins: boxcar::Vec::new(),
-        has_unsaturated: AtomicBool::new(false),
-    };
-    let ((), limit) = search.level.watch(|| search.levels());
-    let (progress, cut) = (search.level.progress(), search.level.cut(limit));
+    let search = Search::new(space, &|_| false, limits);
+    let exploration = search.explore();
     let places = search.level.tally.lock().found.clone();
     let found = places.iter().zip(space.claims());
     let found = found.map(|(place, claim)| place.map(|it| search.run(it.reached.from, claim.is_witness())));
-    let antichains = search.antichains.iter().map(|(_, it)| size_of_val(it) + it.lock().heap_bytes());
-    let table_bytes = antichains.sum::<usize>() + search.origins.count() * size_of::<Origin>();
-    Exploration { progress, cut, found: found.collect(), table_bytes: table_bytes as u64 }
+    Exploration { found: found.collect(), ..exploration }
+}
+
+/// The same, but it ends at a state whose nodes are wanted. The only entry of `found` is the way there.
+pub(crate) fn search_reduced_towards(
+    space: &Space,
+    is_wanted: &(dyn Fn(&State) -> bool + Sync),
+    limits: &Limits,
+) -> Exploration<Action> {
+    let search = Search::new(space, is_wanted, limits);
+    let exploration = search.explore();
+    Exploration { found: vec![search.wanted.get().map(|number| search.run(*number, false))], ..exploration }
 }
 
 /// What all threads share.
@@ -96,6 +100,9 @@ struct Search<'a> {
     origins: boxcar::Vec<Origin>,
     /// Whether saturation has given up on some state.
     has_unsaturated: AtomicBool,
+    is_wanted: &'a (dyn Fn(&State) -> bool + Sync),
+    /// The number of the first state that is.
+    wanted: OnceLock<u32>,
 }
 
 /// How a state was reached.
@@ -108,7 +115,28 @@ struct Origin {
 /// A saturated representative with its number.
 type Kept = (State, u32);
 
-impl Search<'_> {
+impl<'a> Search<'a> {
+    fn new(space: &'a Space, is_wanted: &'a (dyn Fn(&State) -> bool + Sync), limits: &'a Limits) -> Self {
+        Self {
+            space,
+            level: Level::new(space, limits, Tally::new(space.claims().len())),
+            antichains: Places::default(),
+            origins: boxcar::Vec::new(),
+            has_unsaturated: AtomicBool::new(false),
+            is_wanted,
+            wanted: OnceLock::new(),
+        }
+    }
+
+    /// Searches, and returns everything but the ways.
+    fn explore(&self) -> Exploration<Action> {
+        let ((), limit) = self.level.watch(|| self.levels());
+        let (progress, cut) = (self.level.progress(), self.level.cut(limit));
+        let antichains = self.antichains.iter().map(|(_, it)| size_of_val(it) + it.lock().heap_bytes());
+        let table_bytes = antichains.sum::<usize>() + self.origins.count() * size_of::<Origin>();
+        Exploration { progress, cut, found: Vec::new(), table_bytes: table_bytes as u64 }
+    }
+
     fn levels(&self) {
         let (level, mut states) = (&self.level, Vec::new());
         self.offer(self.space.initial(), None, &mut states);
@@ -120,7 +148,7 @@ impl Search<'_> {
                 return;
             }
             level.tally.lock().end_level();
-            if states.is_empty() || level.has_found() {
+            if states.is_empty() || level.has_found() || self.wanted.get().is_some() {
                 return;
             }
             states = self.next_level(states);
@@ -229,6 +257,9 @@ impl Search<'_> {
         }
         drop(antichain);
         self.decide(space.nodes_violate(&state), || number);
+        if (self.is_wanted)(&state) {
+            self.wanted.get_or_init(|| number);
+        }
         next.push((state, number));
     }
 

@@ -1,5 +1,7 @@
 //! Explores a case as the documentation of `Cluster` describes it: with whole values, no reductions and no code of the kit.
 
+mod links;
+
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -7,10 +9,11 @@ use std::sync::Arc;
 use althing::{Event, Machine, Op, Outbox};
 
 use super::case::{Case, ENDLESS, Faults, budget_of, may_send};
-use super::machine::{Config, Disk, Node, Program, node};
+use super::machine::{CHOICES, Config, Disk, Node, Program, node};
+use links::{Entry, Queues};
 
 /// The properties, in the order in which the cluster declares them.
-pub(super) const NAMES: [&str; 9] = [
+pub(super) const NAMES: [&str; 10] = [
     "Contract",
     "Pair",
     "NotAll",
@@ -19,12 +22,14 @@ pub(super) const NAMES: [&str; 9] = [
     "FewWriters",
     "EachNode",
     "EachSend",
+    "NoDeadlock",
     "witness",
 ];
 pub(super) const CONTRACT: usize = 0;
 const EACH_NODE: usize = 6;
 const EACH_SEND: usize = 7;
-pub(super) const WITNESS: usize = 8;
+const NO_DEADLOCK: usize = 8;
+pub(super) const WITNESS: usize = 9;
 
 /// Larger cases take too long.
 const MAX_STATES: usize = 1500;
@@ -55,6 +60,9 @@ struct Server {
 struct World {
     servers: Vec<Server>,
     network: BTreeMap<Message, u8>,
+    /// With ordered links, the messages are here instead.
+    queues: Queues,
+    is_overfull: bool,
     left: Faults,
     budgets: [u8; 2],
     /// The nodes on one side of the cut, as bits.
@@ -78,13 +86,15 @@ pub(super) fn explore(case: &Case, everywhere: bool) -> Explored {
             let machines: Vec<_> = world.servers.iter().map(|server| &server.machine).collect();
             let invariants = case.invariants(&machines, world.writers.count_ones() as u8);
             for (index, found) in found.iter_mut().enumerate() {
-                let is_false = index.checked_sub(1).and_then(|it| invariants.get(it)) == Some(&false);
+                let is_false = index.checked_sub(1).and_then(|it| invariants.get(it)) == Some(&false)
+                    || index == NO_DEADLOCK && world.rests(case) && !case.is_done(&machines);
                 if is_false || world.violated >> index & 1 == 1 || index == WITNESS && case.witness(&machines)
                 {
                     found.get_or_insert(depth);
                 }
             }
-            next.extend(explorer.successors(world).into_iter().filter(|world| seen.insert(world.clone())));
+            let successors = explorer.successors(world).into_iter().filter(|world| !world.is_overfull);
+            next.extend(successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone())));
             if seen.len() > MAX_STATES {
                 return Explored::TooLarge;
             }
@@ -114,6 +124,20 @@ fn spend(left: &mut u8) -> bool {
 }
 
 impl World {
+    fn rests(&self, case: &Case) -> bool {
+        let breaks = case.links.is_some_and(|links| links.breaks);
+        let may_lose_all = case.faults.copies.is_none() || case.faults.losses == ENDLESS && !breaks;
+        let is_still = |it: &Server| it.timers.is_empty() && Some(it.machine.phase) != case.events.choice_phase;
+        self.servers.iter().all(is_still) && (may_lose_all || self.network.is_empty() && self.queues.is_empty())
+    }
+
+    fn tidied(mut self, case: &Case) -> Self {
+        if case.search.dead {
+            self.drop_dead();
+        }
+        Self { is_overfull: false, ..self }
+    }
+
     fn take(&mut self, message: Message) {
         self.network.entry(message).and_modify(|count| *count -= 1);
         self.network.retain(|_, count| *count > 0);
@@ -133,16 +157,15 @@ impl Explorer<'_> {
         let Case { table, faults, events, .. } = self.case;
         let (servers, network, budgets) =
             (Vec::new(), BTreeMap::new(), events.budgets.unwrap_or([ENDLESS; 2]));
-        let mut world = World { servers, network, left: *faults, budgets, cut: 0, writers: 0, violated: 0 };
+        let (queues, is_overfull, left) = (Queues::new(), false, *faults);
+        let mut world = World { servers, network, queues, is_overfull, left, budgets, cut: 0, writers: 0, violated: 0 };
         (0..table.nodes).try_for_each(|id| self.start(&mut world, id, 0))?;
         let mut delivered = BTreeSet::new();
         for (id, input) in &events.prologue {
             self.handle(&mut world, *id, &Event::Input(*input));
             for count in 0.. {
-                let waiting = self.sent.iter().filter(|message| world.network.contains_key(message));
-                let Some(&message @ (to, from, content)) = waiting.min_by_key(|(to, ..)| *to) else { break };
+                let Some(message @ (to, from, content)) = self.take_first(&mut world) else { break };
                 (count < 10_000).then_some(())?;
-                world.take(message);
                 delivered.insert(message);
                 self.handle(&mut world, to, &Event::Message { from: node(from), message: content });
             }
@@ -153,7 +176,18 @@ impl Explorer<'_> {
         for (id, input) in &events.first {
             self.handle(&mut world, *id, &Event::Input(*input));
         }
-        Some(world)
+        Some(world.tidied(self.case))
+    }
+
+    /// The next message of the prologue.
+    fn take_first(&self, world: &mut World) -> Option<Message> {
+        if let Some(&(to, from)) = world.queues.keys().next()
+            && let Some(Entry::Message(content)) = world.dequeue((to, from))
+        {
+            return Some((to, from, content));
+        }
+        let waiting = self.sent.iter().filter(|message| world.network.contains_key(message));
+        waiting.min_by_key(|(to, ..)| *to).copied().inspect(|message| world.take(*message))
     }
 
     fn successors(&mut self, world: &World) -> Vec<World> {
@@ -177,6 +211,7 @@ impl Explorer<'_> {
         if due.is_empty() {
             self.timers_and_inputs(&world, &mut next);
             self.messages(&world, &mut next);
+            self.links(&world, &mut next);
             let mut later = world;
             for (timer, age) in later.servers.iter_mut().flat_map(|server| &mut server.timers) {
                 let (earliest, deadline) = self.window(*timer);
@@ -208,6 +243,9 @@ impl Explorer<'_> {
                 events.extend((0..self.case.events.inputs).map(|input| (Event::Input(input), false)));
                 events.extend(server.stopped.iter().map(|timer| (Event::Timer(*timer), true)));
             }
+            for choice in CHOICES.into_iter().filter(|_| Some(server.machine.phase) == self.case.events.choice_phase) {
+                self.happen(world.clone(), id, &Event::Input(choice), next);
+            }
             for (event, is_late) in events {
                 let mut world = world.clone();
                 let is_paid = budget_of(&event).is_none_or(|budget| spend(&mut world.budgets[budget]));
@@ -220,19 +258,12 @@ impl Explorer<'_> {
 
     fn messages(&mut self, world: &World, next: &mut Vec<World>) {
         let is_counted = world.left.copies.is_some();
-        for &message @ (to, from, content) in world.network.keys() {
-            let (mut without, mut duplicated) = (world.clone(), world.clone());
+        for &message in world.network.keys() {
+            let mut without = world.clone();
             if is_counted {
                 without.take(message);
             }
-            if world.cut >> to & 1 == world.cut >> from & 1 {
-                let event = Event::Message { from: node(from), message: content };
-                self.happen(without.clone(), to, &event, next);
-                if is_counted && spend(&mut duplicated.left.duplicates) {
-                    self.handle(&mut duplicated, to, &event);
-                    next.push(duplicated);
-                }
-            }
+            self.deliver(world, &without, message, next);
             if is_counted && spend(&mut without.left.losses) {
                 next.push(without);
             }
@@ -242,6 +273,18 @@ impl Explorer<'_> {
             next.push(World { cut: 0, ..world.clone() });
         } else if is_counted && spend(&mut left.cuts) {
             next.extend((1..1 << (world.servers.len() - 1)).map(|cut| World { cut, left, ..world.clone() }));
+        }
+    }
+
+    /// A message arrives unless a cut is in its way, and perhaps a duplicate stays.
+    fn deliver(&mut self, world: &World, without: &World, (to, from, content): Message, next: &mut Vec<World>) {
+        if world.cut >> to & 1 == world.cut >> from & 1 {
+            let (event, mut duplicated) = (Event::Message { from: node(from), message: content }, world.clone());
+            self.happen(without.clone(), to, &event, next);
+            if world.left.copies.is_some() && spend(&mut duplicated.left.duplicates) {
+                self.handle(&mut duplicated, to, &event);
+                next.push(duplicated);
+            }
         }
     }
 
@@ -280,12 +323,16 @@ impl Explorer<'_> {
     fn crash(&mut self, world: &World, id: u8, next: &mut Vec<World>) {
         for kept in 0..=world.servers[usize::from(id)].unsynced.len() {
             let mut world = world.clone();
-            if !spend(&mut world.left.crashes)
+            if Some(world.servers[usize::from(id)].machine.phase) == self.case.events.safe_phase
+                || !spend(&mut world.left.crashes)
                 || self.case.events.crashes_spend && !spend(&mut world.budgets[0])
             {
                 return;
             }
             world.sync(id, kept);
+            if self.case.links.is_some_and(|links| links.breaks) {
+                (0..self.case.table.nodes).filter(|peer| *peer != id).for_each(|peer| world.hang_up(id, peer));
+            }
             let disk = world.servers[usize::from(id)].disk;
             if self.start(&mut world, id, disk).is_none() {
                 // Only the violation counts, so no other property may learn anything from this state.
@@ -326,7 +373,9 @@ impl Explorer<'_> {
                 world.violated |= u16::from(!may_send(content, server.disk)) << EACH_SEND;
                 world.violated |=
                     u16::from(message.0 == id || message.0 >= self.case.table.nodes) << CONTRACT;
-                if message.0 < self.case.table.nodes {
+                if let Some(links) = self.case.links.filter(|_| message.0 < self.case.table.nodes) {
+                    world.enqueue((message.0, id), content, links.capacity);
+                } else if message.0 < self.case.table.nodes {
                     let count = world.network.entry(message).or_default();
                     *count = (*count + 1).min(world.left.copies.unwrap_or(1));
                     if !self.sent.contains(&message) {

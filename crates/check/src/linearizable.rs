@@ -1,0 +1,260 @@
+//! Linearizability as an invariant: see [`Cluster::linearizable`].
+//!
+//! [`history::judge`](crate::history::judge) searches one long history. A model checker meets millions of short ones, and
+//! each that it tells apart multiplies its states. So the [`Monitor`] forgets the calls that have ended, and keeps only
+//! what they allow in the future: every state that the specification can be in, and which open calls have taken effect.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use althing::machine::{Event, Machine, Value};
+use althing::node::NodeId;
+use althing::observe::{Cause, History, Step};
+use althing::outbox::Op;
+use althing::relabel::{Relabel, Renaming};
+
+use crate::cluster::Cluster;
+use crate::history::Specification;
+use crate::intern::Interner;
+use crate::property::Condition;
+
+/// The [`Specification`] of a register with this value. A request `Some(value)` writes, and `None` reads. The answer is
+/// the value afterwards.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct Register<T>(pub T);
+
+impl<T: Clone + Eq + std::hash::Hash> Specification for Register<T> {
+    type Request = Option<T>;
+    type Answer = T;
+
+    fn step(&mut self, request: &Option<T>) -> T {
+        if let Some(value) = request {
+            self.0 = value.clone();
+        }
+        self.0.clone()
+    }
+
+    fn is_read(request: &Option<T>, _: &T) -> bool {
+        request.is_none()
+    }
+}
+
+/// Linearizability.
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// Adds the invariant `Linearizable`: the calls of all nodes behave as if `specification` carried them out one at a
+    /// time, each at some moment between its start and its answer. The witness `a call is answered` comes with it.
+    ///
+    /// A call starts when a node takes an input for which `request` returns `Some`, unless the node ignores it. It
+    /// ends with that node's next output for which `answer` does. If all inputs and outputs count, pass `Some` for both.
+    /// A call that a crash has cut off may take effect at any later time, or never.
+    ///
+    /// A node can have only one open call. A second call, or an answer without a call, violates the invariant.
+    #[must_use]
+    pub fn linearizable<S>(
+        mut self,
+        specification: S,
+        request: fn(M::Input) -> Option<S::Request>,
+        answer: fn(M::Output) -> Option<S::Answer>,
+    ) -> Self
+    where
+        S: Specification<Request: Value, Answer: Value> + Send + Sync + 'static,
+    {
+        let (states, requests, answers) = (Interner::new(), Interner::new(), Interner::new());
+        states.intern(specification);
+        let numbered = Numbered::<M, S> { request, answer, states, requests, answers };
+        if self.specification.replace(Box::new(numbered)).is_none() {
+            self = self.property("Linearizable", Condition::Linearizable);
+            self = self.property("a call is answered", Condition::Answered);
+        }
+        self.called("linearizable")
+    }
+}
+
+/// A specification with numbers for its states, requests and answers. State 0 is the first.
+pub(crate) trait Sequential<M: Machine>: Send + Sync {
+    fn request(&self, input: &M::Input) -> Option<u32>;
+    fn answer(&self, output: &M::Output) -> Option<u32>;
+    /// The next state, and the answer.
+    fn step(&self, state: u32, request: u32) -> (u32, u32);
+    fn describe_request(&self, request: u32) -> String;
+    fn describe_answer(&self, answer: u32) -> String;
+}
+
+struct Numbered<M: Machine, S: Specification> {
+    request: fn(M::Input) -> Option<S::Request>,
+    answer: fn(M::Output) -> Option<S::Answer>,
+    states: Interner<S>,
+    requests: Interner<S::Request>,
+    answers: Interner<S::Answer>,
+}
+
+impl<M: Machine, S: Specification<Request: Value, Answer: Value> + Send + Sync> Sequential<M>
+    for Numbered<M, S>
+{
+    fn request(&self, input: &M::Input) -> Option<u32> {
+        (self.request)(input.clone()).map(|request| self.requests.intern(request))
+    }
+
+    fn answer(&self, output: &M::Output) -> Option<u32> {
+        (self.answer)(output.clone()).map(|answer| self.answers.intern(answer))
+    }
+
+    fn step(&self, state: u32, request: u32) -> (u32, u32) {
+        let mut state = self.states.get(state).clone();
+        let answer = state.step(self.requests.get(request));
+        (self.states.intern(state), self.answers.intern(answer))
+    }
+
+    fn describe_request(&self, request: u32) -> String {
+        format!("{:?}", self.requests.get(request))
+    }
+
+    fn describe_answer(&self, answer: u32) -> String {
+        format!("{:?}", self.answers.get(answer))
+    }
+}
+
+/// What the calls so far allow. The default has seen none, and allocates nothing.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(crate) struct Monitor(Option<Box<Result<Calls, String>>>);
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Calls {
+    /// The request of each node that waits for an answer.
+    open: BTreeMap<NodeId, u32>,
+    /// Never empty. It also has everything that follows if more calls take effect now.
+    possible: BTreeSet<Possibility>,
+    has_answered: bool,
+}
+
+/// One explanation of the answers so far.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
+struct Possibility {
+    state: u32,
+    /// The answers to the open calls that have taken effect.
+    answers: BTreeMap<NodeId, u32>,
+    /// The requests of calls that a crash has cut off before they took effect, in ascending order.
+    abandoned: Vec<u32>,
+}
+
+impl Monitor {
+    /// Why the calls are not linearizable. `None` if they are.
+    pub(crate) fn violation(&self) -> Option<&str> {
+        self.0.as_deref()?.as_ref().err().map(String::as_str)
+    }
+
+    pub(crate) fn has_answered(&self) -> bool {
+        self.0.as_deref().is_some_and(|calls| calls.as_ref().map_or(true, |calls| calls.has_answered))
+    }
+
+    pub(crate) fn observe<M: Machine>(&mut self, specification: &dyn Sequential<M>, step: &Step<'_, M>) {
+        match step.cause {
+            Cause::Event(Event::Input(input)) => {
+                if let Some(request) = specification.request(input) {
+                    self.update(|calls| calls.start(specification, step.node, request));
+                }
+            }
+            Cause::Restart if self.0.is_some() => self.update(|calls| {
+                calls.abandon(step.node);
+                Ok(())
+            }),
+            Cause::Event(_) | Cause::Restart => {}
+        }
+        for op in step.performed {
+            if let Op::Output(output) = op
+                && let Some(answer) = specification.answer(output)
+            {
+                self.update(|calls| calls.end(specification, step.node, answer));
+            }
+        }
+    }
+
+    /// The first violation stays.
+    fn update(&mut self, change: impl FnOnce(&mut Calls) -> Result<(), String>) {
+        let possible = || BTreeSet::from([Possibility::default()]);
+        let initial = || Box::new(Ok(Calls { open: BTreeMap::new(), possible: possible(), has_answered: false }));
+        let judged = &mut **self.0.get_or_insert_with(initial);
+        if let Ok(calls) = judged
+            && let Err(violation) = change(calls)
+        {
+            *judged = Err(violation);
+        }
+    }
+}
+
+impl Relabel for Monitor {
+    fn relabel(&self, renaming: &Renaming) -> Self {
+        let mut renamed = self.clone();
+        if let Some(Ok(Calls { open, possible, .. })) = renamed.0.as_deref_mut() {
+            (*open, *possible) = (open.relabel(renaming), possible.relabel(renaming));
+        }
+        renamed
+    }
+}
+
+impl Calls {
+    fn start<M: Machine>(&mut self, spec: &dyn Sequential<M>, node: NodeId, request: u32) -> Result<(), String> {
+        if let Some(open) = self.open.insert(node, request) {
+            let [new, open] = [request, open].map(|request| spec.describe_request(request));
+            return Err(format!(
+                "the node takes the call {new} before it has answered {open}, so its answers cannot be matched to its \
+                 calls; let the environment forbid that"
+            ));
+        }
+        let mut unexpanded: Vec<_> = self.possible.iter().cloned().collect();
+        while let Some(possibility) = unexpanded.pop() {
+            for next in self.successors(spec, &possibility) {
+                if self.possible.insert(next.clone()) {
+                    unexpanded.push(next);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The possibilities after one more call takes effect.
+    fn successors<M: Machine>(&self, spec: &dyn Sequential<M>, before: &Possibility) -> Vec<Possibility> {
+        let open = self.open.iter().filter(|(node, _)| !before.answers.contains_key(node));
+        let open = open.map(|(node, request)| {
+            let (mut after, (state, answer)) = (before.clone(), spec.step(before.state, *request));
+            after.answers.insert(*node, answer);
+            Possibility { state, ..after }
+        });
+        let abandoned = (0..before.abandoned.len()).map(|place| {
+            let mut after = before.clone();
+            let (state, _) = spec.step(before.state, after.abandoned.remove(place));
+            Possibility { state, ..after }
+        });
+        open.chain(abandoned).collect()
+    }
+
+    fn end<M: Machine>(&mut self, spec: &dyn Sequential<M>, node: NodeId, answer: u32) -> Result<(), String> {
+        let Some(request) = self.open.remove(&node) else {
+            return Err(format!("the node answers {}, but it has no open call", spec.describe_answer(answer)));
+        };
+        let expected: BTreeSet<_> = self.possible.iter().filter_map(|it| it.answers.get(&node)).collect();
+        if !expected.contains(&answer) {
+            let expected: BTreeSet<_> = expected.into_iter().map(|it| spec.describe_answer(*it)).collect();
+            return Err(format!(
+                "the call {} gets the answer {}, but after the earlier answers it can only be {}",
+                spec.describe_request(request),
+                spec.describe_answer(answer),
+                Vec::from_iter(expected).join(" or ")
+            ));
+        }
+        let fitting = |mut it: Possibility| (it.answers.remove(&node) == Some(answer)).then_some(it);
+        self.possible = std::mem::take(&mut self.possible).into_iter().filter_map(fitting).collect();
+        self.has_answered = true;
+        Ok(())
+    }
+
+    fn abandon(&mut self, node: NodeId) {
+        let Some(request) = self.open.remove(&node) else { return };
+        let forget = |mut it: Possibility| {
+            if it.answers.remove(&node).is_none() {
+                it.abandoned.insert(it.abandoned.partition_point(|other| *other < request), request);
+            }
+            it
+        };
+        self.possible = std::mem::take(&mut self.possible).into_iter().map(forget).collect();
+    }
+}

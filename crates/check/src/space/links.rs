@@ -1,0 +1,227 @@
+//! Ordered links: see [`Cluster::ordered_links`](crate::Cluster::ordered_links) and
+//! [`Cluster::breaks`](crate::Cluster::breaks).
+//!
+//! A network is a set. So the message in place `n` of its link is in the network as its [copy](super::copies) `n`, and
+//! actions name copy 0, which is the next to arrive.
+//!
+//! The input that tells a node of a broken connection is a *reset*. It waits in the link from the peer, between the messages
+//! of the old connection and those of the new one.
+
+use std::sync::atomic::Ordering;
+
+use althing::node::NodeId;
+use smallvec::SmallVec;
+
+use crate::space::Space;
+use crate::space::behaviour::{Outcome, Sends};
+use crate::space::messages::{Messages, split};
+use crate::space::state::{Action, State};
+use crate::space::transition::Effect;
+
+/// The messages and resets in flight, as copies 0. They are sorted by link, and within a link by age.
+pub(crate) type Flight = SmallVec<[u32; 6]>;
+
+/// A receiver and a sender.
+type Link = (NodeId, NodeId);
+
+impl Space {
+    /// Whether the messages of each link arrive in order.
+    #[inline]
+    pub(crate) fn is_ordered(&self) -> bool {
+        self.settings.link_capacity.is_some()
+    }
+
+    /// Every reset, with its link. Empty unless connections can break.
+    pub(crate) fn resets(&self) -> &[(u32, Link)] {
+        self.tables.resets.get_or_init(|| {
+            let resets = self.behaviour.resets().into_iter();
+            resets.map(|(reset, peer)| (reset, (self.node_of(reset), peer))).collect()
+        })
+    }
+
+    pub(crate) fn is_reset(&self, stimulus: u32) -> bool {
+        self.settings.has_breaks && self.resets().iter().any(|(reset, _)| *reset == stimulus)
+    }
+
+    /// The link of a message or a reset. `None` for other stimuli.
+    fn link(&self, stimulus: u32) -> Option<Link> {
+        let of_reset = || self.resets().iter().find(|(reset, _)| *reset == stimulus).map(|(_, link)| *link);
+        self.behaviour.sender(stimulus).map(|from| (self.node_of(stimulus), from)).or_else(of_reset)
+    }
+
+    fn reset(&self, link: Link) -> Option<u32> {
+        self.resets().iter().find(|(_, other)| *other == link).map(|(reset, _)| *reset)
+    }
+
+    /// The places of a link's entries.
+    fn queue(&self, flight: &Flight, link: Link) -> std::ops::Range<usize> {
+        let start = flight.partition_point(|it| self.link(*it) < Some(link));
+        start..start + flight[start..].partition_point(|it| self.link(*it) == Some(link))
+    }
+
+    pub(crate) fn flight(&self, network: &Messages) -> Flight {
+        let entry = |copy| (self.link(self.copy(copy, 0)), self.behaviour.nth(copy), self.copy(copy, 0));
+        let mut entries: SmallVec<[_; 8]> = network.iter().map(entry).collect();
+        entries.sort_unstable();
+        entries.into_iter().map(|(.., message)| message).collect()
+    }
+
+    fn network(&self, flight: &Flight) -> Messages {
+        let queues = flight.chunk_by(|a, b| self.link(*a) == self.link(*b));
+        queues.flat_map(|queue| queue.iter().zip(0..=u8::MAX)).map(|(it, nth)| self.copy(*it, nth)).collect()
+    }
+
+    /// The network after the first start, in which these messages were sent.
+    pub(super) fn first_queues(&self, cells: &[u32], sends: &[u32]) -> Messages {
+        let mut flight = Flight::new();
+        self.send(&mut flight, sends);
+        self.drop_dead(cells, &mut flight);
+        self.network(&flight)
+    }
+
+    /// What can arrive next: the oldest message of each link, and the resets, which may overtake messages.
+    pub(crate) fn arrivals<'a>(&'a self, flight: &'a Flight) -> impl Iterator<Item = u32> + 'a {
+        flight.chunk_by(|a, b| self.link(*a) == self.link(*b)).flat_map(|queue| {
+            let reset = queue.iter().find(|it| self.is_reset(**it));
+            [Some(&queue[0]), reset.filter(|reset| **reset != queue[0])].into_iter().flatten().copied()
+        })
+    }
+
+    /// Adds the resets that wait in their links. While connections may still break, that is every reset.
+    pub(super) fn enabled_resets(&self, state: &State, actions: &mut Vec<Action>) {
+        let flight = self.flight(&state.network);
+        let resets = self.resets().iter().map(|(reset, _)| *reset);
+        actions.extend(resets.filter(|it| state.left.losses > 0 || flight.contains(it)).map(Action::Step));
+    }
+
+    /// Whether this stimulus breaks a connection: it is a reset that does not wait in its link.
+    pub(super) fn breaks(&self, state: &State, stimulus: u32) -> bool {
+        self.is_reset(stimulus) && !self.flight(&state.network).contains(&stimulus)
+    }
+
+    /// Removes a message that arrives or is lost, which must be the oldest of its link. A reset ends the connection.
+    pub(crate) fn take(&self, flight: &mut Flight, stimulus: u32) {
+        let Some(link) = self.link(stimulus) else { return };
+        let queue = self.queue(flight, link);
+        match flight[queue.clone()].iter().position(|it| *it == stimulus) {
+            Some(place) => drop(flight.drain(queue.start..=queue.start + place)),
+            None if self.is_reset(stimulus) => self.disconnect(flight, link),
+            None => {}
+        }
+    }
+
+    /// The receiver of this link ends the connection. It gets nothing more from it, and its peer will be told.
+    fn disconnect(&self, flight: &mut Flight, (node, peer): Link) {
+        let Some(reset) = self.reset((peer, node)) else { return };
+        flight.drain(self.queue(flight, (node, peer)));
+        let back = self.queue(flight, (peer, node));
+        // The peer never hears of a connection on which nothing was sent to it.
+        if flight[back.clone()].last() != Some(&reset) {
+            flight.insert(back.end, reset);
+        }
+    }
+
+    /// Adds what a step has sent, and ends the connections of a node that has crashed. Returns whether the links had room.
+    pub(crate) fn send_all(&self, flight: &mut Flight, outcome: &Outcome) -> bool {
+        let Sends { before_crash, at_restart } =
+            self.tables.sends.at(outcome.deed).get_or_init(|| self.behaviour.sends(outcome.deed));
+        let had_room = self.send(flight, before_crash);
+        let Some(at_restart) = at_restart else { return had_room };
+        for peer in self.nodes().without(outcome.node) {
+            self.disconnect(flight, (outcome.node, peer));
+        }
+        self.send(flight, at_restart) && had_room
+    }
+
+    fn send(&self, flight: &mut Flight, messages: &[u32]) -> bool {
+        let mut had_room = true;
+        for (message, (to, from)) in messages.iter().filter_map(|it| Some((*it, self.link(*it)?))) {
+            // A node that has yet to learn of a break still writes to the old connection.
+            if !self.reset((from, to)).is_some_and(|reset| flight.contains(&reset)) {
+                let queue = self.queue(flight, (to, from));
+                flight.insert(queue.end, message);
+                had_room &= !self.is_overfull(&flight[queue.start..=queue.end]);
+            }
+        }
+        had_room
+    }
+
+    fn is_overfull(&self, queue: &[u32]) -> bool {
+        let messages = queue.iter().filter(|it| !self.is_reset(**it)).count();
+        self.settings.link_capacity.is_some_and(|capacity| messages > capacity.into())
+    }
+
+    /// Whether some link has more messages than its capacity. The caveats then say so.
+    pub(crate) fn overflows(&self, flight: &Flight) -> bool {
+        let mut queues = flight.chunk_by(|a, b| self.link(*a) == self.link(*b));
+        queues.any(|queue| self.is_overfull(queue)) && !self.note_room(false)
+    }
+
+    /// Notes for the caveats if a link had no room. Returns its argument.
+    pub(super) fn note_room(&self, had_room: bool) -> bool {
+        if !had_room {
+            self.tables.has_overflowed.store(true, Ordering::Relaxed);
+        }
+        had_room
+    }
+
+    /// The caveat of a search that has met the capacity of a link.
+    pub(crate) fn overflow(&self) -> Option<String> {
+        let capacity = self.settings.link_capacity.filter(|_| self.tables.has_overflowed.load(Ordering::Relaxed))?;
+        Some(format!(
+            "runs with more than {capacity} messages in one link were left out; ordered_links() sets this capacity"
+        ))
+    }
+
+    /// Sets the network of an effect whose nodes are known. Returns whether the links had room.
+    pub(super) fn advance_links(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) -> bool {
+        let mut flight = self.flight(&state.network);
+        if let Some(stimulus) = outcome.stimulus.filter(|_| used) {
+            self.take(&mut flight, stimulus);
+        }
+        let had_room = self.send_all(&mut flight, outcome);
+        if self.drop_dead(self.cells(&effect.after), &mut flight) {
+            effect.after.violated |= self.settings.dead_is_dead.map_or(0, |property| 1 << property);
+        }
+        self.replace_network(state, &flight, effect);
+        had_room
+    }
+
+    /// Returns whether a message was declared dead although it would still change something.
+    fn drop_dead(&self, cells: &[u32], flight: &mut Flight) -> bool {
+        let mut has_undead = false;
+        flight.retain(|message| {
+            let (word, bit) = split(*message);
+            let (dead, undead) = self.deaths(cells, word, bit);
+            has_undead |= undead != 0;
+            dead == 0
+        });
+        has_undead
+    }
+
+    /// Sets the network of an effect in which the oldest message of a link is lost.
+    pub(super) fn lose_oldest(&self, state: &State, message: u32, effect: &mut Effect) {
+        let mut flight = self.flight(&state.network);
+        self.take(&mut flight, message);
+        self.replace_network(state, &flight, effect);
+    }
+
+    fn replace_network(&self, state: &State, flight: &Flight, effect: &mut Effect) {
+        let network = self.network(flight);
+        state.network.compare(&network, |word, changed| {
+            effect.network.remove(word, changed & state.network.word(word));
+            effect.network.add(word, changed & network.word(word));
+        });
+    }
+
+    /// What is wrong with the declaration of the links.
+    pub(crate) fn misdeclared_links(&self) -> Option<&'static str> {
+        let (settings, is_ordered) = (&self.settings, self.is_ordered());
+        let mistakes = [
+            (settings.has_breaks && !is_ordered, "breaks() needs ordered_links()"),
+            (settings.link_capacity.is_some_and(|it| !(1..=100).contains(&it)), "a link holds 1 to 100 messages"),
+            (is_ordered && settings.repeats_prologue, "ordered links cannot repeat the messages of a prologue"),
+        ];
+        mistakes.into_iter().find(|(is_made, _)| *is_made).map(|(_, mistake)| mistake).or(settings.conflict)
+    }
+}

@@ -1,0 +1,57 @@
+//! On random machines, the reductions of liveness must change no verdict.
+
+use althing_check::liveness::LivenessReport;
+use althing_check::{Goal, How, Liveness};
+
+use super::*;
+
+const MAX_STATES: usize = 10_000;
+
+fn someone_is_busy(machines: &[&Node]) -> bool {
+    machines.iter().any(|machine| machine.phase > 1)
+}
+
+#[test]
+fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
+    let kinds = ["holds", "violated", "fewer states", "ordered", "drawn", "first matters"];
+    for_random_cases(&kinds, |case, count| {
+        if case.table.nodes > 2 || !matches!(explore(case, false), Explored::Complete(it, true) if it[CONTRACT].is_none()) {
+            return Err(TestCaseError::reject("too large, or broken"));
+        }
+        let mut case = case.clone();
+        case.search.symmetry &= !case.names_a_node();
+        // Timer 1 may be armed for the first time long after faults have ended.
+        let first_matters = case.search.notes;
+        let liveness = |goals| Liveness {
+            expires: if first_matters { |timer, is_first| if timer == 1 && !is_first { 3 } else { 1 } } else { |_, _| 1 },
+            may_be_first: |_, _| true,
+            may_be_down: |_| false,
+            within: Box::new(|_| true),
+            goals,
+        };
+        let goals = [("again", How::Eventually), ("for ever", How::AtLast)];
+        let goals = goals.map(|(name, how)| Goal { name, how, reached: someone_is_busy });
+        let limits = limits_within(&case, MAX_STATES);
+        let full = cluster::<()>(&case).live(liveness(goals.into())).into_space().check_liveness(&limits);
+        let short = cluster::<()>(&case).eventually("again", someone_is_busy);
+        let short = if first_matters { short.live(liveness(Vec::new())) } else { short };
+        let space = short.eventually_always("for ever", someone_is_busy).into_space().shortest_within(0);
+        let reduced = space.verify_liveness(&limits);
+        prop_assume!(full.cut != Some(Cut::Interrupt));
+        prop_assert_eq!(verdicts(&reduced), verdicts(&full), "{}\n{}", reduced, full);
+        for goal in reduced.goals.iter().filter(|goal| goal.status == Status::Violated) {
+            prop_assert!(goal.trace.is_some(), "{reduced}");
+        }
+        reduced.goals.iter().for_each(|goal| count(goal.status.name()));
+        (reduced.states < full.states).then(|| count("fewer states"));
+        (first_matters && reduced.states > 20).then(|| count("first matters"));
+        case.links.inspect(|_| count("ordered"));
+        case.events.choice_phase.inspect(|_| count("drawn"));
+        Ok(())
+    });
+}
+
+fn verdicts(report: &LivenessReport) -> impl PartialEq + std::fmt::Debug {
+    let goals: Vec<_> = report.goals.iter().map(|goal| (goal.name, goal.status, goal.missing > 0)).collect();
+    (report.cut, report.ends, goals)
+}

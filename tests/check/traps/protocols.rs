@@ -1,0 +1,191 @@
+//! Ordered links, deadlocks, random choices and linearizability.
+
+use althing::NodeSet;
+use althing_check::{Faults, Network, Register};
+
+use super::*;
+
+/// Node 0 sends 1, 2 and 3 at its start. Node 1 writes down the digits that it gets, and a 9 for an input.
+fn digits() -> Cluster<Toy> {
+    toys(2, |toy, event, out| match event {
+        None if toy.id == n(0) => (1..=3).for_each(|digit| out.send(n(1), digit)),
+        Some(Event::Message { message, .. }) => toy.x = toy.x * 10 + message,
+        Some(Event::Input(())) if toy.id == n(0) => out.send(n(1), 4),
+        Some(Event::Input(())) => toy.x = toy.x * 10 + 9,
+        _ => {}
+    })
+}
+
+/// What node 1 may have written down when the cluster rests.
+fn endings(cluster: Cluster<Toy>) -> Vec<u32> {
+    let mut seen = std::collections::BTreeSet::new();
+    let world = cluster.deadlock_free(|_| false).world();
+    let mut open = vec![world.initial()];
+    while let Some(state) = open.pop() {
+        if world.violates(&state, "NoDeadlock") {
+            seen.extend(world.view(&state).machines().last().map(|toy| toy.x));
+        }
+        let mut actions = Vec::new();
+        world.enabled(&state, &mut actions);
+        open.extend(actions.into_iter().filter_map(|action| world.apply(&state, action)));
+    }
+    seen.into_iter().collect()
+}
+
+#[test]
+fn ordered_links_deliver_in_order_whatever_else_goes_wrong() {
+    let ordered = || digits().ordered_links(4);
+    assert_eq!(endings(digits().network(Network::InFlight)), [123, 132, 213, 231, 312, 321]);
+    assert_eq!(endings(ordered()), [123]);
+    assert_eq!(endings(ordered().faults(Faults { losses: 1, ..Faults::default() })), [12, 13, 23, 123]);
+    assert_eq!(endings(ordered().faults(Faults { duplicates: 1, ..Faults::default() })), [123, 1123, 1223, 1233]);
+}
+
+#[test]
+fn a_broken_connection_loses_the_newest_messages_and_is_reported_before_the_next_ones() {
+    assert_eq!(endings(digits().ordered_links(4).breaks(1, |_| ())), [94, 123, 194, 1294, 12394]);
+    let sender_crashes = digits().ordered_links(6).breaks(0, |_| ()).crashes(1).can_crash(|toy| toy.id == n(0));
+    assert_eq!(endings(sender_crashes), [123, 9123, 19123, 129_123, 1_239_123]);
+}
+
+#[test]
+fn a_full_link_is_a_caveat_and_no_deadlock() {
+    let cluster = |capacity| {
+        let cluster = digits().ordered_links(capacity).inputs([()]).budgets([1], |_| Some(0));
+        verify(cluster.environment(|toy, _| toy.id == n(0)).deadlock_free(|view| view.machines().any(|it| it.x > 99)))
+    };
+    assert!(cluster(3).is_ok() && notes(&cluster(3), "more than 3 messages in one link"), "{}", cluster(3));
+    assert!(cluster(4).is_ok() && cluster(4).caveats().is_empty(), "{}", cluster(4));
+    assert!(cluster(4).to_string().contains("messages arrive in order; a link holds up to 4"));
+}
+
+#[test]
+fn contradictory_links_are_refused() {
+    let ordered = || digits().ordered_links(4);
+    for (cluster, words) in [
+        (digits().breaks(1, |_| ()), "needs ordered_links()"),
+        (digits().ordered_links(0), "1 to 100"),
+        (ordered().copies(2), "cannot be combined"),
+        (ordered().network(Network::Monotone), "cannot be combined"),
+        (ordered().repeat_prologue(), "prologue"),
+        (ordered().breaks(1, |_| ()).faults(Faults { losses: 1, ..Faults::default() }), "only a break loses"),
+        (ordered().breaks(1, |_| ()).inputs([()]), "both breaks() and inputs()"),
+        (toys(3, COUNT).ordered_links(1).breaks(1, |_| ()), "several peers"),
+    ] {
+        fails(&verify(cluster), "Declaration", &[words]);
+    }
+}
+
+/// At an input, a node asks the other for its fork and waits (`x` is 1) until it has eaten (2). While it waits, it gives
+/// its own fork away only if it is the polite one.
+fn philosophers<const POLITE: u8>() -> Cluster<Toy> {
+    toys(2, |toy, event, out| match event {
+        Some(Event::Input(())) if toy.x == 0 => {
+            toy.x = 1;
+            NodeSet::first(2).without(toy.id).iter().for_each(|other| out.send(other, 0));
+        }
+        Some(Event::Message { from, message: 0 }) if toy.x != 1 || toy.id == n(POLITE) => out.send(from, 1),
+        Some(Event::Message { from, message: 0 }) => toy.disk.record(1 + from.get(), out),
+        Some(Event::Message { from, message: 1 }) => {
+            toy.x = 2;
+            (toy.disk.0 > 0).then(|| out.send(from, 1));
+        }
+        _ => {}
+    })
+    .inputs([()])
+    .deadlock_free(|view| view.machines().all(|toy| toy.x != 1))
+}
+
+#[test]
+fn a_circular_wait_is_a_deadlock() {
+    assert!(verify(philosophers::<0>().ordered_links(2)).is_ok());
+    assert_eq!(fails(&verify(philosophers::<7>().ordered_links(2)), "NoDeadlock", &["no message is in flight"]), 4);
+    assert_eq!(fails(&verify(philosophers::<0>()), "NoDeadlock", &["may lose every message"]), 1);
+}
+
+#[test]
+fn liveness_follows_the_order_of_links() {
+    let goal = |cluster: Cluster<Toy>| {
+        let cluster = cluster.eventually("all digits", |toys| toys[1].x == 123);
+        cluster.into_space().verify_liveness(&Limits::default())
+    };
+    assert!(goal(digits().ordered_links(3)).is_ok());
+    assert_eq!(goal(digits().network(Network::InFlight)).goals[0].status, Status::Violated);
+    let full = goal(digits().ordered_links(2));
+    assert!(!full.is_ok() && notes(&full, "more than 2 messages in one link"), "{full}");
+}
+
+/// Flips a coin until it shows one of the faces that it likes, which are bits.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Gambler {
+    likes: u8,
+    face: Option<u8>,
+}
+
+impl Gambler {
+    fn is_content(&self) -> bool {
+        self.face.is_some_and(|face| self.likes >> face & 1 == 1)
+    }
+}
+
+impl Machine for Gambler {
+    type Config = u8;
+    type Durable = ();
+    type Input = u8;
+    type Message = ();
+    type Timer = ();
+    type Output = u8;
+
+    fn restart(likes: u8, (): (), _: &mut Outbox<Self>) -> Self {
+        Self { likes, face: None }
+    }
+
+    fn durable(&self) {}
+
+    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        if let Event::Input(face) = event {
+            self.face = Some(face);
+            self.is_content().then(|| out.output(face));
+        }
+    }
+}
+
+fn gambler(likes: u8) -> Cluster<Gambler> {
+    Cluster::<Gambler>::new([likes]).choices(|it| if it.is_content() { Vec::new() } else { vec![0, 1] })
+}
+
+#[test]
+fn every_choice_is_explored_whatever_the_environment_and_the_budgets_say() {
+    let shows = |face| move |view: &althing_check::property::Scene<'_, Gambler, ()>| view.machines().any(|it| it.face == Some(face));
+    let cluster = gambler(0b10).environment(|_, _| false).budgets([0], |_| Some(0));
+    let cluster = cluster.sometimes("0", shows(0)).sometimes("1", shows(1));
+    let findings = cluster.deadlock_free(|view| view.machines().all(Gambler::is_content)).verify(&Limits::default());
+    assert!(findings.is_ok() && findings.to_string().contains("random choices"), "{findings}");
+}
+
+#[test]
+fn a_goal_must_be_reached_with_probability_one() {
+    let check = |likes, goal| gambler(likes).eventually("goal", goal).into_space().verify_liveness(&Limits::default());
+    assert!(check(0b10, |it| it[0].is_content()).is_ok());
+    assert_eq!(check(0b00, |it| it[0].is_content()).goals[0].status, Status::Violated);
+    assert_eq!(check(0b11, |it| it[0].face == Some(1)).goals[0].status, Status::Violated);
+}
+
+#[test]
+fn calls_and_answers_that_cannot_be_matched_are_violations() {
+    let check = |likes, request| {
+        Cluster::<Gambler>::new([likes]).inputs([0, 1]).linearizable(Register(0), request, Some).verify(&Limits::default())
+    };
+    assert!(check(0b11, |value| Some(Some(value))).is_ok());
+    fails(&check(0b11, |_| Some(None)), "Linearizable", &["the call None gets the answer 1", "can only be 0"]);
+    fails(&check(0b10, |value| Some(Some(value))), "Linearizable", &["before it has answered Some(0)"]);
+    fails(&check(0b11, |_| None), "Linearizable", &["no open call"]);
+}
+
+#[test]
+fn a_spared_node_must_not_be_named_in_a_symmetric_cluster() {
+    let spared = || toys(2, COUNT).inputs([()]).environment(|toy, _| toy.x < 2).crashes(1);
+    assert!(verify(spared().symmetric().can_crash(|toy| toy.x == 1)).is_ok());
+    fails(&verify(spared().symmetric().can_crash(|toy| toy.id == n(0))), "Symmetry", &[]);
+    assert!(notes(&verify(spared().can_crash(|_| false)), "can_crash() forbids it"));
+}

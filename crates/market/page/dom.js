@@ -1,20 +1,8 @@
-// Builds elements. Strings always become text, never markup.
+// Parts that several views use. elements.js comes from the checking kit.
 
-export const $ = (id) => document.getElementById(id);
+import { $, html } from './elements.js';
 
-export const html = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
-
-export const svg = (tag, attributes, ...children) =>
-  fill(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
-
-function fill(element, attributes, children) {
-  for (const [name, value] of Object.entries(attributes)) {
-    if (typeof value === 'function') element[name] = value;
-    else element.setAttribute(name, value);
-  }
-  element.append(...children.flat(Infinity).filter((child) => child || child === 0));
-  return element;
-}
+export * from './elements.js';
 
 /** A copy of a template in index.html, with the parts that its slots name. */
 export function template(id) {
@@ -39,6 +27,5 @@ export function notice(text = '') {
   $('notice').hidden = !text;
 }
 
-export const count = (number, one, many = `${one}s`) => `${number} ${number === 1 ? one : many}`;
 export const listed = (words) =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;

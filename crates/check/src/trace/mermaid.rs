@@ -2,15 +2,19 @@
 
 use std::fmt::Write as _;
 
-use crate::trace::{Happening, Line, Trace};
+use crate::trace::{Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a sequence diagram in Mermaid's language. Each message that arrives or is lost is
-    /// an arrow. Everything else is a note, and so is each change of a node.
+    /// an arrow. Everything else is a note, and so is each change of a node. A node is shown with its role, if
+    /// all its descriptions begin with the same type name.
     pub fn mermaid(&self) -> String {
         let mut text = String::from("sequenceDiagram\n");
         for node in self.nodes {
-            let _ = writeln!(text, "    participant {node}");
+            let _ = match self.role(node) {
+                Some(role) => writeln!(text, "    participant {node} as {node} {role}"),
+                None => writeln!(text, "    participant {node}"),
+            };
         }
         let all = self.everybody();
         let mut words = self.initial_words();
@@ -25,7 +29,7 @@ impl Trace {
                 let _ = writeln!(text, "{indent}Note over {}: {}", line.node, escape(after));
             }
         }
-        if self.cycle.is_some() {
+        if self.cycle.is_some_and(|cycle| cycle < self.lines.len()) {
             text += "    end\n";
         }
         let _ = writeln!(text, "    Note over {all}: {} is violated", escape(&self.property));
@@ -57,9 +61,29 @@ fn picture(line: &Line, all: &str) -> String {
     format!("Note over {over}: {step}. {}", escape(&line.happening()))
 }
 
-/// In Mermaid, `;` and a newline end a text, and `#` starts a comment.
+/// Writes the characters that mean something to Mermaid as entity codes, which it shows as they were.
 fn escape(text: &str) -> String {
-    text.replace(';', ",").replace('#', "").replace(['\n', '\r'], " ")
+    let text = printable(text);
+    let mut escaped = String::new();
+    for (at, char) in text.char_indices() {
+        let is_special = match char {
+            // The end of a statement, comments, directives, HTML, Markdown and formulas.
+            ';' | '#' | '%' | '<' | '&' | '`' | '$' => true,
+            // Mermaid's own placeholders for entity codes begin with these.
+            '\u{fb02}' | '\u{b6}' => true,
+            // `wrap:` is an option, and `style:#...;` is taken for a colour.
+            ':' => text[..at].ends_with("wrap") || !text[at..].starts_with(": "),
+            // A text must not be blank.
+            ' ' | '\t' => at == 0,
+            _ => false,
+        };
+        match char {
+            '\n' => escaped += "<br>",
+            _ if is_special => escaped += &format!("#{};", u32::from(char)),
+            _ => escaped.push(char),
+        }
+    }
+    escaped
 }
 
 #[cfg(test)]
@@ -111,6 +135,16 @@ sequenceDiagram
 
     #[test]
     fn characters_with_a_meaning_in_mermaid_are_replaced() {
-        assert_eq!(escape("a; b #1\nend"), "a, b 1 end");
+        assert_eq!(escape("a; b #1\nend"), "a#59; b #35;1<br>end");
+        assert_eq!(escape("%% <b> `c` $$ &lt"), "#37;#37; #60;b> #96;c#96; #36;#36; #38;lt");
+        assert_eq!(escape("wrap: A { b: C::D }"), "wrap#58; A { b: C#58;#58;D }");
+        assert_eq!(escape(" "), "#32;");
+    }
+
+    #[test]
+    fn a_participant_has_the_name_of_its_role() {
+        let mut trace = sample::lasso();
+        trace.initial[2] = "Client { value: 7 }".into();
+        assert!(trace.mermaid().contains("    participant n1\n    participant n2 as n2 Client\n"));
     }
 }

@@ -12,14 +12,17 @@
 mod cause;
 mod datum;
 mod file;
+mod html;
 mod itf;
 mod mermaid;
 mod record;
 mod replay;
+mod role;
 #[cfg(test)]
 mod sample;
 mod shiviz;
 mod story;
+mod text;
 
 use althing::node::{NodeId, NodeSet};
 use serde::{Deserialize, Serialize};
@@ -27,8 +30,10 @@ use serde::{Deserialize, Serialize};
 pub(crate) use datum::Codec;
 pub use datum::Datum;
 pub use file::{Header, TraceError, VERSION, read_header, read_lines};
+pub use html::SHARED_PAGE_FILES;
 pub use replay::{Nonconformance, Replay, ReplayError};
 pub(crate) use story::{describe_effects, describe_event, shortened};
+pub(crate) use text::printable;
 
 /// An event that a node handles.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

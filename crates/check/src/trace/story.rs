@@ -6,11 +6,12 @@ use std::fmt::{self, Write as _};
 use althing::node::NodeId;
 
 use crate::trace::cause::without_cause;
-use crate::trace::{Datum, Effect, Event, Happening, Line, Trace};
+use crate::trace::{Datum, Effect, Event, Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a numbered story. Each step says what happens to which node, what the node does,
-    /// and how that changes it. Consecutive ticks of time are one step.
+    /// and how that changes it. Consecutive ticks of time are one step. Control characters are escaped, so
+    /// that it is safe to print.
     pub fn story(&self) -> String {
         let mut text = String::new();
         let mut words = self.initial_words();
@@ -41,9 +42,9 @@ impl Trace {
             }
             if let Some((before, after)) = line.change(&mut words) {
                 if !before.is_empty() {
-                    let _ = writeln!(text, "       was:  {before}");
+                    let _ = writeln!(text, "       was:  {}", indented(before));
                 }
-                let _ = writeln!(text, "       now:  {after}");
+                let _ = writeln!(text, "       now:  {}", indented(after));
             }
         }
         if let Some(first) = self.cycle.and_then(|cycle| self.lines.get(cycle)) {
@@ -52,7 +53,7 @@ impl Trace {
         if let Some(cause) = self.cause() {
             let _ = writeln!(text, "cause: {}", cause.replace('\n', "\n       "));
         }
-        text
+        printable(&text)
     }
 
     /// A description of each node before the first step.
@@ -64,7 +65,7 @@ impl Trace {
 impl fmt::Display for Trace {
     /// A headline and the story. There is no newline at the end.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is violated", self.property)?;
+        write!(f, "{} is violated", printable(&self.property))?;
         match (self.lines.len(), self.cycle) {
             (0, _) if self.cause().is_some() => {}
             (0, _) => return write!(f, " in the initial state"),
@@ -74,6 +75,11 @@ impl fmt::Display for Trace {
         }
         write!(f, ":\n\n{}", self.story().trim_end())
     }
+}
+
+/// Aligns the further lines of a description with its first.
+fn indented(description: &str) -> String {
+    description.replace('\n', "\n             ")
 }
 
 /// Counts ticks of time.
@@ -237,6 +243,14 @@ mod tests {
        does: nothing
 ";
         assert_eq!(sample::trace().story(), expected);
+    }
+
+    #[test]
+    fn a_description_cannot_control_the_terminal() {
+        let mut trace = sample::lasso();
+        trace.lines[0].state = "\x1b[2J\r\u{202e}\n  2. fake".into();
+        let expected = "now:  \\u001b[2J\\u000d\\u202e\n               2. fake\n";
+        assert!(trace.story().contains(expected), "{}", trace.story());
     }
 
     #[test]

@@ -331,7 +331,8 @@ test('with reduced motion nothing starts by itself, and messages stand still bet
 test('the page is less than 150 KB, and may contact only its server', async (context) => {
   assert.match((await open('break')).headers()['content-security-policy'], /^default-src 'self';/);
   let bytes = 0;
-  for (const name of readdirSync(FOLDER).filter((name) => name !== 'recordings.txt')) {
+  const shared = ['colours.css', 'diagram.js', 'elements.js'];
+  for (const name of [...readdirSync(FOLDER), ...shared].filter((name) => name !== 'recordings.txt')) {
     const response = await page.request.get(server.url + (name === 'index.html' ? '/' : `/page/${name}`));
     assert.ok(response.ok(), `${name} is not served`);
     bytes += (await response.body()).length;

@@ -9,6 +9,7 @@ mod recordings;
 mod script;
 mod tax;
 
+use althing_check::trace::SHARED_PAGE_FILES;
 use axum::Router;
 use axum::http::StatusCode;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
@@ -27,11 +28,11 @@ const POLICY: &str = "default-src 'self'; base-uri 'none'; form-action 'none'; f
 
 macro_rules! files {
     ($($name:literal),* $(,)?) => {
-        &[$((concat!("/page/", $name), include_str!(concat!("../../../page/", $name)))),*]
+        &[$(($name, include_str!(concat!("../../../page/", $name)))),*]
     };
 }
 
-/// The paths and contents of the files that `index.html` needs.
+/// The names and contents of the files that `index.html` needs, besides those of the checking kit.
 const FILES: &[(&str, &str)] = files![
     "chart.js",
     "cluster.js",
@@ -54,9 +55,12 @@ const FILES: &[(&str, &str)] = files![
 ];
 
 pub(super) fn router() -> Router {
-    let files = FILES.iter().copied().chain([("/", include_str!("../../../page/index.html"))]);
+    let files = FILES.iter().copied().chain(SHARED_PAGE_FILES);
     files
-        .fold(Router::new(), |router, (path, text)| router.route(path, get(async move || file(path, text))))
+        .fold(Router::new(), |router, (name, text)| {
+            router.route(&format!("/page/{name}"), get(async move || file(name, text)))
+        })
+        .route("/", get(async || file("index.html", include_str!("../../../page/index.html"))))
         .route("/demo/mutants", demonstration(recordings::list))
         .route("/demo/recording", demonstration(recordings::find))
         .route("/demo/election", demonstration(election::run))
@@ -65,8 +69,8 @@ pub(super) fn router() -> Router {
         .route("/demo/fit", demonstration(tax::fit))
 }
 
-fn file(path: &str, text: &'static str) -> Response {
-    let kind = match path.rsplit('.').next() {
+fn file(name: &str, text: &'static str) -> Response {
+    let kind = match name.rsplit('.').next() {
         Some("js") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("svg") => "image/svg+xml",

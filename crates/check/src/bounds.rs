@@ -196,8 +196,8 @@ pub enum BoundsError {
     TooLarge(String),
 }
 
-fn names(known: &[&str]) -> String {
-    known.join(", ")
+pub(crate) fn names(known: &[&str]) -> String {
+    if known.is_empty() { "none".into() } else { known.join(", ") }
 }
 
 #[cfg(test)]

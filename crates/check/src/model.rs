@@ -1,12 +1,15 @@
 //! A protocol with named bounds, profiles and mutants, for command lines, tests and fuzzers. A
-//! [`Model`] is the same type for every machine.
+//! [`Model`] is the same type for every machine. [`Model::of`] makes one from a single cluster, and [`Model::new`]
+//! from [bounds](mod@crate::bounds).
+
+mod plain;
 
 use std::io::BufRead;
 use std::sync::Arc;
 
 use althing::machine::Machine;
 
-use crate::bounds::{BoundsError, Key, NamedBounds};
+use crate::bounds::{BoundsError, Key, NamedBounds, names};
 use crate::cell::Tamper;
 use crate::check::Report;
 use crate::limits::Limits;
@@ -25,6 +28,7 @@ const STEPS: usize = 60;
 pub type Profile = (&'static str, String);
 
 /// A protocol to explore.
+#[derive(Clone)]
 pub struct Model {
     /// Its name on the command line.
     pub name: &'static str,
@@ -49,10 +53,15 @@ pub struct Model {
     endless: Arc<dyn Fn(&str) -> String + Send + Sync>,
     /// Draws the bounds of a walk.
     draw: Option<Arc<dyn Fn(&mut Draw) -> String + Send + Sync>>,
+    /// `None` if the model has bounds, which `endless` lifts.
+    unlimited: Option<Unlimited>,
 }
 
 /// Builds the states within some bounds.
 type Build = Arc<dyn Fn(&str) -> Result<Space, BoundsError> + Send + Sync>;
+
+/// Builds the states of a cluster without bounds, with no limit on its timers.
+type Unlimited = Arc<dyn Fn() -> Space + Send + Sync>;
 
 /// A deliberately broken protocol, to test that the properties notice.
 #[derive(Clone)]
@@ -68,6 +77,8 @@ pub struct Mutant {
     /// Whether to look for the violation at random.
     pub at_random: bool,
     space: Build,
+    /// `None` if the mutant has bounds.
+    unlimited: Option<Unlimited>,
 }
 
 /// The declaration of a [`Mutant`]. Either a rule of the protocol is broken, or its host.
@@ -139,6 +150,11 @@ impl Model {
         about: &'static str,
         space: fn(&B) -> Result<Space, BoundsError>,
     ) -> Self {
+        Self::bare::<B>(name, about, Arc::new(move |text| space(&parse(text)?)))
+    }
+
+    /// A model without profiles and mutants.
+    fn bare<B: NamedBounds>(name: &'static str, about: &'static str, space: Build) -> Self {
         Self {
             name,
             about,
@@ -149,11 +165,12 @@ impl Model {
             mutants: Vec::new(),
             liveness_mutants: Vec::new(),
             complete: |text| Ok(parse::<B>(text)?.text()),
-            space: Arc::new(move |text| space(&parse(text)?)),
+            space,
             states: Arc::new(|_| 0.0),
             smaller: Arc::new(|_, _| None),
             endless: Arc::new(str::to_owned),
             draw: None,
+            unlimited: None,
         }
     }
 
@@ -181,7 +198,7 @@ impl Model {
             let (broken, tamper) = (it.broken, it.tamper);
             let space: Build = Arc::new(move |text| space(&parse(text)?, broken, tamper()));
             let Mutation { name, rule, expected, ref bounds, at_random, .. } = *it;
-            Mutant { name, rule, expected, bounds: bounds.text(), at_random, space }
+            Mutant { name, rule, expected, bounds: bounds.text(), at_random, space, unlimited: None }
         };
         Self {
             mutants: mutants.iter().map(mutant).collect(),
@@ -226,6 +243,9 @@ impl Model {
         mutant: Option<&Mutant>,
         fixed: &str,
     ) -> Result<(String, Space), BoundsError> {
+        if let Some(mutant) = mutant.filter(|mutant| mutant.unlimited.is_some()) {
+            return Ok((String::new(), mutant.space_within(fixed)?));
+        }
         let mut random = Draw::new(seed, Purpose::Bounds);
         let mut draw = || {
             let drawn = match &self.draw {
@@ -317,11 +337,14 @@ impl Model {
     /// [`ModelError`] if it is not a trace of this model, or the model does something else.
     pub fn replay(&self, header: &Header, file: impl BufRead) -> Result<Replay, ModelError> {
         let bounds = self.bounds(&header.bounds)?;
-        let space = match &header.mutant {
-            Some(name) => self.mutant(name)?.space_within(&bounds),
-            None => self.space(&bounds),
+        let (space, unlimited) = match header.mutant.as_deref().map(|name| self.mutant(name)).transpose()? {
+            Some(mutant @ Mutant { unlimited: Some(_), .. }) => (mutant.space()?, &mutant.unlimited),
+            Some(mutant) => (mutant.space_within(&bounds)?, &None),
+            None => (self.space(&bounds)?, &self.unlimited),
         };
-        Ok(space?.replay_file(header, file)?)
+        let is_of_goal = header.property.as_deref().is_some_and(|name| space.is_goal(name));
+        let space = unlimited.as_ref().filter(|_| is_of_goal).map_or(space, |unlimited| unlimited());
+        Ok(space.replay_file(header, file)?)
     }
 }
 
@@ -367,7 +390,7 @@ pub enum ModelError {
     #[error("in the header: {0}")]
     Bounds(#[from] BoundsError),
     /// Its header names a mutant that does not exist.
-    #[error("in the header: unknown mutant `{name}`; this model has {}", .known.join(", "))]
+    #[error("in the header: unknown mutant `{name}`; this model has {}", names(.known))]
     Mutant {
         /// The name in the header.
         name: String,

@@ -1,31 +1,27 @@
 //! The command line of althing. `althing --help` explains it to users.
 //!
-//! Each command is a module in `commands`; the other modules are shared by several commands. `main.rs` only
-//! calls this library, because cargo can compile a library while its dependencies are still being optimised.
+//! The commands that check models are those of [`althing_check::cli`]. Each other command is a module in `commands`.
+//! `main.rs` only calls this library, because cargo can compile a library while its dependencies are still being
+//! optimised.
 #![allow(unreachable_pub, reason = "only `main` is used from outside")]
 
 mod chart;
 mod choices;
 mod commands;
-mod counterexample;
 mod error;
+mod examples;
 mod files;
-mod parallel;
-mod selection;
-mod session;
-mod symmetry;
 mod table;
 mod text;
-mod verdict;
 
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use althing_check::cli::Program;
+use clap::{FromArgMatches, Subcommand};
 
-use commands::{auction, check, explore, fit, liveness, mutants, plan, replay, walk};
+use commands::{auction, fit, plan};
 use error::CommandError;
-use verdict::Verdict;
 
 const ABOUT: &str = "\
 Checks coordination protocols, such as Raft and the contract net, by exploring every state that the
@@ -52,39 +48,8 @@ Exit codes:
 
 `althing COMMAND --help` explains each command with examples.";
 
-#[derive(Parser)]
-#[command(
-    name = "althing",
-    version,
-    about = "Check coordination protocols exhaustively, run task markets and plan teams",
-    long_about = ABOUT,
-    after_help = HELP
-)]
-struct Cli {
-    #[command(subcommand)]
-    command: Option<Command>,
-}
-
 #[derive(Subcommand)]
 enum Command {
-    /// Explore every state of the models and check every property
-    #[command(after_long_help = check::HELP)]
-    Check(check::CheckArgs),
-    /// Remove one rule at a time and check that a property notices
-    #[command(after_long_help = mutants::HELP)]
-    Mutants(mutants::MutantsArgs),
-    /// Check that protocols reach their goals once faults stop
-    #[command(after_long_help = liveness::HELP)]
-    Liveness(liveness::LivenessArgs),
-    /// Take long random walks through clusters that are too large to explore
-    #[command(after_long_help = walk::HELP)]
-    Walk(walk::WalkArgs),
-    /// Browse the states of a model in a web browser
-    #[command(after_long_help = explore::HELP)]
-    Explore(explore::ExploreArgs),
-    /// Run a recorded trace again and compare every step
-    #[command(after_long_help = replay::HELP)]
-    Replay(replay::ReplayArgs),
     /// Let agents bid for tasks, and show who does what at what price
     #[command(after_long_help = auction::HELP)]
     Auction(auction::AuctionArgs),
@@ -96,38 +61,27 @@ enum Command {
     Fit(fit::FitArgs),
 }
 
-impl Command {
-    /// Whether the command explores states, so that it is incomplete if it ends early.
-    fn explores(&self) -> bool {
-        match self {
-            Self::Check(args) => !args.list,
-            Self::Mutants(_) | Self::Liveness(_) | Self::Walk(_) => true,
-            Self::Explore(_) | Self::Replay(_) => false,
-            Self::Auction(_) | Self::Plan(_) | Self::Fit(_) => false,
-        }
-    }
-}
-
 /// Runs the command that the arguments of the process ask for, and returns its exit code.
 pub fn main() -> ExitCode {
-    let command = Cli::parse().command.unwrap_or_else(|| Command::Check(check::CheckArgs::quick()));
-    let outcome = match &command {
-        Command::Check(args) => check::run(args),
-        Command::Mutants(args) => mutants::run(args),
-        Command::Liveness(args) => liveness::run(args),
-        Command::Walk(args) => walk::run(args),
-        Command::Explore(args) => explore::run(args),
-        Command::Replay(args) => replay::run(args),
-        Command::Auction(args) => auction::run(args),
-        Command::Plan(args) => plan::run(args),
-        Command::Fit(args) => fit::run(args),
+    let program = Program::new(althing_models::all()).named("althing").examples(examples::of);
+    let matches = Command::augment_subcommands(program.command())
+        .version(env!("CARGO_PKG_VERSION"))
+        .about("Check coordination protocols exhaustively, run task markets and plan teams")
+        .long_about(ABOUT)
+        .after_help(HELP)
+        .get_matches();
+    if !matches.subcommand_name().is_some_and(Command::has_subcommand) {
+        return program.run(&matches);
+    }
+    let outcome = match Command::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()) {
+        Command::Auction(args) => auction::run(&args),
+        Command::Plan(args) => plan::run(&args),
+        Command::Fit(args) => fit::run(&args),
     };
     match outcome {
         Ok(verdict) => verdict.into(),
-        // The reader closed the pipe, as `head` does. That is no error, but an exploration is incomplete.
-        Err(CommandError::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
-            if command.explores() { Verdict::Incomplete } else { Verdict::Good }.into()
-        }
+        // The reader closed the pipe, as `head` does. That is no error.
+        Err(CommandError::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(error) => {
             let _ = writeln!(io::stderr(), "althing: {error}");
             ExitCode::from(2)

@@ -27,16 +27,3 @@ pub fn figure(value: f64, digits: usize) -> String {
         format!("{value:.*e}", digits - 1)
     }
 }
-
-/// A number with commas between groups of three digits.
-pub fn grouped(number: usize) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (i, digit) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}

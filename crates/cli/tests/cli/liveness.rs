@@ -32,11 +32,11 @@ fn a_missed_goal_is_printed_saved_and_replayed() {
     assert_eq!((trace.len() as u64, &trace[0]["cycle"]), (1 + steps, &goal["cycle"]));
 
     let path = folder.join("raft-election-pre-vote-never-won-LeaderEmerges.jsonl");
-    for ending in ["txt", "mmd", "shiviz.log", "itf.json"] {
+    for ending in ["html", "txt", "mmd", "shiviz.log", "itf.json"] {
         assert!(path.with_extension(ending).is_file(), "{ending}");
     }
     let files = std::fs::read_dir(&folder).expect("a folder").count();
-    assert_eq!(files, 2 * 5, "five files for each of the two goals");
+    assert_eq!(files, 2 * 6, "six files for each of the two goals");
     let replay = run(&["replay", path.to_str().expect("a path in Unicode")]);
     assert_eq!(replay.status.code(), Some(1));
     let expected = format!(

@@ -21,11 +21,11 @@ mod simulation;
 use std::path::PathBuf;
 
 use althing::contract_net::{LowestCost, SecondPrice};
+use althing_check::cli::Verdict;
 use clap::{Args, ValueEnum};
 
 use crate::error::CommandError;
 use crate::files;
-use crate::verdict::Verdict;
 use clearing::{Clearing, Payment};
 use market::Market;
 use outcome::MarketOutcome;

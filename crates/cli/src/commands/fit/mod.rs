@@ -15,13 +15,13 @@ mod tests;
 
 use std::path::PathBuf;
 
+use althing_check::cli::Verdict;
 use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE};
 use clap::{Args, ValueEnum};
 
 use crate::choices::{ColumnFlags, Decimal, with_flag};
 use crate::error::CommandError;
 use crate::files;
-use crate::verdict::Verdict;
 use fitted::Fitted;
 
 const FLAGS: ColumnFlags = &[(AGENTS, "--k-column"), (VALUE, "--value-column")];

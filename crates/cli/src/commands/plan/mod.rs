@@ -28,12 +28,12 @@ use althing::coordination::regimes::Regime;
 use althing::coordination::schedule::ScheduleError;
 use althing::coordination::sync_cost::Shape;
 use althing::coordination::{Count, NonNegative};
+use althing_check::cli::Verdict;
 use clap::Args;
 
 use crate::error::CommandError;
 use crate::files;
 use crate::text::{figure, quoted};
-use crate::verdict::Verdict;
 use input::Overrides;
 use problem::{MOST_AGENTS, PlanProblem};
 use spreadsheet::TableArgs;

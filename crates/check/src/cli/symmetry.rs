@@ -1,13 +1,14 @@
 //! The option that says how thoroughly symmetry is tested.
 
-use althing_check::Space;
 use clap::Args;
 
+use crate::Space;
+
 #[derive(Args, Default)]
-pub struct SymmetryArgs {
-    /// With symmetry=1, how many symmetry tests of each kind to run: a number, or `all` [default: 4000]
+pub(crate) struct SymmetryArgs {
+    /// In a symmetric cluster, how many symmetry tests of each kind to run: a number, or `all` [default: 4000]
     ///
-    /// A test repeats one step or verdict with renamed servers. If there are more, an even sample runs.
+    /// A test repeats one step or verdict with renamed nodes. If there are more, an even sample runs.
     #[arg(long, value_name = "N", value_parser = parse_tests, verbatim_doc_comment)]
     symmetry_tests: Option<u64>,
 }
@@ -18,7 +19,7 @@ fn parse_tests(text: &str) -> Result<u64, &'static str> {
 }
 
 impl SymmetryArgs {
-    pub fn apply(&self, space: Space) -> Space {
+    pub(crate) fn apply(&self, space: Space) -> Space {
         match self.symmetry_tests {
             Some(limit) => space.symmetry_tests(limit),
             None => space,

@@ -7,7 +7,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
-use crate::error::CommandError;
+use crate::cli::error::CommandError;
 
 /// How often `look` is called.
 const LOOK: Duration = Duration::from_millis(100);
@@ -15,7 +15,7 @@ const LOOK: Duration = Duration::from_millis(100);
 /// Does jobs `0..jobs`, and passes each result to `receive`, in the order of the jobs. `look` is called from
 /// time to time. It returns whether to go on; otherwise `stop` is set, and no further job begins. The jobs
 /// themselves should look at `stop` too.
-pub fn in_order<T: Send>(
+pub(crate) fn in_order<T: Send>(
     jobs: u64,
     threads: usize,
     stop: &AtomicBool,

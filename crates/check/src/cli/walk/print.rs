@@ -1,16 +1,15 @@
-//! Prints the results of `althing walk`.
+//! Prints the results of `walk`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Write, stdout};
 
 use comfy_table::Cell;
 use serde_json::{Value, json};
 
 use super::{Course, Walked};
-use crate::error::CommandError;
-use crate::table::{right, table};
-use crate::text::grouped;
-use crate::verdict::Verdict;
+use crate::cli::error::CommandError;
+use crate::cli::output::{grouped, stdout};
+use crate::cli::table::{right, table};
+use crate::cli::verdict::Verdict;
 
 impl Course<'_> {
     /// The line of a walk. It depends on nothing but the model, the seed and the options that change the walk.
@@ -99,12 +98,15 @@ impl<'a> Summary<'a> {
                 }),
             ]);
         }
-        let mut out = stdout();
+        let out = stdout();
         writeln!(out, "{table}")?;
         for total in &self.totals {
             let name = total.course.name();
             for (property, seeds) in &total.violated {
                 writeln!(out, "{name}: {property} is violated by {}", listed(seeds))?;
+            }
+            if total.walks > 0 && total.steps == 0 {
+                writeln!(out, "{name}: no walk took a step, so only the initial state was checked")?;
             }
             let untaken: Vec<_> =
                 total.transitions.iter().filter(|(_, times)| **times == 0).map(|(name, _)| *name).collect();

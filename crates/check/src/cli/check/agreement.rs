@@ -2,21 +2,21 @@
 
 use std::fmt;
 
-use althing_check::Report;
-use althing_check::check::Status;
-use althing_check::limits::Cut;
+use crate::Report;
+use crate::check::Status;
+use crate::limits::Cut;
 
-pub struct Agreement {
+pub(crate) struct Agreement {
     /// `None` if a limit ended one of the searches and no difference was found.
-    pub agrees: Option<bool>,
-    pub differences: Vec<Difference>,
+    pub(crate) agrees: Option<bool>,
+    pub(crate) differences: Vec<Difference>,
 }
 
 #[derive(PartialEq, Eq, Debug)]
-pub struct Difference {
-    pub figure: String,
-    pub althing: String,
-    pub stateright: String,
+pub(crate) struct Difference {
+    pub(crate) figure: String,
+    pub(crate) althing: String,
+    pub(crate) stateright: String,
 }
 
 impl fmt::Display for Difference {
@@ -37,7 +37,7 @@ impl fmt::Display for Difference {
 /// different violation first. But if one search finds a violation of a property, the other must not conclude that
 /// the property holds. Depths are never compared: with several threads, stateright reports a depth that is not
 /// the depth of the states.
-pub fn compare(althing: &Report, stateright: &Report) -> Agreement {
+pub(crate) fn compare(althing: &Report, stateright: &Report) -> Agreement {
     let mut differences = Vec::new();
     let mut same = |figure: &str, althing: String, stateright: String| {
         if althing != stateright {
@@ -71,8 +71,8 @@ pub fn compare(althing: &Report, stateright: &Report) -> Agreement {
 mod tests {
     use std::time::Duration;
 
-    use althing_check::check::PropertyReport;
-    use althing_check::limits::Progress;
+    use crate::check::PropertyReport;
+    use crate::limits::Progress;
 
     use super::*;
 

@@ -1,22 +1,22 @@
 //! The limits of a command that explores states, and its progress line.
 
-use std::io::{Write, stderr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use althing_check::Limits;
-use althing_check::limits::{Progress, memory_available, memory_held};
 use bytesize::ByteSize;
 use clap::Args;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-use crate::error::CommandError;
-use crate::parallel::in_order;
-use crate::text::grouped;
+use crate::Limits;
+use crate::cli::error::CommandError;
+use crate::cli::output::{grouped, stderr};
+use crate::cli::parallel::in_order;
+use crate::limits::{Progress, memory_available, memory_held};
+use crate::trace::printable;
 
 #[derive(Args, Default)]
-pub struct LimitArgs {
+pub(crate) struct LimitArgs {
     /// Number of threads, up to 256 [default: one per core]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, value_parser = clap::value_parser!(u16).range(..=256))]
     threads: u16,
@@ -40,14 +40,14 @@ fn parse_memory_limit(text: &str) -> Result<ByteSize, &'static str> {
 impl LimitArgs {
     /// How many bytes the process may use. `None` if no limit was given and the system does not report how
     /// much memory is free.
-    pub fn memory(&self) -> Option<u64> {
+    pub(crate) fn memory(&self) -> Option<u64> {
         let held = memory_held().unwrap_or(0);
         self.memory_limit.map(|size| size.0).or_else(|| memory_available().map(|free| held + free / 10 * 9))
     }
 }
 
 /// One run of a command. All its explorations share one time limit, and Ctrl-C stops them all.
-pub struct Session<'a> {
+pub(crate) struct Session<'a> {
     args: &'a LimitArgs,
     start: Instant,
     interrupt: Arc<AtomicBool>,
@@ -56,7 +56,7 @@ pub struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub fn start(args: &'a LimitArgs) -> Self {
+    pub(crate) fn start(args: &'a LimitArgs) -> Self {
         let interrupt = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&interrupt);
         // If the handler cannot be set, Ctrl-C ends the process without partial results. That is acceptable.
@@ -64,31 +64,31 @@ impl<'a> Session<'a> {
         Self { args, start: Instant::now(), interrupt, lines: MultiProgress::new() }
     }
 
-    pub fn is_interrupted(&self) -> bool {
+    pub(crate) fn is_interrupted(&self) -> bool {
         self.interrupt.load(Ordering::Relaxed)
     }
 
     /// Whether a limit is reached or the user pressed Ctrl-C. For commands that have no states to count.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         let held = self.args.memory_limit.and_then(|limit| Some(memory_held()? >= limit.0));
         let is_late = self.args.time_limit.is_some_and(|limit| self.start.elapsed() >= limit);
         self.is_interrupted() || is_late || held == Some(true)
     }
 
     /// How many threads to use.
-    pub fn threads(&self) -> usize {
+    pub(crate) fn threads(&self) -> usize {
         match self.args.threads {
             0 => std::thread::available_parallelism().map_or(1, usize::from),
             threads => threads.into(),
         }
     }
 
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         self.start.elapsed()
     }
 
     /// Does several jobs at once, and passes on their results in order. An error stops the others, like Ctrl-C.
-    pub fn side_by_side<J: Sync, T: Send>(
+    pub(crate) fn side_by_side<J: Sync, T: Send>(
         &self,
         jobs: &'a [J],
         at_once: usize,
@@ -103,9 +103,9 @@ impl<'a> Session<'a> {
 
     /// Explores within the remaining time, and shows the progress under this title. Without a terminal, that is one
     /// line a minute.
-    pub fn explore<T>(&self, title: &str, explore: impl FnOnce(&Limits) -> T) -> T {
+    pub(crate) fn explore<T>(&self, title: &str, explore: impl FnOnce(&Limits) -> T) -> T {
         let bar = self.lines.add(progress_bar());
-        let (shown, title) = (bar.clone(), title.to_owned());
+        let (shown, title) = (bar.clone(), printable(title));
         let (start, logged) = (Instant::now(), AtomicU64::new(0));
         let outcome = explore(&Limits {
             threads: self.args.threads.into(),
@@ -131,7 +131,7 @@ impl<'a> Session<'a> {
 }
 
 /// A line on standard error. `indicatif` hides it unless standard error is a terminal.
-pub fn progress_bar() -> ProgressBar {
+pub(crate) fn progress_bar() -> ProgressBar {
     let style = ProgressStyle::with_template("{spinner} {wide_msg}");
     ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr())
         .with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()))

@@ -1,49 +1,51 @@
-//! Prints the results of `althing check` as JSON or as a table, and saves counterexamples.
+//! Prints the results of `check` as JSON or as a table, and saves counterexamples.
 
-use std::io::{Write, stdout};
+use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use althing_check::check::{PropertyReport, Status};
-use althing_check::limits::Cut;
-use althing_check::{Findings, Report};
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Cell, Table};
 use serde_json::{Value, json};
 
 use super::agreement::{Agreement, Difference};
 use super::{Engine, Explored, verdict};
-use crate::counterexample::{OutputArgs, tell_scope, to_json};
-use crate::error::CommandError;
-use crate::selection::{Selected, brief};
-use crate::table::{right, table};
-use crate::text::grouped;
-use crate::verdict::Verdict;
+use crate::check::{PropertyReport, Status};
+use crate::cli::counterexample::{OutputArgs, tell_scope, to_json};
+use crate::cli::error::CommandError;
+use crate::cli::output::{grouped, stdout};
+use crate::cli::selection::{Selected, titled};
+use crate::cli::table::{right, table};
+use crate::cli::verdict::Verdict;
+use crate::limits::Cut;
+use crate::trace::printable;
+use crate::{Findings, Report};
 
 impl Explored<'_> {
     /// Prints the JSON lines and saves the counterexamples of one profile, as soon as it is explored.
-    pub fn publish(&self, output: &OutputArgs) -> Result<(), CommandError> {
-        let (model, profile) = (self.selected.model, &self.selected.profile);
-        let header = model.header(&self.selected.bounds, None);
+    pub(crate) fn publish(&self, output: &OutputArgs) -> Result<(), CommandError> {
+        let header = self.selected.model.header(&self.selected.bounds, None);
         for (engine, report) in &self.runs {
             if output.json {
                 writeln!(stdout(), "{}", self.to_json(*engine, report))?;
             }
-            let by = match engine {
-                Engine::Althing => "",
-                Engine::Stateright => "-stateright",
-            };
             for property in &report.properties {
-                if let Some(trace) = &property.trace {
-                    output.save(
-                        &format!("{}-{profile}-{}{by}", model.name, property.name),
-                        trace,
-                        &header,
-                    )?;
-                }
+                let Some(trace) = &property.trace else { continue };
+                output.save(&self.file(*engine, property), trace, &header)?;
             }
         }
         Ok(())
+    }
+
+    /// The name under which a counterexample is saved.
+    fn file(&self, engine: Engine, property: &PropertyReport) -> String {
+        let Selected { model, profile, .. } = self.selected;
+        let by = match engine {
+            Engine::Althing => "",
+            #[cfg(feature = "stateright")]
+            Engine::Stateright => "-stateright",
+        };
+        format!("{}-{profile}-{}{by}", model.name, property.name)
     }
 
     fn to_json(&self, engine: Engine, report: &Findings) -> Value {
@@ -90,7 +92,7 @@ impl Explored<'_> {
 }
 
 /// Prints the table, then the details of every problem, then a summary.
-pub fn report(
+pub(crate) fn report(
     all: &[Explored],
     planned: usize,
     time: Duration,
@@ -119,7 +121,7 @@ pub fn report(
         0 => String::new(),
         count => format!(" ({count} only probably)"),
     };
-    let mut out = stdout();
+    let out = stdout();
     writeln!(
         out,
         "{complete} of {planned} explored completely{doubt}, with every property true, in {seconds:.1} s"
@@ -133,10 +135,10 @@ pub fn report(
 }
 
 /// Says how to finish the searches that a limit or Ctrl-C has ended.
-pub fn how_to_go_on(all: &[Explored], spill: Option<&Path>) -> std::io::Result<()> {
+pub(crate) fn how_to_go_on(all: &[Explored], spill: Option<&Path>) -> std::io::Result<()> {
     let any = |cut| all.iter().flat_map(|explored| &explored.runs).any(|(_, report)| report.cut == Some(cut));
     let advice = match spill.map(Path::display) {
-        None if any(Cut::Memory) => "With --spill DIR, althing's search keeps the states on disk.".to_owned(),
+        None if any(Cut::Memory) => "With --spill DIR, the search keeps the states on disk.".to_owned(),
         Some(folder) if any(Cut::Memory) => {
             format!(
                 "Saved in {folder}. The states of the nodes must stay in memory: resume with a higher --memory-limit."
@@ -187,7 +189,7 @@ fn described(report: &Report) -> (String, AnsiColor) {
 
 /// Prints the table. On a terminal with colours, the verdict of each report is coloured.
 fn print_coloured<'a>(table: &Table, reports: impl Iterator<Item = &'a Report>) -> std::io::Result<()> {
-    let (text, mut out) = (table.to_string(), anstream::stdout());
+    let (text, mut out) = (printable(&table.to_string()), anstream::stdout());
     // The first two lines are the header and the line below it. They have no verdict.
     let verdicts = [None, None].into_iter().chain(reports.map(|report| Some(described(report))));
     for (line, verdict) in text.lines().zip(verdicts) {
@@ -205,9 +207,9 @@ fn print_coloured<'a>(table: &Table, reports: impl Iterator<Item = &'a Report>) 
 /// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if there
 /// is a problem, or no other profile.
 fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(), CommandError> {
-    let mut out = stdout();
+    let out = stdout();
     let Selected { model, profile, bounds } = &explored.selected;
-    let title = format!("{} {profile} ({})", model.name, brief(model, bounds));
+    let title = titled(&format!("{} {profile}", model.name), model, bounds);
     for (engine, report) in &explored.runs {
         let title = match explored.agreement {
             Some(_) => format!("{title}, engine {}", engine.name()),
@@ -218,8 +220,11 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
                 writeln!(out, "{title}: this should be possible, but never happened: {}", property.name)?;
             }
             if let Some(trace) = &property.trace {
-                output.tell(&title, trace)?;
+                output.tell(&title, &explored.file(*engine, property), trace)?;
             }
+        }
+        if report.properties.iter().all(|property| property.is_witness || property.name == "Contract") {
+            writeln!(out, "{title}: the cluster declares no invariant, so only Contract was checked")?;
         }
         if report.is_complete() && !report.transitions_uncovered.is_empty() {
             writeln!(
@@ -240,7 +245,7 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
 
 #[cfg(test)]
 mod tests {
-    use althing_check::limits::Progress;
+    use crate::limits::Progress;
 
     use super::*;
 

@@ -1,46 +1,39 @@
-//! `althing walk`: takes long random walks through clusters that are too large to explore.
+//! `walk`: takes long random walks through clusters that are too large to explore.
 
 mod print;
 mod seeds;
 
-use std::io::{Write, stdout};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use althing_check::model::Mutant;
-use althing_check::walk::{Kind, Walk};
-use althing_check::{Model, Space};
 use clap::Args;
 
-use crate::counterexample::OutputArgs;
-use crate::error::CommandError;
-use crate::parallel::in_order;
-use crate::selection;
-use crate::session::{LimitArgs, Session, progress_bar};
-use crate::text::grouped;
-use crate::verdict::Verdict;
+use crate::cli::Program;
+use crate::cli::counterexample::OutputArgs;
+use crate::cli::error::CommandError;
+use crate::cli::output::{grouped, stdout};
+use crate::cli::parallel::in_order;
+use crate::cli::selection;
+use crate::cli::session::{LimitArgs, Session, progress_bar};
+use crate::cli::verdict::Verdict;
+use crate::model::Mutant;
+use crate::walk::{Kind, Walk};
+use crate::{Model, Space};
 use print::Summary;
 use seeds::{Seeds, Shard};
 
-pub const HELP: &str = "\
-A walk takes one random step after another and checks every invariant after each. Its seed draws the cluster, such
-as the number of servers and their options, and phases of calm and storm. In a storm nodes crash, timers expire
-late, and the network loses, repeats and delays messages or is cut in two, any number of times. A walk ends early
+pub(crate) const HELP: &str = "\
+A walk takes one random step after another and checks every invariant after each. Its seed draws the bounds, if
+the model has any, and phases of calm and storm. In a storm the faults that the cluster allows are frequent: nodes
+crash, timers expire late, and the network loses, repeats and delays messages or is cut in two. A walk ends early
 if nothing can change any more.
 
 The same seed and options always give the same walk. Long walks get slower, so rather take more seeds.
 
 Columns:
-  faults   crashes, lost and repeated messages, cuts of the network, and timers that expired late
-
-Examples:
-  althing walk raft --seeds 0..1000                      a thousand walks of one model
-  althing walk raft --seeds 17 --steps 5000              a longer walk from one seed
-  althing walk raft --bounds nodes=5,pre_vote=1          fix some bounds; each seed draws the others
-  althing walk raft-election --mutant old-vote           walks that find a mutant
-  althing walk --seeds 0..100000 --shard 2/5 --json      the second of five machines; merge their lines with `cat`";
+  faults   crashes, lost and repeated messages, cuts of the network, and timers that expired late";
 
 #[derive(Args)]
-pub struct WalkArgs {
+pub(crate) struct WalkArgs {
     /// Models to walk [default: all]
     models: Vec<String>,
     /// Seeds: a range such as 0..100, which ends with 99, or a single one
@@ -52,12 +45,12 @@ pub struct WalkArgs {
     /// Most steps of a walk
     #[arg(long, value_name = "N", default_value_t = 1000)]
     steps: usize,
-    /// Fix these bounds, such as nodes=5,crashes=0. Each seed draws the others
+    /// Fix these bounds. Each seed draws the others
     ///
     /// If no model is named, models without such a bound are skipped.
     #[arg(long, value_name = "KEY=N,...", default_value = "", hide_default_value = true, value_parser = parse_bounds, verbatim_doc_comment)]
     bounds: String,
-    /// Walk this mutant instead of the published protocol
+    /// Walk this mutant instead of the protocol itself
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
     #[command(flatten)]
@@ -68,7 +61,7 @@ pub struct WalkArgs {
 
 fn parse_bounds(text: &str) -> Result<String, &'static str> {
     let is_valid = text.is_empty() || text.contains('=');
-    is_valid.then(|| text.to_owned()).ok_or("expected bounds such as nodes=5,crashes=0")
+    is_valid.then(|| text.to_owned()).ok_or("expected bounds as KEY=N,...")
 }
 
 /// What to walk through: a model, or a mutant of it.
@@ -93,9 +86,9 @@ struct Walked {
     violated: Option<&'static str>,
 }
 
-pub fn run(args: &WalkArgs) -> Result<Verdict, CommandError> {
-    let models = selection::models(&args.models)?;
-    let courses = courses(&models, args)?;
+pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, CommandError> {
+    let models = program.models(&args.models)?;
+    let courses = courses(program, &models, args)?;
     args.output.prepare()?;
     let (session, stop, steps) = (Session::start(&args.limits), AtomicBool::new(false), AtomicUsize::new(0));
     let seeds = args.seeds.count(args.shard);
@@ -121,7 +114,7 @@ pub fn run(args: &WalkArgs) -> Result<Verdict, CommandError> {
         bar.tick();
         !session.is_over()
     };
-    in_order(seeds * courses.len() as u64, session.threads(), &stop, walk, receive, look)?;
+    in_order(seeds.saturating_mul(courses.len() as u64), session.threads(), &stop, walk, receive, look)?;
     bar.finish_and_clear();
     if !args.output.json {
         summary.print()?;
@@ -130,12 +123,16 @@ pub fn run(args: &WalkArgs) -> Result<Verdict, CommandError> {
 }
 
 /// The models or mutants that have the fixed bounds.
-fn courses<'a>(models: &'a [Model], args: &WalkArgs) -> Result<Vec<Course<'a>>, CommandError> {
+fn courses<'a>(
+    program: &Program,
+    models: &'a [Model],
+    args: &WalkArgs,
+) -> Result<Vec<Course<'a>>, CommandError> {
     let selected = selection::select(models, !args.models.is_empty(), &args.bounds)?;
     let is_selected = |model: &Model| selected.iter().any(|it| std::ptr::eq(it.model, model));
     let courses: Vec<_> = match &args.mutant {
         Some(name) => {
-            let mutants = selection::mutants(models, Some(name), |model| &model.mutants)?.into_iter();
+            let mutants = program.mutants(models, Some(name), |model| &model.mutants)?.into_iter();
             mutants.map(|(model, mutant)| Course { model, mutant: Some(mutant) }).collect()
         }
         None => models.iter().map(|model| Course { model, mutant: None }).collect(),
@@ -195,8 +192,9 @@ impl Course<'_> {
         let name = format!("{}-{}", self.name(), walked.seed);
         args.output.save(&name, &trace, &self.model.header(&bounds, mutant))?;
         if tells {
-            let bounds = selection::brief(self.model, &bounds);
-            args.output.tell(&format!("{}, seed {} ({bounds})", self.name(), walked.seed), &trace)?;
+            let title =
+                selection::titled(&format!("{}, seed {}", self.name(), walked.seed), self.model, &bounds);
+            args.output.tell(&title, &name, &trace)?;
         }
         Ok(())
     }

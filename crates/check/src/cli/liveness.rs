@@ -1,41 +1,36 @@
-//! `althing liveness`: checks that protocols reach their goals once faults stop, and that no mutant does.
+//! `liveness`: checks that protocols reach their goals once faults stop, and that no mutant does.
 
-use std::io::{Write, stdout};
-
-use althing_check::check::Status;
-use althing_check::liveness::{GoalReport, LivenessReport};
-use althing_check::model::Mutant;
-use althing_check::trace::Header;
-use althing_check::{Findings, Model};
 use clap::Args;
 use comfy_table::Cell;
 use serde_json::{Value, json};
 
-use crate::counterexample::{self, OutputArgs};
-use crate::error::CommandError;
-use crate::selection;
-use crate::session::{LimitArgs, Session};
-use crate::symmetry::SymmetryArgs;
-use crate::table::{right, table};
-use crate::text::grouped;
-use crate::verdict::Verdict;
+use crate::check::Status;
+use crate::cli::Program;
+use crate::cli::counterexample::{self, OutputArgs};
+use crate::cli::error::CommandError;
+use crate::cli::output::{grouped, stdout};
+use crate::cli::selection;
+use crate::cli::session::{LimitArgs, Session};
+use crate::cli::symmetry::SymmetryArgs;
+use crate::cli::table::{right, table};
+use crate::cli::verdict::Verdict;
+use crate::liveness::{GoalReport, LivenessReport};
+use crate::model::Mutant;
+use crate::trace::Header;
+use crate::{Findings, Model};
 
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 A goal is something that must happen in the end, such as the election of a leader. The check explores every
 state that faults can lead to, and then lets the faults stop: from there, every fair run must reach the goal.
 Each mutant has a broken rule and must miss a goal.
 
 Columns:
-  starts   combinations of server states in which the faults stop
+  starts   combinations of node states in which the faults stop
   states   states after the faults have stopped
-  steps    steps between these states
-
-Examples:
-  althing liveness                                       every profile and mutant
-  althing liveness --mutant pre-vote-never-won           one mutant, with a run that never reaches its goal";
+  steps    steps between these states";
 
 #[derive(Args)]
-pub struct LivenessArgs {
+pub(crate) struct LivenessArgs {
     /// Models to check [default: all that have goals]
     models: Vec<String>,
     /// Check only this mutant, and show a run that never reaches its goal
@@ -49,7 +44,7 @@ pub struct LivenessArgs {
     output: OutputArgs,
 }
 
-/// A profile of the published protocol, or a mutant.
+/// A profile of the protocol, or a mutant.
 struct Case<'a> {
     model: &'a Model,
     name: &'static str,
@@ -57,9 +52,15 @@ struct Case<'a> {
     mutant: Option<&'a Mutant>,
 }
 
-pub fn run(args: &LivenessArgs) -> Result<Verdict, CommandError> {
-    let models = selection::models(&args.models)?;
-    let cases = cases(&models, args.mutant.as_deref())?;
+pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, CommandError> {
+    let models = program.models(&args.models)?;
+    let cases = cases(program, &models, args.mutant.as_deref())?;
+    if cases.is_empty() {
+        let how =
+            "declare them with Cluster::live, and for a model with bounds add profiles with Model::live";
+        let has = |model: &Model| !model.liveness.is_empty();
+        return program.nothing_to_check("liveness goals", has, how, args.output.json);
+    }
     args.output.prepare()?;
     let session = Session::start(&args.limits);
     let header = ["model", "profile or mutant", "starts", "states", "steps", "seconds", "goals", "verdict"];
@@ -79,40 +80,38 @@ pub fn run(args: &LivenessArgs) -> Result<Verdict, CommandError> {
         table.add_row(case.row(&report, verdict));
         for goal in &report.goals {
             let Some(trace) = &goal.trace else { continue };
-            args.output.save(&format!("{}-{name}-{}", model.name, goal.name), trace, &case.header())?;
+            args.output.save(&case.file(goal), trace, &case.header())?;
         }
         if verdict != Verdict::Good || cases.len() == 1 {
-            stories.push((format!("{name} ({})", selection::brief(model, bounds)), report));
+            stories.push((case, report));
         }
         if session.is_interrupted() {
             worst = worst.max(Verdict::Incomplete);
             break;
         }
     }
-    if !args.output.json && cases.is_empty() {
-        writeln!(stdout(), "nothing to check: {}", who_has_goals())?;
-    } else if !args.output.json {
+    if !args.output.json {
         writeln!(stdout(), "{table}")?;
-        for (title, report) in &stories {
-            for trace in report.goals.iter().filter_map(|goal| goal.trace.as_ref()) {
-                args.output.tell(title, trace)?;
+        for (case, report) in &stories {
+            let title =
+                selection::titled(&format!("{} {}", case.model.name, case.name), case.model, case.bounds);
+            for goal in &report.goals {
+                let Some(trace) = &goal.trace else { continue };
+                args.output.tell(&title, &case.file(goal), trace)?;
             }
-            counterexample::tell_scope(title, report)?;
+            counterexample::tell_scope(&title, report)?;
         }
     }
     Ok(worst)
 }
 
-fn who_has_goals() -> String {
-    let models = althing_models::all();
-    let names: Vec<_> =
-        models.iter().filter(|model| !model.liveness.is_empty()).map(|model| model.name).collect();
-    format!("only these models have liveness goals: {}", names.join(", "))
-}
-
 /// For each model, its profiles and then its mutants. If a mutant is named, only that one.
-fn cases<'a>(models: &'a [Model], name: Option<&str>) -> Result<Vec<Case<'a>>, CommandError> {
-    let mutants = selection::mutants(models, name, |model| &model.liveness_mutants)?;
+fn cases<'a>(
+    program: &Program,
+    models: &'a [Model],
+    name: Option<&str>,
+) -> Result<Vec<Case<'a>>, CommandError> {
+    let mutants = program.mutants(models, name, |model| &model.liveness_mutants)?;
     let mutants = |model: &'a Model| {
         let of_model = mutants.iter().filter(move |(of, _)| std::ptr::eq(*of, model));
         of_model.map(move |(_, mutant)| Case {
@@ -142,12 +141,18 @@ impl Case<'_> {
         }
     }
 
+    /// The name under which a run that misses this goal is saved.
+    fn file(&self, goal: &GoalReport) -> String {
+        format!("{}-{}-{}", self.model.name, self.name, goal.name)
+    }
+
     fn header(&self) -> Header {
         self.model.endless_header(self.bounds, self.mutant.map(|mutant| mutant.name))
     }
 
     fn row(&self, report: &LivenessReport, verdict: Verdict) -> [Cell; 8] {
         let goals: Vec<_> = report.goals.iter().map(describe).collect();
+        let is_missed = report.goals.iter().any(|goal| goal.status == Status::Violated);
         [
             Cell::new(self.model.name),
             Cell::new(self.name),
@@ -160,7 +165,8 @@ impl Case<'_> {
                 (Verdict::Good, None) if report.may_have_collided() => "PROBABLY COMPLETE",
                 (Verdict::Good, None) => "COMPLETE",
                 (Verdict::Good, Some(_)) => "caught",
-                (Verdict::Bad, None) => "VIOLATED",
+                (Verdict::Bad, None) if is_missed => "VIOLATED",
+                (Verdict::Bad, None) => "VACUOUS",
                 (Verdict::Bad, Some(_)) => "NOT CAUGHT",
                 (Verdict::Incomplete, _) => "INCOMPLETE",
             }),
@@ -212,6 +218,7 @@ fn describe(goal: &GoalReport) -> String {
             }
             None => format!("{name} missed: no further step is possible"),
         },
+        (Status::Holds, _) if goal.missing == 0 => format!("{name} is never false, or no node may be first"),
         (status, _) => format!("{name} {}", status.name()),
     }
 }
@@ -220,13 +227,24 @@ fn describe(goal: &GoalReport) -> String {
 mod tests {
     use std::time::Duration;
 
-    use althing_check::limits::{Cut, Progress};
+    use althing::raft::election::{Config, Election};
+    use althing::{NodeId, NodeSet};
 
     use super::*;
+    use crate::Cluster;
+    use crate::limits::{Cut, Progress};
+
+    /// Its mutants are never explored.
+    fn model() -> Model {
+        let node = NodeId::default();
+        let cluster = move || Cluster::<Election>::new(Config::new(node, NodeSet::only(node)));
+        let model = Model::of("one", cluster).with_mutant("first", "LeaderEmerges", cluster);
+        model.with_mutant("second", "LeaderStays", cluster)
+    }
 
     fn verdict_on(mutant: Option<&Mutant>, status: Status, cut: Option<Cut>) -> Verdict {
-        let model = selection::model("raft-election").expect("a model with goals");
-        let (name, bounds) = &model.liveness[0];
+        let model = model();
+        let (name, bounds) = &model.quick[0];
         let goals = vec![GoalReport { name: "LeaderEmerges", status, missing: 1, trace: None }];
         let (states, elapsed) = (1, Duration::ZERO);
         let explored = Progress { states, unique_states: states, elapsed, ..Progress::default() };
@@ -236,10 +254,10 @@ mod tests {
 
     #[test]
     fn a_missed_goal_counts_even_if_a_limit_ended_the_check() {
-        let model = selection::model("raft-election").expect("a model with goals");
+        let model = model();
         for cut in [None, Some(Cut::Bounds), Some(Cut::Time)] {
             assert_eq!(verdict_on(None, Status::Violated, cut), Verdict::Bad);
-            for mutant in &model.liveness_mutants {
+            for mutant in &model.mutants {
                 let is_caught = mutant.expected == "LeaderEmerges";
                 let otherwise = if cut.is_some() { Verdict::Incomplete } else { Verdict::Bad };
                 let expected = if is_caught { Verdict::Good } else { otherwise };

@@ -1,24 +1,21 @@
-//! `althing replay`: runs a recorded trace again and checks that the machines still do the same.
+//! `replay`: runs a recorded trace again and checks that the machines still do the same.
 
 use std::fs::File;
-use std::io::{BufReader, Write, stdout};
+use std::io::BufReader;
 use std::path::PathBuf;
 
-use althing_check::model::ModelError;
-use althing_check::trace::{Header, Replay, ReplayError, read_header};
 use clap::Args;
 use serde_json::json;
 
-use crate::error::CommandError;
-use crate::selection;
-use crate::verdict::Verdict;
+use crate::cli::Program;
+use crate::cli::error::CommandError;
+use crate::cli::output::stdout;
+use crate::cli::verdict::Verdict;
+use crate::model::ModelError;
+use crate::trace::{Header, Replay, ReplayError, read_header};
 
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 The machines get the recorded inputs again. Each of their effects must be the recorded one.
-
-Example:
-  althing mutants raft-election --mutant old-vote --trace-out traces
-  althing replay traces/raft-election-old-vote.jsonl
 
 Exit codes:
   0  the trace conforms and violates nothing
@@ -26,7 +23,7 @@ Exit codes:
   2  wrong usage, or the file is not a trace";
 
 #[derive(Args)]
-pub struct ReplayArgs {
+pub(crate) struct ReplayArgs {
     /// A .jsonl file that `--trace-out` has saved
     trace: PathBuf,
     /// Print one JSON object instead of text
@@ -34,12 +31,12 @@ pub struct ReplayArgs {
     json: bool,
 }
 
-pub fn run(args: &ReplayArgs) -> Result<Verdict, CommandError> {
+pub(crate) fn run(program: &Program, args: &ReplayArgs) -> Result<Verdict, CommandError> {
     let path = args.trace.display().to_string();
     let refused = |reason: String| CommandError::File { path: path.clone(), reason };
     let mut file = BufReader::new(File::open(&args.trace).map_err(|error| refused(error.to_string()))?);
     let header = read_header(&mut file).map_err(|error| refused(error.to_string()))?;
-    let (done, wrong) = match selection::model(&header.model)?.replay(&header, &mut file) {
+    let (done, wrong) = match program.model(&header.model)?.replay(&header, &mut file) {
         Ok(replay) => {
             let wrong = violation(&header, &replay);
             (Some(replay), wrong)

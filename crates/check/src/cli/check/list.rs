@@ -1,33 +1,35 @@
-//! `althing check --list`: names what the commands accept.
+//! `check --list`: names what the commands accept.
 
-use std::io::{Write, stdout};
-
-use althing_check::Model;
-use althing_check::model::{Mutant, Profile};
 use serde_json::{Value, json};
 
-use crate::error::CommandError;
-use crate::selection::brief;
+use crate::Model;
+use crate::cli::error::CommandError;
+use crate::cli::output::stdout;
+use crate::cli::selection::brief;
+use crate::model::{Mutant, Profile};
 
 /// Prints the models with their bounds, profiles and mutants.
-pub fn print(models: &[Model], as_json: bool) -> Result<(), CommandError> {
-    let mut out = stdout();
+pub(crate) fn print(models: &[Model], as_json: bool) -> Result<(), CommandError> {
+    let out = stdout();
     for model in models {
         if as_json {
             writeln!(out, "{}", to_json(model))?;
             continue;
         }
-        writeln!(out, "{}: {}", model.name, model.about)?;
-        writeln!(out, "  bounds, with their defaults and ranges:")?;
+        writeln!(out, "{}{}{}", model.name, if model.about.is_empty() { "" } else { ": " }, model.about)?;
+        if !model.keys.is_empty() {
+            writeln!(out, "  bounds, with their defaults and ranges:")?;
+        }
         for key in model.keys {
             let values = format!("{} ({} to {})", key.default, key.min, key.max);
             writeln!(out, "    {:<16} {values:<20} {}", key.name, key.about)?;
         }
         for (set, profiles) in [("quick", &model.quick), ("full", &model.full), ("liveness", &model.liveness)]
         {
-            if !profiles.is_empty() {
-                writeln!(out, "  {set} profiles, with the bounds that differ from the defaults:")?;
+            if profiles.is_empty() || model.keys.is_empty() {
+                continue;
             }
+            writeln!(out, "  {set} profiles, with the bounds that differ from the defaults:")?;
             for (name, bounds) in profiles {
                 writeln!(out, "    {name:<30} {}", brief(model, bounds))?;
             }
@@ -36,10 +38,11 @@ pub fn print(models: &[Model], as_json: bool) -> Result<(), CommandError> {
             [("mutants", &model.mutants, "violate"), ("liveness mutants", &model.liveness_mutants, "miss")]
         {
             if !mutants.is_empty() {
-                writeln!(out, "  {set}, with the broken rule and the property that must notice:")?;
+                writeln!(out, "  {set}, with the property that must notice:")?;
             }
             for mutant in mutants {
-                writeln!(out, "    {:<30} {}; must {must} {}", mutant.name, mutant.rule, mutant.expected)?;
+                let rule = if mutant.rule.is_empty() { String::new() } else { format!("{}; ", mutant.rule) };
+                writeln!(out, "    {:<30} {rule}must {must} {}", mutant.name, mutant.expected)?;
             }
         }
     }

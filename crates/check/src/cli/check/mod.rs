@@ -1,4 +1,4 @@
-//! `althing check`: explores every state of the models and checks every property.
+//! `check`: explores every state of the models and checks every property.
 
 mod agreement;
 mod list;
@@ -6,42 +6,37 @@ mod print;
 
 use std::path::{Path, PathBuf};
 
-use althing_check::check::Status;
-use althing_check::{Findings, Limits, Network, Report, Space, Spill};
 use bytesize::ByteSize;
 use clap::{Args, ValueEnum};
 
-use crate::counterexample::OutputArgs;
-use crate::error::CommandError;
-use crate::selection::{self, Selected};
-use crate::session::{LimitArgs, Session};
-use crate::symmetry::SymmetryArgs;
-use crate::verdict::Verdict;
+use crate::check::Status;
+use crate::cli::Program;
+use crate::cli::counterexample::OutputArgs;
+use crate::cli::error::CommandError;
+use crate::cli::output::file_name;
+use crate::cli::selection::{self, Selected};
+use crate::cli::session::{LimitArgs, Session};
+use crate::cli::symmetry::SymmetryArgs;
+use crate::cli::verdict::Verdict;
+use crate::{Findings, Limits, Model, Network, Report, Space, Spill};
 use agreement::{Agreement, compare};
 
-pub const HELP: &str = "\
+/// The part of the help that is only shown if a model has bounds.
+pub(crate) const BOUNDS_HELP: &str = "\
 Models and bounds:
   A model is a protocol together with what can happen to it, such as crashes and lost messages. Bounds
-  limit it, for example the number of servers or terms. A profile is a set of bounds with a name. The
-  quick profiles take seconds each, the full ones minutes. `althing check --list` shows all of them.
-  If you check a single profile, the report also says what it has explored and what it has left out.
+  limit it, for example the number of nodes. A profile is a set of bounds with a name. The quick
+  profiles take seconds each, the full ones minutes. --list shows all of them.
+  If you check a single profile, the report also says what it has explored and what it has left out.";
 
+pub(crate) const HELP: &str = "\
 Verdicts:
   COMPLETE     every state was explored and every property holds
                (PROBABLY COMPLETE if the chance that two states shared a fingerprint is over 0.1 %)
   VIOLATED     a property is violated; the output shows a run that leads there
   UNWITNESSED  something that should be possible never happened, so the check proves too little
   NOT COVERED  some transition of the protocol never happened
-  INCOMPLETE   a limit or Ctrl-C ended the search early
-
-Examples:
-  althing check raft                                       the quick profiles of one model
-  althing check --bounds figure-8                          one profile by name
-  althing check raft-election --bounds nodes=3,terms=3     your own bounds; the others keep their defaults
-  althing check --bounds full --time-limit 10m             the large profiles, for at most ten minutes
-  althing check --bounds four-terms --spill states         on disk; the same command resumes after Ctrl-C
-  althing check contract-net-timed --bounds claims=1,drift=0,short=1
-                                                           a lease that is too short: two agents do one task";
+  INCOMPLETE   a limit or Ctrl-C ended the search early";
 
 /// Models estimate the states of the full search. The reduced search of a large election has about that number to this
 /// power. Other models gain less, so some bounds that don't fit are not refused, and end at the memory limit instead.
@@ -51,10 +46,10 @@ const REDUCED_EXPONENT: f64 = 0.65;
 const REDUCED_BYTES_PER_STATE: f64 = 270.0;
 
 #[derive(Args, Default)]
-pub struct CheckArgs {
+pub(crate) struct CheckArgs {
     /// Models to check [default: all]
     models: Vec<String>,
-    /// `quick`, `full`, the name of a profile, or bounds such as nodes=3,terms=2
+    /// `quick`, `full`, the name of a profile, or bounds as KEY=N,...
     ///
     /// If no model is named, models without such a profile or bound are skipped.
     #[arg(long, default_value = "quick", verbatim_doc_comment)]
@@ -67,13 +62,17 @@ pub struct CheckArgs {
     ///
     /// With --json, each search prints a line of its own, with `agrees` and `differences`. `agrees`
     /// is null if a limit ended one search and no difference was found.
-    #[arg(long, value_name = "ENGINE", value_enum, default_value_t, verbatim_doc_comment)]
+    #[cfg_attr(
+        feature = "stateright",
+        arg(long, value_name = "ENGINE", value_enum, default_value_t, verbatim_doc_comment)
+    )]
+    #[cfg_attr(not(feature = "stateright"), arg(skip))]
     engine: EngineArg,
     /// Visit every state, also those that another state subsumes
     ///
     /// By default, the search skips a state if another has the same nodes and more messages. That
     /// gives the same verdicts much sooner. The full search counts the same states as other model
-    /// checkers. --spill and the other engines always use it.
+    /// checkers. --spill always uses it, and so does stateright.
     #[arg(long, verbatim_doc_comment)]
     full_search: bool,
     /// Start even if the states will probably not fit into memory
@@ -85,7 +84,7 @@ pub struct CheckArgs {
     ///
     /// For searches that outgrow memory, or that take so long that a crash would hurt. After Ctrl-C,
     /// a limit, a crash or a full disk, run the same command again. You may change the limits and
-    /// threads, but not the build of althing. Plan for 35 bytes of disk per state, and delete the
+    /// threads, but not the build of the program. Plan for 35 bytes of disk per state, and delete the
     /// folder when you have the result. Avoid /tmp if your system keeps it in memory.
     #[arg(long, value_name = "DIR", verbatim_doc_comment)]
     spill: Option<PathBuf>,
@@ -97,12 +96,12 @@ pub struct CheckArgs {
     output: OutputArgs,
     /// List the models with their bounds, profiles and mutants
     #[arg(long)]
-    pub list: bool,
+    pub(crate) list: bool,
 }
 
 impl CheckArgs {
-    /// The arguments for `althing` without a command.
-    pub fn quick() -> Self {
+    /// The arguments for the program without a command.
+    pub(crate) fn quick() -> Self {
         Self { bounds: "quick".into(), ..Self::default() }
     }
 
@@ -118,8 +117,10 @@ enum EngineArg {
     #[default]
     Althing,
     /// The search of the crate stateright, for reference
+    #[cfg(feature = "stateright")]
     Stateright,
     /// Both searches; their results must agree
+    #[cfg(feature = "stateright")]
     Both,
 }
 
@@ -128,7 +129,9 @@ impl EngineArg {
     fn engines(self) -> &'static [Engine] {
         match self {
             Self::Althing => &[Engine::Althing],
+            #[cfg(feature = "stateright")]
             Self::Stateright => &[Engine::Stateright],
+            #[cfg(feature = "stateright")]
             Self::Both => &[Engine::Althing, Engine::Stateright],
         }
     }
@@ -137,6 +140,7 @@ impl EngineArg {
 #[derive(Clone, Copy)]
 enum Engine {
     Althing,
+    #[cfg(feature = "stateright")]
     Stateright,
 }
 
@@ -144,6 +148,7 @@ impl Engine {
     fn name(self) -> &'static str {
         match self {
             Self::Althing => "althing",
+            #[cfg(feature = "stateright")]
             Self::Stateright => "stateright",
         }
     }
@@ -152,6 +157,7 @@ impl Engine {
         match self {
             Self::Althing if reduces => space.verify(limits),
             Self::Althing => space.verify_in_full(limits),
+            #[cfg(feature = "stateright")]
             Self::Stateright => space.verify_by_stateright(limits),
         }
     }
@@ -172,6 +178,7 @@ impl Engine {
     fn bytes_per_state(self) -> f64 {
         match self {
             Self::Althing => 80.0,
+            #[cfg(feature = "stateright")]
             Self::Stateright => 150.0,
         }
     }
@@ -184,12 +191,17 @@ struct Explored<'a> {
     agreement: Option<Agreement>,
 }
 
-pub fn run(args: &CheckArgs) -> Result<Verdict, CommandError> {
-    let models = selection::models(&args.models)?;
+pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, CommandError> {
+    let models = program.models(&args.models)?;
     if args.list {
         return list::print(&models, args.output.json).map(|()| Verdict::Good);
     }
     let selected = selection::select(&models, !args.models.is_empty(), &args.bounds)?;
+    if selected.is_empty() {
+        let has = |model: &Model| selection::profiles(model, &args.bounds).is_ok_and(|it| !it.is_empty());
+        let what = format!("{} profiles", args.bounds);
+        return program.nothing_to_check(&what, has, "add some with Model::profiles", args.output.json);
+    }
     if args.spill.is_some() && !matches!(args.engine, EngineArg::Althing) {
         return Err(CommandError::SpillEngine);
     }
@@ -254,7 +266,7 @@ fn refuse_too_large(selected: &Selected, args: &CheckArgs) -> Result<(), Command
 /// Each search gets a folder of its own, named after its model and bounds.
 fn spill(folder: &Path, selected: &Selected) -> Spill {
     let Selected { model, bounds, .. } = selected;
-    let folder = folder.join(model.name).join(selection::brief(model, bounds));
+    let folder = folder.join(file_name(model.name)).join(selection::brief(model, bounds));
     Spill { folder, name: format!("{} {bounds}", model.name), buffer: None }
 }
 
@@ -271,8 +283,9 @@ impl<'a> Explored<'a> {
             let space = model.space(bounds);
             let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
             let space = args.symmetry.apply(space);
-            let name = if profile == "custom" { model.name } else { profile };
-            let title = format!("{name} ({})", engine.name());
+            let name = if profile == "custom" || model.keys.is_empty() { model.name } else { profile };
+            let is_default = matches!(args.engine, EngineArg::Althing);
+            let title = if is_default { name.to_owned() } else { format!("{name} ({})", engine.name()) };
             let report = session.explore(&title, |limits| match &args.spill {
                 Some(folder) => space.verify_on_disk(limits, &spill(folder, selected)),
                 None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() }, args.reduces())),

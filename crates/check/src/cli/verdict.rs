@@ -2,8 +2,9 @@
 
 use std::process::ExitCode;
 
-/// How a command ended, from best to worst.
+/// How a command ended, from best to worst. It converts to the exit code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
 pub enum Verdict {
     /// Everything was explored and every property holds: exit 0.
     Good,

@@ -2,21 +2,21 @@
 
 /// Seeds in ascending order, with the same distance from one to the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Seeds {
+pub(crate) struct Seeds {
     first: u64,
     end: u64,
 }
 
 /// One part of several, such as `2/5`. The first part is 1.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Shard {
+pub(crate) struct Shard {
     part: u64,
     of: u64,
 }
 
 impl Seeds {
     /// Reads `A..B`, which ends before `B`, or a single seed.
-    pub fn parse(text: &str) -> Result<Self, &'static str> {
+    pub(crate) fn parse(text: &str) -> Result<Self, &'static str> {
         let error = "expected a range such as 0..100, which ends with 99, or a single seed";
         let number = |text: &str| text.parse::<u64>().map_err(|_| error);
         let (first, end) = match text.split_once("..") {
@@ -27,19 +27,19 @@ impl Seeds {
     }
 
     /// How many of them belong to this part.
-    pub fn count(self, shard: Shard) -> u64 {
+    pub(crate) fn count(self, shard: Shard) -> u64 {
         (self.end - self.first).saturating_sub(shard.part - 1).div_ceil(shard.of)
     }
 
     /// The seed with this index in this part.
-    pub fn get(self, shard: Shard, index: u64) -> u64 {
+    pub(crate) fn get(self, shard: Shard, index: u64) -> u64 {
         self.first + shard.part - 1 + index * shard.of
     }
 }
 
 impl Shard {
     /// Reads `I/N`.
-    pub fn parse(text: &str) -> Result<Self, &'static str> {
+    pub(crate) fn parse(text: &str) -> Result<Self, &'static str> {
         let parts = text.split_once('/').and_then(|(part, of)| Some((part.parse().ok()?, of.parse().ok()?)));
         let shard = parts.map(|(part, of)| Self { part, of });
         shard

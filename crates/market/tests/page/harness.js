@@ -9,7 +9,8 @@ import { createInterface } from 'node:readline';
 import { chromium } from 'playwright-core';
 
 export const ROOT = resolve(import.meta.dirname, '../../../..');
-const PROGRAM = process.env.ALTHING_MARKET ?? resolve(ROOT, process.env.CARGO_TARGET_DIR ?? 'target', 'debug/althing-market');
+export const built = (program) => resolve(ROOT, process.env.CARGO_TARGET_DIR ?? 'target', 'debug', program);
+const PROGRAM = process.env.ALTHING_MARKET ?? built('althing-market');
 
 export class Server {
   folder = mkdtempSync(join(tmpdir(), 'althing-page-'));

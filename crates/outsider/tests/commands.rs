@@ -1,0 +1,152 @@
+//! The kit's command line, in a program whose models have no bounds.
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+/// The program with a set of its models, in an empty folder.
+struct Outsider {
+    models: &'static str,
+    folder: TempDir,
+}
+
+impl Outsider {
+    fn with(models: &'static str) -> Self {
+        Self { models, folder: TempDir::new().expect("a temporary folder") }
+    }
+
+    /// Runs a command that must exit with this code. Returns standard output, followed by standard error.
+    #[track_caller]
+    fn exits(&self, code: i32, arguments: &[&str]) -> String {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_outsider"));
+        command.args(arguments).env("MODELS", self.models).env("RUST_BACKTRACE", "0");
+        let output = command.current_dir(&self.folder).output().expect("it runs");
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("text");
+        assert_eq!(output.status.code(), Some(code), "{arguments:?}: {text}");
+        text
+    }
+
+    #[track_caller]
+    fn says(&self, code: i32, command: &str, expected: &str) {
+        let text = self.exits(code, &command.split_whitespace().collect::<Vec<_>>());
+        assert!(text.contains(expected), "{command}: no `{expected}` in:\n{text}");
+    }
+}
+
+#[test]
+fn one_cluster_is_checked_and_walked() {
+    let program = Outsider::with("all");
+    program.says(0, "", "1 of 1 explored completely");
+    program.says(0, "check commit --json", r#""ok":true"#);
+    program.says(0, "check --spill states", "1 of 1 explored completely");
+    program.says(0, "check --list", "must miss it commits");
+    program.says(0, "walk", "no violation");
+    program.says(0, "liveness", "it commits holds");
+    program.says(3, "walk --seeds 0..18446744073709551615 --time-limit 0s", "INCOMPLETE");
+}
+
+#[test]
+fn a_mutant_is_caught_saved_and_replayed() {
+    let program = Outsider::with("all");
+    program.says(0, "mutants", "1 of 1 mutants caught, each by the expected property\n`outsider liveness`");
+    program.says(0, "mutants --mutant hasty", "participant n1 as n1 Replica");
+    program.says(0, "mutants --mutant hasty --trace-out traces", "commit-hasty.html in a browser");
+    assert!(program.folder.path().join("traces/commit-hasty.html").is_file());
+    program.says(1, "replay traces/commit-hasty.jsonl", "3 steps conform; Durable violated after step 3");
+    program.says(1, "walk --mutant hasty --seeds 0..20 --trace-out walks", "Durable is violated by seeds");
+    let files = program.folder.path().join("walks").read_dir().expect("a folder").flatten();
+    let saved = files.map(|file| file.path().display().to_string()).find(|path| path.ends_with(".jsonl"));
+    let replayed = program.exits(1, &["replay", &saved.expect("a trace")]);
+    assert!(replayed.contains("steps conform; Durable violated"), "{replayed}");
+}
+
+#[test]
+fn a_missed_goal_is_replayed_although_the_environment_forbids_its_timers() {
+    let program = Outsider::with("all");
+    program.says(0, "liveness --mutant deaf --trace-out traces", "can repeat forever");
+    let replayed = program.exits(1, &["replay", "traces/commit-deaf-it commits.jsonl"]);
+    assert!(replayed.ends_with("can repeat forever; it commits is violated\n"), "{replayed}");
+}
+
+#[test]
+fn a_trace_of_a_cluster_that_is_not_traceable_is_refused() {
+    let program = Outsider::with("plain");
+    program.says(0, "mutants --trace-out traces", "1 of 1 mutants caught");
+    program.says(2, "replay traces/commit-hasty.jsonl", "declared without `Cluster::traceable`");
+}
+
+#[test]
+fn nothing_passes_vacuously() {
+    let program = Outsider::with("bare");
+    program.says(2, "liveness --json", "outsider: nothing to check: no model has liveness goals");
+    program.says(2, "mutants", "outsider: nothing to check: no model has mutants");
+    program.says(2, "check --bounds full", "outsider: nothing to check: no model has full profiles");
+    program.says(0, "walk --steps 0", "no walk took a step");
+    Outsider::with("careless").says(0, "check", "the cluster declares no invariant");
+    Outsider::with("all").says(
+        0,
+        "check",
+        "goals were not checked (it commits); the command `liveness` does that",
+    );
+    Outsider::with("none").says(2, "walk", "the program has no models");
+    Outsider::with("vacuous").says(1, "liveness", "VACUOUS");
+}
+
+#[test]
+fn a_surviving_mutant_fails_and_a_misspelt_property_is_named() {
+    let program = Outsider::with("survivors");
+    program.says(1, "mutants --mutant harmless", "0 of 1 mutants caught");
+    program.says(1, "mutants --mutant typo", "typo does not violate Durabel, but Declaration is violated");
+}
+
+#[test]
+fn errors_name_the_program_and_its_models() {
+    let program = Outsider::with("all");
+    program.says(2, "check raft", "outsider: unknown model `raft`; the models are: commit\n");
+    program.says(2, "check --bounds nodes=3", "commit: unknown bound `nodes`; this model has none\n");
+    program.says(2, "walk --mutant hasty --bounds nodes=3", "unknown bound `nodes`");
+    program.says(2, "mutants --mutant slow", "the mutants are: hasty\n");
+    program.says(2, "mutants --mutant deaf", "try `outsider liveness --mutant deaf`");
+    program.says(2, "liveness --mutant hasty", "try `outsider mutants --mutant hasty`");
+    Outsider::with("twins").says(2, "check", "two models are named `commit`");
+    Outsider::with("twin-mutants").says(2, "mutants", "commit: two mutants are named `a`");
+}
+
+#[test]
+fn the_help_is_about_this_program_and_its_examples_work() {
+    let program = Outsider::with("all");
+    for command in ["", "check", "mutants", "liveness", "walk", "replay"] {
+        let help = program.exits(0, &[command, "--help"][usize::from(command.is_empty())..]);
+        // With the feature `stateright`, one value of `--engine` is `althing`.
+        let other =
+            help.to_lowercase().replace("althing: ", "").replace("althing's own", "").replace("althing]", "");
+        assert!(!["althing", "raft", "--bounds"].iter().any(|word| other.contains(word)), "{help}");
+        let examples: Vec<_> = help.lines().filter_map(|line| line.strip_prefix("  outsider ")).collect();
+        assert!(examples.len() >= 2, "{help}");
+        for example in examples {
+            let arguments = example.split("   ").next().unwrap_or_default();
+            let finds_bug = arguments.starts_with("replay") || arguments.starts_with("walk commit --mutant");
+            program.exits(i32::from(finds_bug), &arguments.split(' ').collect::<Vec<_>>());
+        }
+    }
+}
+
+#[test]
+fn the_users_text_controls_neither_the_terminal_nor_paths() {
+    let program = Outsider::with("hostile");
+    let is_harmful = |char: char| char.is_control() && char != '\n' || "\u{2028}\u{202e}".contains(char);
+    for command in [&["check"][..], &["walk"], &["check", "--trace-out", "traces"]] {
+        let text = program.exits(1, command);
+        assert!(text.contains(r"\u2028\u202e\u001b[2J\u000d") && !text.contains(is_harmful), "{text:?}");
+    }
+    let count = |folder: &Path| folder.read_dir().expect("a folder").count();
+    assert_eq!((count(program.folder.path()), count(&program.folder.path().join("traces"))), (1, 6));
+
+    let text = program.exits(1, &["check", "--json"]);
+    assert!(!text.contains(is_harmful), "{text:?}");
+    let line: Value = serde_json::from_str(&text).expect("JSON");
+    let cause = line["properties"][3]["cause"].as_str().expect("a cause");
+    assert!(cause.contains("\u{2028}\u{202e}\x1b[2J\r\nend"), "{cause:?}");
+}

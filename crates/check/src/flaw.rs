@@ -17,6 +17,7 @@ const SYMMETRY: &str = "Symmetry";
 /// The name in a report if the cluster is declared wrongly.
 const DECLARATION: &str = "Declaration";
 
+#[derive(Clone)]
 pub(crate) struct Flaw {
     /// The property to blame.
     pub(crate) property: &'static str,
@@ -121,6 +122,7 @@ impl Space {
     /// The flaw that a walk can see in this state.
     pub(crate) fn flaw_in(&self, state: &State) -> Result<(), Flaw> {
         self.misnamed()?;
+        self.audit_new_digests()?;
         self.overspent_by(self.cells(state)[..self.settings.nodes].iter().map(|cell| self.offers(*cell)))
     }
 

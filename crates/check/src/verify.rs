@@ -9,6 +9,7 @@ use crate::check::{PropertyReport, Report, Status, collision_caveat};
 use crate::claim::{About, CONTRACT};
 use crate::findings::Findings;
 use crate::flaw::Flaw;
+use crate::foreign::Audited;
 use crate::limits::{Cut, Limits, Progress};
 use crate::panics::describe;
 use crate::search::{Exploration, search};
@@ -45,12 +46,13 @@ impl Space {
     /// - It looks for a missing witness that reads the network.
     /// - It explores clusters with [`Network::InFlight`].
     ///
-    /// Two more properties appear in the report only if they are violated. Then no other property counts as true.
+    /// Three more properties appear in the report only if they are violated. Then no other property counts as true.
     ///
     /// | property | is violated if |
     /// |---|---|
     /// | `Declaration` | no step is possible; [`only`](Self::only), a budget or a node does not exist; or a function such as the environment panics |
     /// | `Symmetry` | a [symmetric](crate::Cluster::symmetric) cluster does not treat all nodes alike |
+    /// | `Digest` | the digest of a [foreign](crate::foreign) node omits something that matters |
     ///
     /// A property that panics is violated. [`Trace::cause`] says what has happened.
     pub fn verify(&self, limits: &Limits) -> Findings {
@@ -67,7 +69,8 @@ impl Space {
     }
 
     fn verify_with(&self, limits: &Limits, explore: fn(&Self, &Watcher) -> Findings) -> Findings {
-        let Ok(findings) = self.guarded(limits, || Ok::<_, Infallible>(explore(self, &self.watcher(limits))));
+        let explore = || Ok::<_, Infallible>(explore(self, &self.watcher(&self.search_limits(limits))));
+        let Ok(findings) = self.guarded(limits, explore);
         let is_counted = findings.is_complete() && !findings.is_violated();
         Findings { combinations: is_counted.then(|| self.combinations()), ..findings }
     }
@@ -105,7 +108,7 @@ impl Space {
         check: impl FnOnce() -> Result<Findings, E>,
     ) -> Result<Findings, E> {
         let start = Instant::now();
-        self.misnamed().and_then(|()| self.unless_flawed(limits, check)).unwrap_or_else(|flaw| {
+        self.misnamed().and_then(|()| self.unless_panicking(limits, check)).unwrap_or_else(|flaw| {
             let progress = Progress { elapsed: start.elapsed(), ..Progress::default() };
             let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
             let mut report = self.report(&nothing);
@@ -114,11 +117,22 @@ impl Space {
         })
     }
 
+    /// Runs a check that does not end with [`Self::conclude`].
+    ///
+    /// # Errors
+    /// The flaw that keeps the check from beginning or makes it panic, or one in a digest.
+    pub(crate) fn unless_flawed<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
+        let watcher = self.watcher(limits);
+        let result = self.unless_panicking(limits, check)?;
+        self.audit_digests_fully(&watcher).map(|()| result)
+    }
+
     /// # Errors
     /// The flaw that keeps the check from beginning, or the one that makes it panic.
-    pub(crate) fn unless_flawed<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
+    fn unless_panicking<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
         self.behaviour.be_thorough();
         self.misdeclared()?;
+        self.prepare_audit(limits)?;
         let start = Instant::now();
         catch_unwind(AssertUnwindSafe(check)).map_err(|panic| {
             let watcher = self.watcher(&limits.after(start.elapsed()));
@@ -153,7 +167,7 @@ impl Space {
                 None => {}
             }
         }
-        let mut trusted = self.overspent();
+        let mut trusted = self.overspent().and_then(|()| self.audit_for(&mut report, &mut caveats, watcher));
         if trusted.is_ok() && report.is_complete() {
             trusted = self.idle();
         }
@@ -175,6 +189,32 @@ impl Space {
             doubt(&mut report);
         }
         Findings::new(report, scope, caveats)
+    }
+
+    /// Audits the digests of foreign nodes. A confirmed counterexample needs no audit, unless something else is said to hold.
+    fn audit_for(
+        &self,
+        report: &mut Report,
+        caveats: &mut Vec<String>,
+        watcher: &Watcher,
+    ) -> Result<(), Flaw> {
+        if report.is_violated() && !report.is_complete() {
+            return Ok(());
+        }
+        let audited = self.audit_digests(watcher, &report.progress);
+        if !matches!(audited, Ok(Audited::Needless)) {
+            report.progress.elapsed = report.progress.elapsed.max(watcher.elapsed());
+        }
+        match audited? {
+            Audited::Needless => {}
+            Audited::Complete(summary) => caveats.push(summary),
+            Audited::Cut(cut) => {
+                doubt(report);
+                report.cut = report.cut.or(Some(cut));
+                caveats.push(format!("the audit of the digests is incomplete ({cut})"));
+            }
+        }
+        Ok(())
     }
 
     /// The report without traces.
@@ -215,7 +255,7 @@ impl Space {
         let (claim, is_reduced) =
             (self.claims()[index], self.settings.is_symmetric && searched != Searched::AtRandom);
         if claim.is_witness() && !is_reduced {
-            return Ok(None);
+            return self.rehearse(way).map(|()| None);
         }
         let is_true = |state: &State| match claim.about {
             About::Steps => self.is_true(index, state),
@@ -243,6 +283,7 @@ impl Space {
         if searched != Searched::Shortest {
             actions = self.shrink(actions, |state| !is_true(state));
         }
+        self.rehearse(&actions)?;
         Ok(Some(self.counterexample(index, &actions)))
     }
 
@@ -261,6 +302,7 @@ impl Space {
     pub(crate) fn caveats(&self, progress: &Progress, cut: Option<Cut>, watcher: &Watcher) -> Vec<String> {
         let mut caveats = self.settings.replaced.clone();
         caveats.extend(self.behaviour.caveats());
+        caveats.extend(self.digest_caveat());
         if self.beginning().as_ref().is_ok_and(|beginning| beginning.has_used_messages) {
             caveats.push(
                 "each message of the prologue arrived once, and never again; repeat_prologue() lifts this"

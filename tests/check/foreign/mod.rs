@@ -1,1 +1,4 @@
-//! Foreign nodes.
+//! Nodes that were not written for the kit: foreign nodes behind a digest, and stateright's actors.
+
+mod digests;
+mod wrapped;

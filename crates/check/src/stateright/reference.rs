@@ -30,7 +30,7 @@ impl Space {
         let (start, space) = (Instant::now(), self.anew());
         space.behaviour.be_thorough();
         let watcher = space.watcher(limits);
-        let checked = Checked::new(space).checker().threads(limits.threads());
+        let checked = Checked::new(space).checker().threads(self.search_limits(limits).threads());
         let checker = checked.finish_when(finish.clone()).spawn_bfs();
         let stopped = watch(&checker, &watcher.limits, start);
         let checker = checker.join();

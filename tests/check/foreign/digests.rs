@@ -130,7 +130,7 @@ fn cause<'a>(report: &'a Report, name: &str) -> &'a str {
     let violated: Vec<_> = report.properties.iter().filter(|it| it.status == Status::Violated).collect();
     assert!(matches!(violated[..], [only] if only.name == name), "{report}");
     assert!(report.properties.iter().all(|it| it.status != Status::Holds), "{report}");
-    violated[0].trace.as_ref().unwrap().cause().unwrap_or_default()
+    violated[0].trace.as_ref().expect("a violation has a trace").cause().unwrap_or_default()
 }
 
 const CHECKS: [fn(&Space, &Limits) -> Findings; 5] = [
@@ -139,9 +139,9 @@ const CHECKS: [fn(&Space, &Limits) -> Findings; 5] = [
     Space::verify_by_stateright,
     |space, limits| space.verify_at_random(20, 10, limits),
     |space, limits| {
-        let folder = tempfile::tempdir().unwrap();
+        let folder = tempfile::tempdir().expect("there is a folder for temporary files");
         let spill = Spill { folder: folder.path().into(), name: String::new(), buffer: Some(1 << 20) };
-        space.verify_on_disk(limits, &spill).unwrap()
+        space.verify_on_disk(limits, &spill).expect("the folder is new")
     },
 ];
 

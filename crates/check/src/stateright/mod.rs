@@ -2,8 +2,10 @@
 //! check each other.
 //!
 //! [`Checked`] turns any [`Graph`] into a [`stateright::Model`], for stateright's checkers. [`Engine`]
-//! does the opposite: it searches any `stateright::Model` with our own search.
+//! does the opposite: it searches any `stateright::Model` with our own search. [`actor`] runs stateright's
+//! actors in a [`Cluster`](crate::Cluster).
 
+pub mod actor;
 mod explorer;
 mod reference;
 mod searched;

@@ -548,7 +548,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         Settings {
             nodes: self.configs.len(),
             network,
-            faults: Faults { losses: self.breaks.map_or(self.faults.losses, |(breaks, _)| breaks), ..self.faults },
+            faults: Faults {
+                losses: self.breaks.map_or(self.faults.losses, |(breaks, _)| breaks),
+                ..self.faults
+            },
             copies: if network == Network::InFlight { self.copies } else { 1 },
             link_capacity: self.link_capacity,
             has_breaks: self.breaks.is_some(),

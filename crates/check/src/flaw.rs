@@ -181,8 +181,10 @@ impl Space {
         let never_crashes = self.settings.faults.crashes > 0 && self.tables.crashes().next().is_none();
         let still =
             "no step has changed any node; does the environment forbid the timers and inputs that would?";
-        let caveats =
-            [(is_still, still), (never_crashes, "no crash was possible, because its budget is empty or can_crash() forbids it")];
+        let caveats = [
+            (is_still, still),
+            (never_crashes, "no crash was possible, because its budget is empty or can_crash() forbids it"),
+        ];
         caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
     }
 

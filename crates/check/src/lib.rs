@@ -89,15 +89,21 @@
 //! If an invariant is violated, the [`Report`] tells the shortest way there, step by step. If the search does
 //! not end, limit what the environment may do: see [`Cluster::environment`].
 //!
-//! `examples/two_phase_commit.rs` is a template for your own protocol, in one file.
+//! `examples/two_phase_commit.rs` is a larger example in one file. The repository's `examples/abd` is a template with tests,
+//! a command line and a fuzz target.
 //!
 //! # Where to find what
 //!
 //! | to | use |
 //! |---|---|
 //! | declare what can happen and what must hold | [`Cluster`], [`Recovery`], [`Liveness`] |
+//! | combine several types of node | [`althing::roles`] |
 //! | write a property | [`View`](property::View), [`Step`](althing::observe::Step), [`History`](althing::observe::History) |
 //! | explore every state | [`Cluster::verify`], [`Limits`], [`Findings`], [`Report`] |
+//! | get a test, a proptest strategy or a fuzz target | [`testing`] |
+//! | get a command line | the module `cli`, with the feature `cli` |
+//! | check code that is neither `Clone` nor `Hash` | [`foreign`] |
+//! | check stateright's actors | the module `stateright::actor`, with the feature `stateright` |
 //! | explore more states than memory holds, and resume after a crash | [`Space::verify_on_disk`] |
 //! | step through single states yourself | [`Cluster::world`], [`World`] |
 //! | test clusters that are too large to explore | [`walk`] |

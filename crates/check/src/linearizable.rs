@@ -171,7 +171,8 @@ impl Monitor {
     /// The first violation stays.
     fn update(&mut self, change: impl FnOnce(&mut Calls) -> Result<(), String>) {
         let possible = || BTreeSet::from([Possibility::default()]);
-        let initial = || Box::new(Ok(Calls { open: BTreeMap::new(), possible: possible(), has_answered: false }));
+        let initial =
+            || Box::new(Ok(Calls { open: BTreeMap::new(), possible: possible(), has_answered: false }));
         let judged = &mut **self.0.get_or_insert_with(initial);
         if let Ok(calls) = judged
             && let Err(violation) = change(calls)
@@ -192,7 +193,12 @@ impl Relabel for Monitor {
 }
 
 impl Calls {
-    fn start<M: Machine>(&mut self, spec: &dyn Sequential<M>, node: NodeId, request: u32) -> Result<(), String> {
+    fn start<M: Machine>(
+        &mut self,
+        spec: &dyn Sequential<M>,
+        node: NodeId,
+        request: u32,
+    ) -> Result<(), String> {
         if let Some(open) = self.open.insert(node, request) {
             let [new, open] = [request, open].map(|request| spec.describe_request(request));
             return Err(format!(
@@ -229,7 +235,10 @@ impl Calls {
 
     fn end<M: Machine>(&mut self, spec: &dyn Sequential<M>, node: NodeId, answer: u32) -> Result<(), String> {
         let Some(request) = self.open.remove(&node) else {
-            return Err(format!("the node answers {}, but it has no open call", spec.describe_answer(answer)));
+            return Err(format!(
+                "the node answers {}, but it has no open call",
+                spec.describe_answer(answer)
+            ));
         };
         let expected: BTreeSet<_> = self.possible.iter().filter_map(|it| it.answers.get(&node)).collect();
         if !expected.contains(&answer) {

@@ -69,7 +69,7 @@ impl Space {
     }
 
     fn verify_with(&self, limits: &Limits, explore: fn(&Self, &Watcher) -> Findings) -> Findings {
-        let explore = || Ok::<_, Infallible>(explore(self, &self.watcher(&self.search_limits(limits))));
+        let explore = || Ok::<_, Infallible>(explore(self, &self.watcher(limits)));
         let Ok(findings) = self.guarded(limits, explore);
         let is_counted = findings.is_complete() && !findings.is_violated();
         Findings { combinations: is_counted.then(|| self.combinations()), ..findings }
@@ -108,7 +108,7 @@ impl Space {
         check: impl FnOnce() -> Result<Findings, E>,
     ) -> Result<Findings, E> {
         let start = Instant::now();
-        self.misnamed().and_then(|()| self.unless_panicking(limits, check)).unwrap_or_else(|flaw| {
+        self.misnamed().and_then(|()| self.unless_flawed(limits, check)).unwrap_or_else(|flaw| {
             let progress = Progress { elapsed: start.elapsed(), ..Progress::default() };
             let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
             let mut report = self.report(&nothing);
@@ -117,19 +117,9 @@ impl Space {
         })
     }
 
-    /// Runs a check that does not end with [`Self::conclude`].
-    ///
-    /// # Errors
-    /// The flaw that keeps the check from beginning or makes it panic, or one in a digest.
-    pub(crate) fn unless_flawed<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
-        let watcher = self.watcher(limits);
-        let result = self.unless_panicking(limits, check)?;
-        self.audit_digests_fully(&watcher).map(|()| result)
-    }
-
     /// # Errors
     /// The flaw that keeps the check from beginning, or the one that makes it panic.
-    fn unless_panicking<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
+    pub(crate) fn unless_flawed<T>(&self, limits: &Limits, check: impl FnOnce() -> T) -> Result<T, Flaw> {
         self.behaviour.be_thorough();
         self.misdeclared()?;
         self.prepare_audit(limits)?;

@@ -48,7 +48,11 @@ impl Space {
                 None => {}
             }
         };
-        Watcher { limits: Limits { watch: Some(Arc::new(watch)), ..limits.clone() }, growth, start }
+        Watcher {
+            limits: Limits { watch: Some(Arc::new(watch)), ..self.search_limits(limits) },
+            growth,
+            start,
+        }
     }
 }
 

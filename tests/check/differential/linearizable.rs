@@ -82,7 +82,8 @@ fn the_monitor_agrees_with_the_judge_of_histories() {
                 let stimulus = world.stimulus(*action).map(|it| (it.node.index(), &it.event));
                 stimulus == order.map(Event::Input).as_ref().map(|event| (index, event))
             };
-            let action = order.and_then(|_| actions.into_iter().find(is_it)).unwrap_or(Action::Restart(node, 0));
+            let action =
+                order.and_then(|_| actions.into_iter().find(is_it)).unwrap_or(Action::Restart(node, 0));
             state = world.apply(&state, action).expect("every order can be given");
             let is_wrong = judge(Register(0), &calls, 100_000) != Verdict::Linearizable;
             prop_assert_eq!(world.violates(&state, "Linearizable"), is_wrong, "{:?}", calls);
@@ -101,7 +102,8 @@ fn the_monitor_agrees_with_the_judge_of_histories() {
 #[test]
 fn endless_calls_have_finitely_many_states_with_and_without_symmetry() {
     let limits = Limits { until: crate::NEVER, threads: 1, ..Limits::default() };
-    let [plain, symmetric] = [puppets(2, 3), puppets(2, 3).symmetric()].map(|it| it.crashes(1).verify(&limits));
+    let [plain, symmetric] =
+        [puppets(2, 3), puppets(2, 3).symmetric()].map(|it| it.crashes(1).verify(&limits));
     for findings in [&plain, &symmetric] {
         let statuses: Vec<_> = findings.properties.iter().map(|property| property.status).collect();
         assert!(findings.is_complete(), "{findings}");

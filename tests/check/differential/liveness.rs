@@ -15,7 +15,9 @@ fn someone_is_busy(machines: &[&Node]) -> bool {
 fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
     let kinds = ["holds", "violated", "fewer states", "ordered", "drawn", "first matters"];
     for_random_cases(&kinds, |case, count| {
-        if case.table.nodes > 2 || !matches!(explore(case, false), Explored::Complete(it, true) if it[CONTRACT].is_none()) {
+        if case.table.nodes > 2
+            || !matches!(explore(case, false), Explored::Complete(it, true) if it[CONTRACT].is_none())
+        {
             return Err(TestCaseError::reject("too large, or broken"));
         }
         let mut case = case.clone();
@@ -23,7 +25,11 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         // Timer 1 may be armed for the first time long after faults have ended.
         let first_matters = case.search.notes;
         let liveness = |goals| Liveness {
-            expires: if first_matters { |timer, is_first| if timer == 1 && !is_first { 3 } else { 1 } } else { |_, _| 1 },
+            expires: if first_matters {
+                |timer, is_first| if timer == 1 && !is_first { 3 } else { 1 }
+            } else {
+                |_, _| 1
+            },
             may_be_first: |_, _| true,
             may_be_down: |_| false,
             within: Box::new(|_| true),

@@ -76,7 +76,12 @@ fn cases() -> u32 {
 
 fn runner(cases: u32) -> TestRunner {
     let max_global_rejects = 4 * cases.max(100);
-    TestRunner::new(ProptestConfig { cases, failure_persistence: None, max_global_rejects, ..Default::default() })
+    TestRunner::new(ProptestConfig {
+        cases,
+        failure_persistence: None,
+        max_global_rejects,
+        ..Default::default()
+    })
 }
 
 fn compare(
@@ -261,7 +266,13 @@ fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
             .first(events.first.iter().map(|(id, input)| (node(*id), *input)))
             .prologue(events.prologue.iter().map(|(id, input)| (node(*id), Event::Input(*input))))
             .crashes(crashes)
-            .faults(Faults { crashes: 0, losses: if breaks { 0 } else { losses }, duplicates, cuts, late_timers });
+            .faults(Faults {
+                crashes: 0,
+                losses: if breaks { 0 } else { losses },
+                duplicates,
+                cuts,
+                late_timers,
+            });
     if let Some(links) = case.links {
         cluster = cluster.ordered_links(links.capacity);
     }
@@ -269,7 +280,8 @@ fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
         cluster = cluster.breaks(losses, reset);
     }
     if let Some(phase) = events.choice_phase {
-        cluster = cluster.choices(move |machine| if machine.phase == phase { CHOICES.into() } else { Vec::new() });
+        cluster =
+            cluster.choices(move |machine| if machine.phase == phase { CHOICES.into() } else { Vec::new() });
     }
     if let Some(phase) = events.safe_phase {
         cluster = cluster.can_crash(move |machine| machine.phase != phase);

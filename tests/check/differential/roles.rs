@@ -26,13 +26,15 @@ fn inner<T: Clone>(either: &Either<T, T>) -> T {
 #[test]
 fn roles_change_nothing_in_random_machines() {
     for_random_cases(&["crashes"], |case, count| {
-        let case = &Case { table: Table { nodes: case.table.nodes.min(2), ..case.table.clone() }, ..case.clone() };
+        let case =
+            &Case { table: Table { nodes: case.table.nodes.min(2), ..case.table.clone() }, ..case.clone() };
         let program = Program(Arc::new(case.table.clone()));
         let configs = || (0..case.table.nodes).map(|id| Config { id: node(id), program: program.clone() });
         let plain = reached(case, Cluster::<Node>::new(configs()).inputs([0, 1]), |cell| {
             (cell.machine.clone(), cell.disk.0, cell.behind.clone(), cell.timers.clone())
         });
-        let role = |it: Config| if it.id.get().is_multiple_of(2) { Either::Even(it) } else { Either::Odd(it) };
+        let role =
+            |it: Config| if it.id.get().is_multiple_of(2) { Either::Even(it) } else { Either::Odd(it) };
         let inputs = [Either::Even(0), Either::Even(1), Either::Odd(0), Either::Odd(1)];
         let with_roles = reached(case, Cluster::<Either>::new(configs().map(role)).inputs(inputs), |cell| {
             let [behind, timers] = [&cell.behind, &cell.timers].map(|list| list.iter().map(inner).collect());
@@ -52,7 +54,9 @@ fn reached<M: Machine>(
 ) -> (HashSet<Vec<Plain>>, bool) {
     let shown = Arc::new(Mutex::new(HashSet::new()));
     let record = shown.clone();
-    let cluster = cluster.crashes(case.faults.crashes.min(1)).budgets([1, 1], |event| Some(usize::from(matches!(event, Event::Timer(_)))));
+    let cluster = cluster
+        .crashes(case.faults.crashes.min(1))
+        .budgets([1, 1], |event| Some(usize::from(matches!(event, Event::Timer(_)))));
     let cluster = cluster.always("Recorded", move |view| {
         record.lock().expect("no panic").insert(view.cells().map(plain).collect());
         true

@@ -257,6 +257,22 @@ fn a_counterexample_is_confirmed_with_its_prologue() {
 }
 
 #[test]
+fn a_missed_goal_and_a_walk_are_confirmed_too() {
+    let space = || {
+        cluster(Program::Warmup, false, 2)
+            .prologue(vec![(NodeId::default(), Event::Input(0)); 3])
+            .into_space()
+    };
+    let liveness = space().verify_liveness(&Limits::default());
+    let statuses: Vec<_> = liveness.goals.iter().map(|goal| (goal.name, goal.status)).collect();
+    assert_eq!(statuses, [("Done", Status::Unknown), ("Digest", Status::Violated)], "{liveness}");
+
+    let space = space();
+    let violation = Walk::new(&space).wander(0, 10, || false).unwrap_err();
+    assert_eq!((violation.property, &*violation.trace(&space).property), ("Good", "Digest"));
+}
+
+#[test]
 fn a_panic_is_blamed_on_the_node_or_on_the_digest_that_hides_it() {
     let [faithful, coarse] = [true, false].map(|is_faithful| verify(cluster(Program::Panic, is_faithful, 2)));
     for cause in [cause(&faithful, "Contract"), cause(&coarse, "Digest")] {
@@ -287,7 +303,8 @@ fn nothing_holds_if_a_limit_ends_the_audit() {
     let liveness = cluster(Program::Interrupting, false, 1)
         .into_space()
         .verify_liveness(&Limits { threads: 1, ..limits });
-    assert!(!liveness.is_ok() && liveness.goals[0].status == Status::Unknown, "{liveness}");
+    assert_eq!(liveness.cut, Some(Cut::Interrupt), "{liveness}");
+    assert!(liveness.goals.iter().all(|goal| goal.status == Status::Unknown), "{liveness}");
 }
 
 #[test]

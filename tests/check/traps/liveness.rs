@@ -165,3 +165,30 @@ fn liveness_that_names_a_node_is_not_symmetric() {
         missed(&live(climbers(liveness)), "Symmetry", words);
     }
 }
+
+#[test]
+fn faults_do_not_end_within_the_prologue() {
+    let armed_by_input = toys(1, |toy, event, out| match event {
+        Some(Event::Input(())) => out.arm(()),
+        Some(Event::Timer(())) => toy.x = 1,
+        _ => {}
+    });
+    let cluster =
+        armed_by_input.prologue([(n(0), Event::Input(()))]).eventually("done", |toys| toys[0].x == 1);
+    let findings = cluster.into_space().verify_liveness(&Limits::default());
+    assert!(findings.is_ok(), "{findings}");
+}
+
+/// Node 0 sends 1 and 2 at once. Node 1 ignores the 2 unless it has had the 1, so the 2 looks stale at first.
+#[test]
+fn a_message_that_is_ignored_now_may_matter_later() {
+    let cluster = toys(2, |toy, event, out| match event {
+        None if toy.id == n(0) => out.arm(()),
+        Some(Event::Timer(())) => [1, 2].into_iter().for_each(|message| out.send(n(1), message)),
+        Some(Event::Message { message, .. }) if message == toy.x + 1 => toy.x = message,
+        _ => {}
+    });
+    let space = cluster.environment(|_, _| false).eventually("one", |toys| toys[1].x == 1).into_space();
+    let findings = space.verify_liveness(&Limits::default());
+    assert_eq!(findings.goals[0].status, Status::Violated, "{findings}");
+}

@@ -38,13 +38,17 @@ fn ordered_links_deliver_in_order_whatever_else_goes_wrong() {
     assert_eq!(endings(digits().network(Network::InFlight)), [123, 132, 213, 231, 312, 321]);
     assert_eq!(endings(ordered()), [123]);
     assert_eq!(endings(ordered().faults(Faults { losses: 1, ..Faults::default() })), [12, 13, 23, 123]);
-    assert_eq!(endings(ordered().faults(Faults { duplicates: 1, ..Faults::default() })), [123, 1123, 1223, 1233]);
+    assert_eq!(
+        endings(ordered().faults(Faults { duplicates: 1, ..Faults::default() })),
+        [123, 1123, 1223, 1233]
+    );
 }
 
 #[test]
 fn a_broken_connection_loses_the_newest_messages_and_is_reported_before_the_next_ones() {
     assert_eq!(endings(digits().ordered_links(4).breaks(1, |_| ())), [94, 123, 194, 1294, 12394]);
-    let sender_crashes = digits().ordered_links(6).breaks(0, |_| ()).crashes(1).can_crash(|toy| toy.id == n(0));
+    let sender_crashes =
+        digits().ordered_links(6).breaks(0, |_| ()).crashes(1).can_crash(|toy| toy.id == n(0));
     assert_eq!(endings(sender_crashes), [123, 9123, 19123, 129_123, 1_239_123]);
 }
 
@@ -52,7 +56,11 @@ fn a_broken_connection_loses_the_newest_messages_and_is_reported_before_the_next
 fn a_full_link_is_a_caveat_and_no_deadlock() {
     let cluster = |capacity| {
         let cluster = digits().ordered_links(capacity).inputs([()]).budgets([1], |_| Some(0));
-        verify(cluster.environment(|toy, _| toy.id == n(0)).deadlock_free(|view| view.machines().any(|it| it.x > 99)))
+        verify(
+            cluster
+                .environment(|toy, _| toy.id == n(0))
+                .deadlock_free(|view| view.machines().any(|it| it.x > 99)),
+        )
     };
     assert!(cluster(3).is_ok() && notes(&cluster(3), "more than 3 messages in one link"), "{}", cluster(3));
     assert!(cluster(4).is_ok() && cluster(4).caveats().is_empty(), "{}", cluster(4));
@@ -99,7 +107,10 @@ fn philosophers<const POLITE: u8>() -> Cluster<Toy> {
 #[test]
 fn a_circular_wait_is_a_deadlock() {
     assert!(verify(philosophers::<0>().ordered_links(2)).is_ok());
-    assert_eq!(fails(&verify(philosophers::<7>().ordered_links(2)), "NoDeadlock", &["no message is in flight"]), 4);
+    assert_eq!(
+        fails(&verify(philosophers::<7>().ordered_links(2)), "NoDeadlock", &["no message is in flight"]),
+        4
+    );
     assert_eq!(fails(&verify(philosophers::<0>()), "NoDeadlock", &["may lose every message"]), 1);
 }
 
@@ -156,16 +167,23 @@ fn gambler(likes: u8) -> Cluster<Gambler> {
 
 #[test]
 fn every_choice_is_explored_whatever_the_environment_and_the_budgets_say() {
-    let shows = |face| move |view: &althing_check::property::Scene<'_, Gambler, ()>| view.machines().any(|it| it.face == Some(face));
+    let shows = |face| {
+        move |view: &althing_check::property::Scene<'_, Gambler, ()>| {
+            view.machines().any(|it| it.face == Some(face))
+        }
+    };
     let cluster = gambler(0b10).environment(|_, _| false).budgets([0], |_| Some(0));
     let cluster = cluster.sometimes("0", shows(0)).sometimes("1", shows(1));
-    let findings = cluster.deadlock_free(|view| view.machines().all(Gambler::is_content)).verify(&Limits::default());
+    let findings =
+        cluster.deadlock_free(|view| view.machines().all(Gambler::is_content)).verify(&Limits::default());
     assert!(findings.is_ok() && findings.to_string().contains("random choices"), "{findings}");
 }
 
 #[test]
 fn a_goal_must_be_reached_with_probability_one() {
-    let check = |likes, goal| gambler(likes).eventually("goal", goal).into_space().verify_liveness(&Limits::default());
+    let check = |likes, goal| {
+        gambler(likes).eventually("goal", goal).into_space().verify_liveness(&Limits::default())
+    };
     assert!(check(0b10, |it| it[0].is_content()).is_ok());
     assert_eq!(check(0b00, |it| it[0].is_content()).goals[0].status, Status::Violated);
     assert_eq!(check(0b11, |it| it[0].face == Some(1)).goals[0].status, Status::Violated);
@@ -174,10 +192,17 @@ fn a_goal_must_be_reached_with_probability_one() {
 #[test]
 fn calls_and_answers_that_cannot_be_matched_are_violations() {
     let check = |likes, request| {
-        Cluster::<Gambler>::new([likes]).inputs([0, 1]).linearizable(Register(0), request, Some).verify(&Limits::default())
+        Cluster::<Gambler>::new([likes])
+            .inputs([0, 1])
+            .linearizable(Register(0), request, Some)
+            .verify(&Limits::default())
     };
     assert!(check(0b11, |value| Some(Some(value))).is_ok());
-    fails(&check(0b11, |_| Some(None)), "Linearizable", &["the call None gets the answer 1", "can only be 0"]);
+    fails(
+        &check(0b11, |_| Some(None)),
+        "Linearizable",
+        &["the call None gets the answer 1", "can only be 0"],
+    );
     fails(&check(0b10, |value| Some(Some(value))), "Linearizable", &["before it has answered Some(0)"]);
     fails(&check(0b11, |_| None), "Linearizable", &["no open call"]);
 }

@@ -96,7 +96,8 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
 
     fn start(&mut self, start: StartOf<M>) -> Result<Vec<Op<M>>, Wrong> {
         if self.cluster.specification.is_some() {
-            let why = "an audit cannot judge linearizable(), because recordings share no clock; use history::judge";
+            let why =
+                "an audit cannot judge linearizable(), because recordings share no clock; use history::judge";
             return Err(Wrong::Violates("Declaration", why.into()));
         }
         let Start { node, config, disk, effects, .. } = start;

@@ -5,8 +5,11 @@ use super::audit::Effort;
 use super::book::Book;
 use super::dispute::DIGEST;
 use super::replayed::{SETUP, unmerged};
+use crate::check::Status;
+use crate::findings::Findings;
 use crate::flaw::Flaw;
 use crate::limits::{Cut, Limits, Progress, memory_held};
+use crate::liveness::LivenessReport;
 use crate::panics::catch;
 use crate::space::Space;
 use crate::space::state::Action;
@@ -100,17 +103,25 @@ impl Space {
         Ok(ended.map_or_else(Audited::Cut, |()| Audited::Complete(digests.summary())))
     }
 
-    /// The same for a check whose result cannot be marked as incomplete afterwards.
-    pub(crate) fn audit_digests_fully(&self, watcher: &Watcher) -> Result<(), Flaw> {
-        match self.audit_digests(watcher, &Progress::default())? {
-            Audited::Needless | Audited::Complete(_) => Ok(()),
+    /// The same after a check of liveness. No goal is reached if a limit ends the audit.
+    pub(crate) fn audit_goals(
+        &self,
+        findings: &mut Findings<LivenessReport>,
+        watcher: &Watcher,
+    ) -> Result<(), Flaw> {
+        let Findings { report, caveats, .. } = findings;
+        match self.audit_digests(watcher, &report.explored)? {
+            Audited::Needless => {}
+            Audited::Complete(summary) => caveats.push(summary),
             Audited::Cut(cut) => {
-                let cause = format!(
-                    "the check ended before the digests were audited ({cut}); none is known to be wrong"
-                );
-                Err(Flaw::new(DIGEST, cause))
+                for goal in report.goals.iter_mut().filter(|goal| goal.status == Status::Holds) {
+                    goal.status = Status::Unknown;
+                }
+                report.cut = report.cut.or(Some(cut));
+                caveats.push(format!("the audit of the digests is incomplete ({cut})"));
             }
         }
+        Ok(())
     }
 
     /// The part of the audit that a walk can afford after each step.

@@ -192,7 +192,8 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         let before = self.values.histories.get(history);
         let mut after = before.clone();
         self.observe_survival(self.values.deed(deed), &mut after.0);
-        let specification = self.cluster.specification.as_ref().filter(|_| !self.is_quiet(self.values.deed(deed)));
+        let specification =
+            self.cluster.specification.as_ref().filter(|_| !self.is_quiet(self.values.deed(deed)));
         self.values.each_step(self.values.deed(deed), |step| {
             after.0.observe(step);
             if let Some(specification) = specification {
@@ -225,7 +226,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn sends(&self, deed: u32) -> Sends {
         let deed = self.values.deed(deed);
         let sent = |ops| self.sent_by(self.values.cells.get(deed.before).node, ops);
-        Sends { before_crash: sent(&deed.performed), at_restart: deed.crashed.as_ref().map(|(_, ops)| sent(ops)) }
+        Sends {
+            before_crash: sent(&deed.performed),
+            at_restart: deed.crashed.as_ref().map(|(_, ops)| sent(ops)),
+        }
     }
 
     fn sender(&self, stimulus: u32) -> Option<NodeId> {

@@ -46,7 +46,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn intern_resets(&self) -> Vec<(u32, NodeId)> {
         let Some((_, reset)) = self.cluster.breaks else { return Vec::new() };
         let (nodes, mut resets) = (self.cluster.nodes(), Vec::new());
-        for (node, peer) in nodes.iter().flat_map(|node| nodes.without(node).iter().map(move |peer| (node, peer))) {
+        for (node, peer) in
+            nodes.iter().flat_map(|node| nodes.without(node).iter().map(move |peer| (node, peer)))
+        {
             let input = reset(peer);
             assert!(!self.cluster.inputs.contains(&input), "{input:?} comes from both breaks() and inputs()");
             let stimulus = self.values.stimuli.intern(Stimulus { node, event: Event::Input(input.clone()) });

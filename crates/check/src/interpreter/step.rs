@@ -128,7 +128,10 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     }
 
     fn can_crash(&self, cell: u32) -> bool {
-        self.cluster.can_crash.as_ref().is_none_or(|can_crash| can_crash(&self.values.cells.get(cell).machine))
+        self.cluster
+            .can_crash
+            .as_ref()
+            .is_none_or(|can_crash| can_crash(&self.values.cells.get(cell).machine))
     }
 
     /// The node performs the first `count` operations and crashes. `kept` of its writes behind reach

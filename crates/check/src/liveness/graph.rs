@@ -39,8 +39,15 @@ impl Space {
         let go_on = |expanded| {
             if looked.elapsed() >= LOOK {
                 looked = Instant::now();
-                let (elapsed, memory, states, unique_states) = (watcher.elapsed(), memory_held(), expanded, expanded);
-                cut = watcher.limits.look(&Progress { states, unique_states, elapsed, memory, ..Progress::default() });
+                let (elapsed, memory, states, unique_states) =
+                    (watcher.elapsed(), memory_held(), expanded, expanded);
+                cut = watcher.limits.look(&Progress {
+                    states,
+                    unique_states,
+                    elapsed,
+                    memory,
+                    ..Progress::default()
+                });
             }
             cut.is_none() && !first_matters.get()
         };

@@ -29,12 +29,11 @@ mod runs;
 mod stale;
 mod story;
 
-use std::collections::HashSet;
 use std::time::Duration;
 
 use althing::node::{NodeId, NodeSet};
 use parking_lot::Mutex;
-use rustc_hash::FxBuildHasher;
+use rustc_hash::FxHashSet;
 
 use crate::check::Status;
 use crate::claim::CONTRACT;
@@ -70,8 +69,7 @@ impl Space {
     }
 
     pub(crate) fn judge_liveness(&self, limits: &Limits, is_reduced: bool) -> Findings<LivenessReport> {
-        // Faults end in all node states that the search finds, so it must start with none. It need not ask
-        // the properties, which takes long.
+        // The search need not ask the properties, which takes long.
         let space = self.asking(|_| false);
         let (explored, elapsed) = (Progress::default(), Duration::ZERO);
         let report =
@@ -88,11 +86,13 @@ impl Space {
         let watcher = space.watcher(limits);
         let is_of_goal = self.settings.only.as_deref().is_some_and(|name| self.is_goal(name));
         let checked = if is_of_goal { Ok(()) } else { self.misnamed() };
-        let checked = checked
-            .and_then(|()| space.unless_flawed(limits, || space.explore_calm(&mut findings, is_reduced, &watcher)));
+        let checked = checked.and_then(|()| {
+            space.unless_flawed(limits, || space.explore_calm(&mut findings, is_reduced, &watcher))
+        });
         findings.caveats.extend(space.liveness_caveats(findings.report.cut));
+        let checked = checked.and_then(|trusted| space.audit_goals(&mut findings, &watcher).and(trusted));
         let report = &mut findings.report;
-        if let Err(flaw) = checked.and_then(|trusted| trusted) {
+        if let Err(flaw) = checked {
             for goal in report.goals.iter_mut().filter(|goal| goal.trace.is_none()) {
                 goal.status = Status::Unknown;
             }
@@ -147,7 +147,8 @@ impl Space {
         }
         let after_faults =
             |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
-        let reductions = Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !self.is_ordered() };
+        let reductions =
+            Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !self.is_ordered() };
         let graph = match catch(|| self.calm_graph(&ends, reductions, watcher)).map_err(after_faults)? {
             Ok(graph) => graph,
             Err(cut) => {
@@ -193,24 +194,18 @@ impl Space {
     /// Explores the cluster with its faults. Returns where they can end, in order. Under symmetry, one for all that are
     /// alike.
     fn ends(&self, report: &mut LivenessReport, subsumes: bool, limits: &Limits) -> Vec<End> {
-        let ends = Mutex::new((Vec::new(), HashSet::with_hasher(FxBuildHasher)));
-        let add = |end: End| {
-            let (ends, met) = &mut *ends.lock();
-            ends.extend(met.insert(end.clone()).then_some(end));
-        };
+        let ends = Mutex::new((Vec::new(), FxHashSet::default(), FxHashSet::default()));
         let see = |state: &State| {
-            if self.settings.keeps_messages() {
-                self.ends_in(state).for_each(add);
+            let (ends, met, nodes) = &mut *ends.lock();
+            if nodes.insert(state.nodes) || self.settings.keeps_messages() {
+                let all = self.ends_in(state).map(|end| self.represented_end(end));
+                ends.extend(all.filter(|end| met.insert(end.clone())));
             }
             false
         };
-        let exploration = if subsumes { self.reduced_towards(&see, limits) } else { self.towards(&see, limits) };
-        if !self.settings.keeps_messages() {
-            let all: Vec<_> =
-                self.tables.nodes.iter().map(|nodes| End::without_messages(nodes.cells)).collect();
-            all.into_iter().for_each(|end| add(self.represented_end(end)));
-        }
-        let (ends, _) = ends.into_inner();
+        let exploration =
+            if subsumes { self.reduced_towards(&see, limits) } else { self.towards(&see, limits) };
+        let (ends, ..) = ends.into_inner();
         (report.explored, report.cut, report.ends) = (exploration.progress, exploration.cut, ends.len());
         ends
     }

@@ -143,7 +143,11 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
     }
 
     /// The components that a run can stay in with a probability above 0, if it takes only edges that `via` allows.
-    fn end_components(&self, within: &impl Fn(u32) -> bool, via: &impl Fn(&Edge<E>) -> bool) -> Vec<Vec<u32>> {
+    fn end_components(
+        &self,
+        within: &impl Fn(u32) -> bool,
+        via: &impl Fn(&Edge<E>) -> bool,
+    ) -> Vec<Vec<u32>> {
         let mut leaks = vec![false; self.len()];
         loop {
             let components = self.components(&|state| within(state) && !leaks[state as usize], via);
@@ -205,7 +209,10 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
                     let place = open.iter().rposition(|s| *s as usize == at).unwrap_or_default();
                     open[place..].iter().for_each(|s| is_open[*s as usize] = false);
                     let edges = self.edges(at as u32);
-                    if place + 1 < open.len() || edges.is_empty() || edges.iter().any(|it| it.to as usize == at) {
+                    if place + 1 < open.len()
+                        || edges.is_empty()
+                        || edges.iter().any(|it| it.to as usize == at)
+                    {
                         open[place..].sort_unstable();
                         components.push(open[place..].to_vec());
                     }

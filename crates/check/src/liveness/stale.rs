@@ -43,7 +43,9 @@ impl<'a> Stale<'a> {
                 let next = space.step_of(cell(reply), reply);
                 next.sends.is_empty() && self.only_replies(next)
             };
-            if !self.only_replies(step) || !step.sends.iter().all(|reply| is_heard(reply) && is_ignored(reply)) {
+            if !self.only_replies(step)
+                || !step.sends.iter().all(|reply| is_heard(reply) && is_ignored(reply))
+            {
                 return true;
             }
             self.assumed.borrow_mut().insert((*message, step.before, step.sends.iter().next().map(cell)));

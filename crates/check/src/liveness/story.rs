@@ -37,6 +37,7 @@ impl Space {
         }
         let mut cause = self.told_end(&graph, &lasso, &state, before.len());
         before.extend(self.told_from(&mut state, &lasso.before));
+        self.rehearse(&before).ok()?;
         if let Some(panic) = panic {
             return Some(self.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
         }
@@ -46,6 +47,7 @@ impl Space {
             let start = state.clone();
             let cycle = self.told_from(&mut state, &lasso.cycle);
             if state == start && !cycle.is_empty() {
+                self.rehearse(&[&before[..], &cycle.repeat(ROUNDS)].concat()).ok()?;
                 return Some(self.lasso(&before, &cycle, name).because(&cause));
             }
             before.extend(cycle);
@@ -53,6 +55,7 @@ impl Space {
         if lasso.cycle.is_empty() {
             cause += "\nat the end, no message is in flight and no timer is armed";
         }
+        self.rehearse(&before).ok()?;
         Some(self.trace(&before, name).because(&cause))
     }
 

@@ -199,7 +199,9 @@ impl Space {
         }
         if self.settings.spares_nodes && self.restarts(cell).is_empty() != self.restarts(renamed).is_empty() {
             let (state, renaming) = (self.behaviour.describe(cell), self.told(r));
-            return Err(format!("can_crash() judges the state {state} differently after renaming {renaming}"));
+            return Err(format!(
+                "can_crash() judges the state {state} differently after renaming {renaming}"
+            ));
         }
         let Offers { events, late, .. } = self.offers(cell);
         let is_dearer = |it: &&u32| self.spent_by(**it) != self.spent_by(self.renamed_stimulus(**it, r));

@@ -167,14 +167,21 @@ impl Space {
 
     /// The caveat of a search that has met the capacity of a link.
     pub(crate) fn overflow(&self) -> Option<String> {
-        let capacity = self.settings.link_capacity.filter(|_| self.tables.has_overflowed.load(Ordering::Relaxed))?;
+        let capacity =
+            self.settings.link_capacity.filter(|_| self.tables.has_overflowed.load(Ordering::Relaxed))?;
         Some(format!(
             "runs with more than {capacity} messages in one link were left out; ordered_links() sets this capacity"
         ))
     }
 
     /// Sets the network of an effect whose nodes are known. Returns whether the links had room.
-    pub(super) fn advance_links(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) -> bool {
+    pub(super) fn advance_links(
+        &self,
+        state: &State,
+        outcome: &Outcome,
+        used: bool,
+        effect: &mut Effect,
+    ) -> bool {
         let mut flight = self.flight(&state.network);
         if let Some(stimulus) = outcome.stimulus.filter(|_| used) {
             self.take(&mut flight, stimulus);
@@ -219,8 +226,14 @@ impl Space {
         let (settings, is_ordered) = (&self.settings, self.is_ordered());
         let mistakes = [
             (settings.has_breaks && !is_ordered, "breaks() needs ordered_links()"),
-            (settings.link_capacity.is_some_and(|it| !(1..=100).contains(&it)), "a link holds 1 to 100 messages"),
-            (is_ordered && settings.repeats_prologue, "ordered links cannot repeat the messages of a prologue"),
+            (
+                settings.link_capacity.is_some_and(|it| !(1..=100).contains(&it)),
+                "a link holds 1 to 100 messages",
+            ),
+            (
+                is_ordered && settings.repeats_prologue,
+                "ordered links cannot repeat the messages of a prologue",
+            ),
         ];
         mistakes.into_iter().find(|(is_made, _)| *is_made).map(|(_, mistake)| mistake).or(settings.conflict)
     }

@@ -70,7 +70,8 @@
 //!   The actors reach the same states, but the search can be many times larger.
 //! - A message to an actor that does not exist violates `Contract`. Stateright ignores it.
 //! - A message to the actor itself is delayed, reordered and repeated as the [`Delivery`] says, and survives a crash. It is
-//!   not in the cluster's network, so [`Faults`](crate::Faults) do not apply. It arrives as a [`Choice`].
+//!   not in the cluster's network, so [`Faults`](crate::Faults) do not apply. It arrives as a [`Choice`], so
+//!   liveness assumes that it arrives at once, and in a random order with other choices.
 //! - There is no [symmetry](Cluster::symmetric).
 
 use std::any::{Any, TypeId};

@@ -71,6 +71,9 @@ impl Space {
 
     /// The trace of actions that end in a violation of the property with this index, with its cause.
     pub(crate) fn counterexample(&self, index: usize, actions: &[Action]) -> Trace {
+        if let Err(flaw) = self.rehearse(actions) {
+            return flaw.trace(self);
+        }
         let trace = self.trace(actions, self.claims()[index].name);
         match self.cause(index, actions) {
             Some(cause) => trace.because(&cause),
@@ -84,7 +87,9 @@ impl Space {
             let end = self.follow(actions)?;
             let nodes = self.tables.nodes.get(end.nodes);
             let panic = self.evaluate(index, nodes, &end.network).err();
-            return panic.map(|panic| format!("the property {panic}")).or_else(|| self.behaviour.why_false(index, nodes));
+            return panic
+                .map(|panic| format!("the property {panic}"))
+                .or_else(|| self.behaviour.why_false(index, nodes));
         }
         if self.settings.dead_is_dead == Some(index) {
             let end = self.follow(actions)?;

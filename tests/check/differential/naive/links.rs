@@ -21,7 +21,8 @@ impl World {
         if !self.has_ended(from, to) {
             let queue = self.queues.entry((to, from)).or_default();
             queue.push_back(Entry::Message(content));
-            self.is_overfull |= queue.iter().filter(|it| **it != Entry::EndOfConnection).count() > capacity.into();
+            self.is_overfull |=
+                queue.iter().filter(|it| **it != Entry::EndOfConnection).count() > capacity.into();
         }
     }
 

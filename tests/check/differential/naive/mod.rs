@@ -94,7 +94,9 @@ pub(super) fn explore(case: &Case, everywhere: bool) -> Explored {
                 }
             }
             let successors = explorer.successors(world).into_iter().filter(|world| !world.is_overfull);
-            next.extend(successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone())));
+            next.extend(
+                successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone())),
+            );
             if seen.len() > MAX_STATES {
                 return Explored::TooLarge;
             }
@@ -127,8 +129,10 @@ impl World {
     fn rests(&self, case: &Case) -> bool {
         let breaks = case.links.is_some_and(|links| links.breaks);
         let may_lose_all = case.faults.copies.is_none() || case.faults.losses == ENDLESS && !breaks;
-        let is_still = |it: &Server| it.timers.is_empty() && Some(it.machine.phase) != case.events.choice_phase;
-        self.servers.iter().all(is_still) && (may_lose_all || self.network.is_empty() && self.queues.is_empty())
+        let is_still =
+            |it: &Server| it.timers.is_empty() && Some(it.machine.phase) != case.events.choice_phase;
+        self.servers.iter().all(is_still)
+            && (may_lose_all || self.network.is_empty() && self.queues.is_empty())
     }
 
     fn tidied(mut self, case: &Case) -> Self {
@@ -158,7 +162,8 @@ impl Explorer<'_> {
         let (servers, network, budgets) =
             (Vec::new(), BTreeMap::new(), events.budgets.unwrap_or([ENDLESS; 2]));
         let (queues, is_overfull, left) = (Queues::new(), false, *faults);
-        let mut world = World { servers, network, queues, is_overfull, left, budgets, cut: 0, writers: 0, violated: 0 };
+        let mut world =
+            World { servers, network, queues, is_overfull, left, budgets, cut: 0, writers: 0, violated: 0 };
         (0..table.nodes).try_for_each(|id| self.start(&mut world, id, 0))?;
         let mut delivered = BTreeSet::new();
         for (id, input) in &events.prologue {
@@ -243,7 +248,9 @@ impl Explorer<'_> {
                 events.extend((0..self.case.events.inputs).map(|input| (Event::Input(input), false)));
                 events.extend(server.stopped.iter().map(|timer| (Event::Timer(*timer), true)));
             }
-            for choice in CHOICES.into_iter().filter(|_| Some(server.machine.phase) == self.case.events.choice_phase) {
+            for choice in
+                CHOICES.into_iter().filter(|_| Some(server.machine.phase) == self.case.events.choice_phase)
+            {
                 self.happen(world.clone(), id, &Event::Input(choice), next);
             }
             for (event, is_late) in events {
@@ -277,9 +284,16 @@ impl Explorer<'_> {
     }
 
     /// A message arrives unless a cut is in its way, and perhaps a duplicate stays.
-    fn deliver(&mut self, world: &World, without: &World, (to, from, content): Message, next: &mut Vec<World>) {
+    fn deliver(
+        &mut self,
+        world: &World,
+        without: &World,
+        (to, from, content): Message,
+        next: &mut Vec<World>,
+    ) {
         if world.cut >> to & 1 == world.cut >> from & 1 {
-            let (event, mut duplicated) = (Event::Message { from: node(from), message: content }, world.clone());
+            let (event, mut duplicated) =
+                (Event::Message { from: node(from), message: content }, world.clone());
             self.happen(without.clone(), to, &event, next);
             if world.left.copies.is_some() && spend(&mut duplicated.left.duplicates) {
                 self.handle(&mut duplicated, to, &event);
@@ -331,7 +345,9 @@ impl Explorer<'_> {
             }
             world.sync(id, kept);
             if self.case.links.is_some_and(|links| links.breaks) {
-                (0..self.case.table.nodes).filter(|peer| *peer != id).for_each(|peer| world.hang_up(id, peer));
+                (0..self.case.table.nodes)
+                    .filter(|peer| *peer != id)
+                    .for_each(|peer| world.hang_up(id, peer));
             }
             let disk = world.servers[usize::from(id)].disk;
             if self.start(&mut world, id, disk).is_none() {

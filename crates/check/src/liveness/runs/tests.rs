@@ -62,7 +62,10 @@ fn a_run_cannot_rely_on_endless_bad_luck() {
     let coin: Edges<'_> = &[&[('a', 1)], &[('0', 0), ('1', 2)], &[]];
     assert!(stays(coin, 9) && !stays(coin, 1));
     assert!(stays(&[&[('a', 1)], &[('0', 0), ('1', 2)], &[('b', 0)]], 1), "both sides lead back");
-    assert!(stays(&[&[('a', 1), ('b', 3)], &[('0', 0), ('1', 2)], &[], &[('c', 0)]], 1), "the coin can be avoided");
+    assert!(
+        stays(&[&[('a', 1), ('b', 3)], &[('0', 0), ('1', 2)], &[], &[('c', 0)]], 1),
+        "the coin can be avoided"
+    );
 }
 
 #[test]

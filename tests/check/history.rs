@@ -1,6 +1,6 @@
 //! Histories of clients, judged by [`judge`] and by a naive search.
 
-use althing_check::history::{Call, Specification, Verdict, judge};
+use althing_check::history::{Call, Specification, Verdict, judge, judge_by_key};
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -141,6 +141,93 @@ fn long_histories_are_judged_in_few_steps() {
             assert!(matches!(verdict, Verdict::Wrong { call, .. } if call == count), "{verdict:?}");
         }
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Edit {
+    Read,
+    Put(usize),
+    Append(usize),
+}
+
+/// The value of a key. Only reads show it, so each order of concurrent appends is possible until the next read.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct List(Vec<usize>);
+
+impl Specification for List {
+    type Request = (usize, Edit);
+    type Answer = Vec<usize>;
+
+    fn step(&mut self, (_, edit): &(usize, Edit)) -> Vec<usize> {
+        match edit {
+            Edit::Read => return self.0.clone(),
+            Edit::Put(value) => self.0 = vec![*value],
+            Edit::Append(value) => self.0.push(*value),
+        }
+        Vec::new()
+    }
+
+    fn is_read((_, edit): &(usize, Edit), _: &Vec<usize>) -> bool {
+        *edit == Edit::Read
+    }
+}
+
+type ListCall = Call<(usize, Edit), Vec<usize>>;
+
+/// 1,700 calls of 50 busy clients on ten keys, like the history `c50-ok` among Porcupine's tests. Some calls take far
+/// longer than the others.
+fn record_lists(seed: u64) -> Vec<ListCall> {
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
+    let (mut free, mut moments) = ([0_u64; 50], Vec::new());
+    for number in 0..1_700 {
+        let mut delay = |slow| {
+            let longest = if random.random_ratio(1, slow) { 2_000 } else { 50 };
+            random.random_range(0..longest)
+        };
+        let free = free.iter_mut().min().expect("there are clients");
+        let (start, moment) = (*free + 1, *free + 1 + delay(5));
+        *free = moment + delay(20);
+        let edit = match random.random_range(0..20) {
+            0 => Edit::Put(number),
+            1..10 => Edit::Read,
+            _ => Edit::Append(number),
+        };
+        moments.push((moment, start, *free, (random.random_range(0..10), edit)));
+    }
+    moments.sort_by_key(|(moment, ..)| *moment);
+    let mut lists = vec![List::default(); 10];
+    let calls = moments.into_iter().map(|(_, start, end, request)| Call {
+        start,
+        request,
+        answer: Some((end, lists[request.0].step(&request))),
+    });
+    calls.collect()
+}
+
+#[test]
+fn concurrent_appends_of_fifty_clients_are_judged_within_the_advised_limit() {
+    let calls = record_lists(1);
+    for key in 0..10 {
+        let calls: Vec<_> = calls.iter().filter(|call| call.request.0 == key).cloned().collect();
+        assert_eq!(judge(List::default(), &calls, 100 * calls.len()), Verdict::Linearizable, "key {key}");
+    }
+}
+
+#[test]
+fn keys_are_judged_separately_and_a_wrong_one_outweighs_an_undecided_one() {
+    let call = |start, key, edit, seen: &[usize]| Call {
+        start,
+        request: (key, edit),
+        answer: Some((start + 1, seen.to_vec())),
+    };
+    let verdict = |calls: &[ListCall]| judge_by_key(List::default(), calls, |(key, _)| *key, 1_000);
+    let mut calls = vec![call(0, 1, Edit::Put(7), &[]), call(2, 2, Edit::Read, &[])];
+    assert_eq!(verdict(&calls), Verdict::Linearizable);
+    calls.extend((0..20).map(|value| call(4, 0, Edit::Append(value), &[])));
+    calls.push(call(6, 0, Edit::Read, &[]));
+    assert_eq!(verdict(&calls), Verdict::Undecided);
+    calls.push(call(8, 1, Edit::Read, &[]));
+    assert_eq!(verdict(&calls), Verdict::Wrong { call: 23, possible: vec![vec![7]] });
 }
 
 /// Tries every order of the calls, and leaves out any of those without an answer.

@@ -30,15 +30,19 @@
 //! # How it works
 //!
 //! The search places one call after another. It goes on from wherever most calls are placed, and remembers where it has
-//! been. Three observations keep it short:
+//! been. These observations keep it short:
 //!
+//! - Calls mostly happen in the order of their ends, so the search tries that first. Of places with equally many calls, it
+//!   prefers those with the fewest guesses since a read last confirmed the order.
+//! - A wrong guess may show only much later, and the calls in between have many orders. So the longer the search is stuck,
+//!   the further back it goes, even if it has not tried all of those.
 //! - A read that fits now need not come later.
 //! - Unanswered calls can do without an order until an answer shows their effect. So the search is reluctant to place
 //!   them, and never comes to a place again with more of them.
 //! - Of equal unanswered calls, the earliest can come first.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;
 use std::rc::Rc;
 
@@ -56,7 +60,11 @@ pub struct Call<Q, A> {
 
 /// The search places an unanswered call only if it would otherwise have to take back this many answered ones. Any number
 /// is correct, and this one is quick.
-const RELUCTANCE: usize = 50;
+const RELUCTANCE: usize = 25;
+
+/// After `n` steps at one level, the search also tries the levels up to `RETREAT * sqrt(n)` below it. Any number is
+/// correct, and this one is quick.
+const RETREAT: usize = 3;
 
 /// What is known about a history.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -97,28 +105,60 @@ pub trait Specification: Clone + Eq + Hash {
 /// After `limit` steps, the search gives up. It keeps all of them in memory. A hundred times the number of calls is a good
 /// limit.
 ///
-/// If your system has independent keys, judge each key on its own. That is far quicker.
+/// If your system has independent keys, use [`judge_by_key`]. That is far quicker.
 pub fn judge<S: Specification>(
     initial: S,
     calls: &[Call<S::Request, S::Answer>],
     limit: usize,
 ) -> Verdict<S::Answer> {
-    let mut search = Search::new(calls);
-    search.visit(Place { next: 0, open: Vec::new(), state: initial }, Rc::default());
-    for _ in 0..limit {
-        let Some((place, used, allowed)) = search.next() else { return search.verdict() };
-        if place.open.is_empty() {
-            return Verdict::Linearizable;
-        }
-        if allowed > used.len() {
-            search.place_unanswered(&place, &used);
-        } else {
-            search.note(&place);
-            search.place_answered(&place, &used);
-            search.add(allowed + 1, place, used);
+    Search::new(calls, (0..calls.len()).collect()).run(initial, limit)
+}
+
+/// Judges a history of independent objects, such as the keys of a store. It is linearizable if the calls for each key are.
+///
+/// The specification describes a single key, and each key begins as `initial`. The keys share the `limit` in proportion
+/// to their calls. The verdict names the first wrong answer that is found; keys are judged in ascending order.
+///
+/// ```
+/// use althing_check::history::{Call, Specification, Verdict, judge_by_key};
+///
+/// #[derive(Clone, PartialEq, Eq, Hash)]
+/// struct Counter(u32);
+///
+/// impl Specification for Counter {
+///     type Request = &'static str; // The name of the counter to increment.
+///     type Answer = u32;
+///
+///     fn step(&mut self, _: &&'static str) -> u32 {
+///         self.0 += 1;
+///         self.0
+///     }
+/// }
+///
+/// let call = |start, request, count| Call { start, request, answer: Some((start + 1, count)) };
+/// let calls = [call(0, "a", 1), call(2, "b", 1), call(4, "a", 2)];
+/// assert_eq!(judge_by_key(Counter(0), &calls, |name| *name, 300), Verdict::Linearizable);
+/// ```
+pub fn judge_by_key<'a, S: Specification, K: Ord>(
+    initial: S,
+    calls: &'a [Call<S::Request, S::Answer>],
+    key: impl Fn(&'a S::Request) -> K,
+    limit: usize,
+) -> Verdict<S::Answer> {
+    let mut keys = BTreeMap::<K, Vec<usize>>::new();
+    for (position, call) in calls.iter().enumerate() {
+        keys.entry(key(&call.request)).or_default().push(position);
+    }
+    let mut verdict = Verdict::Linearizable;
+    for positions in keys.into_values() {
+        let share = limit.div_ceil(calls.len()).saturating_mul(positions.len());
+        match Search::new(calls, positions).run(initial.clone(), share) {
+            Verdict::Linearizable => {}
+            Verdict::Undecided => verdict = Verdict::Undecided,
+            wrong @ Verdict::Wrong { .. } => return wrong,
         }
     }
-    Verdict::Undecided
+    verdict
 }
 
 /// Some calls are placed, and have led to this state.
@@ -126,13 +166,65 @@ pub fn judge<S: Specification>(
 struct Place<S> {
     /// The answered calls before this one may be placed, in the order of their starts. Later ones may not yet.
     next: usize,
-    /// Those before `next` that are not placed.
+    /// Those before `next` that are not placed, in the order of their ends.
     open: Vec<usize>,
     state: S,
 }
 
+impl<S> Place<S> {
+    /// How many answered calls are placed.
+    fn placed(&self) -> usize {
+        self.next - self.open.len()
+    }
+}
+
 /// The unanswered calls that have happened.
 type Used = Rc<[usize]>;
+
+/// A place to go on from.
+struct Lead<S> {
+    place: Rc<Place<S>>,
+    used: Used,
+    /// How many calls were placed before they were due, since a read last fitted.
+    guesses: usize,
+}
+
+/// How far a lead has come, and how many unanswered calls may be placed there.
+type Level = (usize, Reverse<usize>);
+
+/// The leads that wait.
+struct Queue<S> {
+    /// For each level, how many leads were taken, and the others by their guesses and the latest first.
+    levels: BTreeMap<Level, (usize, BTreeMap<(usize, Reverse<usize>), Lead<S>>)>,
+    /// The levels that have leads, by priority.
+    ranking: BTreeSet<(isize, Level)>,
+    /// How many leads were ever added.
+    added: usize,
+}
+
+impl<S> Queue<S> {
+    fn push(&mut self, level: Level, lead: Lead<S>) {
+        let (taken, leads) = self.levels.entry(level).or_default();
+        self.added += 1;
+        leads.insert((lead.guesses, Reverse(self.added)), lead);
+        self.ranking.insert((priority(level, *taken), level));
+    }
+
+    fn pop(&mut self) -> Option<(Level, Lead<S>)> {
+        let (_, level) = self.ranking.pop_last()?;
+        let (taken, leads) = self.levels.get_mut(&level)?;
+        let (_, lead) = leads.pop_first()?;
+        *taken += 1;
+        if !leads.is_empty() {
+            self.ranking.insert((priority(level, *taken), level));
+        }
+        Some((level, lead))
+    }
+}
+
+fn priority((progress, _): Level, taken: usize) -> isize {
+    progress as isize - (RETREAT * taken.isqrt()) as isize
+}
 
 struct Answered<'a, Q, A> {
     /// In the slice of the caller.
@@ -154,8 +246,7 @@ struct Search<'a, S: Specification> {
     /// Both in the order of their starts.
     answered: Vec<Answered<'a, S::Request, S::Answer>>,
     unanswered: Vec<Unanswered<'a, S::Request>>,
-    /// Where to go on, by priority and by the number of unanswered calls that may be placed there.
-    queue: BTreeMap<(usize, Reverse<usize>), Vec<(Rc<Place<S>>, Used)>>,
+    queue: Queue<S>,
     /// Where the search has been, and with which unanswered calls.
     seen: HashMap<Rc<Place<S>>, Vec<Used>>,
     /// The latest deadline that was reached, and the answers that were possible there.
@@ -166,9 +257,9 @@ struct Search<'a, S: Specification> {
 type Deadline = (u64, usize);
 
 impl<'a, S: Specification> Search<'a, S> {
-    fn new(calls: &'a [Call<S::Request, S::Answer>]) -> Self {
+    /// A search for an order of the calls at these positions.
+    fn new(calls: &'a [Call<S::Request, S::Answer>], mut order: Vec<usize>) -> Self {
         let (mut answered, mut unanswered) = (Vec::new(), Vec::<Unanswered<S::Request>>::new());
-        let mut order: Vec<usize> = (0..calls.len()).collect();
         order.sort_by_key(|position| calls[*position].start);
         for position in order {
             let Call { start, request, answer } = &calls[position];
@@ -180,35 +271,46 @@ impl<'a, S: Specification> Search<'a, S> {
                 unanswered.push(Unanswered { start, request, twin });
             }
         }
-        Self { answered, unanswered, queue: BTreeMap::new(), seen: HashMap::new(), furthest: None }
+        let queue = Queue { levels: BTreeMap::new(), ranking: BTreeSet::new(), added: 0 };
+        Self { answered, unanswered, queue, seen: HashMap::new(), furthest: None }
+    }
+
+    fn run(mut self, initial: S, limit: usize) -> Verdict<S::Answer> {
+        self.visit(Place { next: 0, open: Vec::new(), state: initial }, Rc::default(), 0);
+        for _ in 0..limit {
+            let Some(((_, Reverse(allowed)), lead)) = self.queue.pop() else { return self.verdict() };
+            if lead.place.open.is_empty() {
+                return Verdict::Linearizable;
+            }
+            if allowed > lead.used.len() {
+                self.place_unanswered(&lead);
+            } else {
+                self.note(&lead.place);
+                self.place_answered(&lead);
+                if allowed < self.unanswered.len() {
+                    self.add(allowed + 1, lead);
+                }
+            }
+        }
+        Verdict::Undecided
     }
 
     /// Goes on from here later, unless the search was here before with no other unanswered calls.
-    fn visit(&mut self, mut place: Place<S>, used: Used) {
+    fn visit(&mut self, mut place: Place<S>, used: Used, guesses: usize) {
+        let before = place.placed();
         self.settle(&mut place);
+        let guesses = if place.placed() > before { 0 } else { guesses };
         let place = Rc::new(place);
         let seen = self.seen.entry(place.clone()).or_default();
         if !seen.iter().any(|before| before.iter().all(|call| used.binary_search(call).is_ok())) {
             seen.push(used.clone());
-            self.add(used.len(), place, used);
+            self.add(used.len(), Lead { place, used, guesses });
         }
     }
 
-    fn add(&mut self, allowed: usize, place: Rc<Place<S>>, used: Used) {
-        let saved = self.unanswered.len() + 1 - allowed;
-        let priority = place.next - place.open.len() + saved * RELUCTANCE;
-        self.queue.entry((priority, Reverse(allowed))).or_default().push((place, used));
-    }
-
-    /// Where to go on, and how many unanswered calls may be placed there.
-    fn next(&mut self) -> Option<(Rc<Place<S>>, Used, usize)> {
-        let mut entry = self.queue.last_entry()?;
-        let (_, Reverse(allowed)) = *entry.key();
-        let (place, used) = entry.get_mut().pop()?;
-        if entry.get().is_empty() {
-            entry.remove();
-        }
-        Some((place, used, allowed))
+    fn add(&mut self, allowed: usize, lead: Lead<S>) {
+        let saved = self.unanswered.len() - allowed;
+        self.queue.push((lead.place.placed() + saved * RELUCTANCE, Reverse(allowed)), lead);
     }
 
     /// Opens calls, and places reads that fit.
@@ -216,7 +318,8 @@ impl<'a, S: Specification> Search<'a, S> {
         loop {
             let mut deadline = self.deadline(place).map_or(u64::MAX, |(end, _)| end);
             while let Some(call) = self.answered.get(place.next).filter(|call| call.start <= deadline) {
-                place.open.push(place.next);
+                let index = place.open.partition_point(|other| self.answered[*other].end <= call.end);
+                place.open.insert(index, place.next);
                 place.next += 1;
                 deadline = deadline.min(call.end);
             }
@@ -232,7 +335,7 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 
     fn deadline(&self, place: &Place<S>) -> Option<Deadline> {
-        place.open.iter().map(|call| (self.answered[*call].end, *call)).min()
+        place.open.first().map(|call| (self.answered[*call].end, *call))
     }
 
     /// The state after a call, if the call has the answer that the client has seen.
@@ -242,17 +345,18 @@ impl<'a, S: Specification> Search<'a, S> {
         (state.step(request) == *answer).then_some(state)
     }
 
-    fn place_answered(&mut self, place: &Place<S>, used: &Used) {
+    fn place_answered(&mut self, Lead { place, used, guesses }: &Lead<S>) {
         for (index, call) in place.open.iter().enumerate().rev() {
             if let Some(state) = self.state_after(*call, &place.state) {
                 let mut open = place.open.clone();
                 open.remove(index);
-                self.visit(Place { next: place.next, open, state }, used.clone());
+                let guesses = guesses + usize::from(index > 0);
+                self.visit(Place { next: place.next, open, state }, used.clone(), guesses);
             }
         }
     }
 
-    fn place_unanswered(&mut self, place: &Place<S>, used: &Used) {
+    fn place_unanswered(&mut self, Lead { place, used, guesses }: &Lead<S>) {
         let deadline = self.deadline(place).map_or(u64::MAX, |(end, _)| end);
         let is_used = |call: &usize| used.binary_search(call).is_ok();
         for call in 0..self.unanswered.partition_point(|call| call.start <= deadline) {
@@ -265,7 +369,11 @@ impl<'a, S: Specification> Search<'a, S> {
             if state != place.state {
                 let mut used = used.to_vec();
                 used.insert(used.partition_point(|other| *other < call), call);
-                self.visit(Place { state, ..place.clone() }, used.into());
+                self.visit(
+                    Place { next: place.next, open: place.open.clone(), state },
+                    used.into(),
+                    *guesses,
+                );
             }
         }
     }

@@ -1,1 +1,54 @@
-//! Tests.
+//! Turns a cluster into a test, a fuzz target or a property test, with one line each.
+//!
+//! | to | write | it checks |
+//! |---|---|---|
+//! | explore every state | [`cluster().test()`](crate::Space::test) | invariants, witnesses and liveness goals |
+//! | fuzz with cargo-fuzz | [`fuzz(cluster, bytes)`](fn@fuzz) | invariants, in the run that the bytes name |
+//! | draw runs with proptest | `cluster().runs(steps)`, with the feature `proptest` | invariants, in random runs |
+//!
+//! All three fail with the story of the violation.
+//!
+//! ```
+//! use althing::raft::election::{Config, Election};
+//! use althing::NodeSet;
+//! use althing_check::{Cluster, Limits};
+//!
+//! fn cluster() -> Cluster<Election> {
+//!     let nodes = NodeSet::first(2);
+//!     Cluster::<Election>::new(nodes.iter().map(|id| Config::new(id, nodes).unwrap()))
+//!         .environment(|node, _| node.term().get() < 1)
+//!         .always("OneLeader", |view| view.machines().filter(|node| node.is_leader()).count() <= 1)
+//! }
+//!
+//! cluster().test();
+//! althing_check::testing::fuzz(cluster, b"any bytes are a run");
+//!
+//! // Without a panic, you get the counterexample.
+//! let wrong = cluster().always("NoLeader", |view| !view.machines().any(|node| node.is_leader()));
+//! let failure = wrong.try_test(&Limits::default()).unwrap_err();
+//! assert_eq!(failure.trace().unwrap().property, "NoLeader");
+//! ```
+//!
+//! # Fuzzing
+//!
+//! A target is `libfuzzer_sys::fuzz_target!(|bytes: &[u8]| fuzz(cluster, bytes));`. Without a sanitizer, which safe Rust
+//! does not need, cargo-fuzz works on stable Rust:
+//!
+//! ```sh
+//! cargo fuzz run TARGET --sanitizer none
+//! ```
+//!
+//! The fuzzer saves a failing input in a file. Add the file to that command to see the story again, or pass its bytes to
+//! [`try_fuzz`](crate::Space::try_fuzz) in a test. If your machine itself panics and `RUST_BACKTRACE` is set, libFuzzer stops
+//! there, and you get the backtrace instead of the story.
+
+mod exhaustive;
+mod failure;
+mod fuzz;
+#[cfg(feature = "proptest")]
+mod runs;
+
+pub use failure::Failure;
+pub use fuzz::fuzz;
+#[cfg(feature = "proptest")]
+pub use runs::Run;

@@ -14,14 +14,17 @@
 //! ```
 //!
 //! [`Walk::step`] takes a single step, which a number picks from those that are possible. The numbers can
-//! come from a seed ([`choices`]), from the strategy of a property test or from the bytes of a fuzzer.
+//! come from a seed ([`choices`]). They repeat a walk only in a new [`Space`], so use [`testing`](crate::testing) for
+//! property tests and fuzzers.
 //!
 //! A [`Model`](crate::Model) can draw the cluster too: see [`Model::drawn`](crate::Model::drawn).
 
+mod coded;
 mod draw;
 mod search;
 mod weights;
 
+pub(crate) use coded::CodedWalk;
 pub use draw::Draw;
 pub(crate) use draw::Purpose;
 pub use weights::{Kind, Weights};
@@ -154,14 +157,21 @@ impl<'a> Walk<'a> {
     /// violates it. Recoverability is checked only every 64 steps.
     pub fn step(&mut self, choice: u32) -> Result<Option<Action>, Violation> {
         if self.actions.is_empty() {
-            self.space.misdeclared().map_err(|flaw| self.violation(flaw.property))?;
-            self.judge(self.space.violated_safety(&self.state))?;
+            self.begin()?;
         }
-        let Some((kind, action)) = self.choose(choice) else { return Ok(None) };
-        let effect = self.space.effect(&self.state, action).expect("possible actions have an effect");
-        if !effect.changes(&self.state) {
-            return Ok(None);
-        }
+        self.choose(choice).map_or(Ok(None), |(kind, action)| self.take(kind, action))
+    }
+
+    /// Judges the declaration and the initial state.
+    fn begin(&self) -> Result<(), Violation> {
+        self.space.misdeclared().map_err(|flaw| self.violation(flaw.property))?;
+        self.judge(self.space.violated_safety(&self.state))
+    }
+
+    /// Takes this step, unless it is impossible or changes nothing.
+    fn take(&mut self, kind: Kind, action: Action) -> Result<Option<Action>, Violation> {
+        let effect = self.space.effect(&self.state, action);
+        let Some(effect) = effect.filter(|effect| effect.changes(&self.state)) else { return Ok(None) };
         let transitions = self.space.outcome(&self.state, action).map_or(0, |outcome| outcome.transitions);
         for (i, taken) in self.transitions.iter_mut().enumerate() {
             *taken += (transitions >> i & 1) as usize;
@@ -207,13 +217,7 @@ impl<'a> Walk<'a> {
             _ => self.possible.iter().any(|(possible, _)| *possible == kind),
         };
         let weights = Kind::ALL.map(|kind| if is_possible(kind) { self.weights.of(kind) } else { 0 });
-        let mut drawn = fraction.pick(weights.iter().sum())?;
-        let kind = Kind::ALL.into_iter().find(|kind| {
-            let weight = weights[*kind as usize];
-            let is_here = drawn < weight;
-            drawn = drawn.saturating_sub(weight);
-            is_here
-        })?;
+        let kind = Kind::drawn(&weights, &mut fraction)?;
         let action = match kind {
             Kind::Restart => self.restart(fraction.one_of(mortal.iter())?, &mut fraction),
             Kind::Crash => self.crash(fraction.one_of(self.steps_in(mortal))?, &mut fraction),
@@ -239,8 +243,16 @@ impl<'a> Walk<'a> {
 
     /// The nodes that may crash now.
     fn mortal(&self) -> NodeSet {
-        let may_crash =
-            |node: &NodeId| self.state.left.crashes > 0 && self.space.is_crash_paid_for(&self.state, *node);
+        // Asking for restarts gives numbers to their messages, which would change the walks of released seeds.
+        let is_spared = |node| {
+            self.space.settings.spares_nodes
+                && self.space.restarts(self.space.cell(&self.state, node)).is_empty()
+        };
+        let may_crash = |node: &NodeId| {
+            self.state.left.crashes > 0
+                && self.space.is_crash_paid_for(&self.state, *node)
+                && !is_spared(*node)
+        };
         self.space.nodes().iter().filter(may_crash).collect()
     }
 

@@ -1,6 +1,6 @@
 //! How likely each kind of step is.
 
-use crate::walk::Draw;
+use crate::walk::draw::{Draw, Fraction};
 
 /// A kind of step in a walk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -56,6 +56,17 @@ impl Kind {
     /// Whether a node crashes.
     pub const fn is_crash(self) -> bool {
         matches!(self, Self::Crash | Self::Restart)
+    }
+
+    /// Draws a kind with these weights. `None` if all are 0.
+    pub(super) fn drawn(weights: &[u32; Self::COUNT], fraction: &mut Fraction) -> Option<Self> {
+        let mut drawn = fraction.pick(weights.iter().sum())?;
+        Self::ALL.into_iter().find(|kind| {
+            let weight = weights[*kind as usize];
+            let is_here = drawn < weight;
+            drawn = drawn.saturating_sub(weight);
+            is_here
+        })
     }
 }
 

@@ -1,0 +1,83 @@
+//! A test that explores every state.
+
+use std::time::{Duration, Instant};
+
+use althing::machine::Machine;
+use althing::observe::History;
+
+use crate::cluster::Cluster;
+use crate::limits::Limits;
+use crate::space::Space;
+use crate::testing::Failure;
+
+/// A test gives up after this time, so that a search without an end cannot hang it.
+const TIME_LIMIT: Duration = Duration::from_secs(300);
+
+/// How the caveat of a safety check about unchecked goals begins.
+const GOALS_UNCHECKED: &str = "the liveness goals were not checked";
+
+/// Tests the cluster.
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// Checks everything that the cluster declares: see [`Space::test`].
+    ///
+    /// # Panics
+    /// With the findings, unless all is well.
+    #[track_caller]
+    pub fn test(self) {
+        self.into_space().test();
+    }
+
+    /// Like [`test`](Self::test), but with your own limits and without a panic.
+    ///
+    /// # Errors
+    /// The findings, unless all is well.
+    pub fn try_test(self, limits: &Limits) -> Result<(), Failure> {
+        self.into_space().try_test(limits)
+    }
+}
+
+impl Space {
+    /// Checks everything that the cluster declares: it [verifies](Self::verify) the properties, and then the
+    /// [liveness goals](Self::verify_liveness) if there are any. It prints the findings, with their caveats.
+    ///
+    /// An incomplete search never passes. After two seconds, the test writes its progress and what keeps growing to
+    /// standard error, even while the test harness captures the output. After five minutes, it fails.
+    /// [`try_test`](Self::try_test) takes other limits.
+    ///
+    /// # Panics
+    /// With the findings, unless all is well. They tell the story of a violation.
+    #[track_caller]
+    pub fn test(&self) {
+        if let Err(failure) = self.try_test(&Limits { time: Some(TIME_LIMIT), ..Limits::default() }) {
+            panic!("{failure}");
+        }
+    }
+
+    /// Like [`test`](Self::test), but with your own limits and without a panic. The time limit is for both checks together.
+    ///
+    /// # Errors
+    /// The findings, unless all is well.
+    pub fn try_test(&self, limits: &Limits) -> Result<(), Failure> {
+        let (start, only) = (Instant::now(), self.settings.only.as_deref());
+        let is_of_goal = only.is_some_and(|name| self.is_goal(name));
+        let has_goals = is_of_goal || only.is_none() && !self.settings.goals.is_empty();
+        if !is_of_goal {
+            let mut findings = self.verify(limits);
+            if !findings.is_ok() {
+                let trace = findings.properties.iter().find_map(|property| property.trace.clone());
+                return Err(Failure::new(findings.to_string(), trace));
+            }
+            findings.caveats.retain(|caveat| !caveat.starts_with(GOALS_UNCHECKED));
+            println!("{findings}");
+        }
+        if has_goals {
+            let findings = self.verify_liveness(&limits.after(start.elapsed()));
+            if !findings.is_ok() {
+                let trace = findings.goals.iter().find_map(|goal| goal.trace.clone());
+                return Err(Failure::new(findings.to_string(), trace));
+            }
+            println!("{findings}");
+        }
+        Ok(())
+    }
+}

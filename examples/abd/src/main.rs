@@ -1,6 +1,6 @@
-//! x
-fn main() {
-    let limits = althing_check::Limits { time: Some(std::time::Duration::from_secs(200)), threads: 1, ..Default::default() };
-    println!("{}", abd::cluster(true).verify(&limits));
-    println!("{}", abd::cluster(true).into_space().verify_liveness(&limits));
+use althing_check::{Model, cli};
+
+fn main() -> std::process::ExitCode {
+    let model = Model::of("abd", || abd::cluster(true));
+    cli::main([model.with_mutant("no-write-back", "Linearizable", || abd::cluster(false))])
 }

@@ -57,7 +57,9 @@ impl Machine for Replica {
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         match event {
-            Event::Message { from, message: Message::Get(call) } => out.send(from, Message::Has(call, *self.stored)),
+            Event::Message { from, message: Message::Get(call) } => {
+                out.send(from, Message::Has(call, *self.stored))
+            }
             Event::Message { from, message: Message::Put(call, new) } => {
                 if new > *self.stored {
                     self.stored.record(new, out);
@@ -116,7 +118,10 @@ impl Client {
             self.open = Some(Call { replied, ..call });
         } else if request == Message::Get(self.calls) && (write.is_some() || self.config.writes_back) {
             let newest = write.map_or(newest, |value| Versioned { version: newest.version + 1, value });
-            self.ask(Call { write, request: Message::Put(self.calls, newest), replied: NodeSet::EMPTY, newest }, out);
+            self.ask(
+                Call { write, request: Message::Put(self.calls, newest), replied: NodeSet::EMPTY, newest },
+                out,
+            );
         } else {
             (self.calls, self.open) = (self.calls + 1, None);
             out.disarm(());

@@ -238,3 +238,16 @@ fn every_profile_and_mutant_is_listed_with_its_invariant() {
         }
     }
 }
+
+#[test]
+fn the_guide_shows_the_template_as_it_is() {
+    let files = ["src/lib.rs", "tests/abd.rs", "src/main.rs", "fuzz/fuzz_targets/abd.rs"];
+    let (guide, files) = (read("docs/check-your-own.md"), files.map(|it| read(format!("examples/abd/{it}"))));
+    let shown = blocks(&guide, "rust");
+    assert_eq!(shown.len(), files.len());
+    for (block, file) in shown.iter().zip(&files) {
+        assert!(file.ends_with(block), "the template differs from\n{block}");
+    }
+    let lines = files.iter().flat_map(|file| file.lines()).filter(|line| !line.is_empty()).count();
+    assert!(lines <= 40, "the template needs {lines} lines besides the protocol");
+}

@@ -1,4 +1,4 @@
-//! On random machines, the reductions of liveness must change no verdict.
+//! On random machines, the reductions of liveness must change no verdict, and the stories must be runs.
 
 use althing_check::liveness::LivenessReport;
 use althing_check::{Goal, How, Liveness};
@@ -22,6 +22,10 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         }
         let mut case = case.clone();
         case.search.symmetry &= !case.names_a_node();
+        if case.links.is_some() {
+            (case.events.budgets, case.events.windows, case.events.closed_phase) = (None, None, None);
+            case.events.crashes_spend = false;
+        }
         // Timer 1 may be armed for the first time long after faults have ended.
         let first_matters = case.search.notes;
         let liveness = |goals| Liveness {
@@ -41,12 +45,14 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         let full = cluster::<()>(&case).live(liveness(goals.into())).into_space().check_liveness(&limits);
         let short = cluster::<()>(&case).eventually("again", someone_is_busy);
         let short = if first_matters { short.live(liveness(Vec::new())) } else { short };
-        let space = short.eventually_always("for ever", someone_is_busy).into_space().shortest_within(0);
+        let space =
+            short.eventually_always("for ever", someone_is_busy).traceable().into_space().shortest_within(0);
         let reduced = space.verify_liveness(&limits);
         prop_assume!(full.cut != Some(Cut::Interrupt));
         prop_assert_eq!(verdicts(&reduced), verdicts(&full), "{}\n{}", reduced, full);
         for goal in reduced.goals.iter().filter(|goal| goal.status == Status::Violated) {
-            prop_assert!(goal.trace.is_some(), "{reduced}");
+            let replayed = goal.trace.as_ref().map(|trace| space.actions_of(&trace.lines));
+            prop_assert!(replayed.is_some_and(|it| it.is_ok() || limits_timers(&case)), "{reduced}");
         }
         reduced.goals.iter().for_each(|goal| count(goal.status.name()));
         (reduced.states < full.states).then(|| count("fewer states"));
@@ -55,6 +61,13 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         case.events.choice_phase.inspect(|_| count("drawn"));
         Ok(())
     });
+}
+
+/// Once faults have ended, timers expire even if the declaration forbids it. Such a run cannot be replayed.
+fn limits_timers(Case { events, .. }: &Case) -> bool {
+    events.budgets.is_some()
+        || events.windows.is_some()
+        || events.closed_phase.or(events.closed_node).is_some()
 }
 
 fn verdicts(report: &LivenessReport) -> impl PartialEq + std::fmt::Debug {

@@ -214,3 +214,16 @@ fn a_spared_node_must_not_be_named_in_a_symmetric_cluster() {
     fails(&verify(spared().symmetric().can_crash(|toy| toy.id == n(0))), "Symmetry", &[]);
     assert!(notes(&verify(spared().can_crash(|_| false)), "can_crash() forbids it"));
 }
+
+#[test]
+fn every_search_agrees_on_ordered_links() {
+    let cluster = digits().ordered_links(6).breaks(1, |_| ()).crashes(1).can_crash(|toy| toy.id == n(1));
+    let (space, folder) = (cluster.into_space(), tempfile::tempdir().expect("a folder"));
+    let in_memory = crate::check_by_both(&space);
+    let spill = althing_check::Spill { folder: folder.path().into(), name: "digits".into(), buffer: None };
+    let on_disk = space.verify_on_disk(&Limits::default(), &spill).expect("the folder can be used");
+    assert!(
+        on_disk.is_ok() && on_disk.progress.unique_states == in_memory.progress.unique_states,
+        "{on_disk}"
+    );
+}

@@ -36,6 +36,14 @@ impl Space {
             before.push(Action::Heal);
         }
         let mut cause = self.told_end(&graph, &lasso, &state, before.len());
+        // With ordered links, lost messages would be in the way of later ones.
+        while self.is_ordered()
+            && !self.settings.keeps_messages()
+            && let Some(&oldest) = self.flight(&state.network).first()
+        {
+            state = self.apply(&state, Action::Lose(oldest))?;
+            before.push(Action::Lose(oldest));
+        }
         before.extend(self.told_from(&mut state, &lasso.before));
         self.rehearse(&before).ok()?;
         if let Some(panic) = panic {

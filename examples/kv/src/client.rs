@@ -92,12 +92,39 @@ impl Connection {
             ":" => Reply::Integer(rest.parse().map_err(|_| malformed())?),
             "$" if rest == "-1" => Reply::Null,
             "$" => {
-                let mut text = vec![0; rest.parse::<usize>().map_err(|_| malformed())? + 2];
-                self.0.read_exact(&mut text).await?;
+                // The buffer grows as the bytes arrive, because the length may be garbage.
+                let length = rest.parse::<u64>().ok().and_then(|length| length.checked_add(2));
+                let (length, mut text) = (length.ok_or_else(malformed)?, Vec::new());
+                if ((&mut self.0).take(length).read_to_end(&mut text).await? as u64) < length {
+                    return Err(io::ErrorKind::UnexpectedEof.into());
+                }
+                if !text.ends_with(b"\r\n") {
+                    return Err(malformed());
+                }
                 text.truncate(text.len() - 2);
                 Reply::Text(text.into())
             }
             _ => return Err(malformed()),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    async fn receive(bytes: &[u8]) -> Result<Reply, io::ErrorKind> {
+        let (client, mut server) = tokio::io::duplex(100);
+        server.write_all(bytes).await.unwrap();
+        drop(server);
+        Connection(BufReader::new(Box::new(client))).receive().await.map_err(|error| error.kind())
+    }
+
+    #[tokio::test]
+    async fn a_string_with_a_wrong_length_is_an_error_and_no_panic() {
+        assert_eq!(receive(b"$2\r\nab\r\n").await, Ok(Reply::Text("ab".into())));
+        assert_eq!(receive(b"$1\r\nab\r\n").await, Err(io::ErrorKind::InvalidData));
+        assert_eq!(receive(b"$18446744073709551615\r\n").await, Err(io::ErrorKind::InvalidData));
+        assert_eq!(receive(b"$9223372036854775807\r\nab\r\n").await, Err(io::ErrorKind::UnexpectedEof));
     }
 }

@@ -31,7 +31,7 @@ static MODEL: LazyLock<Model> = LazyLock::new(model);
 type Node = Participant<LowestCost>;
 
 /// Walks a contract net. The bytes are the numbers of contractors, tasks and rounds (one byte each), two
-/// bytes of flags, one weight per kind of step, and then two bytes per step.
+/// bytes of flags, and the steps.
 ///
 /// # Panics
 /// If an invariant is violated.

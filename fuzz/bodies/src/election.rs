@@ -17,8 +17,7 @@ use crate::{Told, read_trace, walk};
 
 static MODEL: LazyLock<Model> = LazyLock::new(model);
 
-/// Walks a cluster. The bytes are the number of servers, the bounds, one weight per kind of step, and
-/// then two bytes per step.
+/// Walks a cluster. The bytes are the number of servers, the bounds, and the steps.
 ///
 /// # Panics
 /// If an invariant is violated.

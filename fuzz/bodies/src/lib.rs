@@ -7,37 +7,47 @@
 
 use althing::machine::{Event, Machine};
 use althing::outbox::Op;
-use althing_check::Model;
 use althing_check::bounds::NamedBounds;
 use althing_check::trace::{Happening, Header, Line, read_lines};
-use althing_check::walk::{Kind, Walk, Weights};
+use althing_check::{Model, Space};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 mod contract_net;
+mod drawn;
 mod election;
+mod frames;
+mod journal;
+// The server's files have unit tests, which run with the server.
+#[cfg(not(test))]
+mod kv;
 mod near;
 mod raft;
 mod table;
 
 pub use contract_net::{contract_net_decode, contract_net_walk};
+pub use drawn::{paxos_walk, replicated_walk, task_server_walk};
 pub use election::{election_decode, election_walk};
+pub use frames::frames_read;
+pub use journal::journal_open;
+#[cfg(not(test))]
+pub use kv::resp_read;
+// The server's files look for each other here.
+#[cfg(not(test))]
+use kv::server::{command, memory, resp, text};
 pub use raft::{raft_decode, raft_walk};
 pub use table::table_read;
 
-/// Walks a model within these bounds. The bytes are one weight per kind of step, and then two bytes per
-/// step.
-fn walk(model: &Model, bounds: &impl NamedBounds, bytes: &[u8]) {
+/// Walks a model within these bounds.
+fn walk(model: &Model, bounds: &impl NamedBounds, steps: &[u8]) {
     let text = bounds.text();
     let space = model.space(&text).unwrap_or_else(|error| panic!("{text}: {error}"));
-    let Some((weights, rest)) = bytes.split_first_chunk::<{ Kind::COUNT }>() else { return };
-    let mut walk = Walk::new(&space);
-    walk.set_weights(Weights::new(*weights));
-    let mut steps = rest.chunks_exact(2).map(|step| u32::from_be_bytes([step[0], step[1], 0, 0]));
-    let walked = steps.try_for_each(|choice| walk.step(choice).map(drop));
-    if let Err(violation) = walked.and_then(|()| walk.end()) {
-        panic!("{text}: {}", violation.story(&space));
-    }
+    fuzz(model, &text, &space, steps);
+}
+
+/// [`Space::fuzz`], but the story names the model and its bounds.
+fn fuzz(model: &Model, bounds: &str, space: &Space, steps: &[u8]) {
+    space.try_fuzz(steps).unwrap_or_else(|failure| panic!("{} {bounds}: {failure}", model.name));
 }
 
 /// An event of a trace: something that happened to a node.

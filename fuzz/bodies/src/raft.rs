@@ -25,8 +25,7 @@ static MODEL: LazyLock<Model> = LazyLock::new(model);
 static MEMBERSHIP_MODEL: LazyLock<Model> = LazyLock::new(membership_model);
 
 /// Walks a cluster that replicates a log. The bytes are the number of servers, two bytes of options and
-/// faults, one for the limits, five for the first and the later members, one weight per kind of step, and
-/// then two bytes per step.
+/// faults, one for the limits, five for the first and the later members, and the steps.
 ///
 /// # Panics
 /// If an invariant is violated.

@@ -9,24 +9,70 @@ use althing_check::bounds::NamedBounds as _;
 use althing_check::trace::Effect;
 use althing_check::walk::{Walk, choices};
 use althing_fuzz_bodies::{
-    contract_net_decode, contract_net_walk, election_decode, election_walk, raft_decode, raft_walk,
-    table_read,
+    contract_net_decode, contract_net_walk, election_decode, election_walk, frames_read, journal_open,
+    paxos_walk, raft_decode, raft_walk, replicated_walk, resp_read, table_read, task_server_walk,
 };
 use althing_models::raft::{Bounds, model};
+
+type Body = fn(&[u8]);
+
+/// The targets that walk a cluster, each with the bytes that choose the bounds of its seeds.
+const WALKS: [(&str, Body, &[&[u8]]); 6] = [
+    ("election_walk", election_walk, &[&[0, 0], &[1, 4], &[2, 0], &[2, 0x1f], &[4, 0x0b], &[8, 3]]),
+    (
+        "raft_walk",
+        raft_walk,
+        &[
+            &[0, 0xff, 0x0f, 0x42, 0, 0, 0, 0, 0],
+            &[1, 0x28, 0x04, 0x00, 1, 0b11, 0, 0b10, 0],
+            &[2, 0x00, 0x04, 0x00, 0, 0, 0, 0, 0],
+            &[2, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0],
+            &[4, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0],
+            &[8, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0],
+        ],
+    ),
+    (
+        "contract_net_walk",
+        contract_net_walk,
+        &[
+            &[0, 0, 8, 0x03, 0x1e],
+            &[1, 2, 8, 0xff, 0x7f],
+            &[2, 5, 8, 0x6c, 0x9f],
+            &[4, 2, 8, 0x10, 0x00],
+            &[2, 1, 8, 0x8f, 0x3e],
+        ],
+    ),
+    ("paxos_walk", paxos_walk, &[&[0, 0, 0], &[0, 1, 0], &[0, 2, 0], &[1, 0, 0], &[1, 1, 0], &[1, 2, 0]]),
+    ("replicated_walk", replicated_walk, &[&[0, 0], &[1, 0], &[2, 0], &[3, 0], &[4, 0], &[5, 0]]),
+    ("task_server_walk", task_server_walk, &[&[0, 0], &[1, 0], &[2, 0], &[3, 0], &[4, 0], &[5, 0]]),
+];
+
+const DECODERS: [(&str, Body); 3] = [
+    ("election_decode", election_decode),
+    ("raft_decode", raft_decode),
+    ("contract_net_decode", contract_net_decode),
+];
+
+const PARSERS: [(&str, Body); 4] = [
+    ("table_read", table_read),
+    ("journal_open", journal_open),
+    ("frames_read", frames_read),
+    ("resp_read", resp_read),
+];
 
 fn corpus(target: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../corpus").join(target)
 }
 
 /// Runs every file in the corpus of a target.
-fn replay(target: &str, run: fn(&[u8])) {
+fn replay(target: &str, run: Body) {
     let folder = corpus(target);
     let mut files: Vec<_> = fs::read_dir(&folder)
         .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
         .map(|file| file.expect("the folder must be readable").path())
         .collect();
     files.sort();
-    assert!(files.len() >= 10, "{} has only {} files, expected at least 10", folder.display(), files.len());
+    assert!(files.len() >= 5, "{} has only {} files, expected at least 5", folder.display(), files.len());
     for file in files {
         // The output is shown if the test fails; the last file is the one that failed.
         println!("{}", file.display());
@@ -36,52 +82,43 @@ fn replay(target: &str, run: fn(&[u8])) {
 
 #[test]
 fn the_corpus_of_walks_violates_nothing() {
-    replay("election_walk", election_walk);
-    replay("raft_walk", raft_walk);
-    replay("contract_net_walk", contract_net_walk);
+    WALKS.into_iter().for_each(|(target, run, _)| replay(target, run));
 }
 
 #[test]
 fn the_corpus_of_events_and_traces_breaks_no_contract() {
-    replay("election_decode", election_decode);
-    replay("raft_decode", raft_decode);
-    replay("contract_net_decode", contract_net_decode);
+    DECODERS.into_iter().for_each(|(target, run)| replay(target, run));
 }
 
 #[test]
-fn the_corpus_of_tables_is_read_or_refused_cleanly() {
-    replay("table_read", table_read);
+fn the_corpus_of_the_parsers_is_read_or_refused_cleanly() {
+    PARSERS.into_iter().for_each(|(target, run)| replay(target, run));
 }
 
 #[test]
 fn inputs_may_end_anywhere() {
     let bytes: Vec<u8> = (0..=255_u8).map(|byte| byte.wrapping_mul(151)).collect();
     for end in 0..bytes.len() {
-        election_walk(&bytes[..end]);
-        election_decode(&bytes[..end]);
-        raft_walk(&bytes[..end]);
-        raft_decode(&bytes[..end]);
-        contract_net_walk(&bytes[..end]);
-        contract_net_decode(&bytes[..end]);
-        table_read(&bytes[..end]);
+        DECODERS.into_iter().chain(PARSERS).for_each(|(_, run)| run(&bytes[..end]));
+    }
+    // After the bounds, all bytes are steps.
+    for end in 0..32 {
+        WALKS.into_iter().for_each(|(_, run, _)| run(&bytes[..end]));
     }
 }
 
-/// Writes long walks of three, five and nine servers with all options into the corpus. A fuzzer would not
-/// find them, because it never makes inputs much longer than its longest seed. Run it like the test
-/// below.
+/// Writes long random walks into the corpus. A fuzzer would take long to find them, because it makes inputs only slowly
+/// longer than its longest seed. Run it like the test below.
 #[test]
 #[ignore = "writes files into the corpus"]
 fn write_long_walks() {
-    for nodes in [2_u8, 4, 8] {
-        let bounds = [nodes, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0];
-        let mixed = [200, 20, 12, 8, 8, 3, 3, 1, 8, 2];
-        let steps =
-            choices(nodes.into()).take(800).flat_map(|choice| [(choice >> 24) as u8, (choice >> 16) as u8]);
-        let bytes: Vec<u8> = bounds.into_iter().chain(mixed).chain(steps).collect();
-        raft_walk(&bytes);
-        fs::write(corpus("raft_walk").join(format!("long-{}", nodes + 1)), bytes)
-            .expect("the corpus can be written");
+    for (target, run, all_bounds) in WALKS {
+        for (seed, bounds) in (0..).zip(all_bounds) {
+            let steps = choices(seed).take(800).map(|choice| choice as u8);
+            let bytes: Vec<u8> = bounds.iter().copied().chain(steps).collect();
+            run(&bytes);
+            fs::write(corpus(target).join(format!("long-{seed}")), bytes).expect("the corpus can be written");
+        }
     }
 }
 

@@ -69,6 +69,8 @@ mod decode;
 mod dial;
 mod disks;
 mod error;
+#[doc(hidden)]
+pub mod fuzzing;
 mod handshake;
 mod inbox;
 mod queue;

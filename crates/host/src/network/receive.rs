@@ -87,7 +87,10 @@ async fn read<T: DeserializeOwned>(
 }
 
 /// Decodes and removes the complete frames at the beginning of the buffer.
-fn take_messages<T: DeserializeOwned>(buffer: &mut Vec<u8>, is_newer: bool) -> Result<Vec<T>, Broken> {
+pub(super) fn take_messages<T: DeserializeOwned>(
+    buffer: &mut Vec<u8>,
+    is_newer: bool,
+) -> Result<Vec<T>, Broken> {
     let (mut messages, mut rest) = (Vec::new(), &buffer[..]);
     while let Some((head, after)) = rest.split_first_chunk::<HEAD>() {
         let length = u32::from_le_bytes(*head);

@@ -1,6 +1,7 @@
 pub mod protocol;
 
 use althing::{Event, NodeSet};
+pub use althing_check::testing::fuzz;
 use althing_check::{Cluster, Register};
 use protocol::{Client, Config, Replica};
 

@@ -10,7 +10,7 @@
 //!
 //! If the network can lose any number of messages, those in flight are lost when faults end. That is no restriction: if
 //! an old message arrives later, then faults end later. It is only assumed that one day the last old message is gone.
-//! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`](crate::Network::InFlight),
+//! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`],
 //! the messages in flight arrive, except that a cut may drop those across it. A crash drops none: if it can in your
 //! system, allow losses.
 //!

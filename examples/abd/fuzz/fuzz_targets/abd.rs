@@ -1,2 +1,2 @@
 #![no_main]
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| abd::cluster(true).fuzz(bytes));
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| abd::fuzz(|| abd::cluster(true), bytes));

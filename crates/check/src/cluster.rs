@@ -83,7 +83,7 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     /// `None` unless links are ordered.
     pub(crate) link_capacity: Option<u8>,
     /// How often a connection may break, and the input that tells a node so.
-    pub(crate) breaks: Option<(u8, fn(NodeId) -> M::Input)>,
+    pub(crate) breaks: Option<(u8, fn(&M::Config, NodeId) -> M::Input)>,
     pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
     pub(crate) choices: Option<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
     repeats_prologue: bool,

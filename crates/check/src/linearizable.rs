@@ -143,7 +143,7 @@ impl Monitor {
     }
 
     pub(crate) fn has_answered(&self) -> bool {
-        self.0.as_deref().is_some_and(|calls| calls.as_ref().map_or(true, |calls| calls.has_answered))
+        self.0.as_deref().is_some_and(|calls| calls.as_ref().is_ok_and(|calls| calls.has_answered))
     }
 
     pub(crate) fn observe<M: Machine>(&mut self, specification: &dyn Sequential<M>, step: &Step<'_, M>) {

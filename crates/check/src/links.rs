@@ -12,7 +12,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [`Network::InFlight`](crate::Network::InFlight), so the search is not reduced and cannot use symmetry.
     ///
     /// A link holds `capacity` messages, from 1 to 100. A step that would send more must wait, and the
-    /// [caveats](crate::Findings::caveats) of a check say if that has happened.
+    /// [caveats](crate::Findings::caveats) of a check say if that has happened. A check of liveness is incomplete if it
+    /// happens after faults have ended.
     ///
     /// | if your transport | add |
     /// |---|---|
@@ -27,7 +28,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// How often a connection between two nodes with [ordered links](Self::ordered_links) may break. They reconnect, and
-    /// each gets the input `reset(peer)`, which must be different for each peer.
+    /// each gets the input `reset(config, peer)`, which must be different for each peer. `config` is that of the node that is
+    /// told: with several [roles](althing::roles), match on it to give each role its own input.
     ///
     /// - Of the messages that were in flight, the oldest few may still arrive before that input. The others are lost.
     /// - Whatever a node sends to the peer before that input may be lost, too.
@@ -39,7 +41,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A connection loses no message without a break, so don't combine this with [`Faults::losses`](crate::Faults::losses).
     /// The breaks that are left appear in that field.
     #[must_use]
-    pub fn breaks(mut self, breaks: u8, reset: fn(peer: NodeId) -> M::Input) -> Self {
+    pub fn breaks(mut self, breaks: u8, reset: fn(config: &M::Config, peer: NodeId) -> M::Input) -> Self {
         self.breaks = Some((breaks, reset));
         self.called("breaks")
     }

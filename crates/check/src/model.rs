@@ -53,6 +53,9 @@ pub struct Model {
     endless: Arc<dyn Fn(&str) -> String + Send + Sync>,
     /// Draws the bounds of a walk.
     draw: Option<Arc<dyn Fn(&mut Draw) -> String + Send + Sync>>,
+    /// The first mutant that expects a property which does not exist, and why.
+    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
+    pub(crate) mistake: Option<String>,
     /// `None` if the model has bounds, which `endless` lifts.
     unlimited: Option<Unlimited>,
 }
@@ -170,6 +173,7 @@ impl Model {
             smaller: Arc::new(|_, _| None),
             endless: Arc::new(str::to_owned),
             draw: None,
+            mistake: None,
             unlimited: None,
         }
     }

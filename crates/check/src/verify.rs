@@ -171,7 +171,7 @@ impl Space {
             report.progress.elapsed = report.progress.elapsed.max(watcher.elapsed());
         }
         if trusted.is_ok() && report.is_complete() {
-            caveats.extend(self.inactivity().chain(self.revival()));
+            caveats.extend(self.inactivity().chain(self.revival()).chain(self.ignored_resets()));
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
             self.blame(&mut report, &flaw);

@@ -21,11 +21,8 @@ fn main() -> ExitCode {
         "twin-mutants" => vec![plain().with_mutant("a", "Durable", hasty).with_mutant("a", "Durable", hasty)],
         "plain" => vec![plain().with_mutant("hasty", "Durable", hasty)],
         "bare" => vec![plain()],
-        "survivors" => vec![
-            plain()
-                .with_mutant("harmless", "Durable", || cluster(3, Bug::None))
-                .with_mutant("typo", "Durabel", hasty),
-        ],
+        "survivors" => vec![plain().with_mutant("harmless", "Durable", || cluster(3, Bug::None))],
+        "typo" => vec![plain().with_mutant("deaf", "it comits", || live(Bug::Deaf, commit::is_decided))],
         "careless" => vec![Model::of("commit", || commit::unchecked(3, Bug::None))],
         "vacuous" => vec![Model::of("commit", || live(Bug::None, |_| true))],
         "broken" => vec![

@@ -55,6 +55,11 @@ fn a_mutant_is_caught_saved_and_replayed() {
     program.says(0, "mutants --mutant hasty --trace-out traces", "commit-hasty.html in a browser");
     assert!(program.folder.path().join("traces/commit-hasty.html").is_file());
     program.says(1, "replay traces/commit-hasty.jsonl", "3 steps conform; Durable violated after step 3");
+    let saved =
+        std::fs::read_to_string(program.folder.path().join("traces/commit-hasty.jsonl")).expect("a trace");
+    let edited = format!("\u{feff}{saved}\n").replace('\n', "\r\n");
+    std::fs::write(program.folder.path().join("edited.jsonl"), edited).expect("a file");
+    program.says(1, "replay edited.jsonl", "3 steps conform; Durable violated after step 3");
     program.says(1, "walk --mutant hasty --seeds 0..20 --trace-out walks", "Durable is violated by seeds");
     let files = program.folder.path().join("walks").read_dir().expect("a folder").flatten();
     let saved = files.map(|file| file.path().display().to_string()).find(|path| path.ends_with(".jsonl"));
@@ -98,7 +103,10 @@ fn nothing_passes_vacuously() {
 fn a_surviving_mutant_fails_and_a_misspelt_property_is_named() {
     let program = Outsider::with("survivors");
     program.says(1, "mutants --mutant harmless", "0 of 1 mutants caught");
-    program.says(1, "mutants --mutant typo", "typo does not violate Durabel, but Declaration is violated");
+    for command in ["mutants", "liveness"] {
+        Outsider::with("typo").says(2, command, "commit: the mutant `deaf`: `it comits` is not a property");
+        Outsider::with("typo").says(2, command, "and the goal `it commits`");
+    }
 }
 
 #[test]

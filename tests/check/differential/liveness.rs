@@ -15,16 +15,16 @@ fn someone_is_busy(machines: &[&Node]) -> bool {
 fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
     let kinds = ["holds", "violated", "fewer states", "ordered", "drawn", "first matters"];
     for_random_cases(&kinds, |case, count| {
-        if case.table.nodes > 2
-            || !matches!(explore(case, false), Explored::Complete(it, true) if it[CONTRACT].is_none())
-        {
-            return Err(TestCaseError::reject("too large, or broken"));
-        }
         let mut case = case.clone();
         case.search.symmetry &= !case.names_a_node();
         if case.links.is_some() {
             (case.events.budgets, case.events.windows, case.events.closed_phase) = (None, None, None);
             case.events.crashes_spend = false;
+        }
+        if case.table.nodes > 2
+            || !matches!(explore(&case, false), Explored::Complete(it, true) if it[CONTRACT].is_none())
+        {
+            return Err(TestCaseError::reject("too large, or broken"));
         }
         // Timer 1 may be armed for the first time long after faults have ended.
         let first_matters = case.search.notes;
@@ -48,7 +48,8 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         let space =
             short.eventually_always("for ever", someone_is_busy).traceable().into_space().shortest_within(0);
         let reduced = space.verify_liveness(&limits);
-        prop_assume!(full.cut != Some(Cut::Interrupt));
+        // Beyond this size, chance decides where a search is interrupted.
+        prop_assume!((1..=MAX_STATES).contains(&full.states) && full.explored.unique_states <= MAX_STATES);
         prop_assert_eq!(verdicts(&reduced), verdicts(&full), "{}\n{}", reduced, full);
         for goal in reduced.goals.iter().filter(|goal| goal.status == Status::Violated) {
             let replayed = goal.trace.as_ref().map(|trace| space.actions_of(&trace.lines));

@@ -277,7 +277,7 @@ fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
         cluster = cluster.ordered_links(links.capacity);
     }
     if breaks {
-        cluster = cluster.breaks(losses, reset);
+        cluster = cluster.breaks(losses, |_, peer| reset(peer));
     }
     if let Some(phase) = events.choice_phase {
         cluster =

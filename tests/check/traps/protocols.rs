@@ -46,9 +46,9 @@ fn ordered_links_deliver_in_order_whatever_else_goes_wrong() {
 
 #[test]
 fn a_broken_connection_loses_the_newest_messages_and_is_reported_before_the_next_ones() {
-    assert_eq!(endings(digits().ordered_links(4).breaks(1, |_| ())), [94, 123, 194, 1294, 12394]);
+    assert_eq!(endings(digits().ordered_links(4).breaks(1, |_, _| ())), [94, 123, 194, 1294, 12394]);
     let sender_crashes =
-        digits().ordered_links(6).breaks(0, |_| ()).crashes(1).can_crash(|toy| toy.id == n(0));
+        digits().ordered_links(6).breaks(0, |_, _| ()).crashes(1).can_crash(|toy| toy.id == n(0));
     assert_eq!(endings(sender_crashes), [123, 9123, 19123, 129_123, 1_239_123]);
 }
 
@@ -71,14 +71,17 @@ fn a_full_link_is_a_caveat_and_no_deadlock() {
 fn contradictory_links_are_refused() {
     let ordered = || digits().ordered_links(4);
     for (cluster, words) in [
-        (digits().breaks(1, |_| ()), "needs ordered_links()"),
+        (digits().breaks(1, |_, _| ()), "needs ordered_links()"),
         (digits().ordered_links(0), "1 to 100"),
         (ordered().copies(2), "cannot be combined"),
         (ordered().network(Network::Monotone), "cannot be combined"),
         (ordered().repeat_prologue(), "prologue"),
-        (ordered().breaks(1, |_| ()).faults(Faults { losses: 1, ..Faults::default() }), "only a break loses"),
-        (ordered().breaks(1, |_| ()).inputs([()]), "both breaks() and inputs()"),
-        (toys(3, COUNT).ordered_links(1).breaks(1, |_| ()), "several peers"),
+        (
+            ordered().breaks(1, |_, _| ()).faults(Faults { losses: 1, ..Faults::default() }),
+            "only a break loses",
+        ),
+        (ordered().breaks(1, |_, _| ()).inputs([()]), "both breaks() and inputs()"),
+        (toys(3, COUNT).ordered_links(1).breaks(1, |_, _| ()), "several peers"),
     ] {
         fails(&verify(cluster), "Declaration", &[words]);
     }
@@ -123,7 +126,7 @@ fn liveness_follows_the_order_of_links() {
     assert!(goal(digits().ordered_links(3)).is_ok());
     assert_eq!(goal(digits().network(Network::InFlight)).goals[0].status, Status::Violated);
     let full = goal(digits().ordered_links(2));
-    assert!(!full.is_ok() && notes(&full, "more than 2 messages in one link"), "{full}");
+    assert!(!full.is_ok() && notes(&full, "a link overflows after faults have ended"), "{full}");
 }
 
 /// Flips a coin until it shows one of the faces that it likes, which are bits.
@@ -205,6 +208,7 @@ fn calls_and_answers_that_cannot_be_matched_are_violations() {
     );
     fails(&check(0b10, |value| Some(Some(value))), "Linearizable", &["before it has answered Some(0)"]);
     fails(&check(0b11, |_| None), "Linearizable", &["no open call"]);
+    assert_ne!(check(0b00, |value| Some(Some(value))).properties[2].status, Status::Witnessed);
 }
 
 #[test]
@@ -217,7 +221,7 @@ fn a_spared_node_must_not_be_named_in_a_symmetric_cluster() {
 
 #[test]
 fn every_search_agrees_on_ordered_links() {
-    let cluster = digits().ordered_links(6).breaks(1, |_| ()).crashes(1).can_crash(|toy| toy.id == n(1));
+    let cluster = digits().ordered_links(6).breaks(1, |_, _| ()).crashes(1).can_crash(|toy| toy.id == n(1));
     let (space, folder) = (cluster.into_space(), tempfile::tempdir().expect("a folder"));
     let in_memory = crate::check_by_both(&space);
     let spill = althing_check::Spill { folder: folder.path().into(), name: "digits".into(), buffer: None };
@@ -226,4 +230,45 @@ fn every_search_agrees_on_ordered_links() {
         on_disk.is_ok() && on_disk.progress.unique_states == in_memory.progress.unique_states,
         "{on_disk}"
     );
+}
+
+#[test]
+fn a_story_tells_what_a_broken_connection_has_lost() {
+    let cluster = || digits().ordered_links(4).breaks(1, |_, _| ());
+    let findings = verify(cluster().always("Not19", |view| view.machines().all(|toy| toy.x != 19)));
+    let told = [
+        "step 2: the connection of n1 and n0 breaks",
+        "connection: 2 from n0 to n1",
+        "connection: 3 from n0",
+    ];
+    assert_eq!(fails(&findings, "Not19", &told), 2);
+    assert!(!findings.to_string().contains("connection: 1 from"), "{findings}");
+
+    let space = cluster().into_space();
+    let breaks = (0..50).map(|seed| {
+        let mut walk = althing_check::walk::Walk::new(&space);
+        walk.wander(seed, 20, || false).expect("nothing is claimed");
+        (walk.taken(althing_check::walk::Kind::Lose), walk.taken(althing_check::walk::Kind::Input))
+    });
+    assert_eq!(breaks.max(), Some((1, 0)));
+}
+
+#[althing::roles]
+enum Player {
+    Left(Toy),
+    Right(Toy),
+}
+
+#[test]
+fn each_role_gets_its_own_input_after_a_break() {
+    let check = |reset| {
+        let roles =
+            configs(2, |toy, event, _| toy.x = u32::from(event.is_some())).zip([Player::Left, Player::Right]);
+        let cluster = Cluster::<Player>::new(roles.map(|(config, role)| role(config)));
+        cluster.ordered_links(1).breaks(1, reset).verify(&Limits::default())
+    };
+    assert!(notes(&check(|_, _| Player::Left(())), "n1 ignores every input from breaks()"));
+    let own =
+        check(|config, _| if config.as_left().is_some() { Player::Left(()) } else { Player::Right(()) });
+    assert!(own.is_ok() && own.caveats().is_empty(), "{own}");
 }

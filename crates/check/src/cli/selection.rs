@@ -76,7 +76,10 @@ impl Program {
         if let Some(name) = repeated(self.models.iter().map(|model| model.name)) {
             return Err(CommandError::Usage(format!("two models are named `{name}`")));
         }
-        for Model { name: model, mutants, liveness_mutants, .. } in &self.models {
+        for Model { name: model, mutants, liveness_mutants, mistake, .. } in &self.models {
+            if let Some(mistake) = mistake {
+                return Err(CommandError::Usage(format!("{model}: {mistake}")));
+            }
             if let Some(name) = repeated(mutants.iter().chain(liveness_mutants).map(|mutant| mutant.name)) {
                 return Err(CommandError::Usage(format!("{model}: two mutants are named `{name}`")));
             }

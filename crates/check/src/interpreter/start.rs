@@ -49,7 +49,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         for (node, peer) in
             nodes.iter().flat_map(|node| nodes.without(node).iter().map(move |peer| (node, peer)))
         {
-            let input = reset(peer);
+            let input = reset(&self.cluster.configs[node.index()], peer);
             assert!(!self.cluster.inputs.contains(&input), "{input:?} comes from both breaks() and inputs()");
             let stimulus = self.values.stimuli.intern(Stimulus { node, event: Event::Input(input.clone()) });
             let is_new = resets.iter().all(|(other, _)| *other != stimulus);

@@ -54,7 +54,7 @@ impl Space {
         let starts = ends.iter().flat_map(|end| self.calm(end)).map(merged);
         let successors = |state: &Calm, next: &mut Vec<_>| {
             self.go_on(state, &mut |happens, mut state| {
-                if reductions.drops_stale && !self.is_beyond(&state) {
+                if reductions.drops_stale && !self.is_beyond(&state) && self.draws(&state).is_empty() {
                     stale.drop_from(&mut state);
                 }
                 next.push((happens, merged(state)));

@@ -160,7 +160,9 @@ impl Space {
         (report.states, report.steps) = (graph.len(), graph.edge_count());
         if graph.states().any(|state| self.is_beyond(state)) {
             report.cut = Some(Cut::Bounds);
-            caveats.extend(self.overflow().filter(|overflow| !caveats.contains(overflow)));
+            if self.is_ordered() && graph.states().any(|state| self.overflows(&state.flight)) {
+                caveats.push("no goal counts as reached, because a link overflows after faults have ended; raise the capacity of ordered_links()".into());
+            }
         } else if graph.goes_round_without(TICK) {
             // Time stops in this cycle, so nobody knows what timers would do.
             report.cut = Some(Cut::Restless);

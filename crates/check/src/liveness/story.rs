@@ -46,6 +46,7 @@ impl Space {
         }
         before.extend(self.told_from(&mut state, &lasso.before));
         self.rehearse(&before).ok()?;
+        cause.extend(self.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
         if let Some(panic) = panic {
             return Some(self.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
         }

@@ -62,7 +62,12 @@ impl Model {
         expected: &'static str,
         cluster: impl Fn() -> Cluster<M, H> + Send + Sync + 'static,
     ) -> Self {
-        let is_goal = cluster().into_space().is_goal(expected);
+        let space = cluster().into_space();
+        let is_goal = space.is_goal(expected);
+        if let Some(cause) = space.unknown_property(expected).filter(|_| !is_goal) {
+            let goals = space.settings.goals.iter().map(|(goal, _)| format!(", and the goal `{goal}`"));
+            self.mistake.get_or_insert(format!("the mutant `{name}`: {cause}{}", String::from_iter(goals)));
+        }
         let (space, unlimited) = builders(cluster);
         let (bounds, unlimited) = (String::new(), Some(unlimited));
         let mutants = if is_goal { &mut self.liveness_mutants } else { &mut self.mutants };

@@ -17,6 +17,7 @@ use crate::space::behaviour::{Outcome, Sends};
 use crate::space::messages::{Messages, split};
 use crate::space::state::{Action, State};
 use crate::space::transition::Effect;
+use crate::trace::describe_event;
 
 /// The messages and resets in flight, as copies 0. They are sorted by link, and within a link by age.
 pub(crate) type Flight = SmallVec<[u32; 6]>;
@@ -95,7 +96,7 @@ impl Space {
     }
 
     /// Whether this stimulus breaks a connection: it is a reset that does not wait in its link.
-    pub(super) fn breaks(&self, state: &State, stimulus: u32) -> bool {
+    pub(crate) fn breaks(&self, state: &State, stimulus: u32) -> bool {
         self.is_reset(stimulus) && !self.flight(&state.network).contains(&stimulus)
     }
 
@@ -151,10 +152,10 @@ impl Space {
         self.settings.link_capacity.is_some_and(|capacity| messages > capacity.into())
     }
 
-    /// Whether some link has more messages than its capacity. The caveats then say so.
+    /// Whether some link has more messages than its capacity.
     pub(crate) fn overflows(&self, flight: &Flight) -> bool {
         let mut queues = flight.chunk_by(|a, b| self.link(*a) == self.link(*b));
-        queues.any(|queue| self.is_overfull(queue)) && !self.note_room(false)
+        queues.any(|queue| self.is_overfull(queue))
     }
 
     /// Notes for the caveats if a link had no room. Returns its argument.
@@ -172,6 +173,60 @@ impl Space {
         Some(format!(
             "runs with more than {capacity} messages in one link were left out; ordered_links() sets this capacity"
         ))
+    }
+
+    /// A caveat for each node that has never reacted to a broken connection.
+    pub(crate) fn ignored_resets(&self) -> impl Iterator<Item = String> {
+        self.nodes().iter().filter(|_| self.settings.has_breaks).filter_map(|node| {
+            let is_reset =
+                |step: &&Outcome| step.node == node && step.stimulus.is_some_and(|it| self.is_reset(it));
+            let mut steps = self.tables.steps().filter(is_reset).peekable();
+            (steps.peek().is_some() && steps.all(|step| step.is_quiet)).then(|| {
+                format!(
+                    "{node} ignores every input from breaks(); with roles, is the input that of its own role?"
+                )
+            })
+        })
+    }
+
+    /// What the steps of a run don't show: where connections break, and which messages are lost with them.
+    pub(crate) fn told_breaks(&self, actions: &[Action]) -> Vec<String> {
+        if !self.settings.has_breaks {
+            return Vec::new();
+        }
+        let (mut state, mut lines) = (self.initial(), Vec::new());
+        for (step, action) in (1..).zip(actions) {
+            let Some(next) = self.apply(&state, *action) else { break };
+            if let Some(outcome) = self.outcome(&state, *action) {
+                let broken =
+                    outcome.stimulus.filter(|it| self.breaks(&state, *it)).and_then(|it| self.link(it));
+                lines.extend(
+                    broken.map(|(node, peer)| {
+                        format!("step {step}: the connection of {node} and {peer} breaks")
+                    }),
+                );
+                let arrived = outcome.stimulus.filter(|_| !matches!(action, Action::Duplicate(_)));
+                lines.extend(self.lost(&state, outcome, arrived, &next).into_iter().map(|message| {
+                    let event = describe_event(&self.behaviour.event(message));
+                    format!("step {step}: lost with its connection: {event} to {}", self.node_of(message))
+                }));
+            }
+            state = next;
+        }
+        lines
+    }
+
+    /// The messages that were in flight or were sent in a step, but have neither arrived nor are in flight afterwards.
+    fn lost(&self, before: &State, outcome: &Outcome, arrived: Option<u32>, after: &State) -> Vec<u32> {
+        let Sends { before_crash, at_restart } = self.behaviour.sends(outcome.deed);
+        let mut lost =
+            [self.flight(&before.network).into_vec(), before_crash, at_restart.unwrap_or_default()].concat();
+        for message in self.flight(&after.network).into_iter().chain(arrived) {
+            lost.iter().position(|it| *it == message).map(|place| lost.remove(place));
+        }
+        let is_dead = |message: u32| self.behaviour.is_dead(message, self.cell(after, self.node_of(message)));
+        lost.retain(|message| !self.is_reset(*message) && !is_dead(*message));
+        lost
     }
 
     /// Sets the network of an effect whose nodes are known. Returns whether the links had room.

@@ -67,8 +67,8 @@ pub fn read_header(file: &mut impl BufRead) -> Result<Header, TraceError> {
     let mut text = String::new();
     file.read_line(&mut text)?;
     let malformed = |reason: String| TraceError::Malformed { line: 1, reason };
-    let value: serde_json::Value =
-        serde_json::from_str(&text).map_err(|error| malformed(format!("not a trace: {error}")))?;
+    let value: serde_json::Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .map_err(|error| malformed(format!("not a trace: {error}")))?;
     match value.get("althing_trace").and_then(serde_json::Value::as_u64) {
         None if value.get("althing_recording").is_some() => {
             Err(malformed("this is a recording of a server, which the server's own command can audit".into()))
@@ -87,9 +87,11 @@ pub fn read_header(file: &mut impl BufRead) -> Result<Header, TraceError> {
 /// header announces.
 pub fn read_lines(header: &Header, file: impl BufRead) -> Result<Vec<Line>, TraceError> {
     let mut lines = Vec::new();
-    for (number, text) in (2..).zip(file.lines()) {
-        let text = text?;
-        let line = serde_json::from_str(&text)
+    let texts = file.lines().collect::<Result<Vec<_>, _>>()?;
+    // Editors add blank lines at the end.
+    let count = texts.iter().rposition(|text| !text.trim().is_empty()).map_or(0, |last| last + 1);
+    for (number, text) in (2..).zip(&texts[..count]) {
+        let line = serde_json::from_str(text)
             .map_err(|error| TraceError::Malformed { line: number, reason: error.to_string() })?;
         lines.push(line);
     }

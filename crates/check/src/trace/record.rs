@@ -75,10 +75,8 @@ impl Space {
             return flaw.trace(self);
         }
         let trace = self.trace(actions, self.claims()[index].name);
-        match self.cause(index, actions) {
-            Some(cause) => trace.because(&cause),
-            None => trace,
-        }
+        let cause: Vec<_> = self.cause(index, actions).into_iter().chain(self.told_breaks(actions)).collect();
+        if cause.is_empty() { trace } else { trace.because(&cause.join("\n")) }
     }
 
     /// `None` if the property is simply false.

@@ -308,6 +308,8 @@ impl<'a> Walk<'a> {
             }
             Action::Step(id) if self.space.behaviour.sender(id).is_some() => Kind::Message,
             Action::Step(_) if self.space.acknowledges_in(&self.state, action) => Kind::Message,
+            Action::Step(id) if self.space.breaks(&self.state, id) => Kind::Lose,
+            Action::Step(id) if self.space.is_reset(id) => Kind::Message,
             Action::Step(_) => Kind::Input,
             Action::Duplicate(_) => Kind::Duplicate,
             Action::StepThenCrash(..) => Kind::Crash,

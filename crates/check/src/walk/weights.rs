@@ -13,7 +13,7 @@ pub enum Kind {
     Input,
     /// A message arrives, and a copy stays in flight.
     Duplicate,
-    /// A message is lost.
+    /// A message is lost, or a [connection breaks](crate::Cluster::breaks).
     Lose,
     /// A node crashes between two effects of a step.
     Crash,

@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use althing::machine::Machine;
+use althing::node::NodeId;
 use althing::observe::History;
 use althing::outbox::Op;
 
@@ -57,23 +58,29 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// What is wrong with these operations, or with the node after them.
     pub(super) fn broken_contract(&self, after: &Cell<M>, ops: &[Op<M>]) -> Option<String> {
-        let (node, nodes) = (after.node, self.settings.nodes);
-        let foreign = ops.iter().find_map(|op| match op {
+        let node = after.node;
+        self.misdirected(node, ops).or_else(|| {
+            match catch(|| (after.machine.durable(), after.disk_at_last())) {
+                Ok((durable, disk)) => (durable != disk).then(|| {
+                    format!(
+                        "durable() of {node} returns {durable:?}, but its writes leave {disk:?} on the disk; \
+                     change durable state only with Persistent::record"
+                    )
+                }),
+                Err(panic) => Some(format!("durable() or Durable::apply {panic}")),
+            }
+        })
+    }
+
+    /// The first message that this node sends to itself, or to a node that does not exist.
+    pub(super) fn misdirected(&self, node: NodeId, ops: &[Op<M>]) -> Option<String> {
+        ops.iter().find_map(|op| match op {
             Op::Send { to, message } if *to == node => Some(format!("{node} sends {message:?} to itself")),
-            Op::Send { to, message } if to.index() >= nodes => {
+            Op::Send { to, message } if to.index() >= self.settings.nodes => {
                 let all = self.cluster.nodes();
                 Some(format!("{node} sends {message:?} to {to}, which does not exist: the nodes are {all:?}"))
             }
             Op::Send { .. } | Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => None,
-        });
-        foreign.or_else(|| match catch(|| (after.machine.durable(), after.disk_at_last())) {
-            Ok((durable, disk)) => (durable != disk).then(|| {
-                format!(
-                    "durable() of {node} returns {durable:?}, but its writes leave {disk:?} on the disk; \
-                     change durable state only with Persistent::record"
-                )
-            }),
-            Err(panic) => Some(format!("durable() or Durable::apply {panic}")),
         })
     }
 }

@@ -152,7 +152,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         performed.extend(cell.keep(kept).into_iter().map(Op::Write));
         let (after, restart) =
             self.repeated(&|| host.start(cell.node, cell.config.clone(), cell.disk.clone()))?;
-        let breach = self.broken_contract(&after, &restart);
+        let breach = self.misdirected(cell.node, ops).or_else(|| self.broken_contract(&after, &restart));
         let mut sends = self.sent_by(cell.node, &performed);
         sends.extend(self.sent_by(cell.node, &restart));
         let after = self.values.cells.intern(after);

@@ -62,7 +62,7 @@ fn a_full_link_is_a_caveat_and_no_deadlock() {
                 .deadlock_free(|view| view.machines().any(|it| it.x > 99)),
         )
     };
-    assert!(cluster(3).is_ok() && notes(&cluster(3), "more than 3 messages in one link"), "{}", cluster(3));
+    assert!(cluster(3).is_ok() && notes(&cluster(3), "exceeds its capacity of 3"), "{}", cluster(3));
     assert!(cluster(4).is_ok() && cluster(4).caveats().is_empty(), "{}", cluster(4));
     assert!(cluster(4).to_string().contains("messages arrive in order; a link holds up to 4"));
 }
@@ -271,4 +271,21 @@ fn each_role_gets_its_own_input_after_a_break() {
     let own =
         check(|config, _| if config.as_left().is_some() { Player::Left(()) } else { Player::Right(()) });
     assert!(own.is_ok() && own.caveats().is_empty(), "{own}");
+}
+
+#[test]
+fn a_crash_is_replayed_and_walked_although_another_would_overflow_a_link() {
+    let cluster = toys(2, |toy, event, out| match event {
+        None if toy.id == n(0) && toy.disk.0 == 0 => out.send(n(1), 1),
+        None => toy.x = toy.disk.0,
+        Some(Event::Input(())) if toy.id == n(0) && toy.disk.0 == 0 => toy.disk.record_behind(1, out),
+        Some(_) => {}
+    });
+    let space = cluster.inputs([()]).ordered_links(1).crashes(1).traceable();
+    let space = space.always("Zero", |view| view.machines().all(|toy| toy.x == 0)).into_space();
+    let findings = space.verify(&Limits::default());
+    assert_eq!(space.actions_of(&violation(&findings, "Zero").lines).map(|actions| actions.len()), Ok(2));
+    let walks = (0..200).map(|seed| althing_check::walk::Walk::new(&space).wander(seed, 20, || false));
+    let violations: Vec<_> = walks.filter_map(Result::err).map(|violation| violation.property).collect();
+    assert!(!violations.is_empty() && violations.iter().all(|property| *property == "Zero"));
 }

@@ -171,7 +171,7 @@ impl Space {
         let capacity =
             self.settings.link_capacity.filter(|_| self.tables.has_overflowed.load(Ordering::Relaxed))?;
         Some(format!(
-            "runs with more than {capacity} messages in one link were left out; ordered_links() sets this capacity"
+            "runs in which a link exceeds its capacity of {capacity} were left out; ordered_links() sets it"
         ))
     }
 

@@ -205,16 +205,17 @@ impl Space {
             Happening::Crash(event) => {
                 // The effects say at which point it crashed.
                 let id = stimulus(event)?;
-                let points = (0..=u8::MAX).map(|point| Action::StepThenCrash(id, point));
-                let mut points = points.take_while(|action| self.is_possible(state, *action));
-                points.find(|action| self.line(line.step, state, *action).effects == line.effects)?
+                self.crash_in(
+                    state,
+                    line,
+                    |action| matches!(action, Action::StepThenCrash(it, _) if it == id),
+                )?
             }
             Happening::Restart => {
                 // The effects say how many of the writes behind survived.
-                let kept = (0..=u8::MAX).map(|kept| Action::Restart(line.node.get() as u8, kept));
-                let mut kept = kept.take_while(|action| self.is_possible(state, *action));
-                kept.find(|action| self.line(line.step, state, *action).effects == line.effects)
-                    .unwrap_or(Action::Restart(line.node.get() as u8, 0))
+                let node = line.node.get() as u8;
+                self.crash_in(state, line, |action| matches!(action, Action::Restart(it, _) if it == node))
+                    .unwrap_or(Action::Restart(node, 0))
             }
             Happening::Lose(event) => Action::Lose(stimulus(event)?),
             Happening::Cut(side) => Action::Cut(u16::try_from(side.bits()).ok()?),
@@ -222,6 +223,14 @@ impl Space {
             Happening::Tick => Action::Tick,
         };
         self.try_apply(state, action).map(|next| (action, next))
+    }
+
+    /// The first of these crashes that is possible, and has the effects of the line.
+    fn crash_in(&self, state: &State, line: &Line, is_candidate: impl Fn(Action) -> bool) -> Option<Action> {
+        let mut possible = Vec::new();
+        self.enabled(state, &mut possible);
+        let fits = |action: &Action| self.line(line.step, state, *action).effects == line.effects;
+        possible.into_iter().filter(|action| is_candidate(*action)).find(fits)
     }
 
     /// The state after an action. `None` if it is not possible in this state.

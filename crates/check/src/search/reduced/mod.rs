@@ -66,7 +66,7 @@ use antichain::{Antichain, Resources};
 const BATCHES: usize = 16;
 
 /// A thread takes this many states at a time.
-const CHUNK: usize = 32;
+const CHUNK: usize = 128;
 
 /// Like [`search`](super::search), for a space with the monotone network. The ways that it finds have the nodes' own names,
 /// and may be far from the shortest.

@@ -44,7 +44,7 @@ impl Space {
         self.verify_by_stateright(limits).warn()
     }
 
-    /// Like [`verify_liveness`](Self::verify_liveness), but without its reductions, so it counts more states.
+    /// Like [`verify_liveness`](Self::verify_liveness), but without its reductions, so it can be far slower.
     pub fn check_liveness(&self, limits: &Limits) -> LivenessReport {
         self.judge_liveness(limits, false).warn()
     }

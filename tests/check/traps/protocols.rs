@@ -289,3 +289,18 @@ fn a_crash_is_replayed_and_walked_although_another_would_overflow_a_link() {
     let violations: Vec<_> = walks.filter_map(Result::err).map(|violation| violation.property).collect();
     assert!(!violations.is_empty() && violations.iter().all(|property| *property == "Zero"));
 }
+
+#[test]
+fn a_node_can_crash_in_the_step_after_which_it_cannot() {
+    let cluster = toys(2, |toy, event, out| match event {
+        Some(Event::Input(())) if toy.id == n(0) && toy.x == 0 => {
+            toy.x = 1;
+            (0..2).for_each(|message| out.send(n(1), message));
+        }
+        Some(Event::Message { .. }) => toy.x = 1,
+        _ => {}
+    });
+    let cluster = cluster.inputs([()]).crashes(1).can_crash(|toy| toy.x == 0);
+    let findings = verify(cluster.always("SenderKnows", |view| !view.machines().map(|toy| toy.x).eq([0, 1])));
+    assert_eq!(violation(&findings, "SenderKnows").lines.len(), 2);
+}

@@ -85,7 +85,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// The outcomes if the node crashes in the middle of a step.
     pub(super) fn compute_crashes(&self, before: u32, stimulus: u32) -> Box<[Outcome]> {
-        if !self.can_crash(before) {
+        if !self.can_crash(self.values.cells.get(before)) {
             return Box::default();
         }
         let made = match self.make(before, stimulus) {
@@ -98,9 +98,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// The operations before which a crash makes a difference, each with a number of writes behind that
     /// survive it. A crash before the first operation is one before the step. Only crashes before a
     /// write count, because a message that was not sent is like one that was lost. If the network
-    /// counts losses, every crash does.
+    /// counts losses, every crash does. So it does if the node cannot crash after the step instead.
     fn crash_points(&self, made: &Made<M>) -> Vec<(usize, usize)> {
-        let counted = self.settings.network == Network::InFlight;
+        let counted = self.settings.network == Network::InFlight || !self.can_crash(&made.cell);
         let points = (1..made.ops.len()).filter(|k| counted || matches!(made.ops[*k], Op::Write(_)));
         let survivors = |k| {
             let survivors = self.cluster.host.survivors(&made.cell, &made.ops[..k]);
@@ -118,7 +118,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// The outcomes of a crash between two steps, one for each number of writes behind that can
     /// survive.
     pub(super) fn compute_restarts(&self, before: u32) -> Box<[Outcome]> {
-        if !self.can_crash(before) {
+        if !self.can_crash(self.values.cells.get(before)) {
             return Box::default();
         }
         let cell = self.values.cells.get(before).clone();
@@ -127,11 +127,8 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         (0..=most).map(|kept| self.crash(&made, 0, kept)).collect()
     }
 
-    fn can_crash(&self, cell: u32) -> bool {
-        self.cluster
-            .can_crash
-            .as_ref()
-            .is_none_or(|can_crash| can_crash(&self.values.cells.get(cell).machine))
+    fn can_crash(&self, cell: &Cell<M>) -> bool {
+        self.cluster.can_crash.as_ref().is_none_or(|can_crash| can_crash(&cell.machine))
     }
 
     /// The node performs the first `count` operations and crashes. `kept` of its writes behind reach

@@ -90,6 +90,11 @@ impl Space {
             space.unless_flawed(limits, || space.explore_calm(&mut findings, is_reduced, &watcher))
         });
         findings.caveats.extend(space.liveness_caveats(findings.report.cut));
+        if !is_reduced && matches!(findings.report.cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
+            findings
+                .caveats
+                .push("verify_liveness() gives the same verdicts, often from far fewer states".into());
+        }
         let checked = checked.and_then(|trusted| space.audit_goals(&mut findings, &watcher).and(trusted));
         let report = &mut findings.report;
         if let Err(flaw) = checked {

@@ -306,10 +306,13 @@ impl Explorer<'_> {
     fn happen(&mut self, mut world: World, id: u8, event: &Event<Node>, next: &mut Vec<World>) {
         let mut interrupted = world.clone();
         let ops = self.handle(&mut world, id, event);
+        let is_last_chance =
+            Some(world.servers[usize::from(id)].machine.phase) == self.case.events.safe_phase;
+        let anywhere = self.everywhere || is_last_chance || world.left.copies.is_some();
         next.push(world);
         for (done, following) in ops.iter().zip(ops.iter().skip(1)) {
             self.perform(&mut interrupted, id, done);
-            if self.everywhere || interrupted.left.copies.is_some() || matches!(following, Op::Write(_)) {
+            if anywhere || matches!(following, Op::Write(_)) {
                 self.crash(&interrupted, id, next);
             }
         }

@@ -80,7 +80,7 @@ pub fn main() -> ExitCode {
     };
     match outcome {
         Ok(verdict) => verdict.into(),
-        // The reader closed the pipe, as `head` does. That is no error.
+        // The reader closed the pipe, as `head` does. That isn't an error.
         Err(CommandError::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(error) => {
             let _ = writeln!(io::stderr(), "althing: {error}");

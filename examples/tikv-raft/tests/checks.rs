@@ -11,7 +11,7 @@ fn verify(space: Space) -> Findings {
     space.verify(&Limits { time: Some(Duration::from_secs(900)), memory: Some(2 << 30), ..Limits::default() })
 }
 
-/// The counterexample of the only violated property, which must have this name.
+/// Asserts that only the property `name` is violated, and returns its counterexample.
 fn counterexample(findings: &Findings, name: &str) -> Trace {
     let violated: Vec<_> = findings.properties.iter().filter(|it| it.status == Status::Violated).collect();
     assert!(matches!(violated[..], [only] if only.name == name), "{findings}");

@@ -24,7 +24,7 @@ enum Program {
     Flag,
     /// The same, but it panics.
     Panic,
-    /// Every input leads on twice. It goes wrong only if both are 99.
+    /// Takes two inputs of any value, and fails only if both are 99.
     Needle,
     /// It goes wrong at this input.
     Counter(u32),
@@ -124,7 +124,7 @@ fn verify(cluster: Cluster<Node>) -> Findings {
     cluster.verify(&Limits::default())
 }
 
-/// The cause of the only violated property, which must have this name.
+/// Asserts that only the property `name` is violated, and returns the cause.
 #[track_caller]
 fn cause<'a>(report: &'a Report, name: &str) -> &'a str {
     let violated: Vec<_> = report.properties.iter().filter(|it| it.status == Status::Violated).collect();

@@ -167,7 +167,7 @@ impl Command {
             Self::Replay(args) => (replay::run(program, args), false),
         };
         match outcome {
-            // The reader closed the pipe, as `head` does. That is no error, but an exploration is incomplete.
+            // The reader closed the pipe, as `head` does. That isn't an error, but it leaves a search incomplete.
             Err(CommandError::Output(error)) if error.kind() == ErrorKind::BrokenPipe => {
                 Ok(if explores { Verdict::Incomplete } else { Verdict::Good })
             }

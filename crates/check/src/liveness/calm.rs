@@ -142,7 +142,7 @@ impl Space {
         if up.contains(node) { &self.calm_cell(cells[node.index()]).timers } else { &[] }
     }
 
-    /// Whether an armed timer runs for another time at the node that is first.
+    /// Whether the duration of an armed timer depends on which node is first.
     pub(super) fn favours_first(&self, cells: &[u32; MAX_NODES]) -> bool {
         let mut timers = cells[..self.settings.nodes].iter().flat_map(|cell| &self.calm_cell(*cell).timers);
         timers.any(|(_, [if_first, if_not])| if_first != if_not)
@@ -154,7 +154,7 @@ impl Space {
             || self.is_ordered() && self.overflows(&state.flight)
     }
 
-    /// The inputs of which one is drawn next, before anything else happens. Empty if no node waits for a draw.
+    /// The options of the pending random choice, which is made before anything else happens. Empty if there is none.
     pub(super) fn draws(&self, state: &Calm) -> &[u32] {
         let running = state.up.iter().filter(|_| self.settings.has_choices);
         let mut choices = running.map(|node| &self.offers(state.cells[node.index()]).choices);

@@ -69,7 +69,7 @@ impl Space {
     }
 
     pub(crate) fn judge_liveness(&self, limits: &Limits, is_reduced: bool) -> Findings<LivenessReport> {
-        // The search need not ask the properties, which takes long.
+        // The search skips the properties, because they are slow to evaluate.
         let space = self.asking(|_| false);
         let (explored, elapsed) = (Progress::default(), Duration::ZERO);
         let report =
@@ -289,7 +289,7 @@ impl Space {
         states.first().is_some_and(|state| self.running(state).into_iter().any(misses))
     }
 
-    /// Whether no timer is armed and nothing is drawn, so that nothing happens once all messages have arrived.
+    /// Whether the cluster is quiescent once all messages have arrived: no timer is armed, and no random choice is pending.
     pub(crate) fn stands_still(&self, state: &State) -> bool {
         let rests = |cell| self.calm_cell(cell).timers.is_empty() && self.offers(cell).choices.is_empty();
         let is_still = |node: NodeId| rests(self.cell(state, node));

@@ -7,7 +7,7 @@
 //!
 //! In a *chance state*, the edge is drawn at random. A run that comes there again and again takes every edge, with
 //! probability 1. So it cannot stay in a component with such a state if one of its edges leads outside. What remains
-//! without these states are the *end components* (de Alfaro, 1997).
+//! without these states are the *end components*, as in a Markov decision process.
 
 use std::collections::VecDeque;
 use std::hash::Hash;

@@ -33,7 +33,7 @@ impl<'a> Stale<'a> {
         let (space, cells) = (self.space, state.cells);
         let cell = |stimulus| cells[space.node_of(stimulus).index()];
         state.flight.retain(|message| {
-            // A node that is down takes no step, so nothing may ask what it would do.
+            // A node that is down takes no steps, so none are computed for it.
             let is_heard = |stimulus| state.up.contains(space.node_of(stimulus));
             if !is_heard(*message) {
                 return true;
@@ -72,7 +72,7 @@ impl<'a> Stale<'a> {
         let mut known = self.assumed.take();
         let mut untested: Vec<_> = known.iter().copied().collect();
         while let Some((message, cell, sender)) = untested.pop() {
-            // No run may have this step, so the space must not keep it and report what is wrong with it.
+            // This step may be unreachable. Bypass the cache, so that a panic in it is not reported as a violation.
             let step = self.space.behaviour.step(cell, message);
             if !self.only_replies(&step) || sender.is_none() && !step.sends.is_empty() {
                 return false;

@@ -17,7 +17,7 @@ impl Model {
     /// A model of the cluster that this function declares. It has no bounds, and one profile named `default`. If the
     /// cluster has [liveness goals](Cluster::live), that is also the profile for liveness.
     ///
-    /// The function is called once now, and again for each search, walk and replay.
+    /// It calls the function once at the start, and again for each search, walk and replay.
     ///
     /// ```
     /// # use althing::{NodeSet, raft::election::{Config, Election}};

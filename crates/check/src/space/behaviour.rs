@@ -227,7 +227,7 @@ pub(crate) struct Started {
 pub(crate) struct Offers {
     /// The timers and inputs that the environment allows.
     pub(crate) events: Vec<u32>,
-    /// The inputs of which the host draws one.
+    /// The options of a pending random choice.
     pub(crate) choices: Vec<u32>,
     /// The next acknowledgement of a write.
     pub(crate) due: Option<u32>,

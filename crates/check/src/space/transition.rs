@@ -54,7 +54,7 @@ impl Space {
         }
     }
 
-    /// The same if no link is ever full.
+    /// Like [`Self::enabled`], but it ignores the capacity of links.
     fn enabled_with_room(&self, state: &State, actions: &mut Vec<Action>) {
         let start = actions.len();
         if self.is_pressed(state) {

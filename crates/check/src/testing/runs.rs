@@ -58,8 +58,8 @@ impl Run {
         checked.map_err(|defect| TestCaseError::fail(format!("{} is violated", defect.property())))
     }
 
-    /// The steps of the run. If it violates an invariant, only those that are needed. Otherwise all of them, and the trace
-    /// names no property.
+    /// The run as a trace. If the run violates an invariant, the trace is shrunk. Otherwise it has every step, and its
+    /// `property` is empty.
     pub fn trace(&self) -> Trace {
         let space = self.space.anew();
         match space.run_codes(&self.codes) {

@@ -4,31 +4,46 @@ import argparse
 import contextlib
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 import probes
-from facts import breaks
+import probes_0_2
+from facts import Facts, breaks
 
 HERE = Path(__file__).resolve().parent
-PROBES = {"althing": probes.althing, "althing-market": probes.market, "kv": probes.kv}
+PROGRAMS = ["althing", "althing-market", "kv"]
+# The probes that each released commit has added, oldest first. A release has the facts of all probes up to its own.
+RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
+    "39e2e1b": {"althing": probes.althing, "althing-market": probes.market, "kv": probes.kv},
+    "18decb2": {"althing": probes_0_2.althing, "althing-market": probes_0_2.market, "kv": probes_0_2.kv},
+}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path, help="where the programs are, such as target/debug")
-    parser.add_argument("--programs", nargs="+", choices=PROBES, default=list(PROBES), help="[default: all]")
-    parser.add_argument("--record", metavar="RELEASE", help="write the facts of a new release to a new folder")
+    parser.add_argument("--programs", nargs="+", choices=PROGRAMS, default=PROGRAMS, help="[default: all]")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--up-to", choices=RELEASES, help="leave out later releases, to check the programs of this one")
+    mode.add_argument("--record", choices=RELEASES, help="write the facts of a new release to a new folder")
     args = parser.parse_args()
+    releases = list(RELEASES)
+    if last := args.record or args.up_to:
+        releases = releases[: releases.index(last) + 1]
     for name in args.programs:
         program = args.folder.resolve() / name
         if not program.is_file():
             sys.exit(f"{program} does not exist: build it with `cargo build`")
-        with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
-            current = set(PROBES[name](program))
-        if args.record:
-            record(HERE / args.record / f"{name}.txt", current)
-        else:
-            compare(name, current)
+        current: set[str] = set()
+        for release in releases:
+            with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
+                current.update(RELEASES[release][name](program))
+            file = HERE / release / f"{name}.txt"
+            if release == args.record:
+                record(file, current)
+            else:
+                compare(file, current)
 
 
 def record(file: Path, facts: set[str]) -> None:
@@ -38,15 +53,11 @@ def record(file: Path, facts: set[str]) -> None:
     file.write_text("".join(f"{fact}\n" for fact in sorted(facts)))
 
 
-def compare(name: str, current: set[str]) -> None:
-    files = sorted(HERE.glob(f"*/{name}.txt"))
-    if not files:
-        sys.exit(f"no release has facts about {name}")
-    for file in files:
-        released = set(file.read_text().splitlines())
-        if broken := breaks(released, current):
-            sys.exit("\n".join([*broken, f"This breaks programs written against {name} of {file.parent.name}."]))
-        print(f"{name}: all {len(released)} facts about {file.parent.name} hold")
+def compare(file: Path, current: set[str]) -> None:
+    released = set(file.read_text().splitlines())
+    if broken := breaks(released, current):
+        sys.exit("\n".join([*broken, f"This breaks programs written against {file.stem} of {file.parent.name}."]))
+    print(f"{file.stem}: all {len(released)} facts about {file.parent.name} hold")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ Facts = Iterator[str]
 REQUIRES = ": requires "
 JSON_TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 # Programs branch on the values of these fields, so the values are facts too.
-TAGS = {"kind", "state", "status", "role"}
+TAGS = {"kind", "state", "status", "role", "outcome", "bottleneck", "meaning"}
 
 
 def breaks(released: set[str], current: set[str]) -> list[str]:
@@ -68,7 +68,8 @@ def of_json(subject: str, value: Any) -> Facts:
         for key, item in value.items():
             yield f"{subject}: has {key}"
             yield from of_json(f"{subject}.{key}", item)
-            if key in TAGS and isinstance(item, str):
+            # Several lines are a text for people, and would not fit into a fact.
+            if key in TAGS and isinstance(item, str) and "\n" not in item:
                 yield f"{subject}.{key}: is {item}"
 
 

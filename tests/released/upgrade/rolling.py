@@ -5,10 +5,12 @@ import json
 import subprocess
 import threading
 import time
+from abc import ABC, abstractmethod
 from pathlib import Path
+from typing import Any
 
 import judge
-from load import Load
+from load import Agent, Load
 from servers import TIMEOUT, Cluster, Server, Wrong, expect, until
 
 LEASE = 10
@@ -20,36 +22,34 @@ LOG_ENTRIES = 10_000
 SWITCH_TIME = 4
 
 
-class Rolling:
+class Rolling(ABC):
+    """The steps that an upgrade from any release takes."""
+
     def __init__(self, cluster: Cluster, load: Load, old: Path, new: Path) -> None:
         self.cluster, self.load, self.old, self.new = cluster, load, old, new
         self.begin = time.monotonic()
 
+    @abstractmethod
     def run(self) -> None:
+        """Upgrades the cluster, and judges what its clients were told."""
+
+    @abstractmethod
+    def expect_no_switch(self) -> None:
+        """The data must still be in the version of the old program."""
+
+    def mix_versions(self, release: threading.Event) -> list[tuple[Agent, judge.Award]]:
+        """Leaves servers 0 and 2 upgraded, and server 1 down. Returns two agents that hold tasks until `release`."""
         self.step("three old servers")
         for server in self.cluster.servers:
             server.start(self.old, LEASE)
         self.load.start({"old-work": self.old, "new-work": self.new})
-        release = threading.Event()
         holders = [self.load.hold("holder-under-old", release)]
         self.load.expect_progress()
         self.upgrade_first()
         holders.append(self.load.hold("holder-under-new", release))
         self.upgrade_second()
         self.roll_back()
-        old_files = self.switch()
-
-        self.step("tasks that were taken before the switch are delivered")
-        release.set()
-        # Longer than the leases of version 1 would last, with the server's margin.
-        time.sleep(LEASE + 3)
-        for agent, award in holders:
-            expect(agent.renew(award) == SWITCH_LEASE, f"the lease is not {SWITCH_LEASE} s: {award}")
-            agent.deliver(award)
-        self.load.expect_progress()
-        self.use_old_commands()
-        self.judge()
-        self.refuse_old_server(old_files)
+        return holders
 
     def step(self, text: str) -> None:
         print(f"{time.monotonic() - self.begin:4.0f} s: {text}", flush=True)
@@ -92,14 +92,6 @@ class Rolling:
         self.step("server 1 is down, and all that run are new")
         second.stop(kill=True)
         self.expect_no_switch()
-
-    def switch(self) -> set[Path]:
-        """Returns the files of version 1."""
-        self.step("server 1 is upgraded again, and the cluster switches to version 2")
-        old_files = {file for server in self.cluster.servers for file in server.files()}
-        self.cluster.servers[1].start(self.new, LEASE)
-        until("all use version 2", lambda: all(it.metric("data_version") == 2 for it in self.cluster.servers))
-        return old_files
 
     def replace(self, server: Server, program: Path) -> None:
         server.stop()
@@ -150,13 +142,6 @@ class Rolling:
             self.cluster.catch_up(server)
             until("a server leads", self.leaders)
 
-    def expect_no_switch(self) -> None:
-        self.load.expect_progress()
-        time.sleep(SWITCH_TIME)
-        for server in self.cluster.running():
-            version = server.metric("data_version") if server.program == self.new else 1
-            expect(version == 1, f"server {server.number} uses version {version} too early")
-
     def expect_no_loss(self) -> None:
         notes = self.load.acknowledged()
         for problem in judge.losses(notes, self.cluster.tasks()):
@@ -194,6 +179,52 @@ class Rolling:
             expect(task["result"] == award.result(), f"a result has changed: {award}, {task}")
         print(f"{len(tasks)} tasks, {len(paid)} results, {self.load.expired_leases()} expired leases", flush=True)
 
+    def restart_all(self, before: dict[int, Any]) -> None:
+        self.step("all servers restart, and each has the same list")
+        for other in self.cluster.running():
+            other.stop(kill=True)
+        for other in self.cluster.servers:
+            other.start(self.new, LEASE)
+        for other in self.cluster.servers:
+            self.elect(other)
+            expect(self.cluster.tasks() == before, f"server {other.number} has another list")
+
+
+class FromVersion1(Rolling):
+    """From release 0.1.0. The data switches to version 2 when all servers are new, and not before."""
+
+    def run(self) -> None:
+        release = threading.Event()
+        holders = self.mix_versions(release)
+        old_files = self.switch()
+
+        self.step("tasks that were taken before the switch are delivered")
+        release.set()
+        # Longer than the leases of version 1 would last, with the server's margin.
+        time.sleep(LEASE + 3)
+        for agent, award in holders:
+            expect(agent.renew(award) == SWITCH_LEASE, f"the lease is not {SWITCH_LEASE} s: {award}")
+            agent.deliver(award)
+        self.load.expect_progress()
+        self.use_old_commands()
+        self.judge()
+        self.refuse_old_server(old_files)
+
+    def expect_no_switch(self) -> None:
+        self.load.expect_progress()
+        time.sleep(SWITCH_TIME)
+        for server in self.cluster.running():
+            version = server.metric("data_version") if server.program == self.new else 1
+            expect(version == 1, f"server {server.number} uses version {version} too early")
+
+    def switch(self) -> set[Path]:
+        """Returns the files of version 1."""
+        self.step("server 1 is upgraded again, and the cluster switches to version 2")
+        old_files = {file for server in self.cluster.servers for file in server.files()}
+        self.cluster.servers[1].start(self.new, LEASE)
+        until("all use version 2", lambda: all(it.metric("data_version") == 2 for it in self.cluster.servers))
+        return old_files
+
     def refuse_old_server(self, old_files: set[Path]) -> None:
         self.step("the old program refuses the data, and without data its peers refuse it")
         until("the files of version 1 are removed", lambda: not any(file.exists() for file in old_files))
@@ -215,13 +246,30 @@ class Rolling:
         time.sleep(SWITCH_TIME)
         expect(server.metric("term") == 0, "the old server has heard from a leader")
         server.stop()
-
-        self.step("all servers restart from version 2, and each has the same list")
         server.data = data
-        for other in self.cluster.running():
-            other.stop(kill=True)
-        for other in self.cluster.servers:
-            other.start(self.new, LEASE)
-        for other in self.cluster.servers:
-            self.elect(other)
-            expect(self.cluster.tasks() == before, f"server {other.number} has another list")
+        self.restart_all(before)
+
+
+class WithinVersion2(Rolling):
+    """From release 0.2.0. The data is in version 2 all along, so every lease keeps its length."""
+
+    def run(self) -> None:
+        release = threading.Event()
+        holders = self.mix_versions(release)
+        self.step("server 1 is upgraded again, and tasks that were taken before are delivered")
+        second = self.cluster.servers[1]
+        second.start(self.new, LEASE)
+        self.lead(second)
+        release.set()
+        for agent, award in holders:
+            expect(agent.renew(award) == LEASE, f"the lease is not {LEASE} s: {award}")
+            agent.deliver(award)
+        self.use_old_commands()
+        self.judge()
+        self.restart_all(self.cluster.tasks())
+
+    def expect_no_switch(self) -> None:
+        self.load.expect_progress()
+        for server in self.cluster.running():
+            version = server.metric("data_version")
+            expect(version == 2, f"server {server.number} uses version {version}")

@@ -10,29 +10,37 @@ from contextlib import closing
 from pathlib import Path
 
 from load import Load
-from rolling import Rolling
+from rolling import FromVersion1, WithinVersion2
 from servers import TIMEOUT, Cluster, Wrong, expect, until
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("old", type=Path, help="the released althing-market")
+    parser.add_argument("release", choices=["0.1.0", "0.2.0"], help="the release to upgrade from")
+    parser.add_argument("old", type=Path, help="the althing-market of that release")
     parser.add_argument("new", type=Path, help="the althing-market to test")
     args = parser.parse_args()
+    # The scenarios tell the two programs apart by their paths.
     old, new = args.old.resolve(), args.new.resolve()
+    if old == new:
+        parser.error("to upgrade a program to itself, make a copy of it")
     for name in ("ALTHING_TOKEN", "ALTHING_CA"):
         os.environ.pop(name, None)
     os.environ["NO_COLOR"] = "1"
     folder = Path(tempfile.mkdtemp(prefix="althing-upgrade-"))
     try:
         with closing(Cluster(folder / "leases")) as cluster:
-            switch_with_different_leases(cluster, old, new)
+            if args.release == "0.1.0":
+                switch_with_different_leases(cluster, old, new)
+            else:
+                keep_records(cluster, old, new)
         with closing(Cluster(folder / "delays")) as cluster:
             work_until_idle(cluster, new, old)
         with closing(Cluster(folder / "old")) as cluster:
             work_until_idle(cluster, old, new)
         with closing(Cluster(folder / "rolling")) as cluster, closing(Load(cluster)) as load:
-            Rolling(cluster, load, old, new).run()
+            rolling = FromVersion1 if args.release == "0.1.0" else WithinVersion2
+            rolling(cluster, load, old, new).run()
     except Wrong as problem:
         sys.exit(f"{problem}\nLogs and data are in {folder}")
     shutil.rmtree(folder)
@@ -57,6 +65,68 @@ def switch_with_different_leases(cluster: Cluster, old: Path, new: Path) -> None
         body = {"agent": "ada", "token": work["token"]}
         seconds = cluster.must("POST", f"/v1/tasks/{work['task']}/renew", body, server.number)["seconds"]
         expect(seconds == 1_800, f"server {server.number} renews for {seconds} s instead of 1800")
+
+
+def keep_records(cluster: Cluster, old: Path, new: Path) -> None:
+    """What only version 2 stores survives an upgrade: leases, attempts, delays, subtasks, merges, costs, disk ids."""
+    print("the records of version 2", flush=True)
+    for server in cluster.servers:
+        server.start(old, 900)
+    until("all use version 2", lambda: all(server.metric("data_version") == 2 for server in cluster.servers))
+    until("all have met", lambda: all(server.metric("connected_peers") == 2 for server in cluster.servers))
+    held = make_records(cluster)
+    paths = ["/v1/tasks/1", "/v1/tasks/2", "/v1/tasks/3", "/v1/agents", "/v1/head?branch=main"]
+    before = {path: cluster.must("GET", path) for path in paths}
+    backup = [str(old), "backup", "tasks.backup", "--url", cluster.urls]
+    restore = [str(new), "restore", "tasks.backup", "--data", "restored"]
+    for command in (backup, restore):
+        ended = subprocess.run(command, cwd=cluster.folder, timeout=TIMEOUT, capture_output=True, check=False)
+        expect(ended.returncode == 0, f"{command[1]} has failed: {ended.stderr!r}")
+
+    *upgraded, last = cluster.servers
+    # The new programs never meet its disk, so only the ids that the old ones stored can give an empty folder away.
+    last.stop()
+    for server in upgraded:
+        server.stop()
+        server.start(new, 60)
+    data, last.data = last.data, cluster.folder / "empty"
+    ended = subprocess.run(last.command(new, 60), timeout=TIMEOUT, capture_output=True, check=False)
+    expect(b"another disk" in ended.stderr, f"a lost disk goes unnoticed: {ended.stderr!r}")
+    last.data = data
+    last.start(new, 60)
+    cluster.catch_up(last)
+
+    for path, answer in before.items():
+        after = cluster.must("GET", path)
+        expect(includes(after, answer), f"{path} has changed from {answer} to {after}")
+    seconds = cluster.must("POST", f"/v1/tasks/{held}/renew", {"agent": "ada", "token": 1})["seconds"]
+    expect(seconds == 900, f"a lease is renewed for {seconds} s instead of 900")
+
+
+def make_records(cluster: Cluster) -> int:
+    """Splits a goal into a task that is merged, one that is delayed, and one that is held. Returns the last."""
+    ask = {"agent": "ada", "wait": 20, "bids": {"plan": {"cost": 20}}}
+    parts = [{"title": title} for title in ("merged", "delayed", "held")]
+    reports: dict[str, dict[str, object]] = {
+        "split": {"tasks": parts, "note": "in three parts"},
+        "result": {"result": "done", "merge": {"branch": "main", "base": "a", "commit": "b"}},
+        "give-back": {"later": True, "retry_after": 3_600, "why": "a usage limit"},
+    }
+    cluster.must("POST", "/v1/tasks", {"title": "goal", "key": "goal", "kind": "plan", "priority": 5})
+    for number, (route, report) in enumerate(reports.items()):
+        task = cluster.must("POST", "/v1/work", {**ask, "id": number})["task"]
+        body = {"agent": "ada", "token": 1, "cost": 3, "stdout": route, **report}
+        cluster.must("POST", f"/v1/tasks/{task}/{route}", body)
+    return int(cluster.must("POST", "/v1/work", {**ask, "id": len(reports)})["task"])
+
+
+def includes(new: object, old: object) -> bool:
+    """Whether a later answer has all of an earlier one. It may add fields, and reword `why`."""
+    if isinstance(new, dict) and isinstance(old, dict):
+        return all(key == "why" or key in new and includes(new[key], value) for key, value in old.items())
+    if isinstance(new, list) and isinstance(old, list):
+        return len(new) == len(old) and all(map(includes, new, old))
+    return new == old
 
 
 def work_until_idle(cluster: Cluster, server_program: Path, client_program: Path) -> None:

@@ -1,0 +1,26 @@
+# shellcheck shell=bash
+# The releases, for .ci/semver and .ci/upgrade. Source it after .ci/common.sh.
+
+releases=(0.1.0 0.2.0)
+declare -A commits=([0.1.0]=39e2e1b [0.2.0]=18decb2)
+
+checkouts=$(mktemp -d)
+trap 'rm -rf "$checkouts"' EXIT
+
+# Narrows `releases` to the arguments, if there are any.
+choose_releases() {
+    local release
+    for release in "$@"; do
+        [ -n "${commits[$release]:-}" ] || fail "$release is not a release: choose from ${releases[*]}"
+    done
+    [ $# -eq 0 ] || releases=("$@")
+}
+
+# Puts the files of a release into $released, and names its build folder in $released_target. Each release needs its own:
+# their packages have the same names and versions, so cargo could take one's build for the other's.
+unpack_release() {
+    released=$checkouts/$1
+    released_target=$target/released-$1
+    mkdir "$released"
+    git archive "${commits[$1]}" | tar -x -C "$released"
+}

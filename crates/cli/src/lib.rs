@@ -61,11 +61,14 @@ enum Command {
     Fit(fit::FitArgs),
 }
 
+/// The newest release in the changelog. It is not the package's version: `docs/compatibility.md` says why.
+const RELEASE: &str = "0.2.0";
+
 /// Runs the command that the arguments of the process ask for, and returns its exit code.
 pub fn main() -> ExitCode {
     let program = Program::new(althing_models::all()).named("althing").examples(examples::of);
     let matches = Command::augment_subcommands(program.command())
-        .version(env!("CARGO_PKG_VERSION"))
+        .version(RELEASE)
         .about("Check coordination protocols exhaustively, run task markets and plan teams")
         .long_about(ABOUT)
         .after_help(HELP)

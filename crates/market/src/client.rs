@@ -29,9 +29,6 @@ use pool::{Connection, Pool};
 /// How long the server may take to accept a connection, and to answer.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The server tells this client from older ones by its `User-Agent`.
-const PRODUCT: &str = concat!("althing-market/", env!("CARGO_PKG_VERSION"));
-
 /// Where a server listens if nobody says anything else.
 pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:7171";
 
@@ -221,7 +218,9 @@ impl Server {
     fn request(&self, path: &str) -> Builder {
         let host = self.url.authority().map_or("", |host| host.as_str());
         let path = format!("{}{path}", self.url.path().trim_end_matches('/'));
-        Request::builder().uri(path).header(HOST, host).header(USER_AGENT, PRODUCT)
+        // The server tells this client from that of 0.1.0 by its `User-Agent`.
+        let product = format!("althing-market/{}", crate::program::RELEASE);
+        Request::builder().uri(path).header(HOST, host).header(USER_AGENT, product)
     }
 
     /// Sends a request, on an idle connection if there is one. The outer error means that the server has not received it.

@@ -59,7 +59,7 @@ use commands::{Agents, Cancel, Certify, Edit, List, Post, Restore, Retry, Token}
 
 /// A list of tasks for agents and other programs. Each task belongs to one agent at a time, and none is lost.
 #[derive(Parser)]
-#[command(version)]
+#[command(version = program::RELEASE)]
 pub struct Arguments {
     #[command(subcommand)]
     command: Command,

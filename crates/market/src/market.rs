@@ -12,6 +12,8 @@ use althing_host::journal::storage::Storage;
 use althing_host::node::{self, AskError, Node};
 use althing_host::{journal, network};
 
+use crate::program::RELEASE;
+
 /// How long a request may wait for a leader.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The longest time that a caller can wait for work or for news.
@@ -65,7 +67,7 @@ impl Market {
             Timer::Raft(timer) => raft::Timer::duration(timer, election_timeout),
             Timer::Machine(_, timer) => options.duration(timer)..=options.duration(timer),
         };
-        let program = concat!("althing-market ", env!("CARGO_PKG_VERSION")).to_string();
+        let program = format!("althing-market {RELEASE}");
         let config = node::Config {
             program,
             patience: REQUEST_TIMEOUT,

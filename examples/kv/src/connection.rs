@@ -206,7 +206,7 @@ fn greet(resp3: bool) -> Reply {
     let text = |text: &'static str| Reply::Text(Bytes::from_static(text.as_bytes()));
     let pairs = [
         ("server", text("althing-kv")),
-        ("version", text(env!("CARGO_PKG_VERSION"))),
+        ("version", text(crate::RELEASE)),
         ("proto", Reply::Integer(if resp3 { 3 } else { 2 })),
         ("mode", text("standalone")),
         ("role", text("master")),

@@ -27,7 +27,21 @@ pub mod workload;
 
 use althing::NodeSet;
 
+/// The newest release in the changelog. It is not the package's version: `docs/compatibility.md` says why.
+pub const RELEASE: &str = "0.2.0";
+
 /// The numbers of these servers, such as `0,1,2`.
 pub fn numbers(servers: NodeSet) -> String {
     althing_host::operator::numbers(servers)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_version_is_the_newest_release_in_the_changelog() {
+        let changelog = std::fs::read_to_string("../../CHANGELOG.md").expect("there is a changelog");
+        let mut headings = changelog.lines().filter_map(|line| line.strip_prefix("## "));
+        let release = headings.find(|heading| *heading != "Unreleased").expect("there is a release");
+        assert_eq!(super::RELEASE, release);
+    }
 }

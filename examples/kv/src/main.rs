@@ -14,7 +14,7 @@ use kv::server::{self, Options};
 /// Without options, it is a cluster of one, with its data in ./kv-data. Other machines can only reach it if it has
 /// certificates and a password: see `kv certificates --help`.
 #[derive(Parser)]
-#[command(version, args_conflicts_with_subcommands = true)]
+#[command(version = kv::RELEASE, args_conflicts_with_subcommands = true)]
 struct Arguments {
     #[command(subcommand)]
     operation: Option<Operation>,

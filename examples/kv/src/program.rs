@@ -10,7 +10,7 @@ pub(crate) struct Kv;
 
 impl Program for Kv {
     const NAME: &str = "kv";
-    const VERSION: &str = env!("CARGO_PKG_VERSION");
+    const VERSION: &str = crate::RELEASE;
     const DATA: &str = "kv-data";
 }
 

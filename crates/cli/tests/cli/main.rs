@@ -14,4 +14,5 @@ mod plan_tables;
 mod spill;
 mod summary;
 mod traces;
+mod version;
 mod walk;

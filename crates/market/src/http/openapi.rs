@@ -26,7 +26,7 @@ fn document() -> Value {
         "openapi": "3.1.0",
         "info": {
             "title": "althing-market",
-            "version": env!("CARGO_PKG_VERSION"),
+            "version": crate::program::RELEASE,
             "description": "A list of tasks that agents work on. Every request can be repeated if its answer was lost. Only tasks \
                             that are posted again need the same `key`, and requests for work the same `id`.",
         },

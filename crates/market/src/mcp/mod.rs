@@ -73,7 +73,7 @@ struct Agents;
 impl ServerHandler for Agents {
     fn get_info(&self) -> ServerConfig {
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
-            .with_server_info(Implementation::new(env!("CARGO_PKG_NAME"), env!("CARGO_PKG_VERSION")))
+            .with_server_info(Implementation::new(env!("CARGO_PKG_NAME"), crate::program::RELEASE))
             .with_instructions(INSTRUCTIONS)
     }
 

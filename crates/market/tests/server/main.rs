@@ -28,6 +28,7 @@ mod terms;
 #[cfg(target_os = "linux")]
 mod torture;
 mod upgrade;
+mod version;
 #[cfg(target_os = "linux")]
 mod watched;
 #[cfg(target_os = "linux")]

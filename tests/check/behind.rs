@@ -15,9 +15,10 @@ use althing_check::walk::{Walk, choices};
 use althing_check::{
     Action, Cluster, Faults, Goal, How, Limits, Liveness, Network, Recovery, State, Status, World,
 };
+use althing_test_size::sized;
 use serde::{Deserialize, Serialize};
 
-use crate::check_by_both;
+use crate::{check_by_both, quiet};
 
 mod naive;
 
@@ -184,9 +185,9 @@ fn all_heard(scribes: &[&Scribe]) -> bool {
 
 #[test]
 fn acknowledged_writes_are_durable() {
-    for crashes in 0..=2 {
+    for crashes in 0..=sized(1, 2) {
         for network in [Network::Monotone, Network::InFlight] {
-            let entries = if network == Network::Monotone { 3 } else { 2 };
+            let entries = if network == Network::Monotone { sized(2, 3) } else { 2 };
             let cluster = cluster(Kind::Sound, 2, entries).crashes(crashes).network(network);
             let behind = cluster
                 .sometimes("a write is behind", |view| view.cells().any(|cell| cell.behind.len() == 2));
@@ -197,7 +198,7 @@ fn acknowledged_writes_are_durable() {
 
 /// The result for the property with this name.
 fn status(cluster: Cluster<Scribe>, name: &'static str) -> Status {
-    let report = cluster.check(&Limits { until: Some(name), ..Limits::default() });
+    let report = cluster.check(&Limits { until: Some(name), ..quiet() });
     report.properties.iter().find(|property| property.name == name).expect("the property exists").status
 }
 
@@ -335,7 +336,7 @@ fn a_trace_says_which_writes_survived_a_crash_and_can_be_replayed() {
 fn symmetry_works_with_writes_behind() {
     let model = || cluster(Kind::Sound, 3, 1).crashes(1);
     let reduced = check_by_both(&model().symmetric().into_space()).progress.unique_states;
-    let all = model().check(&Limits::default()).progress.unique_states;
+    let all = model().check(&quiet()).progress.unique_states;
     assert!(reduced < all && all < 6 * reduced, "{reduced} of {all}");
     assert_eq!(status(cluster(Kind::Hasty, 3, 1).symmetric(), "HeardIsDurable"), Status::Violated);
 }
@@ -359,9 +360,8 @@ fn a_walk_finds_a_hasty_scribe_and_tells_it_in_few_steps() {
 
 #[test]
 fn a_host_that_never_acknowledges_writes_misses_the_goal() {
-    let live = |tamper| {
-        cluster(Kind::Sound, 2, 2).crashes(1).tamper(tamper).into_space().check_liveness(&Limits::default())
-    };
+    let live =
+        |tamper| cluster(Kind::Sound, 2, 2).crashes(1).tamper(tamper).into_space().check_liveness(&quiet());
     let report = live(Tamper::default());
     assert!(report.is_ok(), "{report:?}");
     let untold: fn(&Scribe, &Event<Scribe>) -> bool =

@@ -10,7 +10,7 @@ use althing_check::walk::{Walk, choices};
 use althing_check::{Budgets, Cluster, Goal, How, Limits, Liveness, Network, Status};
 use serde::{Deserialize, Serialize};
 
-use crate::check_by_both;
+use crate::{check_by_both, quiet};
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Relabel)]
 struct Nothing;
@@ -148,7 +148,7 @@ fn budgets_hold_for_all_nodes_together_and_over_crashes() {
 fn states_differ_in_their_budgets_unless_these_are_endless() {
     let states = |adds, resets| {
         let cluster: Cluster<Counter> = unlimited(1).budgets([adds, Budgets::ENDLESS, resets], spends);
-        let report = cluster.check(&Limits::default());
+        let report = cluster.check(&quiet());
         assert!(report.is_ok());
         report.progress.unique_states
     };
@@ -171,7 +171,7 @@ fn states_differ_in_their_budgets_unless_these_are_endless() {
         assert_eq!(states(adds, resets), naive(adds, resets), "{adds} {resets}");
     }
     let free: Cluster<Counter> = unlimited(1);
-    assert_eq!(states(255, 255), free.check(&Limits::default()).progress.unique_states);
+    assert_eq!(states(255, 255), free.check(&quiet()).progress.unique_states);
 }
 
 #[test]
@@ -186,7 +186,7 @@ fn a_trace_that_exceeds_a_budget_does_not_conform() {
         cycle: None,
     };
     let rich = cluster(2, 3, 0, 0).always("NoThird", |view| view.history().adds < 3);
-    let report = rich.check(&Limits { until: Some("NoThird"), ..Limits::default() });
+    let report = rich.check(&Limits { until: Some("NoThird"), ..quiet() });
     let violated = report.properties.iter().find(|property| property.status == Status::Violated);
     let trace = violated.and_then(|property| property.trace.clone()).expect("the third input violates it");
     assert_eq!(trace.lines.len(), 3);
@@ -232,11 +232,8 @@ fn once_faults_have_ended_timers_need_no_budget() {
             Goal { name: "Never", how: How::Eventually, reached: |c: &[&Counter]| c[0].count == 9 },
         ],
     };
-    let report = unlimited::<()>(2)
-        .budgets([2, 3, 0], spends)
-        .live(liveness)
-        .into_space()
-        .check_liveness(&Limits::default());
+    let report =
+        unlimited::<()>(2).budgets([2, 3, 0], spends).live(liveness).into_space().check_liveness(&quiet());
     let [heard, never] = &report.goals[..] else { panic!("two goals") };
     assert_eq!((heard.status, never.status), (Status::Holds, Status::Violated));
     assert!(never.trace.as_ref().expect("the report has a trace").cycle.is_some());

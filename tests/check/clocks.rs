@@ -4,7 +4,9 @@ use std::convert::Infallible;
 
 use althing::{Durable, Event, Machine, NodeId, Outbox};
 use althing_check::limits::Cut;
-use althing_check::{Cluster, Goal, How, Limits, Liveness, Status};
+use althing_check::{Cluster, Goal, How, Liveness, Status};
+
+use crate::quiet;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Timer {
@@ -93,7 +95,7 @@ fn cut_and_trusts(
     let within = Box::new(|_: &Node| true);
     let liveness = Liveness { expires, may_be_first, may_be_down: |_| false, within, goals };
     let nodes = [0, 1].map(|id| (NodeId::new(id).expect("a node"), is_reassured));
-    let report = Cluster::<Node>::new(nodes).live(liveness).into_space().check_liveness(&Limits::default());
+    let report = Cluster::<Node>::new(nodes).live(liveness).into_space().check_liveness(&quiet());
     (report.cut, [report.goals[0].status, report.goals[1].status])
 }
 

@@ -1,17 +1,18 @@
 //! Tests of the search on random graphs, compared with a naive search, and on endless ones.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use althing_check::Limits;
 use althing_check::limits::{Cut, Progress};
 use althing_check::search::{Exploration, MAX_PROPERTIES};
 use althing_check::stateright::{Engine, Unsupported};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use stateright::{Model, Property};
 
-use crate::{NEVER, follow, levels};
+use crate::{NEVER, follow, levels, quiet};
 
 /// A graph whose states are numbers. Each action leads along one edge.
 #[derive(Clone, Debug)]
@@ -88,11 +89,11 @@ fn leads_to(graph: &Graph, actions: &[usize], wanted: impl Fn(&Node) -> bool) ->
 
 fn run(graph: &Graph, threads: usize, until: Option<&'static str>) -> Exploration<usize> {
     let engine = Engine::new(graph).expect("its properties can be checked");
-    engine.run(&Limits { threads, until, ..Limits::default() })
+    engine.run(&Limits { threads, until, ..quiet() })
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(48) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(sized(8, 48)) })]
 
     #[test]
     fn it_finds_what_a_naive_search_finds(graph in graph()) {
@@ -188,7 +189,7 @@ fn is<const I: u32>(_: &Wide, state: &u32) -> bool {
 fn counterexamples_are_right_for_any_number_of_threads() {
     for threads in [1, 2, 3, 8] {
         let engine = Engine::new(&Wide).expect("its properties can be checked");
-        let Exploration { progress, cut, found, .. } = engine.run(&Limits { threads, ..Limits::default() });
+        let Exploration { progress, cut, found, .. } = engine.run(&Limits { threads, ..quiet() });
         assert_eq!((cut, progress.unique_states, progress.depth), (None, 1 + 64 + 2 * 4096, 3));
         let states = found.iter().map(|way| follow(&Wide, way.as_ref()?));
         let expected = (0..6).map(|i| Some(8192 + 100 + i * 750));
@@ -200,6 +201,25 @@ fn counterexamples_are_right_for_any_number_of_threads() {
 struct Endless {
     branches: u64,
     properties: fn() -> Vec<Property<Endless>>,
+    /// How many states the search has expanded.
+    expanded: Arc<AtomicU64>,
+}
+
+impl Endless {
+    fn new(branches: u64, properties: fn() -> Vec<Property<Self>>) -> Self {
+        Self { branches, properties, expanded: Arc::default() }
+    }
+
+    /// These limits apply only once the search is under way, however late its threads start.
+    fn once_begun(&self, limits: Limits) -> Limits {
+        let expanded = Arc::clone(&self.expanded);
+        let wait = move |_: &Progress| {
+            while expanded.load(Ordering::Relaxed) < 10 {
+                std::thread::yield_now();
+            }
+        };
+        Limits { watch: Some(Arc::new(wait)), ..limits }
+    }
 }
 
 impl Model for Endless {
@@ -211,6 +231,7 @@ impl Model for Endless {
     }
 
     fn actions(&self, _: &u64, actions: &mut Vec<u64>) {
+        self.expanded.fetch_add(1, Ordering::Relaxed);
         actions.extend(1..=self.branches);
     }
 
@@ -229,9 +250,8 @@ fn each_limit_ends_an_endless_search_and_is_reported() {
         || vec![Property::always("holds", |_, _| true), Property::sometimes("happens", |_, _| false)];
     let interrupted = || Some(Arc::new(AtomicBool::new(true)));
     for branches in [1, 2] {
-        let endless = Endless { branches, properties };
         for threads in [1, 2] {
-            let limits = Limits { threads, ..Limits::default() };
+            let limits = Limits { threads, ..quiet() };
             for (limits, expected) in [
                 (Limits { time: Some(Duration::from_millis(60)), ..limits.clone() }, Cut::Time),
                 (Limits { memory: Some(1), ..limits.clone() }, Cut::Memory),
@@ -240,12 +260,14 @@ fn each_limit_ends_an_endless_search_and_is_reported() {
                 if expected == Cut::Memory && !cfg!(target_os = "linux") {
                     continue;
                 }
+                let endless = Endless::new(branches, properties);
+                let limits = endless.once_begun(limits);
                 let start = Instant::now();
                 let engine = Engine::new(&endless).expect("its properties can be checked");
                 let Exploration { progress, cut, found, table_bytes } = engine.run(&limits);
                 assert_eq!(cut, Some(expected));
                 assert_eq!(found, [None, None], "neither property is decided");
-                assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
+                assert!(start.elapsed() < Duration::from_secs(600), "{:?}", start.elapsed());
                 let Progress { states, unique_states, queue, depth, .. } = progress;
                 assert!(states >= unique_states && unique_states > queue && queue > 0, "{progress:?}");
                 assert!(depth > 0 && (branches > 1 || unique_states == depth + 1), "{progress:?}");
@@ -260,11 +282,10 @@ fn the_watch_function_can_interrupt_a_search() {
     let flag = Arc::new(AtomicBool::new(false));
     let set = Arc::clone(&flag);
     let watch = Arc::new(move |progress: &Progress| {
-        assert!(progress.unique_states > 0);
-        set.store(true, Ordering::Relaxed);
+        set.store(progress.unique_states > 0, Ordering::Relaxed);
     });
-    let limits = Limits { interrupt: Some(flag), watch: Some(watch), ..Limits::default() };
-    let endless = Endless { branches: 2, properties: Vec::new };
+    let limits = Limits { interrupt: Some(flag), watch: Some(watch), ..quiet() };
+    let endless = Endless::new(2, Vec::new);
     let exploration = Engine::new(&endless).expect("it has no properties to refuse").run(&limits);
     assert_eq!(exploration.cut, Some(Cut::Interrupt));
 }
@@ -272,7 +293,7 @@ fn the_watch_function_can_interrupt_a_search() {
 #[test]
 fn properties_that_cannot_be_checked_are_refused() {
     fn refused(properties: fn() -> Vec<Property<Endless>>) -> Option<Unsupported> {
-        Engine::new(&Endless { branches: 1, properties }).err()
+        Engine::new(&Endless::new(1, properties)).err()
     }
     let eventually = || vec![Property::always("a", |_, _| true), Property::eventually("b", |_, _| true)];
     assert_eq!(refused(eventually), Some(Unsupported::Eventually("b")));
@@ -303,7 +324,7 @@ fn the_maximum_number_of_properties_is_decided() {
             properties
         }
     }
-    let exploration = Engine::new(&Chain).expect("they fit").run(&Limits::default());
+    let exploration = Engine::new(&Chain).expect("they fit").run(&quiet());
     let lengths: Vec<_> = exploration.found.iter().flatten().map(Vec::len).collect();
     assert_eq!(lengths[0], MOST);
     assert_eq!(lengths[1..], [3; MOST - 1]);

@@ -1,6 +1,7 @@
 //! Histories of clients, judged by [`judge`] and by a naive search.
 
 use althing_check::history::{Call, Specification, Verdict, judge, judge_by_key};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -96,7 +97,7 @@ fn an_unanswered_write_may_happen_late_or_never_but_not_twice() {
 fn a_search_that_takes_too_long_ends_undecided() {
     let mut writes: Vec<_> = (1..30).map(|value| call(0, 9, Set(value), value)).collect();
     writes.push(call(10, 11, Get, 0));
-    assert_eq!(judge(Number(0), &writes, 10_000), Verdict::Undecided);
+    assert_eq!(judge(Number(0), &writes, sized(1_000, 10_000)), Verdict::Undecided);
 }
 
 /// The calls of clients that ask one after another. Each call happens at a random moment between its start and its end,
@@ -129,7 +130,9 @@ fn record(clients: usize, count: usize, lost: u32, seed: u64) -> Vec<Call<Reques
 
 #[test]
 fn long_histories_are_judged_in_few_steps() {
-    for (clients, count, lost) in [(5, 100_000, 1_000_000), (5, 10_000, 1_000), (10, 5_000, 100)] {
+    let quick = [(5, 2_000, 1_000_000), (5, 1_500, 1_000), (10, 500, 100)];
+    let large = [(5, 100_000, 1_000_000), (5, 10_000, 1_000), (10, 5_000, 100)];
+    for (clients, count, lost) in sized(quick, large) {
         let mut calls = record(clients, count, lost, 1);
         assert_eq!(judge(Number(0), &calls, 10 * count), Verdict::Linearizable);
         if lost >= 1_000 {
@@ -262,7 +265,7 @@ fn any_call() -> impl Strategy<Value = Call<Request, u32>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(20_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(2_000, 20_000)))]
 
     #[test]
     fn a_naive_search_agrees(calls in prop::collection::vec(any_call(), 0..7)) {

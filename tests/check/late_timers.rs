@@ -3,9 +3,9 @@
 //! The machine is a door. It closes when its timer expires, unless somebody holds it open by then.
 
 use althing::{Durable, Event, Machine, Outbox};
-use althing_check::{Cluster, Faults, Limits, Network, Status};
+use althing_check::{Cluster, Faults, Network, Status};
 
-use crate::check_by_both;
+use crate::{check_by_both, quiet};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Door {
@@ -80,7 +80,7 @@ fn cluster(is_careful: bool, late_timers: u8) -> Cluster<Door> {
 #[test]
 fn a_machine_that_relies_on_its_stopped_timer_is_caught() {
     for late_timers in [1, 2, Faults::ENDLESS] {
-        let report = cluster(false, late_timers).check(&Limits::default());
+        let report = cluster(false, late_timers).check(&quiet());
         assert_eq!(report.properties[1].status, Status::Violated, "{report}");
         let trace = report.properties[1].trace.as_ref().expect("a violation has a trace");
         assert_eq!(trace.lines.len(), 3, "open, hold, and the late expiry: {report}");

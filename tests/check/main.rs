@@ -20,13 +20,19 @@ mod two_phase_commit;
 
 use std::collections::HashSet;
 use std::hash::Hash;
+use std::sync::Arc;
 
 use althing_check::{Limits, Report, Space};
 use stateright::Model;
 
+/// The default limits, without the progress lines that a slow machine would print past the test harness.
+fn quiet() -> Limits {
+    Limits { watch: Some(Arc::new(|_| ())), ..Limits::default() }
+}
+
 /// Checks a space with our search and with stateright's. Both must agree, and find no violation.
 fn check_by_both(space: &Space) -> Report {
-    let limits = Limits { threads: 2, ..Limits::default() };
+    let limits = Limits { threads: 2, ..quiet() };
     let [ours, theirs] = [space.check(&limits), space.check_by_stateright(&limits)];
     assert!(ours.is_ok() && theirs.is_ok(), "{ours}{theirs}");
     let figures = |report: &Report| (report.progress.unique_states, report.progress.states);

@@ -3,7 +3,9 @@
 use althing::raft::election::{Config, Election, Timer};
 use althing::{Event, NodeId, NodeSet};
 use althing_check::limits::Cut;
-use althing_check::{Cluster, Limits, Status};
+use althing_check::{Cluster, Status};
+
+use crate::quiet;
 
 /// Three servers, of which the first was elected. No other timer expires.
 fn elected() -> Cluster<Election> {
@@ -19,7 +21,7 @@ fn an_exploration_begins_after_the_prologue() {
     let cluster = elected()
         .always("AllFollow", |view| view.machines().all(|server| server.leader() == Some(NodeId::default())))
         .sometimes("no message is left", |view| view.network().next().is_none());
-    let report = cluster.check(&Limits::default());
+    let report = cluster.check(&quiet());
     assert!(report.is_ok(), "{report}");
 }
 
@@ -30,7 +32,7 @@ fn a_search_at_random_finds_violations_and_proves_nothing() {
     });
     let space = space.into_space();
     let status = |walks| {
-        let report = space.check_at_random(walks, 50, &Limits::default());
+        let report = space.check_at_random(walks, 50, &quiet());
         let found = report.properties.iter().find(|property| property.name == "NobodyForgets");
         let found = found.expect("it is checked");
         (found.status, found.trace.as_ref().map(|trace| trace.lines.len()), report.cut)

@@ -5,9 +5,10 @@ use std::collections::{BTreeSet, HashSet};
 use althing_check::Limits;
 use althing_check::search::Exploration;
 use althing_check::stateright::Engine;
+use althing_test_size::sized;
 use stateright::{Checker, Model, Property};
 
-use crate::{NEVER, follow, levels};
+use crate::{NEVER, follow, levels, quiet};
 
 /// Two-phase commit, after J. Gray and L. Lamport, "Consensus on Transaction Commit", section 3, with
 /// this many resource managers and one transaction manager. The transaction manager does not ask the
@@ -134,7 +135,7 @@ fn explore(managers: usize, threads: usize, symmetric: bool) -> Exploration<Step
     let model = TwoPhaseCommit(managers);
     let engine = Engine::new(&model).expect("its properties can be checked");
     let engine = if symmetric { engine.symmetry(sorted) } else { engine };
-    let exploration = engine.run(&Limits { threads, ..Limits::default() });
+    let exploration = engine.run(&Limits { threads, ..quiet() });
     assert_eq!(exploration.cut, None);
     // Consistency is never violated. To commit, each manager prepares, is heard and obeys, after one
     // decision. To abort, each aborts on its own.
@@ -160,7 +161,7 @@ fn expected_orbits(managers: usize) -> usize {
 /// too.
 #[test]
 fn two_phase_commit_has_the_published_number_of_states() {
-    for (managers, states) in [(3, 288), (5, 8_832), (7, 296_448)] {
+    for (managers, states) in [(3, 288), (5, 8_832), (7, 296_448)].into_iter().take(sized(2, 3)) {
         assert_eq!(expected(managers), states);
         let Exploration { progress, .. } = explore(managers as usize, 2, false);
         assert_eq!(progress.unique_states, states);
@@ -194,7 +195,7 @@ fn symmetric_two_phase_commit_has_the_same_states_for_any_number_of_threads() {
 /// The search explores exactly one state of each orbit.
 #[test]
 fn symmetric_two_phase_commit_has_one_state_for_each_orbit() {
-    for managers in 1..=5 {
+    for managers in 1..=sized(4, 5) {
         let permutations = permutations(managers);
         let least = |transaction: &Transaction| {
             let permuted = |order: &Vec<usize>| Transaction {
@@ -286,7 +287,7 @@ fn two_threads_that_increment_have_the_published_number_of_states() {
     let engine = || Engine::new(&Increment(2)).expect("its properties can be checked");
     for (engine, states) in [(engine(), 13), (engine().symmetry(sorted_threads), 8)] {
         for threads in [1, 2, 4] {
-            let exploration = engine.run(&Limits { threads, until: NEVER, ..Limits::default() });
+            let exploration = engine.run(&Limits { threads, until: NEVER, ..quiet() });
             assert_eq!((exploration.cut, exploration.progress.unique_states), (None, states));
         }
     }
@@ -301,7 +302,7 @@ fn an_increment_is_lost_after_four_steps_at_the_earliest() {
         assert_eq!(distance, Some(4));
         let engine = || Engine::new(&model).expect("its properties can be checked");
         for threads in [1, 2, 4] {
-            let limits = Limits { threads, ..Limits::default() };
+            let limits = Limits { threads, ..quiet() };
             let way = engine().run(&limits).found.remove(0).expect("an increment can be lost");
             assert_eq!(way.len(), 4);
             assert!(!is_sound(&follow(&model, &way).expect("the action is possible")));

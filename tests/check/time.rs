@@ -10,7 +10,7 @@ use althing_check::walk::{Walk, choices};
 use althing_check::{Action, Cluster, Limits, Network, State, World};
 use serde::{Deserialize, Serialize};
 
-use crate::check_by_both;
+use crate::{check_by_both, quiet};
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Relabel)]
 struct NoDisk;
@@ -85,7 +85,7 @@ fn cluster(nodes: u8, first: Window, second: Window) -> Cluster<Alarms> {
 }
 
 fn first_is_first(first: Window, second: Window) -> bool {
-    let report = cluster(1, first, second).check(&Limits::default());
+    let report = cluster(1, first, second).check(&quiet());
     assert!(report.is_violated() || report.is_ok(), "{report}");
     !report.is_violated()
 }
@@ -167,7 +167,7 @@ fn a_deadline_cannot_be_forbidden() {
             .sometimes("the first rings", |view| {
                 view.machines().any(|alarms| alarms.rung.contains(&Some(Timer::First)))
             });
-        let report = cluster.check(&Limits { until: Some("nothing"), ..Limits::default() });
+        let report = cluster.check(&Limits { until: Some("nothing"), ..quiet() });
         report.properties.into_iter().map(|property| property.status.name()).collect::<Vec<_>>()
     };
     assert_eq!(forbidden(Window::between(1, 3)), ["holds", "holds", "witnessed", "witnessed"]);
@@ -178,8 +178,7 @@ fn a_deadline_cannot_be_forbidden() {
 fn a_host_that_is_late_has_a_later_deadline() {
     let late = |ticks: fn(&Timer) -> u16| {
         let tamper = Tamper { tardy: ticks, ..Tamper::default() };
-        let report =
-            cluster(1, Window::between(1, 3), Window::from(4)).tamper(tamper).check(&Limits::default());
+        let report = cluster(1, Window::between(1, 3), Window::from(4)).tamper(tamper).check(&quiet());
         report.is_violated()
     };
     assert!(!late(|_| 0) && !late(|_| 1));
@@ -203,7 +202,7 @@ fn both_searches_agree_on_clusters_with_time() {
 #[test]
 fn a_trace_with_ticks_can_be_replayed_but_not_without_them() {
     let late = || cluster(1, Window::between(1, 5), Window::from(4)).traceable().into_space();
-    let report = late().check(&Limits::default());
+    let report = late().check(&quiet());
     let trace = report.properties.into_iter().find_map(|property| property.trace).expect("a violation");
     assert!(trace.story().contains("  1. to 4. 4 ticks of time pass: 4 so far"), "{}", trace.story());
     let header = Header {

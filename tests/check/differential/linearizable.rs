@@ -4,7 +4,10 @@ use althing::relabel::Relabel;
 use althing::{Event, Machine, Outbox};
 use althing_check::history::{Call, Verdict, judge};
 use althing_check::{Action, Cluster, Faults, Limits, Register, Status};
+use althing_test_size::sized;
 use proptest::prelude::*;
+
+use crate::quiet;
 
 /// Takes any call while it is idle, and gives any answer that it is told to.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Relabel)]
@@ -58,7 +61,8 @@ fn the_monitor_agrees_with_the_judge_of_histories() {
     let world = puppets(3, 3).crashes(Faults::ENDLESS).world();
     let scripts = prop::collection::vec((0..3_u8, 0..3_u8, 0..8_u8), 0..24);
     let verdicts = std::cell::RefCell::new([0, 0]);
-    let mut runner = super::runner(super::cases());
+    let cases = super::cases(100);
+    let mut runner = super::runner(cases);
     let result = runner.run(&scripts, |script| {
         let (mut state, mut calls, mut open) = (world.initial(), Vec::<Call<_, _>>::new(), [None; 3]);
         for (now, (node, value, luck)) in (0..).zip(script) {
@@ -96,14 +100,14 @@ fn the_monitor_agrees_with_the_judge_of_histories() {
         Ok(())
     });
     result.unwrap_or_else(|failure| panic!("{failure}"));
-    assert!(verdicts.borrow().iter().all(|count| *count >= super::cases() / 4), "{verdicts:?}");
+    assert!(verdicts.borrow().iter().all(|count| *count >= cases / 4), "{verdicts:?}");
 }
 
 #[test]
 fn endless_calls_have_finitely_many_states_with_and_without_symmetry() {
-    let limits = Limits { until: crate::NEVER, threads: 1, ..Limits::default() };
-    let [plain, symmetric] =
-        [puppets(2, 3), puppets(2, 3).symmetric()].map(|it| it.crashes(1).verify(&limits));
+    let limits = Limits { until: crate::NEVER, threads: 1, ..quiet() };
+    let cluster = || puppets(2, sized(2, 3));
+    let [plain, symmetric] = [cluster(), cluster().symmetric()].map(|it| it.crashes(1).verify(&limits));
     for findings in [&plain, &symmetric] {
         let statuses: Vec<_> = findings.properties.iter().map(|property| property.status).collect();
         assert!(findings.is_complete(), "{findings}");
@@ -114,6 +118,6 @@ fn endless_calls_have_finitely_many_states_with_and_without_symmetry() {
 
 #[test]
 fn calls_that_are_never_answered_prove_nothing() {
-    let findings = puppets(2, 0).verify(&Limits::default());
+    let findings = puppets(2, 0).verify(&quiet());
     assert!(!findings.is_ok() && findings.properties[2].status == Status::Unwitnessed, "{findings}");
 }

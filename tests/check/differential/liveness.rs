@@ -14,7 +14,7 @@ fn someone_is_busy(machines: &[&Node]) -> bool {
 #[test]
 fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
     let kinds = ["holds", "violated", "fewer states", "ordered", "drawn", "first matters"];
-    for_random_cases(&kinds, |case, count| {
+    for_random_cases(30, &kinds, |case, count| {
         let mut case = case.clone();
         case.search.symmetry &= !case.names_a_node();
         if case.links.is_some() {
@@ -41,7 +41,8 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         };
         let goals = [("again", How::Eventually), ("for ever", How::AtLast)];
         let goals = goals.map(|(name, how)| Goal { name, how, reached: someone_is_busy });
-        let limits = limits_within(&case, MAX_STATES);
+        let most = max_states(MAX_STATES);
+        let limits = limits_within(&case, most);
         let full = cluster::<()>(&case).live(liveness(goals.into())).into_space().check_liveness(&limits);
         let short = cluster::<()>(&case).eventually("again", someone_is_busy);
         let short = if first_matters { short.live(liveness(Vec::new())) } else { short };
@@ -49,7 +50,7 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
             short.eventually_always("for ever", someone_is_busy).traceable().into_space().shortest_within(0);
         let reduced = space.verify_liveness(&limits);
         // Beyond this size, chance decides where a search is interrupted.
-        prop_assume!((1..=MAX_STATES).contains(&full.states) && full.explored.unique_states <= MAX_STATES);
+        prop_assume!((1..=most).contains(&full.states) && full.explored.unique_states <= most);
         prop_assert_eq!(verdicts(&reduced), verdicts(&full), "{}\n{}", reduced, full);
         for goal in reduced.goals.iter().filter(|goal| goal.status == Status::Violated) {
             let replayed = goal.trace.as_ref().map(|trace| space.actions_of(&trace.lines));

@@ -1,7 +1,8 @@
 //! Checks the checker. Random machines with random declarations must get the same verdicts, and counterexamples of the
 //! same length, from the kit and from a naive explorer that shares no code with it.
 //!
-//! `PROPTEST_CASES` sets the number of cases, and `PROPTEST_RNG_SEED` fixes them.
+//! `PROPTEST_CASES` sets the number of cases, and `PROPTEST_RNG_SEED` fixes them. A quick run without
+//! `PROPTEST_CASES` always has the same few, small cases.
 
 mod case;
 mod linearizable;
@@ -22,22 +23,21 @@ use althing::{Event, NodeSet, Op};
 use althing_check::limits::{Cut, Progress};
 use althing_check::time::Window;
 use althing_check::{Cluster, Faults, Findings, Limits, Network, Report, Space, Status};
+use althing_test_size::{is_large, sized};
 use proptest::prelude::*;
-use proptest::test_runner::{TestCaseResult, TestRunner};
+use proptest::test_runner::{RngSeed, TestCaseResult, TestRunner};
 
-use crate::NEVER;
+use crate::{NEVER, quiet};
 use case::{Case, budget_of, may_send};
 use machine::{CHOICES, Config, Node, Program, RETIRED, node, reset};
 use naive::{CONTRACT, Explored, NAMES, WITNESS, explore};
-
-const CASES: u32 = 1000;
 
 #[test]
 fn the_kit_agrees_with_a_naive_explorer() {
     let kinds =
         ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"];
     let features = ["ordered", "broken connections", "full link", "drawn", "spared", "deadlock"];
-    for_random_cases(&[&kinds[..], &features].concat(), |case, count| {
+    for_random_cases(60, &[&kinds[..], &features].concat(), |case, count| {
         let explored = explore(case, false);
         if explored == Explored::TooLarge {
             count("too large, and replaced");
@@ -56,9 +56,15 @@ fn the_kit_agrees_with_a_naive_explorer() {
     });
 }
 
-/// Runs a test that counts the kinds of its cases. Each of these `kinds` must be common enough.
-fn for_random_cases(kinds: &[&str], test: impl Fn(&Case, &dyn Fn(&'static str)) -> TestCaseResult) {
-    let cases = cases();
+/// Runs a test that counts the kinds of its cases. Each of these `kinds` must be common enough. A quick run has `quick`
+/// cases.
+fn for_random_cases(
+    quick: u32,
+    kinds: &[&str],
+    test: impl Fn(&Case, &dyn Fn(&'static str)) -> TestCaseResult,
+) {
+    let cases = cases(quick);
+    let enough = (cases / 500).max(u32::from(is_quick()));
     let met = RefCell::new(BTreeMap::<_, u32>::new());
     let count = |kind| *met.borrow_mut().entry(kind).or_default() += 1;
     let result = runner(cases).run(&case::case(), |case| test(&case, &count));
@@ -66,21 +72,34 @@ fn for_random_cases(kinds: &[&str], test: impl Fn(&Case, &dyn Fn(&'static str)) 
     let met = met.into_inner();
     println!("{cases} cases: {met:?}");
     for kind in kinds {
-        assert!(met.get(kind).copied().unwrap_or(0) >= cases / 500, "too few cases are `{kind}`: {met:?}");
+        assert!(met.get(kind).copied().unwrap_or(0) >= enough, "too few cases are `{kind}`: {met:?}");
     }
 }
 
-fn cases() -> u32 {
-    std::env::var("PROPTEST_CASES").map_or(CASES, |cases| cases.parse().expect("a number"))
+fn cases(quick: u32) -> u32 {
+    std::env::var("PROPTEST_CASES").map_or(sized(quick, 1_000), |cases| cases.parse().expect("a number"))
+}
+
+/// Whether nobody has asked for more than a quick run. Its cases are few and small.
+fn is_quick() -> bool {
+    !is_large() && std::env::var_os("PROPTEST_CASES").is_none()
+}
+
+/// The most states of a case, if `usual` is the limit outside a quick run.
+fn max_states(usual: usize) -> usize {
+    if is_quick() { usual / 5 } else { usual }
 }
 
 fn runner(cases: u32) -> TestRunner {
     let max_global_rejects = 4 * cases.max(100);
+    let usual = ProptestConfig::default();
     TestRunner::new(ProptestConfig {
         cases,
         failure_persistence: None,
         max_global_rejects,
-        ..Default::default()
+        // Not every seed has all kinds among so few cases.
+        rng_seed: if is_quick() { RngSeed::Fixed(3) } else { usual.rng_seed },
+        ..usual
     })
 }
 
@@ -184,7 +203,7 @@ fn limits_within(case: &Case, states: usize) -> Limits {
     let flag = stop.clone();
     let watch = move |progress: &Progress| flag.store(progress.unique_states > states, Ordering::Relaxed);
     let (interrupt, threads) = (Some(stop), case.search.threads);
-    Limits { threads, until, interrupt, watch: Some(Arc::new(watch)), ..Limits::default() }
+    Limits { threads, until, interrupt, watch: Some(Arc::new(watch)), ..quiet() }
 }
 
 /// Nothing is said to hold, and whatever is found exists.

@@ -16,7 +16,7 @@ const MAX_STATES: usize = 2_000;
 fn the_reduced_search_agrees_with_the_full_one() {
     let kinds =
         ["fewer states", "fewer with symmetry", "fewer with crashes", "shrunk", "left to the full search"];
-    for_random_cases(&kinds, |case, count| {
+    for_random_cases(25, &kinds, |case, count| {
         let mut case = case.clone();
         (case.faults.copies, case.links, case.faults.cuts, case.search.is_exhaustive) = (None, None, 0, true);
         // The comparison with the naive explorer covers false symmetries.
@@ -24,8 +24,8 @@ fn the_reduced_search_agrees_with_the_full_one() {
         let size = cluster::<Senders>(&case)
             .into_space()
             .symmetry_tests(1)
-            .verify_in_full(&limits_within(&case, MAX_STATES));
-        if size.progress.unique_states > MAX_STATES {
+            .verify_in_full(&limits_within(&case, max_states(MAX_STATES)));
+        if size.progress.unique_states > max_states(MAX_STATES) {
             count("too large, and replaced");
             return Err(TestCaseError::reject("too large"));
         }

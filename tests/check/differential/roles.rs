@@ -25,7 +25,7 @@ fn inner<T: Clone>(either: &Either<T, T>) -> T {
 
 #[test]
 fn roles_change_nothing_in_random_machines() {
-    for_random_cases(&["crashes"], |case, count| {
+    for_random_cases(20, &["crashes"], |case, count| {
         let case =
             &Case { table: Table { nodes: case.table.nodes.min(2), ..case.table.clone() }, ..case.clone() };
         let program = Program(Arc::new(case.table.clone()));
@@ -61,7 +61,7 @@ fn reached<M: Machine>(
         record.lock().expect("no panic").insert(view.cells().map(plain).collect());
         true
     });
-    let limits = Limits { threads: 1, until: NEVER, ..Limits::default() };
+    let limits = Limits { threads: 1, until: NEVER, ..quiet() };
     let findings = cluster.into_space().shortest_within(0).verify(&limits);
     (std::mem::take(&mut shown.lock().expect("no panic")), is_violated(&findings, "Contract"))
 }

@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use althing_check::stateright::actor::{Checkable, Delivery, Running};
-use althing_check::{Cluster, Faults, Limits, Status};
+use althing_check::{Cluster, Faults, Status};
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out, model_timeout};
 use stateright::{Checker, Expectation, Model, StateRecorder};
+
+use crate::quiet;
 
 const DELIVERIES: [Delivery; 3] = [Delivery::Duplicating, Delivery::NonDuplicating(9), Delivery::Ordered(9)];
 
@@ -63,7 +65,7 @@ impl Conditions {
             shared.lock().expect("no thread has panicked").insert(told.collect());
             true
         });
-        let findings = cluster.verify(&Limits::default());
+        let findings = cluster.verify(&quiet());
         assert!(findings.is_ok() && findings.caveats().is_empty(), "{self:?}: {findings}");
         assert_eq!(*ours.lock().expect("no thread has panicked"), theirs, "{self:?}");
         theirs
@@ -116,7 +118,7 @@ fn each_kind_of_network_delivers_as_in_stateright_also_to_the_sender() {
 fn a_message_to_nobody_is_reported() {
     for receiver in [2, usize::MAX] {
         let cluster = Conditions::calm(Delivery::Duplicating).cluster(vec![Logger { receiver }; 2]);
-        let findings = cluster.always("Anything", |_| true).verify(&Limits::default());
+        let findings = cluster.always("Anything", |_| true).verify(&quiet());
         assert!(
             findings.is_violated() && findings.to_string().contains("which does not exist"),
             "{findings}"
@@ -228,7 +230,7 @@ fn has_one_winner(voter: Voter, conditions: Conditions) -> [bool; 2] {
         .cluster(vec![voter; 3])
         .always("OneWinner", |view| view.machines().skip(1).any(|actor| actor.state().is_none()))
         .sometimes("a winner", |view| view.machines().skip(1).any(|actor| *actor.state() == Some(actor.id())))
-        .verify(&Limits::default());
+        .verify(&quiet());
     assert!(findings.is_ok() || findings.properties[1].status == Status::Violated, "{findings}");
     [model.checker().spawn_bfs().join().discovery("OneWinner").is_none(), findings.is_ok()]
 }

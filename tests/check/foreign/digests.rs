@@ -1,7 +1,6 @@
 //! Digests that omit state, and nodes that are not deterministic. None of them may pass in silence.
 
-use std::cell::RefCell;
-use std::collections::HashMap;
+use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, LazyLock};
@@ -11,6 +10,8 @@ use althing_check::foreign::{Foreign, Latest, Replayed};
 use althing_check::limits::Cut;
 use althing_check::walk::Walk;
 use althing_check::{Cluster, Findings, Goal, How, Limits, Liveness, Report, Space, Spill, Status};
+
+use crate::quiet;
 
 /// The value of the register `shown` that violates the invariant.
 const BAD: u32 = 999;
@@ -48,7 +49,8 @@ struct Registers {
 }
 
 impl Foreign for Registers {
-    type Node = Rc<RefCell<HashMap<&'static str, u32>>>;
+    /// The registers `shown` and `hidden`, in a type that is neither `Hash` nor `Send`.
+    type Node = Rc<Cell<(u32, u32)>>;
     type Digest = (u32, Option<u32>);
     type Disk = Latest<()>;
     type Input = u32;
@@ -60,12 +62,11 @@ impl Foreign for Registers {
         static DRAWN: AtomicU32 = AtomicU32::new(10);
         let hidden = if self.program == Program::Random { DRAWN.fetch_add(1, Ordering::Relaxed) } else { 0 };
         out.arm(());
-        Rc::new(RefCell::new(HashMap::from([("shown", 0), ("hidden", hidden)])))
+        Rc::new(Cell::new((0, hidden)))
     }
 
     fn step(&self, node: &mut Self::Node, event: Event<Replayed<Self>>, _: &mut Outbox<Replayed<Self>>) {
-        let mut registers = node.borrow_mut();
-        let (shown, hidden) = (registers["shown"], registers["hidden"]);
+        let (shown, hidden) = node.get();
         let input = if let Event::Input(input) = event { input } else { 1 };
         let (shown, hidden) = match (self.program, shown, input) {
             (Program::Flag | Program::Panic, 0, 0) => (0, 1),
@@ -89,12 +90,12 @@ impl Foreign for Registers {
             }
             _ => (shown, hidden),
         };
-        registers.extend([("shown", shown), ("hidden", hidden)]);
+        node.set((shown, hidden));
     }
 
     fn digest(&self, node: &Self::Node) -> Self::Digest {
-        let registers = node.borrow();
-        (registers["shown"], self.is_faithful.then(|| registers["hidden"]))
+        let (shown, hidden) = node.get();
+        (shown, self.is_faithful.then_some(hidden))
     }
 }
 
@@ -121,7 +122,7 @@ fn cluster(program: Program, is_faithful: bool, inputs: u32) -> Cluster<Node> {
 }
 
 fn verify(cluster: Cluster<Node>) -> Findings {
-    cluster.verify(&Limits::default())
+    cluster.verify(&quiet())
 }
 
 /// Asserts that only the property `name` is violated, and returns the cause.
@@ -162,26 +163,26 @@ Let digest() include what differs between these two nodes.";
 fn every_check_tells_the_two_pasts_of_a_bad_digest() {
     for check in CHECKS {
         for threads in [1, 3] {
-            let limits = Limits { threads, ..Limits::default() };
+            let limits = Limits { threads, ..quiet() };
             let [faithful, coarse] =
                 [true, false].map(|it| check(&cluster(Program::Flag, it, 2).into_space(), &limits));
             cause(&faithful, "Good");
             assert_eq!(cause(&coarse, "Digest"), FLAG_STORY);
         }
     }
-    assert_eq!(cause(&cluster(Program::Flag, false, 2).check(&Limits::default()), "Digest"), FLAG_STORY);
+    assert_eq!(cause(&cluster(Program::Flag, false, 2).check(&quiet()), "Digest"), FLAG_STORY);
 }
 
 #[test]
 fn every_check_says_that_its_verdict_rests_on_the_digest() {
     let space = || cluster(Program::Fork, true, 2).into_space();
     for check in CHECKS {
-        let findings = check(&space(), &Limits::default());
+        let findings = check(&space(), &quiet());
         assert!(findings.is_ok() || findings.cut == Some(Cut::Sampled), "{findings}");
         assert!(findings.to_string().contains("note: the verdict rests on the digest"), "{findings}");
         assert!(findings.to_string().contains("note: the audit of 3 digests and "), "{findings}");
     }
-    let liveness = space().verify_liveness(&Limits::default());
+    let liveness = space().verify_liveness(&quiet());
     assert!(liveness.is_ok(), "{liveness}");
     assert!(liveness.to_string().contains("note: the verdict rests on the digest"), "{liveness}");
 }
@@ -189,8 +190,7 @@ fn every_check_says_that_its_verdict_rests_on_the_digest() {
 #[test]
 fn liveness_does_not_hold_with_a_bad_digest() {
     let statuses = |is_faithful| {
-        let findings =
-            cluster(Program::Flag, is_faithful, 2).into_space().verify_liveness(&Limits::default());
+        let findings = cluster(Program::Flag, is_faithful, 2).into_space().verify_liveness(&quiet());
         findings.goals.iter().map(|goal| (goal.name, goal.status)).collect::<Vec<_>>()
     };
     assert_eq!(statuses(true), [("Done", Status::Violated)]);
@@ -208,7 +208,7 @@ fn a_walk_audits_its_steps() {
 #[test]
 fn the_last_of_many_ways_in_meets_the_last_of_many_ways_out() {
     let stories = [1, 2, 5].map(|threads| {
-        let findings = cluster(Program::Needle, false, 100).verify(&Limits { threads, ..Limits::default() });
+        let findings = cluster(Program::Needle, false, 100).verify(&Limits { threads, ..quiet() });
         cause(&findings, "Digest").to_owned()
     });
     assert!(stories[0].contains("input 99\nthe next event: input 99"), "{}", stories[0]);
@@ -242,9 +242,9 @@ fn state_that_shows_several_steps_later_is_found() {
 fn a_counterexample_that_borrows_another_past_is_not_reported() {
     let spends = |event: &Event<Node>| matches!(event, Event::Input(0 | 2)).then_some(0);
     let space = |is_faithful| cluster(Program::Fork, is_faithful, 3).budgets([1], spends).into_space();
-    assert!(space(true).verify(&Limits::default()).is_ok());
+    assert!(space(true).verify(&quiet()).is_ok());
     for check in CHECKS {
-        cause(&check(&space(false), &Limits::default()), "Digest");
+        cause(&check(&space(false), &quiet()), "Digest");
     }
 }
 
@@ -263,7 +263,7 @@ fn a_missed_goal_and_a_walk_are_confirmed_too() {
             .prologue(vec![(NodeId::default(), Event::Input(0)); 3])
             .into_space()
     };
-    let liveness = space().verify_liveness(&Limits::default());
+    let liveness = space().verify_liveness(&quiet());
     let statuses: Vec<_> = liveness.goals.iter().map(|goal| (goal.name, goal.status)).collect();
     assert_eq!(statuses, [("Done", Status::Unknown), ("Digest", Status::Violated)], "{liveness}");
 
@@ -286,14 +286,14 @@ fn a_panic_is_blamed_on_the_node_or_on_the_digest_that_hides_it() {
 #[test]
 fn a_node_with_its_own_randomness_is_refused() {
     for check in CHECKS {
-        let findings = check(&cluster(Program::Random, false, 1).into_space(), &Limits::default());
+        let findings = check(&cluster(Program::Random, false, 1).into_space(), &quiet());
         assert!(cause(&findings, "Contract").contains("is not deterministic"), "{findings}");
     }
 }
 
 #[test]
 fn nothing_holds_if_a_limit_ends_the_audit() {
-    let limits = Limits { interrupt: Some(INTERRUPT.clone()), ..Limits::default() };
+    let limits = Limits { interrupt: Some(INTERRUPT.clone()), ..quiet() };
     let findings = cluster(Program::Interrupting, false, 1).verify(&Limits { threads: 1, ..limits.clone() });
     assert_eq!(findings.cut, Some(Cut::Interrupt), "{findings}");
     assert!(findings.properties.iter().all(|it| it.status == Status::Unknown), "{findings}");

@@ -8,7 +8,9 @@ use althing::outbox::Writes;
 use althing::raft::election::{Config, Election};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use althing_check::foreign::{Foreign, Latest, Replayed};
-use althing_check::{Cluster, Limits, Network, Status};
+use althing_check::{Cluster, Network, Status};
+
+use crate::quiet;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Hidden<M: Machine>(M::Config);
@@ -71,7 +73,7 @@ fn an_election_has_as_many_states_behind_a_digest() {
             .network(network)
             .crashes(1)
             .into_space();
-        let [native, foreign] = [native, foreign].map(|space| space.verify_in_full(&Limits::default()));
+        let [native, foreign] = [native, foreign].map(|space| space.verify_in_full(&quiet()));
         assert!(native.is_ok() && foreign.is_ok(), "{native}\n{foreign}");
         assert!(native.progress.unique_states > 100, "{native}");
         assert_eq!(native.progress.unique_states, foreign.progress.unique_states);
@@ -141,7 +143,7 @@ fn a_crash_between_a_message_and_its_write_is_found() {
                 cell.machine.config().id.index() > 0 || cell.machine.disk().0 == *cell.machine.digest()
             })
             .sometimes("two tickets", move |view| view.machines().skip(1).filter_map(ticket).count() == 2)
-            .verify(&Limits::default())
+            .verify(&quiet())
     };
     let [careful, hasty] = [false, true].map(verify);
     assert!(careful.is_ok(), "{careful}");

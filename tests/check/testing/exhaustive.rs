@@ -6,6 +6,7 @@ use althing::Event;
 use althing_check::{Cluster, Limits, Network};
 
 use super::{Adder, adders, election, panic_of};
+use crate::quiet;
 
 /// Each node sends 1 and 2, and each message arrives once.
 fn small() -> Cluster<Adder> {
@@ -13,7 +14,7 @@ fn small() -> Cluster<Adder> {
 }
 
 fn failure(cluster: Cluster<Adder>) -> (String, Option<String>) {
-    let failure = cluster.try_test(&Limits::default()).expect_err("the test must fail");
+    let failure = cluster.try_test(&quiet()).expect_err("the test must fail");
     assert_eq!(format!("{failure:?}"), failure.to_string());
     (failure.to_string(), failure.trace().map(|trace| trace.property.clone()))
 }
@@ -36,7 +37,7 @@ fn a_missing_witness_fails_without_a_trace() {
 
 #[test]
 fn a_search_that_a_limit_ends_fails() {
-    let limits = Limits { time: Some(Duration::ZERO), ..Limits::default() };
+    let limits = Limits { time: Some(Duration::ZERO), ..quiet() };
     let failure = election().try_test(&limits).expect_err("the search has no end");
     assert!(
         failure.to_string().contains("incomplete (time limit)") && failure.trace().is_none(),
@@ -52,17 +53,13 @@ fn liveness_goals_are_checked_too() {
     assert_eq!(failure(missed()).1.as_deref(), Some("four"));
 
     // `only` chooses between the two checks.
-    assert_eq!(missed().into_space().only("Contract").try_test(&Limits::default()), Ok(()));
+    assert_eq!(missed().into_space().only("Contract").try_test(&quiet()), Ok(()));
     let wrong = || small().always("Silent", |view| view.machines().all(|node| node.sent == 0));
     assert_eq!(
-        wrong()
-            .eventually("all arrive", arrives)
-            .into_space()
-            .only("all arrive")
-            .try_test(&Limits::default()),
+        wrong().eventually("all arrive", arrives).into_space().only("all arrive").try_test(&quiet()),
         Ok(())
     );
-    assert!(missed().into_space().only("four").try_test(&Limits::default()).is_err());
+    assert!(missed().into_space().only("four").try_test(&quiet()).is_err());
 }
 
 #[test]

@@ -9,6 +9,7 @@ use althing_check::time::Window;
 use althing_check::trace::Happening;
 use althing_check::walk::{Kind, Walk, Weights, choices};
 use althing_check::{Action, Cluster, Faults, Network, Space};
+use althing_test_size::{is_large, sized};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
@@ -36,14 +37,19 @@ fn an_input_does_the_same_in_a_used_space_and_in_a_new_one() {
     ];
     for (index, space) in spaces.into_iter().enumerate() {
         let (kept, mut failures) = (space(), 0);
+        let mut inputs = 0;
         for seed in 0..40 {
+            inputs += 1;
             let input = bytes(seed, 64);
             let result = kept.try_fuzz(&input);
             assert_eq!(result, space().try_fuzz(&input), "cluster {index}, seed {seed}");
             failures += usize::from(result.is_err());
+            if !is_large() && inputs >= 4 && (1..inputs).contains(&failures) {
+                break;
+            }
         }
         // The story comes from a new space anyway, so only a mix of results shows that the runs are the same.
-        assert!((4..36).contains(&failures), "cluster {index}: {failures} inputs fail");
+        assert!(sized(1..inputs, 4..36).contains(&failures), "cluster {index}: {failures} inputs fail");
     }
 }
 

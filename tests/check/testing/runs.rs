@@ -1,10 +1,11 @@
 //! Runs as a strategy for proptest.
 
 use althing_check::testing::Run;
+use althing_test_size::is_large;
 use proptest::prelude::*;
 use proptest::test_runner::{FileFailurePersistence, RngSeed, TestError, TestRunner};
 
-use super::{doomed, election, panic_of};
+use super::{adders, doomed, election, panic_of};
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(20))]
@@ -47,6 +48,7 @@ fn a_run_shrinks_for_an_assertion_of_your_own() {
 fn a_saved_regression_fails_again_with_the_same_story() {
     let folder = tempfile::tempdir().expect("a folder");
     let file: &str = folder.path().join("regressions.txt").display().to_string().leak();
+    let space = || if is_large() { doomed().into_space() } else { adders().into_space() };
     let story = |cases| {
         let failure_persistence = Some(Box::new(FileFailurePersistence::Direct(file)) as _);
         let mut runner = TestRunner::new(ProptestConfig {
@@ -55,7 +57,7 @@ fn a_saved_regression_fails_again_with_the_same_story() {
             failure_persistence,
             ..config()
         });
-        runner.run(&doomed().runs(100), |run| run.check()).map_err(|error| error.to_string())
+        runner.run(&space().runs(100), |run| run.check()).map_err(|error| error.to_string())
     };
     assert_eq!(story(0), Ok(()), "without cases, only saved regressions run");
     let first = story(256);

@@ -1,10 +1,13 @@
 //! First starts, panics, and steps that break the contract of a machine.
 
 use std::collections::HashSet;
+use std::hash::{BuildHasher, DefaultHasher, Hasher};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use althing::observe::{Cause, History, Step};
 use althing_check::Recovery;
 use althing_check::walk::Walk;
+use althing_test_size::{is_large, sized};
 
 use super::*;
 
@@ -31,7 +34,7 @@ fn the_first_start_is_judged_like_any_step() {
         (toys(2, |toy, _, _| assert_eq!(toy.id, n(0), "only one")), "Contract", "only one"),
     ] {
         let space = cluster.into_space();
-        for report in [space.check(&Limits::default()), space.check_at_random(1, 5, &Limits::default())] {
+        for report in [space.check(&quiet()), space.check_at_random(1, 5, &quiet())] {
             assert_eq!(fails(&report, name, &["the first start of n", words]), 0);
         }
     }
@@ -60,7 +63,7 @@ const COUNTS_STARTS: Rule = |toy, _, out| toy.disk.record((toy.disk.0 + 1).min(5
 #[test]
 fn a_history_sees_what_the_first_start_does() {
     let cluster = Cluster::<Toy, Past<false>>::new(configs(1, COUNTS_STARTS)).inputs([()]);
-    let report = cluster.always("Unwritten", |view| !view.history().1).check(&Limits::default());
+    let report = cluster.always("Unwritten", |view| !view.history().1).check(&quiet());
     assert_eq!(violation(&report, "Unwritten").lines.len(), 0);
 }
 
@@ -74,7 +77,7 @@ fn the_first_start_is_not_mistaken_for_a_crash() {
         .each_step("Grows", |step| {
             matches!(step.cause, Cause::Event(_)) || step.after.disk.0 > step.before.disk.0
         })
-        .verify(&Limits::default());
+        .verify(&quiet());
     assert!(findings.is_ok(), "{findings}");
     assert!(
         notes(&findings, "Grows was not applied") && notes(&findings, "the history has not seen"),
@@ -89,7 +92,7 @@ fn a_write_behind_that_survives_a_crash_is_seen() {
     let report = cluster
         .always("Unwritten", |view| !view.history().1)
         .each_step("NoWrite", |step| step.disk_after() == *step.disk)
-        .check(&Limits::default());
+        .check(&quiet());
     assert_eq!(["Unwritten", "NoWrite"].map(|name| violation(&report, name).lines.len()), [1, 1]);
 }
 
@@ -135,8 +138,27 @@ fn a_broken_contract_has_a_cause() {
     assert_eq!(fails(&findings, "Contract", &["my own message", "before the initial state"]), 0);
 }
 
+/// Like `RandomState`, it gives each set its own order. But the orders are the same in every run of the tests.
+struct Keyed(u64);
+
+impl BuildHasher for Keyed {
+    type Hasher = DefaultHasher;
+
+    fn build_hasher(&self) -> DefaultHasher {
+        let mut hasher = DefaultHasher::new();
+        hasher.write_u64(self.0);
+        hasher
+    }
+}
+
 fn any_of_two() -> u32 {
-    HashSet::from([1, 2]).into_iter().next().expect("one of two")
+    static KEY: AtomicU64 = AtomicU64::new(0);
+    if is_large() {
+        return HashSet::from([1, 2]).into_iter().next().expect("one of two");
+    }
+    let mut set = HashSet::with_hasher(Keyed(KEY.fetch_add(1, Ordering::Relaxed)));
+    set.extend([1, 2]);
+    set.into_iter().next().expect("one of two")
 }
 
 #[test]
@@ -147,10 +169,9 @@ fn a_step_that_iterates_over_a_hash_set_never_passes() {
         Some(_) => toy.disk.record(1, out),
         None => toy.x = toy.disk.0 * any_of_two(),
     };
-    for _ in 0..200 {
+    for _ in 0..sized(20, 200) {
         for rule in [in_a_step, at_the_start, in_a_restart] {
-            let report =
-                toys(1, rule).inputs([()]).crashes(1).check(&Limits { threads: 1, ..Limits::default() });
+            let report = toys(1, rule).inputs([()]).crashes(1).check(&Limits { threads: 1, ..quiet() });
             fails(&report, "Contract", &["does something else when it is repeated", "x: 1", "x: 2"]);
         }
     }
@@ -176,7 +197,7 @@ fn a_property_that_panics_is_violated_by_the_run_that_leads_there() {
     };
     let words = ["the property panics at ", "contract.rs:", "index out of bounds"];
     for space in clusters().map(|cluster| cluster.into_space().only("Index")) {
-        let limits = Limits::default();
+        let limits = quiet();
         for report in
             [space.check(&limits), space.check_by_stateright(&limits), space.check_at_random(9, 9, &limits)]
         {
@@ -201,7 +222,7 @@ fn any_other_function_that_panics_is_reported_with_the_run_that_leads_there() {
     assert_eq!(fails(&verify(counter().environment(|toy, _| fragile(toy))), "Declaration", &words), 2);
     let label = counter().transitions(vec!["count"], |step| if fragile(step.after) { "count" } else { "" });
     assert_eq!(fails(&verify(label), "Declaration", &words), 1);
-    let history = Cluster::<Toy, Fragile>::new(configs(1, COUNT)).inputs([()]).verify(&Limits::default());
+    let history = Cluster::<Toy, Fragile>::new(configs(1, COUNT)).inputs([()]).verify(&quiet());
     assert_eq!(fails(&history, "Declaration", &["in the next step", "n0: input ()"]), 1);
     let described = verify(counters().describe(|toy| fragile(toy).to_string()));
     assert!(violation(&described, "Small").story().contains("describe panics at "), "{described}");

@@ -42,7 +42,7 @@ fn a_call_that_undoes_another_says_so() {
 
 #[test]
 fn a_misspelt_property_fails_with_the_valid_names() {
-    let (space, limits) = (|| counters().into_space(), Limits::default());
+    let (space, limits) = (|| counters().into_space(), quiet());
     let misspelt = space().only("Smal");
     for report in [
         misspelt.check(&limits),
@@ -83,7 +83,7 @@ fn a_step_and_its_crash_cannot_both_spend_the_last_of_a_budget() {
         spending.crashes_spend(|_| Some(0)).each_step("Whole", |step| !step.crashed)
     };
     assert!(verify(cluster(1)).is_ok());
-    assert!(!cluster(1).into_space().check_at_random(200, 5, &Limits::default()).is_violated());
+    assert!(!cluster(1).into_space().check_at_random(200, 5, &quiet()).is_violated());
     violation(&verify(cluster(2)), "Whole");
 }
 
@@ -167,7 +167,7 @@ fn a_history_that_looks_at_notes_is_pointed_out() {
     let cluster = Cluster::<Toy, Heard>::new(configs(1, |_, event, out| {
         event.into_iter().for_each(|_| out.output(()))
     }));
-    let findings = cluster.inputs([()]).notes(|()| true).verify(&Limits::default());
+    let findings = cluster.inputs([()]).notes(|()| true).verify(&quiet());
     assert!(notes(&findings, "the history depends on notes"), "{findings}");
 }
 

@@ -13,7 +13,7 @@ fn goal(reached: fn(&[&Toy]) -> bool) -> Liveness<Toy> {
 }
 
 fn live(cluster: Cluster<Toy>) -> Findings<LivenessReport> {
-    cluster.into_space().verify_liveness(&Limits::default())
+    cluster.into_space().verify_liveness(&quiet())
 }
 
 /// Checks that something is violated, and that the report prints these words.
@@ -28,14 +28,14 @@ fn missed<'a>(report: &'a LivenessReport, name: &str, words: &str) -> &'a Trace 
 fn a_check_of_safety_says_that_it_leaves_out_the_goals() {
     let findings = verify(lock::<0, false>().live(goal(|_| false)));
     assert!(findings.is_ok() && notes(&findings, "the liveness goals were not checked (Done)"), "{findings}");
-    let only = lock::<0, false>().live(goal(|_| false)).into_space().only("Done").check(&Limits::default());
+    let only = lock::<0, false>().live(goal(|_| false)).into_space().only("Done").check(&quiet());
     fails(&only, "Declaration", &["`Done` is a liveness goal"]);
 }
 
 #[test]
 fn a_check_of_liveness_without_goals_is_not_ok() {
     for cluster in [counters(), counters().live(Liveness { goals: Vec::new(), ..goal(|_| true) })] {
-        let report = cluster.into_space().check_liveness(&Limits::default());
+        let report = cluster.into_space().check_liveness(&quiet());
         assert!(!report.is_ok() && report.to_string().contains("declares no goals"), "{report}");
     }
 }
@@ -139,7 +139,7 @@ fn a_check_of_liveness_says_what_it_leaves_out() {
         findings.is_ok() && notes(&findings, "the invariants and witnesses were not checked"),
         "{findings}"
     );
-    let only = |name| cluster().into_space().only(name).check_liveness(&Limits::default());
+    let only = |name| cluster().into_space().only(name).check_liveness(&quiet());
     assert!(only("Done").is_ok());
     missed(&only("Don"), "Declaration", "`Don` is not a property");
 }
@@ -175,7 +175,7 @@ fn faults_do_not_end_within_the_prologue() {
     });
     let cluster =
         armed_by_input.prologue([(n(0), Event::Input(()))]).eventually("done", |toys| toys[0].x == 1);
-    let findings = cluster.into_space().verify_liveness(&Limits::default());
+    let findings = cluster.into_space().verify_liveness(&quiet());
     assert!(findings.is_ok(), "{findings}");
 }
 
@@ -189,6 +189,6 @@ fn a_message_that_is_ignored_now_may_matter_later() {
         _ => {}
     });
     let space = cluster.environment(|_, _| false).eventually("one", |toys| toys[1].x == 1).into_space();
-    let findings = space.verify_liveness(&Limits::default());
+    let findings = space.verify_liveness(&quiet());
     assert_eq!(findings.goals[0].status, Status::Violated, "{findings}");
 }

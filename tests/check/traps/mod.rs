@@ -17,6 +17,8 @@ use althing::{Durable, Event, Machine, NodeId, Outbox, Persistent};
 use althing_check::trace::Trace;
 use althing_check::{Cluster, Findings, Limits, Report, Status};
 
+use crate::quiet;
+
 /// What a toy does. It gets `None` at a start.
 type Rule = fn(&mut Toy, Option<Event<Toy>>, &mut Outbox<Toy>);
 
@@ -125,7 +127,7 @@ fn lock<const OWNER: u8, const IS_BROKEN: bool>() -> Cluster<Toy> {
 }
 
 fn verify(cluster: Cluster<Toy>) -> Findings {
-    cluster.verify(&Limits::default())
+    cluster.verify(&quiet())
 }
 
 /// The trace of a property that must be violated.

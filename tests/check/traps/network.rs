@@ -32,7 +32,7 @@ fn equal_messages_in_flight_are_one_unless_copies_allows_more() {
 
 #[test]
 fn copies_have_the_same_numbers_when_a_search_on_disk_is_resumed() {
-    let (folder, limits) = (tempfile::tempdir().unwrap(), Limits::default());
+    let (folder, limits) = (tempfile::tempdir().unwrap(), quiet());
     let spill =
         althing_check::Spill { folder: folder.path().into(), name: "copies".into(), buffer: Some(1 << 20) };
     for _ in 0..2 {

@@ -121,7 +121,7 @@ fn a_circular_wait_is_a_deadlock() {
 fn liveness_follows_the_order_of_links() {
     let goal = |cluster: Cluster<Toy>| {
         let cluster = cluster.eventually("all digits", |toys| toys[1].x == 123);
-        cluster.into_space().verify_liveness(&Limits::default())
+        cluster.into_space().verify_liveness(&quiet())
     };
     assert!(goal(digits().ordered_links(3)).is_ok());
     assert_eq!(goal(digits().network(Network::InFlight)).goals[0].status, Status::Violated);
@@ -177,16 +177,13 @@ fn every_choice_is_explored_whatever_the_environment_and_the_budgets_say() {
     };
     let cluster = gambler(0b10).environment(|_, _| false).budgets([0], |_| Some(0));
     let cluster = cluster.sometimes("0", shows(0)).sometimes("1", shows(1));
-    let findings =
-        cluster.deadlock_free(|view| view.machines().all(Gambler::is_content)).verify(&Limits::default());
+    let findings = cluster.deadlock_free(|view| view.machines().all(Gambler::is_content)).verify(&quiet());
     assert!(findings.is_ok() && findings.to_string().contains("random choices"), "{findings}");
 }
 
 #[test]
 fn a_goal_must_be_reached_with_probability_one() {
-    let check = |likes, goal| {
-        gambler(likes).eventually("goal", goal).into_space().verify_liveness(&Limits::default())
-    };
+    let check = |likes, goal| gambler(likes).eventually("goal", goal).into_space().verify_liveness(&quiet());
     assert!(check(0b10, |it| it[0].is_content()).is_ok());
     assert_eq!(check(0b00, |it| it[0].is_content()).goals[0].status, Status::Violated);
     assert_eq!(check(0b11, |it| it[0].face == Some(1)).goals[0].status, Status::Violated);
@@ -198,7 +195,7 @@ fn calls_and_answers_that_cannot_be_matched_are_violations() {
         Cluster::<Gambler>::new([likes])
             .inputs([0, 1])
             .linearizable(Register(0), request, Some)
-            .verify(&Limits::default())
+            .verify(&quiet())
     };
     assert!(check(0b11, |value| Some(Some(value))).is_ok());
     fails(
@@ -225,7 +222,7 @@ fn every_search_agrees_on_ordered_links() {
     let (space, folder) = (cluster.into_space(), tempfile::tempdir().expect("a folder"));
     let in_memory = crate::check_by_both(&space);
     let spill = althing_check::Spill { folder: folder.path().into(), name: "digits".into(), buffer: None };
-    let on_disk = space.verify_on_disk(&Limits::default(), &spill).expect("the folder can be used");
+    let on_disk = space.verify_on_disk(&quiet(), &spill).expect("the folder can be used");
     assert!(
         on_disk.is_ok() && on_disk.progress.unique_states == in_memory.progress.unique_states,
         "{on_disk}"
@@ -265,7 +262,7 @@ fn each_role_gets_its_own_input_after_a_break() {
         let roles =
             configs(2, |toy, event, _| toy.x = u32::from(event.is_some())).zip([Player::Left, Player::Right]);
         let cluster = Cluster::<Player>::new(roles.map(|(config, role)| role(config)));
-        cluster.ordered_links(1).breaks(1, reset).verify(&Limits::default())
+        cluster.ordered_links(1).breaks(1, reset).verify(&quiet())
     };
     assert!(notes(&check(|_, _| Player::Left(())), "n1 ignores every input from breaks()"));
     let own =
@@ -283,7 +280,7 @@ fn a_crash_is_replayed_and_walked_although_another_would_overflow_a_link() {
     });
     let space = cluster.inputs([()]).ordered_links(1).crashes(1).traceable();
     let space = space.always("Zero", |view| view.machines().all(|toy| toy.x == 0)).into_space();
-    let findings = space.verify(&Limits::default());
+    let findings = space.verify(&quiet());
     assert_eq!(space.actions_of(&violation(&findings, "Zero").lines).map(|actions| actions.len()), Ok(2));
     let walks = (0..200).map(|seed| althing_check::walk::Walk::new(&space).wander(seed, 20, || false));
     let violations: Vec<_> = walks.filter_map(Result::err).map(|violation| violation.property).collect();

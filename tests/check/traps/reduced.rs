@@ -18,9 +18,9 @@ const CHATTER: Rule = |toy, event, out| {
 #[test]
 fn the_scope_says_which_search_has_decided() {
     let chatter = || toys(3, CHATTER).inputs([()]);
-    let (reduced, full) = (verify(chatter()), chatter().into_space().verify_in_full(&Limits::default()));
+    let (reduced, full) = (verify(chatter()), chatter().into_space().verify_in_full(&quiet()));
     assert_eq!((reduced.progress.unique_states, full.progress.unique_states), (1, 8));
-    assert_eq!(chatter().check(&Limits::default()).progress.unique_states, 8);
+    assert_eq!(chatter().check(&quiet()).progress.unique_states, 8);
     assert!(reduced.scope().subsumption && reduced.to_string().contains("subsumption"), "{reduced}");
     assert!(!full.scope().subsumption && !verify(chatter().network(Network::InFlight)).scope().subsumption);
     let violated = verify(lock::<0, true>());
@@ -49,7 +49,7 @@ fn the_full_search_looks_for_a_witness_that_reads_the_network() {
 
 #[test]
 fn a_counterexample_that_may_not_be_the_shortest_says_so() {
-    let findings = lock::<0, true>().into_space().shortest_within(3).verify(&Limits::default());
+    let findings = lock::<0, true>().into_space().shortest_within(3).verify(&quiet());
     assert_eq!(violation(&findings, "OneHolder").lines.len(), 6);
     assert!(
         notes(&findings, "a shorter counterexample may exist") && findings.scope().subsumption,
@@ -99,6 +99,6 @@ fn echoes() -> Cluster<Toy> {
 fn saturation_without_an_end_hides_neither_a_violation_nor_a_limit() {
     let small = echoes().each_step("Small", |step| step.sends().all(|(_, _, message)| *message < 600));
     assert_eq!(violation(&verify(small), "Small").lines.len(), 600);
-    let findings = echoes().verify(&Limits { time: Some(Duration::from_millis(100)), ..Limits::default() });
+    let findings = echoes().verify(&Limits { time: Some(Duration::from_millis(100)), ..quiet() });
     assert_eq!(findings.cut, Some(Cut::Time));
 }

@@ -1,10 +1,11 @@
 //! Random walks, and searches without an end.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
 
 use althing_check::limits::Cut;
+use althing_test_size::sized;
 
 use super::*;
 
@@ -16,9 +17,9 @@ fn random_walks_count_each_state_once_and_find_witnesses() {
         }
     };
     let space = lock::<0, false>().sometimes("held", holds(1)).sometimes("held twice", holds(2)).into_space();
-    let report = space.check_at_random(1000, 20, &Limits::default());
+    let report = space.check_at_random(sized(100, 1000), 20, &quiet());
     assert_eq!((report.progress.unique_states, report.progress.depth), (12, 4), "{report}");
-    assert_eq!(space.check(&Limits::default()).progress.unique_states, 12);
+    assert_eq!(space.check(&quiet()).progress.unique_states, 12);
     let statuses: Vec<_> = report.properties.iter().map(|property| property.status).collect();
     assert_eq!(statuses, [Status::Unknown, Status::Unknown, Status::Witnessed, Status::Unknown]);
     assert!(!report.is_ok());
@@ -27,7 +28,7 @@ fn random_walks_count_each_state_once_and_find_witnesses() {
 /// Walks use the nodes' own names, so their runs must not be translated.
 #[test]
 fn random_walks_ignore_symmetry() {
-    let report = lock::<0, true>().symmetric().into_space().check_at_random(1000, 20, &Limits::default());
+    let report = lock::<0, true>().symmetric().into_space().check_at_random(1000, 20, &quiet());
     assert_eq!((violation(&report, "OneHolder").lines.len(), report.symmetry), (6, false));
 }
 
@@ -43,18 +44,23 @@ fn a_walk_does_not_pass_a_faulty_declaration() {
             violation.property == "Declaration" && violation.story(&space).contains(words),
             "{violation}"
         );
-        fails(&space.check_at_random(1, 10, &Limits::default()), "Declaration", &[words]);
+        fails(&space.check_at_random(1, 10, &quiet()), "Declaration", &[words]);
     }
 }
 
 #[test]
 fn a_limit_ends_a_walk_that_has_no_end() {
     let space = toys(1, |toy, _, _| toy.x ^= 1).inputs([()]).into_space();
-    let findings = space.verify_at_random(
-        1,
-        usize::MAX,
-        &Limits { time: Some(Duration::from_millis(200)), ..Limits::default() },
-    );
+    let walk = |millis: u64| {
+        space.verify_at_random(
+            1,
+            usize::MAX,
+            &Limits { time: Some(Duration::from_millis(millis)), ..quiet() },
+        )
+    };
+    // On a busy machine, the time may be up before the first step.
+    let mut walks = (0..12).map(|doublings| walk(50 << doublings));
+    let findings = walks.find(|findings| findings.progress.states > 2).expect("some walk takes a step");
     assert_eq!((findings.cut, findings.progress.unique_states), (Some(Cut::Time), 2));
 }
 
@@ -64,11 +70,17 @@ fn a_search_without_an_end_names_the_node_that_keeps_growing() {
         toy.x = (toy.x + u32::from(event.is_some())).min(if toy.id == n(1) { u32::MAX } else { 2 })
     };
     let interrupt = Arc::new(AtomicBool::new(false));
-    let (flag, looks) = (interrupt.clone(), AtomicU32::new(0));
+    let flag = interrupt.clone();
+    let start = Instant::now();
+    let first_look = OnceLock::new();
+    let last_depth = AtomicUsize::new(0);
+    // The note compares the end of the search with its first half. That half needs a look, and the second growth.
     let watch = move |progress: &althing_check::limits::Progress| {
-        flag.store(progress.depth > 100 && looks.fetch_add(1, Ordering::Relaxed) > 4, Ordering::Relaxed)
+        let is_late = progress.elapsed >= 3 * *first_look.get_or_init(|| start.elapsed());
+        let has_grown = (101..progress.depth).contains(&last_depth.swap(progress.depth, Ordering::Relaxed));
+        flag.fetch_or(is_late && has_grown, Ordering::Relaxed);
     };
-    let limits = Limits { interrupt: Some(interrupt), watch: Some(Arc::new(watch)), ..Limits::default() };
+    let limits = Limits { interrupt: Some(interrupt), watch: Some(Arc::new(watch)), ..quiet() };
     let findings = toys(3, rule).inputs([()]).verify(&limits);
     assert_eq!(findings.cut, Some(Cut::Interrupt));
     assert!(notes(&findings, "n1 has had ") && notes(&findings, "Cluster::environment"), "{findings}");

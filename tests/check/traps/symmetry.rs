@@ -20,7 +20,7 @@ fn nodes_that_are_alike_pass_without_a_caveat() {
 fn a_step_that_names_a_node_is_named() {
     assert!(verify(lock::<0, false>()).is_ok());
     for cluster in [lock::<0, false>(), lock::<1, false>(), lock::<2, false>()] {
-        let report = cluster.symmetric().check(&Limits::default());
+        let report = cluster.symmetric().check(&quiet());
         fails(
             &report,
             "Symmetry",
@@ -36,7 +36,7 @@ fn a_bug_of_one_node_does_not_pass() {
     let primary: Rule = |toy, event, _| toy.x += u32::from(event.is_some() && toy.id == n(0));
     let cluster = || below(3, toys(3, primary)).inputs([()]).budgets([4], |_| Some(0));
     assert_eq!(violation(&verify(cluster()), "Small").lines.len(), 3);
-    let (space, limits) = (cluster().symmetric().into_space(), Limits::default());
+    let (space, limits) = (cluster().symmetric().into_space(), quiet());
     let folder = tempfile::tempdir().unwrap();
     let spill =
         althing_check::Spill { folder: folder.path().into(), name: "primary".into(), buffer: Some(1 << 20) };
@@ -94,18 +94,14 @@ fn a_history_that_names_a_node_does_not_pass() {
     }
 
     let cluster = Cluster::<Toy, Moved>::new(configs(3, COUNT)).inputs([()]).budgets([2], |_| Some(0));
-    fails(
-        &cluster.symmetric().verify(&Limits::default()),
-        "Symmetry",
-        &["the history records a step differently"],
-    );
+    fails(&cluster.symmetric().verify(&quiet()), "Symmetry", &["the history records a step differently"]);
 }
 
 #[test]
 fn a_sample_of_the_tests_is_admitted() {
     let findings = verify(alike(4).symmetry_tests(5));
     assert!(findings.is_ok() && notes(&findings, "tests, and the others did not run"), "{findings}");
-    let all = alike(4).symmetry_tests(5).into_space().symmetry_tests(u64::MAX).verify(&Limits::default());
+    let all = alike(4).symmetry_tests(5).into_space().symmetry_tests(u64::MAX).verify(&quiet());
     assert!(all.is_ok() && all.caveats().is_empty(), "{all}");
 }
 

@@ -80,6 +80,7 @@ pub(super) fn explore(case: &Case, everywhere: bool) -> Explored {
     let Some(initial) = explorer.initial() else { return Explored::NoInitialState };
     let (mut seen, mut level, mut found) =
         (HashSet::from([initial.clone()]), vec![initial], [None; NAMES.len()]);
+    let max_states = super::max_states(MAX_STATES);
     for depth in 0.. {
         let mut next = Vec::new();
         for world in &level {
@@ -97,7 +98,7 @@ pub(super) fn explore(case: &Case, everywhere: bool) -> Explored {
             next.extend(
                 successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone())),
             );
-            if seen.len() > MAX_STATES {
+            if seen.len() > max_states {
                 return Explored::TooLarge;
             }
         }

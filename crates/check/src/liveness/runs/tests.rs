@@ -2,6 +2,7 @@
 
 use std::iter::once;
 
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use super::*;
@@ -150,16 +151,16 @@ fn an_exploration_can_be_ended() {
 /// A chain with a cycle at its end, too long for a recursive search.
 #[test]
 fn a_long_path_does_not_overflow_the_stack() {
-    const LENGTH: u32 = 2_000_000;
-    let successors = |state: &u32, next: &mut Vec<_>| next.push(('a', (state + 1).min(LENGTH)));
+    let length: u32 = sized(200_000, 2_000_000);
+    let successors = |state: &u32, next: &mut Vec<_>| next.push(('a', (state + 1).min(length)));
     let graph = Runs::explore([0], successors, |_| true).expect("no limit ends the search");
     let lasso = graph.lasso(|_| true, |_| true, |_| true).expect("the last state leads to itself");
-    assert_eq!((lasso.before.len(), lasso.cycle.len()), (LENGTH as usize, 1));
+    assert_eq!((lasso.before.len(), lasso.cycle.len()), (length as usize, 1));
     // Now all states are in one component.
-    let successors = |state: &u32, next: &mut Vec<_>| next.push(('a', (state + 1) % LENGTH));
+    let successors = |state: &u32, next: &mut Vec<_>| next.push(('a', (state + 1) % length));
     let graph = Runs::explore([0], successors, |_| true).expect("no limit ends the search");
     let lasso = graph.lasso(|_| true, |_| true, |_| true).expect("the chain closes");
-    assert_eq!((lasso.before.len(), lasso.cycle.len()), (0, LENGTH as usize));
+    assert_eq!((lasso.before.len(), lasso.cycle.len()), (0, length as usize));
 }
 
 /// A small random graph, and which runs to look for.

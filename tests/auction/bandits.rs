@@ -2,6 +2,7 @@
 
 use althing::auction::cost_model::thompson::draw;
 use althing::auction::cost_model::{Finite, InvalidInput, Normal, Ucb1};
+use althing_test_size::sized;
 
 use crate::random::{Mean, Random};
 
@@ -44,7 +45,7 @@ fn regret(seed: u64, choose: fn(&Ucb1<usize>, &[f64; 3]) -> usize) -> [f64; 2] {
 }
 
 fn mean_regrets(choose: fn(&Ucb1<usize>, &[f64; 3]) -> usize) -> [Mean; 2] {
-    let runs: Vec<_> = (0..100).map(|seed| regret(seed, choose)).collect();
+    let runs: Vec<_> = (0..sized(12, 100)).map(|seed| regret(seed, choose)).collect();
     [0, 1].map(|when| Mean::of(runs.iter().map(|run| run[when])))
 }
 

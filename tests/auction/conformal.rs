@@ -5,6 +5,7 @@ use std::num::NonZeroU32;
 
 use althing::auction::cost_model::conformal::NotBetween;
 use althing::auction::cost_model::{Coverage, Times};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::random::{Mean, Random};
@@ -87,9 +88,9 @@ fn the_next_time_is_within_the_bound_as_often_as_promised() {
             let (estimate, time) = report();
             f64::from(u8::from(time <= known.bound(estimate, coverage(holds, of)).expect("enough reports")))
         };
-        let holds_in = Mean::of((0..40_000).map(|_| trial()));
+        let holds_in = Mean::of((0..sized(40_000 / 9, 40_000)).map(|_| trial()));
         let exactly = rank(KNOWN, holds, of) as f64 / (KNOWN as f64 + 1.0);
-        assert!(holds_in.is(exactly) && holds_in.error < 0.003, "{holds_in:?} for {exactly}");
+        assert!(holds_in.is(exactly) && holds_in.error < sized(0.009, 0.003), "{holds_in:?} for {exactly}");
         assert!(exactly >= f64::from(holds) / f64::from(of));
     }
 }

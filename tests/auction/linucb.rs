@@ -2,6 +2,7 @@
 //! Szepesvári 2011).
 
 use althing::auction::cost_model::{Finite, InvalidInput, LinUcb};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::random::{Mean, Random};
@@ -167,7 +168,7 @@ fn run(seed: u64) -> (bool, f64, f64) {
 #[test]
 fn means_stay_within_the_radius_and_the_regret_grows_more_slowly_than_the_choices() {
     assert!(dot(&TRUTH, &TRUTH) <= 1.0, "the norm is at most 1");
-    let runs: Vec<_> = (0..60).map(run).collect();
+    let runs: Vec<_> = (0..sized(4, 60)).map(run).collect();
     let missed = Mean::of(runs.iter().map(|(holds, ..)| f64::from(u8::from(!holds))));
     assert!(missed.value <= MISS, "{missed:?}");
     let [early, late] = [Mean::of(runs.iter().map(|run| run.1)), Mean::of(runs.iter().map(|run| run.2))];

@@ -2,6 +2,7 @@
 
 use althing::auction::cost_model::winners_curse::cheapest;
 use althing::auction::cost_model::{Dynamics, Finite, InvalidInput, Normal};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::random::{Mean, Random};
@@ -139,7 +140,7 @@ fn chosen(random: &mut Random, noises: [f64; 8], on_the_posterior: bool) -> (f64
 fn raw_estimates_are_too_low_for_the_chosen_agent_and_posterior_means_are_right() {
     let curse = |on_the_posterior| {
         let mut random = Random::new(4);
-        Mean::of((0..50_000).map(|_| chosen(&mut random, [20.0; 8], on_the_posterior).0))
+        Mean::of((0..sized(50_000 / 4, 50_000)).map(|_| chosen(&mut random, [20.0; 8], on_the_posterior).0))
     };
     let (raw, posterior) = (curse(false), curse(true));
     // The noise variance divided by the standard deviation of the estimates, times the mean of the
@@ -147,7 +148,7 @@ fn raw_estimates_are_too_low_for_the_chosen_agent_and_posterior_means_are_right(
     let expected = 400.0 / 25.0 * 1.423_600;
     assert!(raw.is(expected), "{raw:?}");
     assert!(posterior.is(0.0), "{posterior:?}");
-    assert!(posterior.error < 0.1, "the standard error is small enough to be meaningful");
+    assert!(posterior.error < sized(0.2, 0.1), "the standard error is small enough to be meaningful");
 }
 
 #[test]

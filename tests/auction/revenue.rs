@@ -2,12 +2,16 @@
 //! (Vickrey 1961).
 
 use althing::auction::{first_price, second_price};
+use althing_test_size::sized;
 
 use crate::random::{Mean, Random};
 
 /// The integer that stands for a cost of 1.
 const ONE: f64 = 1e9;
-const ROUNDS: usize = 200_000;
+
+fn rounds() -> usize {
+    sized(200_000 / 16, 200_000)
+}
 
 fn amount(cost: f64) -> u64 {
     (cost * ONE).round() as u64
@@ -31,13 +35,14 @@ fn both_auctions_cost_the_buyer_the_same() {
             assert_eq!(first.seller, second.seller, "the lowest cost wins either way");
             [first.price, second.price].map(|price| price as f64 / ONE)
         };
-        let rounds: Vec<_> = (0..ROUNDS).map(|_| paid()).collect();
+        let rounds: Vec<_> = (0..rounds()).map(|_| paid()).collect();
         let expected = 2.0 / (bidders as f64 + 1.0);
         let [first, second] = [0, 1].map(|rule| Mean::of(rounds.iter().map(|paid| paid[rule])));
         assert!(first.is(expected) && second.is(expected), "{bidders}: {first:?} {second:?} {expected}");
         assert!(Mean::of(rounds.iter().map(|[first, second]| first - second)).is(0.0));
+        let max_error = sized(0.004, 0.001);
         assert!(
-            first.error < 0.001 && second.error < 0.001,
+            first.error < max_error && second.error < max_error,
             "the standard error is small enough to be meaningful"
         );
     }
@@ -48,7 +53,7 @@ fn both_auctions_cost_the_buyer_the_same() {
 fn nobody_gains_by_leaving_the_equilibrium() {
     for bidders in [2, 3, 5] {
         let mut random = Random::new(100 + bidders);
-        let lowest_other: Vec<_> = (0..ROUNDS)
+        let lowest_other: Vec<_> = (0..rounds())
             .map(|_| {
                 let costs = (1..bidders).map(|_| random.unit());
                 costs.map(|cost| amount(equilibrium(cost, bidders))).min().expect("there is another bidder")

@@ -11,6 +11,7 @@ use althing::contract_net::{
     Ack, BidId, Claim, Digest, Epoch, Money, Ratio, Round, TaskId, Terms, contractor, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, Op, Outbox};
+use althing_test_size::sized;
 
 use crate::random::Random;
 use crate::subject::node;
@@ -176,8 +177,9 @@ fn step(machine: &mut Node, disk: &mut Disk, event: Event<Node>) {
 fn every_event_is_handled() {
     let contractor = contractor::Config::new(node(1), node(0), NonZeroU32::MIN).expect("two different nodes");
     let configs = [Config::Manager(manager::Config::new(node(0))), Config::Contractor(contractor)];
+    let seeds = sized(60, 2_000);
     let (mut awarded, mut held) = (0, 0);
-    for (seed, config) in (0..2_000).flat_map(|seed| configs.map(|config| (seed, config))) {
+    for (seed, config) in (0..seeds).flat_map(|seed| configs.map(|config| (seed, config))) {
         let (mut random, mut disk) = (Random::new(seed), Disk::default());
         let mut machine = Participant::restart(config, disk.clone(), &mut Outbox::new());
         for _ in 0..150 {
@@ -199,5 +201,8 @@ fn every_event_is_handled() {
         awarded += tasks.filter(|(_, task)| task.award.is_some()).count();
         held += machine.contractor().map_or(0, |it| it.promises().iter().count());
     }
-    assert!(awarded > 500 && held > 100, "too little happened: {awarded} awards, {held} held");
+    assert!(
+        awarded as u64 > seeds / 4 && held as u64 > seeds / 20,
+        "too little happened: {awarded} awards, {held} held"
+    );
 }

@@ -11,6 +11,7 @@ use althing::contract_net::{
     AgentId, BidId, Digest, Epoch, Ledger, Money, Ratio, Round, TaskId, Tenure, Terms,
 };
 use althing::{Capabilities, Durable};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 fn count(number: u32) -> NonZeroU32 {
@@ -182,7 +183,7 @@ fn touches(ledger: &Ledger, command: &Command) -> (BTreeSet<TaskId>, BTreeSet<Ag
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, cases: 2_000, max_global_rejects: 20_000, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, cases: sized(100, 2_000), max_global_rejects: 20_000, ..ProptestConfig::default() })]
 
     #[test]
     fn replaying_the_history_gives_the_same_ledger(acts in acts()) {

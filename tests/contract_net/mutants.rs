@@ -4,6 +4,7 @@
 use althing::contract_net::ids::{Claim, Epoch, Round, Tenure};
 use althing::contract_net::rules::BidTerms;
 use althing::contract_net::{Money, Phase, Published, Rules};
+use althing_test_size::sized;
 
 use crate::world::{Host, Plan, World};
 
@@ -67,8 +68,13 @@ impl Rules for Without {
 
 /// Runs many seeds until one breaks this property first. Others may break it only after another property.
 fn breaks(missing: u8, host: Host, property: &str) {
+    breaks_from(0, missing, host, property);
+}
+
+/// The same for a rare failure. A quick run begins with the seed `known`, which shows it.
+fn breaks_from(known: u64, missing: u8, host: Host, property: &str) {
     let mut others = std::collections::BTreeMap::new();
-    for seed in 0..4_000 {
+    for seed in sized(known, 0)..4_000 {
         let plan = Plan { host, ..Plan::new(seed, 1 + (seed % 3) as u8, 1 + seed % 3, 300) };
         if let Err(broken) = World::new(plan.without(Without(missing))).run() {
             let name = broken.split(" after ").next().unwrap_or_default();
@@ -104,7 +110,7 @@ fn an_award_in_the_same_epoch_goes_to_two_agents() {
 
 #[test]
 fn a_report_about_an_earlier_award_is_paid() {
-    breaks(5, Host::Honest, "G4");
+    breaks_from(221, 5, Host::Honest, "G4");
 }
 
 #[test]
@@ -124,22 +130,22 @@ fn a_manager_that_forgets_an_epoch_uses_it_twice() {
 
 #[test]
 fn a_contractor_that_forgets_its_fence_starts_twice() {
-    breaks(0, Host::ForgetsPromises, "G5");
+    breaks_from(983, 0, Host::ForgetsPromises, "G5");
 }
 
 #[test]
 fn a_contractor_that_takes_an_award_again_starts_twice() {
-    breaks(10, Host::Honest, "G5");
+    breaks_from(744, 10, Host::Honest, "G5");
 }
 
 #[test]
 fn a_decline_of_an_earlier_award_releases_the_current_one() {
-    breaks(11, Host::Honest, "G9");
+    breaks_from(571, 11, Host::Honest, "G9");
 }
 
 #[test]
 fn a_late_report_completes_a_cancelled_task() {
-    breaks(12, Host::Honest, "G4");
+    breaks_from(119, 12, Host::Honest, "G4");
 }
 
 #[test]
@@ -159,18 +165,18 @@ fn the_late_expiry_of_an_old_lease_ends_the_current_award() {
 
 #[test]
 fn a_failure_under_an_earlier_award_ends_the_current_one() {
-    breaks(5, Host::Honest, "G9, failure");
+    breaks_from(383, 5, Host::Honest, "G9, failure");
 }
 
 #[test]
 fn a_task_begins_before_another_that_it_depends_on() {
-    breaks(103, Host::Honest, "G12");
+    breaks_from(866, 103, Host::Honest, "G12");
 }
 
 /// With the published rules, the same small worlds break nothing. So the missing rule is what breaks them.
 #[test]
 fn the_published_rules_hold_in_the_same_worlds() {
-    for seed in 0..1_000 {
+    for seed in 0..sized(100, 1_000) {
         let host = [Host::Honest, Host::Patient, Host::Late][seed as usize % 3];
         let plan = Plan { host, ..Plan::new(seed, 1 + (seed % 3) as u8, 1 + seed % 3, 300) };
         World::new(plan).run().unwrap_or_else(|broken| panic!("seed {seed}: {broken}"));

@@ -3,32 +3,26 @@
 
 use std::cell::Cell;
 
+use althing_test_size::sized;
 use proptest::prelude::*;
-use proptest::test_runner::{Config, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 
 use crate::counts::Counts;
 use crate::world::{Host, Plan, World};
 
 fn plans() -> impl Strategy<Value = (u64, u8, u64, u32)> {
-    (any::<u64>(), 1..=20_u8, 1..=50_u64, 0..1_500_u32)
+    (any::<u64>(), 1..=sized(6_u8, 20), 1..=sized(15_u64, 50), 0..sized(800_u32, 1_500))
 }
 
-/// Checks G1 to G12 after each step, with up to 20 contractors and 50 tasks. Once the faults end, every task
-/// must end.
+/// Checks G1 to G12 after each step, in a large run with up to 20 contractors and 50 tasks. Once the faults
+/// end, every task must end.
 #[test]
 fn the_guarantees_hold_and_every_task_ends() {
-    random_runs(192);
-}
-
-#[test]
-#[ignore = "takes half a minute; .ci/long runs it"]
-fn the_guarantees_hold_and_every_task_ends_in_many_more_runs() {
-    random_runs(768);
-}
-
-fn random_runs(cases: u32) {
+    let cases = sized(48, 768);
     let sum = Cell::new(Counts::default());
-    let config = Config { failure_persistence: None, cases, ..Config::default() };
+    let usual = Config { failure_persistence: None, cases, ..Config::default() };
+    // Not every seed has all kinds of events in so few runs.
+    let config = Config { rng_seed: sized(RngSeed::Fixed(1), usual.rng_seed), ..usual };
     let run = |(seed, contractors, tasks, steps)| {
         let host = if seed % 2 == 0 { Host::Honest } else { Host::Late };
         let mut world = World::new(Plan { host, ..Plan::new(seed, contractors, tasks, steps) });
@@ -40,8 +34,8 @@ fn random_runs(cases: u32) {
     };
     TestRunner::new(config).run(&plans(), run).unwrap_or_else(|broken| panic!("{broken}"));
     let mut counts = sum.get();
-    // Even rare events happen about ten times in the longer test. A shorter test needs proportionally fewer.
-    let enough = cases / 768 * 10;
+    // Even rare events happen about ten times in a large run.
+    let enough = sized(0, 10);
     assert!(
         counts.each_mut().into_iter().all(|count| *count > enough),
         "some events were too rare: {counts:?}"

@@ -9,6 +9,7 @@ use althing::contract_net::contractor::{self, Contractor};
 use althing::contract_net::manager::{self, Manager};
 use althing::contract_net::{Bid, BidId, Digest, Ledger, Message, Money, Promises, Round, TaskId, Terms};
 use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+use althing_test_size::sized;
 
 /// A manager and its contractors, run by a host that reuses its outboxes and its queue.
 struct Net {
@@ -135,7 +136,7 @@ impl Net {
 /// winning bids stay valid, and a contractor makes room for them once or twice. Nothing else allocates.
 #[test]
 fn only_bids_and_permanent_records_allocate() {
-    for contractors in [5, 20, 100] {
+    for contractors in [5, 20, sized(30, 100)] {
         let mut net = Net::new(contractors);
         net.run(0..200);
         net.costs = [(0, 0); KINDS];

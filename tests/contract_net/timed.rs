@@ -14,6 +14,7 @@ use althing::contract_net::{
     Bid, BidId, Claim, Message, Money, Published, Rules, TaskId, Terms, contractor, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
+use althing_test_size::sized;
 
 use crate::random::Random;
 
@@ -259,9 +260,10 @@ fn least() -> u64 {
 #[test]
 fn at_most_one_agent_works_at_a_time() {
     assert_eq!(least(), 33);
-    let (found, starts) = find(Published, least(), SLACK, 4_000);
+    let runs = sized(50, 4_000);
+    let (found, starts) = find(Published, least(), SLACK, runs);
     assert_eq!(found, None);
-    assert!(starts > 20_000, "only {starts} starts");
+    assert!(u64::from(starts) > 5 * runs, "only {starts} starts");
 }
 
 /// The bound is tight: with a lease that is shorter by one, two agents work at the same time.

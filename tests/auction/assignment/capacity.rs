@@ -2,6 +2,7 @@
 
 use althing::auction::capacity::{self, Outcome, Placement, Unproven, Unsolved};
 use althing::auction::{AssignmentProblem, InvalidProblem, certificate};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::assignment::instances::{CLASSES, Plain, plain, seeded};
@@ -49,7 +50,7 @@ fn with_rooms() -> impl Strategy<Value = (Plain, Vec<u32>)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(200, 1_000)))]
 
     #[test]
     fn the_placement_is_optimal_and_its_certificate_proves_it((plain, rooms) in with_rooms()) {
@@ -132,7 +133,8 @@ fn two_of_two(own: (u32, u32), other: (u32, u32)) -> Plain {
 }
 
 fn grid() -> impl Iterator<Item = (u32, u32)> {
-    (0..5_u32).flat_map(|a| (0..5_u32).map(move |b| (a, b)))
+    let costs = sized(4_u32, 5);
+    (0..costs).flat_map(move |a| (0..costs).map(move |b| (a, b)))
 }
 
 #[test]
@@ -186,9 +188,10 @@ fn an_agent_gets_as_many_places_as_it_can_use() {
 
 #[test]
 fn larger_placements_are_proved_optimal() {
+    let agents = sized(12, 40);
     for (class, seed) in CLASSES.into_iter().zip(0..) {
-        let plain = seeded(class, 120, 40, 60, seed);
-        let rooms: Vec<_> = (0..40).map(|agent| 1 + agent % 6).collect();
+        let plain = seeded(class, 3 * agents, agents, 60, seed);
+        let rooms: Vec<_> = (0..agents as u32).map(|agent| 1 + agent % 6).collect();
         for problem in [plain.dense(), plain.sparse()] {
             let placement = capacity::solve(&problem, &rooms).expect("the agents have enough room");
             assert_eq!(placement.verify(&problem, &rooms), Ok(()), "{class:?}");

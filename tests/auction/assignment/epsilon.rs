@@ -2,6 +2,7 @@
 
 use althing::auction::AssignmentProblem;
 use althing::auction::epsilon::{self, Auction, Step};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -32,7 +33,7 @@ fn cost(plain: &Plain, auction: &Auction<'_>) -> i128 {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(200, 1_000)))]
 
     /// Bertsekas 1988, proposition 1, for every phase. Rents are kept between phases, and there may be
     /// more tasks than agents or fewer.

@@ -2,6 +2,7 @@
 
 use althing::auction::warm::LiveAssignment;
 use althing::auction::{AssignmentProblem, epsilon, solve};
+use althing_test_size::sized;
 use pathfinding::kuhn_munkres::kuhn_munkres_min;
 use pathfinding::matrix::Matrix;
 
@@ -54,8 +55,9 @@ fn forbidden_arcs_and_extreme_costs_do_not_mislead() {
 
 #[test]
 fn an_estimate_gives_up_if_there_is_no_assignment() {
-    let problem = square(|task, agent| (task > 40 || agent < 40).then_some(task * agent)).dense();
-    assert_eq!(solve::solve(&problem).map_err(|error| error.tasks), Err((0..=40).collect()));
+    let few = sized(12, 40);
+    let problem = square(|task, agent| (task > few || agent < few).then_some(task * agent)).dense();
+    assert_eq!(solve::solve(&problem).map_err(|error| error.tasks), Err((0..=few as usize).collect()));
 }
 
 #[test]

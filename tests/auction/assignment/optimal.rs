@@ -2,6 +2,7 @@
 
 use althing::auction::shortest_path::Infeasible;
 use althing::auction::{Assignment, AssignmentProblem, epsilon, shortest_path, solve};
+use althing_test_size::sized;
 use pathfinding::kuhn_munkres::kuhn_munkres_min;
 use pathfinding::matrix::Matrix;
 use proptest::prelude::*;
@@ -48,7 +49,7 @@ pub(crate) fn agree(plain: &Plain, least: Option<i128>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(400, 2_000)))]
 
     #[test]
     fn no_assignment_costs_less(plain in plain()) {
@@ -68,7 +69,7 @@ fn equal_rows_longer_than_a_shortlist_are_solved() {
 #[test]
 fn long_rows_cost_the_same_as_with_another_crate() {
     for (class, seed) in CLASSES.into_iter().zip(0..) {
-        for (tasks, agents) in [(40, 600), (150, 700), (90, 90)] {
+        for (tasks, agents) in sized([(10, 600), (20, 200), (50, 50)], [(40, 600), (150, 700), (90, 90)]) {
             let plain = seeded(class, tasks, agents, 100, seed);
             let costs = plain.rows.iter().flatten().map(|cost| i64::from(cost.expect("all arcs exist")));
             let oracle = Matrix::from_vec(tasks, agents, costs.collect()).expect("the size is right");
@@ -81,7 +82,7 @@ fn long_rows_cost_the_same_as_with_another_crate() {
 #[test]
 fn square_and_sparse_problems_of_every_class_are_proved_optimal() {
     for (class, seed) in CLASSES.into_iter().zip(0..) {
-        for (side, percent) in [(600, 100), (600, 97), (400, 5)] {
+        for (side, percent) in sized([(70, 100), (70, 97), (100, 15)], [(600, 100), (600, 97), (400, 5)]) {
             let plain = seeded(class, side, side, percent, seed);
             let costs = [plain.dense(), plain.sparse()].map(|problem| {
                 SOLVERS.map(|(name, solver)| {
@@ -100,27 +101,29 @@ fn square_and_sparse_problems_of_every_class_are_proved_optimal() {
 #[test]
 fn spare_agents_add_little_work_if_rows_are_alike() {
     let [_, by_auction @ ..] = SOLVERS;
+    let tasks = sized(100, 300);
     let work = |agents: usize| {
-        let problem = seeded(Class::Product, 300, agents, 100, 1).dense();
+        let problem = seeded(Class::Product, tasks, agents, 100, 1).dense();
         let found = by_auction.map(|(_, solver)| solver(&problem).expect("all arcs exist"));
         found.iter().for_each(|found| assert_eq!(found.verify(&problem), Ok(()), "{agents} agents"));
         found.map(|found| found.scanned / agents as u64)
     };
-    let equal = work(300);
-    for agents in [303, 500] {
+    let equal = work(tasks);
+    for agents in [tasks + 3, tasks * 5 / 3] {
         let work = work(agents);
         let few = work.iter().zip(equal).all(|(work, equal)| *work < 2 * equal);
-        assert!(few, "rows examined with {agents} agents: {work:?}, with 300: {equal:?}");
+        assert!(few, "rows examined with {agents} agents: {work:?}, with {tasks}: {equal:?}");
     }
 }
 
 #[test]
 fn reserves_leave_tasks_unplaced_in_long_rows() {
+    let tasks = sized(160, 560);
     for (class, seed) in CLASSES.into_iter().zip(0..) {
-        let mut plain = seeded(class, 560, 530, 100, seed);
+        let mut plain = seeded(class, tasks, tasks - 30, 100, seed);
         let dearest = plain.rows.iter().flatten().flatten().max().copied().expect("there are costs");
         plain.reserves =
-            (0..560_u32).map(|task| (task % 3 > 0).then_some(dearest / (task % 5 + 1))).collect();
+            (0..tasks as u32).map(|task| (task % 3 > 0).then_some(dearest / (task % 5 + 1))).collect();
         let problem = plain.dense();
         let costs = SOLVERS.map(|(name, solver)| {
             let found = solver(&problem).expect("two of three tasks may stay unplaced");

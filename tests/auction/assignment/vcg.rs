@@ -1,6 +1,7 @@
 //! Payments of Vickrey, Clarke and Groves.
 
 use althing::auction::{AssignmentProblem, vcg};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::assignment::instances::{CLASSES, Plain, plain, seeded};
@@ -24,7 +25,7 @@ fn naive(plain: &Plain, outcome: &vcg::Outcome) -> Vec<Option<i64>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(200, 1_000)))]
 
     #[test]
     fn payments_equal_those_of_solving_again_without_each_agent(plain in plain()) {
@@ -114,7 +115,7 @@ fn payments_of_long_rows_equal_those_of_solving_again() {
                 plain.reserves = vec![None; 60];
             }
             let outcome = vcg::solve(&plain.dense()).expect("an assignment exists");
-            for agent in outcome.assignment.agent_of.iter().flatten().step_by(7) {
+            for agent in outcome.assignment.agent_of.iter().flatten().step_by(sized(29, 7)) {
                 let agent = *agent as usize;
                 let without = althing::auction::solve::solve(&plain.without(agent).dense())
                     .expect("there are other agents");
@@ -129,10 +130,11 @@ fn payments_of_long_rows_equal_those_of_solving_again() {
 
 #[test]
 fn payments_are_right_if_only_one_agent_is_idle() {
+    let agents = sized(130, 600);
     for (class, seed) in CLASSES.into_iter().zip(0..) {
-        let plain = seeded(class, 599, 600, 100, seed);
+        let plain = seeded(class, agents - 1, agents, 100, seed);
         let outcome = vcg::solve(&plain.dense()).expect("an assignment exists");
-        for agent in outcome.assignment.agent_of.iter().flatten().step_by(97) {
+        for agent in outcome.assignment.agent_of.iter().flatten().step_by(sized(41, 97)) {
             let agent = *agent as usize;
             let without =
                 althing::auction::solve::solve(&plain.without(agent).dense()).expect("one agent is left");

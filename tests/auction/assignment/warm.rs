@@ -3,6 +3,7 @@
 
 use althing::auction::warm::{ChangeError, LiveAssignment};
 use althing::auction::{AssignmentProblem, InvalidProblem, solve, vcg};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::assignment::instances::{CLASSES, Class, Plain, plain, seeded};
@@ -49,7 +50,7 @@ fn make(plain: &mut Plain, standing: &mut LiveAssignment, change: Change) -> Opt
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(200, 1_000)))]
 
     #[test]
     fn every_change_leads_to_the_same_cost_as_a_new_solution(
@@ -83,13 +84,14 @@ proptest! {
 /// Compares the arcs examined for a change with those for a new solution.
 #[test]
 fn a_change_examines_fewer_arcs_than_a_new_solution() {
+    let side = sized(150, 600);
     for (class, seed) in CLASSES.into_iter().zip(0..).filter(|(class, _)| !matches!(class, Class::Ties)) {
-        let mut plain = seeded(class, 600, 600, 100, seed);
-        let fresh = seeded(class, 600, 600, 100, seed + 100);
+        let mut plain = seeded(class, side, side, 100, seed);
+        let fresh = seeded(class, side, side, 100, seed + 100);
         let mut standing = LiveAssignment::new(plain.dense()).expect("all arcs exist");
         let mut scanned = 0;
         for turn in 0..40 {
-            let (at, before) = (turn * 13 % 600, standing.scanned());
+            let (at, before) = (turn * 13 % side, standing.scanned());
             let augmentations = standing.augmentations();
             let change = if turn % 2 == 0 {
                 Change::Task(at, fresh.rows[at].clone(), None)

@@ -9,6 +9,7 @@ use althing::raft::Command;
 use althing::task_market::server::{Exceeded, Limits, Options, State};
 use althing::task_market::{self, Answer, Ask, Config, Posting, Refusal, Request, TaskList, TaskRef, Text};
 use althing::{Durable, NodeId};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use super::encoding::bytes;
@@ -72,7 +73,7 @@ fn add(server: &mut Server, (kind, count, elements): (u8, usize, usize)) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(6, 12), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn parts_are_small_and_add_up_to_the_state(

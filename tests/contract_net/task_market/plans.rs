@@ -9,6 +9,7 @@ use althing::task_market::server::{
 };
 use althing::task_market::{Answer, Ask, Holding, Posting, Request, TaskRef};
 use althing::{Durable, Machine};
+use althing_test_size::sized;
 
 use super::encoding::{assert_reversible, assert_storable};
 use super::server::{Server, options};
@@ -188,7 +189,7 @@ fn a_stream_of_new_tasks_must_outlast_ever_longer_reservations() {
 
 #[test]
 fn a_long_chain_may_be_listed_backwards_and_is_revived_whole() {
-    let (mut server, count) = (start(), 20_000_u64);
+    let (mut server, count) = (start(), sized(5_000_u64, 20_000));
     let task = |number: u64| Posting {
         key: Some(number.to_string().into()),
         after: Vec::from_iter((number < count).then(|| TaskRef::Key((number + 1).to_string().into()))),

@@ -1,5 +1,7 @@
 //! Tasks that have to wait hold up no others.
 
+use althing_test_size::sized;
+
 use super::*;
 
 #[test]
@@ -26,6 +28,8 @@ fn a_window_looks_past_tasks_that_have_to_wait() {
 }
 
 proptest::proptest! {
+    #![proptest_config(proptest::test_runner::Config::with_cases(sized(48, 256)))]
+
     /// The queue moves tasks between its lanes. It must still find what a search of all tasks finds.
     #[test]
     fn an_agent_gets_the_first_task_that_it_could_have(

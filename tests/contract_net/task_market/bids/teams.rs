@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use althing::task_market::server::Options;
+use althing_test_size::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -94,11 +95,11 @@ fn lowest_cost(team: &Team, time: f64) -> f64 {
     peak(0.0, 2_000.0, |one| peak(0.0, 2_000.0, |other| dual(one, other)))
 }
 
-/// The mean ratio of the cost to the lowest one at the same speed, and how many of 20 teams are within 15 %. `wait` is
+/// The mean ratio of the cost to the lowest one at the same speed, and how many of the teams are within 15 %. `wait` is
 /// a multiple of the shortest time.
-fn excess(wait: Option<f64>) -> (f64, usize) {
+fn excess(teams: usize, wait: Option<f64>) -> (f64, usize) {
     let (mut ratios, mut times, mut costs) = (Vec::new(), 0.0, 0.0);
-    for seed in 2_000..2_020 {
+    for seed in (2_000..).take(teams) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let team = team(&mut random);
         let shortest = shortest_time(&team);
@@ -119,10 +120,11 @@ fn excess(wait: Option<f64>) -> (f64, usize) {
 
 #[test]
 fn learnt_awards_cost_on_average_within_15_percent_of_the_best_allocation_that_is_as_fast() {
-    let (lowest_bid, _) = excess(None);
+    let teams = sized(2, 20);
+    let (lowest_bid, _) = excess(teams, None);
     let (learnt, near): (Vec<_>, Vec<_>) =
-        [0.5, 1.5, 2.0, 4.0].map(|wait| excess(Some(wait))).into_iter().unzip();
+        [0.5, 1.5, 2.0, 4.0].map(|wait| excess(teams, Some(wait))).into_iter().unzip();
     assert!(learnt.iter().all(|ratio| (0.95..lowest_bid).contains(ratio)), "{learnt:?} against {lowest_bid}");
     assert!(learnt.iter().all(|ratio| *ratio <= 1.15), "{learnt:?}");
-    assert!(near.iter().sum::<usize>() >= 74, "of 20 teams, {near:?} are within 15 %");
+    assert!(near.iter().sum::<usize>() >= 74 * teams / 20, "of {teams} teams, {near:?} are within 15 %");
 }

@@ -1,5 +1,6 @@
 use althing::coordination::ooda::*;
 use althing::coordination::{Count, Positive};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::support::*;
@@ -121,18 +122,21 @@ fn the_conflict_probability_is_accurate_on_both_sides_of_the_switch() {
     }
 }
 
-/// Simulates a million actions for each case, with fixed seeds.
+/// Simulates a million actions for each case, with fixed seeds. A quick run has a 25th of them, and so five times the
+/// tolerance.
 #[test]
 fn a_simulation_agrees_within_a_hundredth() {
+    let actions = sized(40_000, 1_000_000);
+    let tolerance = sized(0.05, 0.01);
     for (index, ((k, mu, r, delta), _)) in CHECKED.into_iter().enumerate() {
         let it = loop_of(k, mu, r, delta);
         for tau in [best(it).interval, 1.5, 0.4] {
-            let syncs = 1e6 / (f64::from(k) * mu * tau);
+            let syncs = actions as f64 / (f64::from(k) * mu * tau);
             let seen = simulate(&it, positive(tau), count(syncs as u32), &mut random(index as u64));
-            assert!(seen.actions() > 900_000);
+            assert!(seen.actions() > actions / 10 * 9);
             assert_near(seen.time(), f64::from(syncs as u32) * (tau + delta), 1e-9);
-            assert_near(seen.goodput(), it.goodput(positive(tau)), 0.01);
-            assert_near(seen.conflict(), it.conflict(positive(tau)), 0.01);
+            assert_near(seen.goodput(), it.goodput(positive(tau)), tolerance);
+            assert_near(seen.conflict(), it.conflict(positive(tau)), tolerance);
         }
     }
 }

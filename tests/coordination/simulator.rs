@@ -3,6 +3,7 @@ use althing::coordination::regimes::Sandwich;
 use althing::coordination::simulator::*;
 use althing::coordination::sync_cost::{Shape, equal_tasks};
 use althing::coordination::{Count, NonNegative};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use rand::RngCore;
 
@@ -238,13 +239,13 @@ fn tasks_that_cannot_be_done_are_refused() {
 fn a_barrier_waits_for_its_straggler() {
     let mut random = random(11);
     for k in [1, 2, 5, 20] {
-        let rounds = 200_000;
+        let rounds = sized(200_000 / 9, 200_000);
         let mut sum = 0.0;
         for _ in 0..rounds {
             let steps = (0..k).map(|_| exponential(positive(0.5), &mut random).get());
             sum += steps.fold(0.0, f64::max);
         }
-        assert_near(sum / f64::from(rounds), 2.0 * harmonic(count(k)), 0.01);
+        assert_near(sum / f64::from(rounds), 2.0 * harmonic(count(k)), sized(0.03, 0.01));
     }
 }
 

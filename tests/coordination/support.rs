@@ -4,12 +4,14 @@ use althing::coordination::laws::Load;
 use althing::coordination::regimes::Job;
 use althing::coordination::sync_cost::{Shape, SyncCost};
 use althing::coordination::{Agents, Count, Exponent, Fraction, NonNegative, Positive};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
+/// A large run has this many cases, and a quick one a tenth of them.
 pub(crate) fn config(cases: u32) -> ProptestConfig {
-    ProptestConfig { failure_persistence: None, cases, ..ProptestConfig::default() }
+    ProptestConfig { failure_persistence: None, cases: sized(cases / 10, cases), ..ProptestConfig::default() }
 }
 
 pub(crate) fn fraction(value: f64) -> Fraction {

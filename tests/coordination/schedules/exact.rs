@@ -2,6 +2,7 @@
 
 use althing::coordination::dag::{Task, TaskGraph};
 use althing::coordination::schedule::{Agent, Durations, Priority, TimeTable, exact, heft, list, verify};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
@@ -64,7 +65,7 @@ fn check(graph: &TaskGraph, durations: &(impl Durations + ?Sized)) -> Result<boo
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
+    #![proptest_config(ProptestConfig::with_cases(sized(50, 200)))]
 
     #[test]
     fn it_finds_the_best_schedule_with_delays(
@@ -85,13 +86,17 @@ proptest! {
 }
 
 /// The same with exactly seven and eight tasks, from a fixed seed. There are 12 graphs of each size, with
-/// and without delays, for two and three agents.
+/// and without delays, for two and three agents. A quick run has 4 graphs each of six and seven tasks.
 #[test]
 fn it_finds_the_best_schedule_of_seven_and_eight_tasks() {
     let seed = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let mut runner = TestRunner::new_with_rng(ProptestConfig::default(), seed);
     let (mut delayed, mut short) = (0, 0);
-    for (tasks, agents, delays) in (0..24).map(|case| (7 + case % 2, 2 + case / 2 % 2, case / 4 % 2 * 9)) {
+    let graphs = sized(8, 24);
+    let fewest = sized(6, 7);
+    for (tasks, agents, delays) in
+        (0..graphs).map(|case| (fewest + case % 2, 2 + case / 2 % 2, case / 4 % 2 * 9))
+    {
         let all = (graphs_of(tasks, delays as u64), agents_of(agents), tables_of(tasks, agents));
         let (graph, unlike, times) = all.new_tree(&mut runner).expect("there is a case").current();
         assert_eq!((graph.tasks().len(), unlike.len(), times.agents), (tasks, agents, agents));
@@ -101,11 +106,16 @@ fn it_finds_the_best_schedule_of_seven_and_eight_tasks() {
         short += of_each.into_iter().filter(|it| it.clone().expect("the search succeeds")).count();
     }
     // Make sure that the test covers delays and cases in which HEFT is not optimal.
-    assert!(delayed >= 10 && short >= 10, "{delayed} graphs with delays, {short} of 72 not found by HEFT");
+    let enough = sized(3, 10);
+    assert!(
+        delayed >= enough && short >= enough,
+        "{delayed} graphs with delays, {short} of {} not found by HEFT",
+        3 * graphs
+    );
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(100))]
+    #![proptest_config(ProptestConfig::with_cases(sized(25, 100)))]
 
     /// Compares both of Graham's theorems (1969) with the best schedule.
     #[test]
@@ -135,13 +145,9 @@ proptest! {
 /// up.
 #[test]
 fn the_search_skips_what_it_can() {
-    let least = |graph: &TaskGraph, durations: &dyn Durations| {
-        let (mut enough, mut few) = (1_u64 << 30, 0);
-        while enough - few > 1 {
-            let nodes = few + (enough - few) / 2;
-            *(if exact(graph, durations, nodes).is_ok() { &mut enough } else { &mut few }) = nodes;
-        }
-        enough
+    let needs = |graph: &TaskGraph, durations: &dyn Durations, nodes: u64| {
+        assert!(exact(graph, durations, nodes).is_ok(), "it needs more than {nodes}");
+        assert!(exact(graph, durations, nodes - 1).is_err(), "it needs fewer than {nodes}");
     };
     let (ten, times) = ten_tasks();
     let lpt = graph(&[5, 5, 4, 4, 3, 3, 3], &[]);
@@ -149,9 +155,10 @@ fn the_search_skips_what_it_can() {
         (TaskGraph::new(ten_times(&times), &edges(&ten)).expect("the graph is valid"), Alike(3));
     let at_once: Vec<_> = edges(&ten).iter().map(|it| (it.from, it.to)).collect();
     let at_once = graph(&[14, 13, 11, 13, 12, 13, 7, 5, 18, 21], &at_once);
-    let found =
-        [least(&ten, &times), least(&lpt, &alike), least(&delayed, &alike), least(&at_once, &Alike(2))];
-    assert_eq!(found, [58_244, 745, 13_982, 1_079]);
+    needs(&ten, &times, 58_244);
+    needs(&lpt, &alike, 745);
+    needs(&delayed, &alike, 13_982);
+    needs(&at_once, &Alike(2), 1_079);
 }
 
 fn ten_times(times: &TimeTable) -> Vec<Task> {

@@ -7,6 +7,7 @@ use althing::coordination::laws::Load;
 use althing::coordination::schedule::{Agent, Bounds, Durations, Placement, Priority, heft, list, verify};
 use althing::coordination::simulator::{self, Running, Syncs};
 use althing::coordination::{Count, NonNegative, Positive};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use crate::schedules::world::{self, agents, edges, graphs, tables};
@@ -56,7 +57,7 @@ fn times(graph: &TaskGraph, durations: &(impl Durations + ?Sized), task: usize) 
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(10))]
+    #![proptest_config(ProptestConfig::with_cases(sized(3, 10)))]
 
     /// Tasks are loaded in batches of 64, and priorities of up to 32 bits are sorted in another way.
     #[test]
@@ -79,7 +80,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(sized(200, 1_000)))]
 
     #[test]
     fn list_schedules_match_the_simple_scheduler(

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use althing::coordination::dag::planted::{Planted, Shape, ShapeError, planted};
 use althing::coordination::schedule::{Agent, Bounds, Priority, heft, list, verify};
+use althing_test_size::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -20,7 +21,8 @@ fn any(seed: u64) -> (Shape, Planted) {
 #[test]
 fn every_list_schedule_is_within_its_bounds() {
     let (mut longer, mut best, mut related) = (0, 0, 0);
-    for seed in 0..1_000 {
+    let graphs = sized(100, 1_000);
+    for seed in 0..graphs {
         let (Shape { agents, tasks, length, .. }, Planted { graph, schedule }) = any(seed);
         let (team, wide) = (Agent::alike(agents), agents as u64);
         assert_eq!((graph.tasks().len(), graph.work()), (tasks, wide * length));
@@ -41,7 +43,10 @@ fn every_list_schedule_is_within_its_bounds() {
         let schedule = heft(&graph, &team[..]).expect("the graph can be scheduled");
         verify(&schedule, &graph, &team[..]).expect("the schedule is valid");
     }
-    assert!(longer > 1_000 && best > 100 && related > 100_000, "{longer} {best} {related}");
+    assert!(
+        longer > graphs && best > graphs / 10 && related as u64 > 100 * graphs,
+        "{longer} {best} {related}"
+    );
 }
 
 #[test]

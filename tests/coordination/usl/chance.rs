@@ -1,6 +1,9 @@
 //! Checks how often the intervals are right, by fitting many random measurements.
 
+use std::ops::Range;
+
 use althing::coordination::usl::{Interval, Model, ThroughputLaw, fit};
+use althing_test_size::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -22,19 +25,31 @@ fn holds(interval: Interval, value: f64) -> bool {
     interval.low <= value && value <= interval.high
 }
 
+/// A quick run makes a ninth of the fits, which triples the standard errors.
+fn fits(large: u32) -> u32 {
+    sized(large / 9, large)
+}
+
+/// This range in a large run, and one that is three times as wide in a quick run.
+fn tolerated(low: f64, high: f64) -> Range<f64> {
+    let slack = sized(high - low, 0.0);
+    low - slack..high + slack
+}
+
 #[track_caller]
 fn is_95_percent(hits: u32, runs: u32) {
     let part = f64::from(hits) / f64::from(runs);
-    assert!((0.94..=0.96).contains(&part), "{part}");
+    let Range { start, end } = tolerated(0.94, 0.96);
+    assert!((start..=end).contains(&part), "{part}");
 }
 
 #[test]
 fn intervals_are_right_in_95_of_100_fits() {
-    const RUNS: u32 = 10_000;
+    let runs = fits(10_000);
     let law = law(50.0, 0.03, 5e-4);
     let random = &mut ChaCha8Rng::seed_from_u64(1);
     let (mut of_each, mut confidence, mut prediction) = ([0; 3], 0, 0);
-    for _ in 0..RUNS {
+    for _ in 0..runs {
         let fit = fit(&measured(&law, random)).expect("the fit converges");
         let truth = coefficients(&law);
         for ((hits, it), truth) in of_each.iter_mut().zip([fit.lambda, fit.sigma, fit.kappa]).zip(truth) {
@@ -46,58 +61,59 @@ fn intervals_are_right_in_95_of_100_fits() {
         confidence += u32::from(holds(band.confidence, truth));
         prediction += u32::from(holds(band.prediction, truth + error * normal(random)));
     }
-    of_each.into_iter().chain([confidence, prediction]).for_each(|hits| is_95_percent(hits, RUNS));
+    of_each.into_iter().chain([confidence, prediction]).for_each(|hits| is_95_percent(hits, runs));
 }
 
 #[test]
 fn the_interval_of_the_peak_is_right_in_95_of_100_fits() {
-    const RUNS: u32 = 2_000;
+    let runs = fits(2_000);
     let law = law(50.0, 0.03, 5e-4);
     let (random, peak) = (&mut ChaCha8Rng::seed_from_u64(2), law.peak().expect("the law has a peak"));
-    let hits = (0..RUNS).filter(|_| {
+    let hits = (0..runs).filter(|_| {
         let fit = fit(&measured(&law, random)).expect("the fit converges");
         let it = fit.peak_interval().expect("it converges").expect("the law has a peak");
         it.low <= peak.k && it.high.is_none_or(|high| peak.k <= high)
     });
-    is_95_percent(hits.count() as u32, RUNS);
+    is_95_percent(hits.count() as u32, runs);
 }
 
 /// With so little coherency, many fits find none. This checks the numbers in the module documentation.
 #[test]
 fn near_a_bound_only_the_interval_of_the_peak_is_reliable() {
-    const RUNS: u32 = 4_000;
+    let runs = fits(4_000);
+    let with_peak = fits(1_000);
     let law = law(50.0, 0.03, 1e-4);
     let (random, peak) = (&mut ChaCha8Rng::seed_from_u64(4), law.peak().expect("the law has a peak"));
     let ks = [1.0, 2.0, 4.0, 8.0, 12.0, 16.0, 24.0, 32.0];
     let error = 0.03 * law.throughput(agents(32.0));
     let (mut none, mut sigma, mut around) = (0, 0, 0);
-    for run in 0..RUNS {
+    for run in 0..runs {
         let points = ks.map(|k| (k, (law.throughput(agents(k)) + error * normal(random)).max(0.0)));
         let fit = fit(&points).expect("the fit converges");
         none += u32::from(fit.kappa.estimate.is_none());
         sigma += u32::from(fit.sigma.estimate.is_some_and(|it| holds(it.interval, 0.03)));
-        if run < 1_000 {
+        if run < with_peak {
             let it = fit.peak_interval().expect("it converges").expect("there can be a peak");
             around += u32::from(it.low <= peak.k && it.high.is_none_or(|high| peak.k <= high));
         }
     }
     let part = |hits: u32, runs: u32| f64::from(hits) / f64::from(runs);
-    assert!((0.40..0.44).contains(&part(none, RUNS)), "{none}");
-    assert!((0.90..0.92).contains(&part(sigma, RUNS)), "{sigma}");
-    assert!(part(around, 1_000) >= 0.95, "{around}");
+    assert!(tolerated(0.40, 0.44).contains(&part(none, runs)), "{none}");
+    assert!(tolerated(0.90, 0.92).contains(&part(sigma, runs)), "{sigma}");
+    assert!(part(around, with_peak) >= sized(0.92, 0.95), "{around}");
 }
 
 /// If there is no coherency, at most 5 of 100 fits may report some.
 #[test]
 fn amdahl_is_rarely_mistaken_for_usl() {
-    const RUNS: u32 = 10_000;
+    let runs = fits(10_000);
     let (random, law) = (&mut ChaCha8Rng::seed_from_u64(3), law(50.0, 0.05, 0.0));
     let ks = [1.0, 2.0, 4.0, 8.0, 12.0, 16.0, 24.0, 32.0, 40.0, 48.0];
-    let wrong = (0..RUNS).filter(|_| {
+    let wrong = (0..runs).filter(|_| {
         let points = ks.map(|k| (k, law.throughput(agents(k)) + 10.0 * normal(random)));
         fit(&points).expect("the fit converges").choice.model == Model::Usl
     });
-    let part = wrong.count() as f64 / f64::from(RUNS);
+    let part = wrong.count() as f64 / f64::from(runs);
     // kappa cannot be negative, so only half of these errors occur.
-    assert!((0.02..0.03).contains(&part), "{part}");
+    assert!(tolerated(0.02, 0.03).contains(&part), "{part}");
 }

@@ -1,6 +1,7 @@
 //! Checks fits against published results, and against searches for a better one.
 
 use althing::coordination::usl::{FitError, Model, fit};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -182,7 +183,7 @@ fn one_agent_does_not_have_to_be_measured() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(500))]
+    #![proptest_config(ProptestConfig::with_cases(sized(100, 500)))]
 
     /// No law nearby and within the bounds fits better.
     #[test]
@@ -232,14 +233,14 @@ proptest! {
 /// rows and errors of up to 30%, there can be two minima.
 #[test]
 fn no_law_on_a_grid_fits_better() {
-    const RUNS: u32 = 5_000; // It also passed with 100,000.
+    let runs = sized(400, 5_000); // It also passed with 100,000.
     let mut random = ChaCha8Rng::seed_from_u64(5);
     let mut uniform = |low: f64, high: f64| random.random_range(low..high);
     let sizes = |least: i32, most: i32| (4 * least..=4 * most).map(|it| 10.0_f64.powf(f64::from(it) / 4.0));
     let [sigmas, kappas] = [(-4, 0), (-7, 1)]
         .map(|(least, most)| std::iter::once(0.0).chain(sizes(least, most)).collect::<Vec<_>>());
     let mut missed = 0;
-    for _ in 0..RUNS {
+    for _ in 0..runs {
         let law = law(1.0, uniform(0.0, 0.5), uniform(0.0, 0.02));
         let rows = 3 + uniform(0.0, 17.0) as usize;
         let ks: Vec<_> = std::iter::once(1.0).chain((0..rows).map(|_| uniform(1.0, 64.0))).collect();

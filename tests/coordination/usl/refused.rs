@@ -1,6 +1,7 @@
 //! Checks invalid measurements, and measurements that no law fits.
 
 use althing::coordination::usl::{Field, FitError, fit};
+use althing_test_size::sized;
 use rand::SeedableRng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
@@ -39,7 +40,7 @@ fn results_are_finite_for_extreme_measurements() {
     let xs = [0.0, 1e-60, 1e-20, 1.0, 1e9, 1e60];
     let random = &mut ChaCha8Rng::seed_from_u64(4);
     let mut fits = 0;
-    for _ in 0..3_000 {
+    for _ in 0..sized(300, 3_000) {
         let mut any = |of: &[f64]| *of.choose(random).expect("there are some");
         let points: Vec<_> = (0..6).map(|_| (any(&ks), any(&xs))).collect();
         let Ok(fit) = fit(&points) else { continue };
@@ -54,5 +55,5 @@ fn results_are_finite_for_extreme_measurements() {
         let text = format!("{:?}", fit.peak_interval());
         assert!(!text.contains("NaN") && !text.contains("inf"), "{points:?}\n{text}");
     }
-    assert!(fits > 30, "{fits}");
+    assert!(fits > sized(3, 30), "{fits}");
 }

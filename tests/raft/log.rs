@@ -8,6 +8,7 @@ use althing::raft::{
     Term, Write,
 };
 use althing::{Durable, NodeSet};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 /// A single entry.
@@ -187,7 +188,7 @@ fn agree(log: &Log<u8>, twin: &Twin) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, cases: sized(48, 256), ..ProptestConfig::default() })]
 
     /// After any sequence of writes, the log agrees with the list of entries, equals a log rebuilt from
     /// these entries, and the disk has accepted every write.

@@ -6,6 +6,7 @@ use althing::raft::{
     Position, Raft, Snapshot, Term, Timer, Write, election,
 };
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 type Server = Raft<u8>;
@@ -284,7 +285,7 @@ impl Host {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, cases: 1_000, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, cases: sized(100, 1_000), ..ProptestConfig::default() })]
 
     #[test]
     fn any_events_keep_the_invariants_of_a_server(config in config(), acts in prop::collection::vec(act(), 1..60)) {

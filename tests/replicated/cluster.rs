@@ -29,6 +29,9 @@ pub(crate) struct Cluster {
     pub(crate) most: usize,
     /// What the last replica sends arrives after the next event.
     pub(crate) is_slow: bool,
+    /// Whether a disk is compared with its replica after each message, or only when no message is left. A comparison
+    /// takes time in proportion to the log.
+    pub(crate) compares_often: bool,
     late: VecDeque<(NodeId, NodeId, Message<Store>)>,
 }
 
@@ -52,6 +55,7 @@ impl Cluster {
             parts: 0,
             most: usize::MAX,
             is_slow: false,
+            compares_often: true,
             late: VecDeque::new(),
         }
     }
@@ -67,6 +71,9 @@ impl Cluster {
             }
             left -= usize::from(is_last);
             self.take(to, Event::Message { from, message });
+        }
+        if !self.compares_often {
+            (0..self.replicas.len()).for_each(|replica| self.compare_disk(replica));
         }
     }
 
@@ -87,7 +94,13 @@ impl Cluster {
                 Op::Output(output) => self.outputs.push((id.get() as u8, output)),
             }
         }
-        assert_eq!(self.disks[id.index()], self.replicas[id.index()].durable());
+        if self.compares_often {
+            self.compare_disk(id.index());
+        }
+    }
+
+    fn compare_disk(&self, replica: usize) {
+        assert_eq!(self.disks[replica], self.replicas[replica].durable());
     }
 
     pub(crate) fn expire(&mut self, id: u8, timer: raft::Timer) {

@@ -3,6 +3,7 @@
 use althing::raft::{self, Index, Membership};
 use althing::replicated::{Config, Input, Limits, Output, Refusal};
 use althing::{Event, Machine, NodeSet};
+use althing_test_size::is_large;
 
 use crate::cluster::{Cluster, node};
 use crate::store::Ask;
@@ -218,6 +219,7 @@ fn a_state_that_is_no_longer_needed_is_forgotten() {
 #[test]
 fn a_server_that_joins_late_shortens_its_log_too() {
     let mut cluster = Cluster::new(2, |config| config);
+    cluster.compares_often = is_large();
     cluster.lead(0);
     let put = |cluster: &mut Cluster, batches: u32| {
         for _ in 0..batches {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use althing::raft::election::{Config, Message, Role, Timer};
 use althing::{Event, Op};
+use althing_test_size::sized;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -77,7 +78,7 @@ fn runs_with_its_timers(config: Config<u8>, start: u64, run: Vec<Happens>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 1_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(200, 1_000), failure_persistence: None, ..ProptestConfig::default() })]
 
     /// Paper, Figure 4, thesis 4.2.3, 6.2: a server keeps exactly the timers of its role.
     #[test]

@@ -12,12 +12,15 @@ mod world;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use althing::raft::election::{Ballot, Credential, Election, Message, Published, Rules, Term};
+use althing::raft::election::{Ballot, Credential, Election, Message, Published, Role, Rules, Term};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+use althing_test_size::{is_large, sized};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config as RunnerConfig, TestRunner};
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 
 use choices::Choices;
 use steps::{Coverage, KINDS, Taken, take_every_step};
@@ -25,11 +28,14 @@ use world::{Bounds, World};
 
 const RANDOM: Bounds = Bounds { servers: (2, 5), terms: 3, credentials: 3, flags: None, in_flight: Some(24) };
 
+/// Enough choices for any state.
+const DIGITS: usize = 96;
+
 const ONE: Term = Term::new(1);
 
 /// The random choices from which a state is built.
 fn digits() -> impl Strategy<Value = Vec<u16>> {
-    vec(any::<u16>(), 96)
+    vec(any::<u16>(), DIGITS)
 }
 
 /// Election Safety (paper, Figure 3) is preserved by every step out of random states with up to five
@@ -37,7 +43,8 @@ fn digits() -> impl Strategy<Value = Vec<u16>> {
 #[test]
 fn every_step_out_of_a_random_state_keeps_the_invariant() {
     let coverage = RefCell::new(Coverage::default());
-    let config = RunnerConfig { cases: 6_000, failure_persistence: None, ..RunnerConfig::default() };
+    let config =
+        RunnerConfig { cases: sized(400, 6_000), failure_persistence: None, ..RunnerConfig::default() };
     let outcome = TestRunner::new(config).run(&digits(), |digits| {
         let world = World::build(&mut Choices::given(digits), &RANDOM, Published);
         let taken = take_every_step(&world, &mut coverage.borrow_mut());
@@ -49,20 +56,39 @@ fn every_step_out_of_a_random_state_keeps_the_invariant() {
 
 /// Takes every step of server 0 out of every state within the bounds. The other servers need no check of
 /// their own: each of their steps is also a step of server 0 in a state with renamed servers.
+///
+/// A quick run takes only a sample of these states, so it proves nothing.
 fn every_step_out_of_every_state_keeps_the_invariant(bounds: &Bounds) {
-    let (mut choices, mut coverage) = (Choices::first(), Coverage::default());
-    loop {
-        let world = World::build(&mut choices, bounds, Published);
-        take_every_step(&world, &mut coverage)
+    let mut coverage = Coverage::default();
+    let mut check = |world: &World<Published>| {
+        take_every_step(world, &mut coverage)
             .unwrap_or_else(|violation| panic!("{violation}\nin the state {world:#?}"));
-        if !choices.turn() {
-            break;
+    };
+    if is_large() {
+        let mut choices = Choices::first();
+        check(&World::build(&mut choices, bounds, Published));
+        while choices.turn() {
+            check(&World::build(&mut choices, bounds, Published));
         }
+    } else {
+        sample(bounds).iter().for_each(check);
     }
     // In a single term and without check-quorum, no leader is ever deposed.
     let deposes = bounds.terms > 1 || bounds.flags != Some(false);
     assert_eq!(coverage.of("deposed") > 0, deposes, "{coverage:?}");
     assert_kinds_were_met(KINDS.into_iter().filter(|kind| *kind != "deposed"), &coverage);
+}
+
+/// Some states within the bounds. Server 0 is rarely a candidate or a leader by chance, so such states are preferred.
+fn sample(bounds: &Bounds) -> Vec<World<Published>> {
+    let mut random = ChaCha8Rng::seed_from_u64(1);
+    let draw = |number: u32| {
+        let mut choices = Choices::given((0..DIGITS).map(|_| random.random()).collect());
+        let world = World::build(&mut choices, bounds, Published);
+        let stands = matches!(world.servers[0].role(), Role::Candidate { .. } | Role::Leader { .. });
+        (stands || number.is_multiple_of(10)).then_some(world)
+    };
+    (0..1_500).filter_map(draw).collect()
 }
 
 /// All states of two servers with up to two terms.

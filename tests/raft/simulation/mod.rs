@@ -20,17 +20,25 @@ mod recovery;
 mod run;
 mod world;
 
+use std::ops::Range;
+
+use althing_test_size::sized;
+
 use counts::{Counts, What};
 use drill::Disaster;
 use lease::{HONEST, Leases, Missing};
 
-/// The seeds of an ordinary test run.
-const QUICK: std::ops::Range<u64> = 0..300;
+/// The storms of a quick run. They are short, and together they have everything that is counted.
+const QUICK_STORMS: [u64; 11] = [1, 3, 8, 10, 11, 24, 25, 30, 42, 61, 101];
 
-fn seeds() -> std::ops::Range<u64> {
-    let Ok(range) = std::env::var("SEEDS") else { return QUICK };
+/// The seeds that `SEEDS` asks for, if it is set.
+fn chosen_seeds() -> Option<Range<u64>> {
+    let range = std::env::var("SEEDS").ok()?;
     let (from, to) = range.split_once("..").expect("SEEDS must look like 0..100");
-    from.parse().expect("SEEDS must begin with a number")..to.parse().expect("SEEDS must end with a number")
+    Some(
+        from.parse().expect("SEEDS must begin with a number")
+            ..to.parse().expect("SEEDS must end with a number"),
+    )
 }
 
 /// In every other run the hosts read by lease.
@@ -47,7 +55,8 @@ fn explain(run: impl Fn(bool) -> run::Outcome, again: &str) -> String {
 #[test]
 fn clusters_are_safe_and_recover_after_any_storm() {
     let (mut counts, mut recoveries) = (Counts::default(), Vec::new());
-    for seed in seeds() {
+    let usual = || sized(QUICK_STORMS.to_vec(), (0..300).collect());
+    for seed in chosen_seeds().map_or_else(usual, Vec::from_iter) {
         match run::run(seed, leases(seed), false) {
             Ok((of_run, recovery)) => {
                 counts.merge(&of_run);
@@ -61,7 +70,7 @@ fn clusters_are_safe_and_recover_after_any_storm() {
     }
     for what in What::ALL {
         println!("{:>10}  {what:?}", counts.of(what));
-        let vacuous = seeds() == QUICK && counts.of(what) == 0;
+        let vacuous = chosen_seeds().is_none() && counts.of(what) == 0;
         assert!(!vacuous, "no run had any {what:?}");
     }
     recovery::print(&recoveries);
@@ -71,7 +80,7 @@ fn clusters_are_safe_and_recover_after_any_storm() {
 /// Members change and leaderships are transferred meanwhile.
 #[test]
 fn servers_with_mixed_options_soon_have_a_leader() {
-    let seeds = if seeds() == QUICK { 0..100 } else { seeds() };
+    let seeds = chosen_seeds().unwrap_or(0..sized(4, 100));
     let (mut recoveries, mut failed) = (Vec::new(), Vec::new());
     for seed in seeds {
         match run::run_mixed(seed, false) {
@@ -88,7 +97,7 @@ fn servers_with_mixed_options_soon_have_a_leader() {
 
 #[test]
 fn the_same_seed_gives_the_same_run() {
-    for seed in 0..3 {
+    for seed in 0..sized(1, 3) {
         let run = |told| run::run(seed, leases(seed), told).map_err(|failure| failure.why);
         assert_eq!(run(false), run(true));
     }
@@ -98,7 +107,7 @@ fn the_same_seed_gives_the_same_run() {
 /// enough: the tests below, which break a rule, find a stale read within the first four seeds.
 #[test]
 fn no_lease_allows_a_stale_read() {
-    let seeds = seeds();
+    let seeds = chosen_seeds().unwrap_or(0..sized(15, 300));
     let (from, count) = (seeds.start, (seeds.end - seeds.start).div_ceil(15));
     for disaster in Disaster::ALL {
         let mut counts = Counts::default();
@@ -120,7 +129,8 @@ fn no_lease_allows_a_stale_read() {
                 What::LeasesEnded => disaster != Disaster::Transfer,
                 _ => true,
             };
-            assert!(!comes || count < 20 || counts.of(what) > 0, "{disaster:?}: no run had any {what:?}");
+            let is_too_few = chosen_seeds().is_some() && count < 20;
+            assert!(!comes || is_too_few || counts.of(what) > 0, "{disaster:?}: no run had any {what:?}");
         }
     }
 }

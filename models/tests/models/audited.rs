@@ -7,9 +7,12 @@ use althing::replicated::{Config, Input, Published, Replicated, Rules, Timer};
 use althing::{Event, NodeSet, Op};
 use althing_check::cell::Tamper;
 use althing_check::walk::Walk;
-use althing_check::{Cluster, Faults, Limits};
+use althing_check::{Cluster, Faults};
 use althing_models::replicated::mutants::Broken;
 use althing_models::replicated::{Ask, Counter};
+use althing_test_size::sized;
+
+use crate::common::quiet;
 
 type Audited<R> = Cluster<Replicated<Counter, R>, Past>;
 
@@ -46,19 +49,19 @@ fn cluster<R: Rules>(nodes: u8, terms: u64, rules: R, only: &str) -> Audited<R> 
 
 #[test]
 fn they_hold_in_every_reachable_state() {
-    for (nodes, terms, crashes) in [(1, 2, 2), (2, 2, 1), (3, 1, 0)] {
-        let report = cluster(nodes, terms, Published, "").crashes(crashes).check(&Limits::default());
+    for &(nodes, terms, crashes) in sized(&[(1, 2, 2), (2, 1, 1)][..], &[(1, 2, 2), (2, 2, 1), (3, 1, 0)]) {
+        let report = cluster(nodes, terms, Published, "").crashes(crashes).check(&quiet());
         assert!(report.is_complete() && report.is_ok(), "{report}");
     }
 }
 
 #[test]
 fn they_hold_in_long_runs() {
-    for seed in 0..10 {
+    for seed in 0..sized(2, 10) {
         let faults = Faults { crashes: Faults::ENDLESS, ..Faults::default() };
         let cluster = cluster(3, u64::MAX, Published, "").faults(faults);
         let space = cluster.budgets([255, 255], |_| None).into_space();
-        let walked = Walk::new(&space).wander(seed, 300, || false);
+        let walked = Walk::new(&space).wander(seed, sized(100, 300), || false);
         walked.unwrap_or_else(|violation| panic!("seed {seed}: {}", violation.story(&space)));
     }
 }
@@ -84,11 +87,11 @@ fn each_of_them_notices_something() {
         ("StateMachineSafety", forgets()),
         ("CommittedOnQuorum", forgets()),
     ] {
-        let report = cluster(3, 2, Published, name).crashes(1).tamper(tamper).check(&Limits::default());
+        let report = cluster(3, 2, Published, name).crashes(1).tamper(tamper).check(&quiet());
         assert!(report.is_violated(), "{name}: {report}");
     }
     for rule in [Broken::MustAsk, Broken::WaitForNothing] {
-        let report = cluster(3, 1, rule, "AnswersWait").check(&Limits::default());
+        let report = cluster(3, 1, rule, "AnswersWait").check(&quiet());
         assert!(report.is_violated(), "{rule:?}: {report}");
     }
 }

@@ -13,6 +13,7 @@ use althing::raft::{Command, Config, Disk, Input, Membership, Message, Options, 
 use althing::raft::{Index, Published, Request, Rules, Term, election};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
 use althing_check::walk::choices;
+use althing_test_size::sized;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 
 const SERVERS: u8 = 3;
@@ -309,12 +310,13 @@ fn run<R: Rules>(seed: u64, rules: R, dedupes: bool) -> Option<u64> {
 
 #[test]
 fn the_answers_to_clients_are_linearizable() {
+    let seeds = sized(20, 200);
     let mut done = 0;
-    for seed in 0..200 {
+    for seed in 0..seeds {
         let of_run = run(seed, Published, true);
         done += of_run.unwrap_or_else(|| panic!("seed {seed}: no order of operations explains the answers"));
     }
-    let possible = 200 * u64::from(CLIENTS) * OPERATIONS;
+    let possible = seeds * u64::from(CLIENTS) * OPERATIONS;
     assert!(2 * done > possible, "only {done} of {possible} operations were answered");
 }
 

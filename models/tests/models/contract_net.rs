@@ -6,9 +6,33 @@ use althing_check::bounds::{BoundsError, NamedBounds};
 use althing_check::trace::read_header;
 use althing_check::{Limits, Report, Status};
 use althing_models::contract_net::{Bounds, model};
+use althing_test_size::{is_large, sized};
+
+use crate::common::{affordable, quiet};
+
+/// The mutants that take many states to catch.
+const SLOW_MUTANTS: [&str; 17] = [
+    "eager-bidder",
+    "same-epoch-again",
+    "zombie",
+    "award-lost-in-a-crash",
+    "epoch-forgotten",
+    "fence-forgotten",
+    "late-decline",
+    "late-failure",
+    "late-expiry",
+    "awarded-twice",
+    "begun-too-early",
+    "busy-taken-for-unwilling",
+    "begun-again",
+    "taken-for-idempotent",
+    "late-change",
+    "no-room",
+    "touched-at-once",
+];
 
 fn limits() -> Limits {
-    Limits { threads: 2, ..Limits::default() }
+    Limits { threads: 2, ..quiet() }
 }
 
 fn check(bounds: Bounds) -> Report {
@@ -18,7 +42,7 @@ fn check(bounds: Bounds) -> Report {
 #[test]
 fn every_mutant_is_caught_and_its_counterexample_replays() {
     let model = model();
-    for mutant in &model.mutants {
+    for mutant in affordable(&model.mutants, &SLOW_MUTANTS) {
         let (name, expected) = (mutant.name, mutant.expected);
         let report = mutant.check(&limits()).expect("the bounds agree");
         let caught = report.properties.iter().find(|property| property.name == expected);
@@ -40,20 +64,7 @@ fn every_mutant_is_caught_and_its_counterexample_replays() {
 /// The mutants are caught because of what is broken, not because of their bounds.
 #[test]
 fn the_published_rules_hold_within_the_bounds_of_most_mutants() {
-    the_published_rules_hold(|bounds| !is_large(bounds));
-}
-
-#[test]
-#[ignore = "many states: for an optimised build"]
-fn the_published_rules_hold_within_the_larger_bounds_of_mutants() {
-    the_published_rules_hold(is_large);
-}
-
-fn is_large(bounds: &Bounds) -> bool {
-    bounds.tasks * u64::from(bounds.rounds) > 2
-}
-
-fn the_published_rules_hold(within: impl Fn(&Bounds) -> bool) {
+    let within = |bounds: &Bounds| is_large() || bounds.tasks * u64::from(bounds.rounds) == 1;
     let all: BTreeSet<_> = model().mutants.iter().map(|mutant| mutant.bounds.clone()).collect();
     let all = all.iter().map(|text| Bounds::DEFAULT.parse(text).expect("bounds of the model"));
     let mut checked = 0;
@@ -62,13 +73,13 @@ fn the_published_rules_hold(within: impl Fn(&Bounds) -> bool) {
         assert!(report.is_ok(), "{}: {:?}", bounds.text(), report.transitions_uncovered);
         checked += 1;
     }
-    assert!(checked > 1, "only {checked} bounds were checked");
+    assert!(checked > sized(1, 3), "only {checked} bounds were checked");
 }
 
 /// With and without dead messages, the same witnesses are found and the same transitions taken.
 #[test]
 fn forgetting_dead_messages_changes_nothing() {
-    let bounds = Bounds { contractors: 1, rounds: 2, contractor_crashes: 1, ..Bounds::DEFAULT };
+    let bounds = Bounds { contractors: 1, rounds: sized(1, 2), contractor_crashes: 1, ..Bounds::DEFAULT };
     let [reduced, complete] = [true, false].map(|reduce| check(Bounds { reduce, ..bounds }));
     assert!(reduced.is_ok() && complete.is_ok());
     assert!(reduced.progress.unique_states < complete.progress.unique_states);

@@ -1,7 +1,9 @@
 //! The estimated number of states is close to the real one.
 
-use althing_check::Limits;
 use althing_models::election;
+use althing_test_size::sized;
+
+use crate::common::quiet;
 
 /// How many states each profile of `raft-election` has.
 const STATES: [(&str, usize); 20] = [
@@ -30,11 +32,10 @@ const STATES: [(&str, usize); 20] = [
 /// The largest factor by which an estimate may be off.
 const FACTOR: f64 = 3.5;
 
-/// Profiles with at most this many states are counted again. Others would take too long.
-const COUNTED: usize = if cfg!(debug_assertions) { 20_000 } else { 1_000_000 };
-
 #[test]
 fn an_estimate_is_about_right() {
+    // Profiles with at most this many states are counted again. Others would take too long.
+    let counted = sized(1_000, 1_000_000);
     let model = election::model();
     let profiles: Vec<_> = model.quick.iter().chain(&model.full).collect();
     for (name, states) in STATES {
@@ -42,8 +43,8 @@ fn an_estimate_is_about_right() {
         let estimate = model.estimate(bounds);
         let factor = states as f64 / estimate;
         assert!((1.0 / FACTOR..FACTOR).contains(&factor), "{name}: {estimate:.0}, not {states}");
-        if states <= COUNTED {
-            let report = model.space(bounds).expect("the bounds agree").check(&Limits::default());
+        if states <= counted {
+            let report = model.space(bounds).expect("the bounds agree").check(&quiet());
             assert_eq!(report.progress.unique_states, states, "{name}");
         }
     }

@@ -5,8 +5,10 @@ use althing::observe::Step;
 use althing::raft::invariants::Chronicle;
 use althing::raft::{Answer, Message, Published};
 use althing_check::cell::Tamper;
-use althing_check::{Cluster, Findings, Limits};
+use althing_check::{Cluster, Findings};
 use althing_models::raft::{self, Bounds, Content, Server};
+
+use crate::common::quiet;
 
 type Log = Cluster<Server, Chronicle>;
 
@@ -14,7 +16,7 @@ fn explore(reduce: bool, change: fn(Log) -> Log) -> Findings {
     let bounds = Bounds { nodes: 2, terms: 1, log: 3, reduce, ..Bounds::DEFAULT };
     let cluster = raft::cluster(&bounds, Published, Tamper::default()).expect("the bounds agree");
     let space = change(cluster).each_step("ProgressIsKept", progress_is_kept).into_space();
-    space.only("ProgressIsKept").verify(&Limits::default())
+    space.only("ProgressIsKept").verify(&quiet())
 }
 
 fn progress_is_kept(step: &Step<'_, Server>) -> bool {

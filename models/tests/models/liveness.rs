@@ -4,36 +4,41 @@ use althing_check::liveness::LivenessReport;
 use althing_check::model::Mutant;
 use althing_check::trace::{Replay, read_header};
 use althing_check::{Limits, Model, Space, Status};
+use althing_test_size::{is_large, sized};
 
-/// Profiles and mutants that take too long without optimisation.
-const LARGE: [&str; 9] = [
-    "pre-vote",
-    "both",
-    "four-servers-check-quorum",
-    "two-terms",
-    "transfer",
-    "two-tasks",
+use crate::common::{affordable, quiet};
+
+/// The profiles of a quick run, by model. `althing liveness` checks all of them.
+const QUICK_PROFILES: [(&str, &str); 3] =
+    [("raft-election", "two-servers"), ("raft", "write-behind"), ("raft-membership", "one-to-two")];
+
+/// The mutants that take many states to catch, or whose counterexamples take long to replay.
+const SLOW_MUTANTS: [&str; 10] = [
+    "follower-never-catches-up",
     "stale-leader-not-told",
     "leader-does-not-step-down",
     "transfer-never-given-up",
+    "dead-leader-protected",
+    "parts-never-sent",
+    "dead-contractor-keeps-task",
+    "lease-never-renewed",
+    "slot-never-freed",
+    "pre-vote-never-won",
 ];
 
 /// Mutants with a run that ends because no timer is left. The runs of all others end in a cycle.
 const STANDSTILLS: [&str; 4] =
     ["nobody-times-out", "lease-never-renewed", "payment-never-confirmed", "slot-never-freed"];
 
-fn is_small(name: &str) -> bool {
-    !cfg!(debug_assertions) || !LARGE.contains(&name)
-}
-
 fn check(space: &Space, threads: usize) -> LivenessReport {
-    space.check_liveness(&Limits { threads, ..Limits::default() })
+    space.check_liveness(&Limits { threads, ..quiet() })
 }
 
 #[test]
 fn the_published_rules_reach_all_goals() {
     for model in althing_models::all() {
-        for (name, bounds) in model.liveness.iter().filter(|(name, _)| is_small(name)) {
+        let is_chosen = |name| is_large() || QUICK_PROFILES.contains(&(model.name, name));
+        for (name, bounds) in model.liveness.iter().filter(|(name, _)| is_chosen(*name)) {
             let report = check(&model.space(bounds).expect("the bounds agree"), 0);
             assert!(report.is_ok() && report.cut.is_none(), "{name}: {:?}", report.cut);
             assert!(report.ends > 0 && report.states > report.ends, "{name}");
@@ -48,7 +53,7 @@ fn the_published_rules_reach_all_goals() {
 fn each_mutant(mut run: impl FnMut(&Model, &Mutant)) {
     let mut count = 0;
     for model in althing_models::all() {
-        for mutant in model.liveness_mutants.iter().filter(|mutant| is_small(mutant.name)) {
+        for mutant in affordable(&model.liveness_mutants, &SLOW_MUTANTS) {
             run(&model, mutant);
             count += 1;
         }
@@ -102,7 +107,7 @@ fn a_liveness_report_does_not_depend_on_threads() {
     each_mutant(|_, mutant| {
         let by = |threads| figures(&check(&mutant.space().expect("the bounds agree"), threads));
         let alone = by(1);
-        for threads in [1, 2, 2, 3] {
+        for &threads in sized(&[3][..], &[1, 2, 2, 3]) {
             assert_eq!(by(threads), alone, "{} with {threads} threads", mutant.name);
         }
     });

@@ -9,6 +9,9 @@ use althing_check::limits::Cut;
 use althing_check::liveness::LivenessReport;
 use althing_check::{Limits, Status};
 use althing_models::election::{self, Bounds};
+use althing_test_size::sized;
+
+use crate::common::quiet;
 
 fn check(bounds: &Bounds, limits: &Limits) -> LivenessReport {
     election::model().space(&bounds.text()).expect("the bounds agree").check_liveness(limits)
@@ -22,14 +25,14 @@ const AFTERWARDS: Bounds =
 
 #[test]
 fn no_goal_is_said_to_be_reached_after_an_incomplete_check() {
-    let time = |millis| Limits { time: Some(Duration::from_millis(millis)), ..Limits::default() };
-    let full = Limits { memory: Some(1), ..Limits::default() };
-    let interrupted = Limits { interrupt: Some(Arc::new(AtomicBool::new(true))), ..Limits::default() };
+    let time = |millis| Limits { time: Some(Duration::from_millis(millis)), ..quiet() };
+    let full = Limits { memory: Some(1), ..quiet() };
+    let interrupted = Limits { interrupt: Some(Arc::new(AtomicBool::new(true))), ..quiet() };
     for bounds in [&EXPLORED, &AFTERWARDS] {
         for (limits, cut) in [
             (time(0), Cut::Time),
             (time(1), Cut::Time),
-            (time(300), Cut::Time),
+            (time(sized(100, 300)), Cut::Time),
             (full.clone(), Cut::Memory),
             (interrupted.clone(), Cut::Interrupt),
         ] {
@@ -46,12 +49,14 @@ fn no_goal_is_said_to_be_reached_after_an_incomplete_check() {
 
 #[test]
 fn the_time_limit_also_ends_the_search_after_the_faults() {
-    let summary = check(&AFTERWARDS, &Limits { time: Some(Duration::from_secs(1)), ..Limits::default() });
-    assert!(
-        summary.ends > 100,
-        "the exploration with faults is incomplete: it ends in {} states",
-        summary.ends
-    );
-    assert_eq!(summary.cut, Some(Cut::Time));
-    assert!(summary.elapsed < Duration::from_secs(5), "{:?}", summary.elapsed);
+    // How much time the exploration with faults needs depends on the machine.
+    let mut times = (0..9).map(|doublings| Duration::from_millis(sized(500, 1000) << doublings));
+    let ended_afterwards = times.find_map(|time| {
+        let summary = check(&AFTERWARDS, &Limits { time: Some(time), ..quiet() });
+        assert_eq!(summary.cut, Some(Cut::Time));
+        assert!(summary.elapsed < time + Duration::from_secs(60), "{:?}", summary.elapsed);
+        (summary.explored.queue == 0).then_some(summary)
+    });
+    let summary = ended_afterwards.expect("the exploration with faults ends");
+    assert!(summary.ends > 100, "the faults end in only {} states", summary.ends);
 }

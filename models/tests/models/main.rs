@@ -2,6 +2,7 @@
 
 mod audited;
 mod client_history;
+mod common;
 mod contract_net;
 mod contract_net_timed;
 mod estimate;

@@ -10,9 +10,11 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use althing_check::Model;
 use althing_check::bounds::NamedBounds;
-use althing_check::{Limits, Model};
 use althing_models::election::{self, Bounds};
+
+use crate::common::quiet;
 
 mod paxos;
 mod spin;
@@ -133,7 +135,7 @@ fn agree(name: &str, model: &Model, bounds: &str, explore: impl Fn() -> Found) {
     let found = explore();
     assert!(!found.violated, "{name}");
     let start = Instant::now();
-    let report = model.space(bounds).expect("bounds of the model").check(&Limits::default());
+    let report = model.space(bounds).expect("bounds of the model").check(&quiet());
     let elapsed = start.elapsed();
     assert!(report.is_ok(), "{name}\n{report}");
     assert_eq!(report.progress.unique_states, found.states, "{name}");

@@ -1,10 +1,12 @@
 //! The reduced search agrees with the full one on the shipped models.
 
 use althing_check::trace::read_header;
-use althing_check::{Findings, Limits, Status};
+use althing_check::{Findings, Limits, Model, Status};
 use althing_models::election;
+use althing_test_size::sized;
 
-use crate::searches::SMALL;
+use crate::common::{SLOW_ELECTION_MUTANTS, affordable, quiet};
+use crate::searches::small_profiles;
 
 fn verdicts(findings: &Findings) -> (Vec<(&'static str, Status)>, Option<usize>) {
     assert!(findings.is_ok(), "{findings}");
@@ -12,36 +14,31 @@ fn verdicts(findings: &Findings) -> (Vec<(&'static str, Status)>, Option<usize>)
 }
 
 /// The reduced search only reaches states that the full one does. So if it finds as many combinations, they are the same.
-fn compare(is_chosen: impl Fn(&str, &str) -> bool) {
-    for model in althing_models::all() {
-        for (name, bounds) in model.quick.iter().filter(|(name, _)| is_chosen(model.name, name)) {
-            let space = || model.space(bounds).expect("the bounds of a profile agree");
-            let [reduced, full] =
-                [space().verify(&Limits::default()), space().verify_in_full(&Limits::default())];
-            assert_eq!(verdicts(&reduced), verdicts(&full), "{} {name}", model.name);
-        }
-    }
+fn compare(model: &Model, bounds: &str) {
+    let space = || model.space(bounds).expect("the bounds of a profile agree");
+    let [reduced, full] = [space().verify(&quiet()), space().verify_in_full(&quiet())];
+    assert_eq!(verdicts(&reduced), verdicts(&full), "{} {bounds}", model.name);
 }
 
 #[test]
 fn small_profiles_have_the_same_verdicts_and_combinations() {
-    compare(|model, profile| {
-        SMALL.iter().any(|(name, profiles)| *name == model && profiles.contains(&profile))
-    });
+    small_profiles().for_each(|(model, bounds)| compare(&model, &bounds));
 }
 
 #[test]
 #[ignore = "takes minutes; .ci/checker runs it"]
 fn all_quick_profiles_have_the_same_verdicts_and_combinations() {
-    compare(|_, _| true);
+    for model in althing_models::all() {
+        model.quick.iter().for_each(|(_, bounds)| compare(&model, bounds));
+    }
 }
 
 #[test]
 fn the_counts_are_the_same_for_any_number_of_threads() {
-    for bounds in ["terms=3", "terms=3,crashes=1,symmetry=1"] {
+    for bounds in sized(["terms=2", "terms=2,symmetry=1"], ["terms=3", "terms=3,crashes=1,symmetry=1"]) {
         let counts = |threads| {
             let space = election::model().space(bounds).expect("the bounds agree");
-            let findings = space.verify(&Limits { threads, ..Limits::default() });
+            let findings = space.verify(&Limits { threads, ..quiet() });
             let progress = findings.progress;
             (verdicts(&findings), progress.unique_states, progress.states, progress.depth)
         };
@@ -55,11 +52,11 @@ fn the_counts_are_the_same_for_any_number_of_threads() {
 #[test]
 fn shrunk_counterexamples_can_be_replayed_and_are_the_same_for_any_number_of_threads() {
     let model = election::model();
-    for mutant in &model.mutants {
+    for mutant in affordable(&model.mutants, &SLOW_ELECTION_MUTANTS) {
         let [alone, trace] = [1, 3].map(|threads| {
             let space = mutant.space().expect("the bounds agree").only(mutant.expected).shortest_within(0);
             let mut properties = space
-                .verify(&Limits { threads, until: Some(mutant.expected), ..Limits::default() })
+                .verify(&Limits { threads, until: Some(mutant.expected), ..quiet() })
                 .into_report()
                 .properties
                 .into_iter();

@@ -19,6 +19,7 @@ use althing_check::search::Graph as _;
 use althing_check::stateright::Checked;
 use althing_check::{Cluster, Faults, Network, World};
 use althing_models::election::Server;
+use althing_test_size::is_large;
 use stateright::{Checker, Model};
 
 use crate::twins::actors::{Stripped, actors, node};
@@ -27,17 +28,21 @@ use crate::twins::{self, Bounds, is_dead, ours, ours_without_dead, ours_without_
 
 /// Bounds that are explored in a moment without any reduction, even with crashes and faults.
 fn small() -> Vec<Bounds> {
-    let none = [Bounds::new(2, 1), Bounds::new(2, 2), Bounds::new(3, 1)];
+    let two = Bounds::new(2, 1);
+    if !is_large() {
+        return vec![two.with_check_quorum(), two.with_pre_vote(), Bounds::new(2, 2), Bounds::new(3, 1)];
+    }
+    let none = [two, Bounds::new(2, 2), Bounds::new(3, 1)];
     let mut all: Vec<_> = none.into_iter().flat_map(|b| [b, b.with_check_quorum()]).collect();
-    let pre_vote = Bounds::new(2, 1).with_pre_vote();
+    let pre_vote = two.with_pre_vote();
     all.extend([pre_vote, pre_vote.with_check_quorum()]);
     all
 }
 
-/// Bounds that are explored in a moment without any reduction or faults. An optimised build has larger ones.
+/// Bounds that are explored in a moment without any reduction or faults. A large run has larger ones.
 fn medium() -> Vec<Bounds> {
     let mut all = small();
-    if cfg!(not(debug_assertions)) {
+    if is_large() {
         all.extend([Bounds::new(2, 2).with_pre_vote(), Bounds::new(2, 3), Bounds::new(4, 1)]);
     }
     all
@@ -46,12 +51,17 @@ fn medium() -> Vec<Bounds> {
 /// Bounds that are explored in a moment if dead messages are forgotten.
 fn small_without_dead() -> Vec<Bounds> {
     let mut all = small();
-    all.extend([Bounds::new(2, 2).with_pre_vote().with_check_quorum(), Bounds::new(3, 2)]);
-    if cfg!(not(debug_assertions)) {
+    if is_large() {
+        all.extend([Bounds::new(2, 2).with_pre_vote().with_check_quorum(), Bounds::new(3, 2)]);
         let pre_vote = Bounds::new(3, 1).with_pre_vote();
         all.extend([pre_vote, pre_vote.with_check_quorum(), Bounds::new(3, 2).with_check_quorum()]);
     }
     all
+}
+
+/// Whether to use these bounds in a test that multiplies the states. A quick run has two servers and one term then.
+fn is_affordable(bounds: &Bounds) -> bool {
+    is_large() || (bounds.servers, bounds.terms) == (2, 1)
 }
 
 /// All states that the stateright model can reach.
@@ -247,7 +257,7 @@ fn the_kit_finds_the_same_states_as_an_actor_model() {
 /// message that was not ignored. The plain model has as many states if it remembers that message too.
 #[test]
 fn an_actor_model_has_more_states_only_because_it_remembers_a_message() {
-    for bounds in medium() {
+    for bounds in medium().into_iter().filter(is_affordable) {
         assert_eq!(unique(actors(bounds)), with_last_message(&Plain::new(bounds)), "{bounds:?}");
     }
 }
@@ -378,7 +388,11 @@ fn counted_faults_reach_no_node_states_beyond_those_of_the_default_network() {
         Faults { cuts: 1, duplicates: 1, ..Faults::default() },
         Faults { crashes: 1, losses: 1, ..Faults::default() },
     ];
-    for bounds in small().into_iter().filter(|bounds| *bounds != Bounds::new(3, 1).with_check_quorum()) {
+    for bounds in small()
+        .into_iter()
+        .filter(is_affordable)
+        .filter(|bounds| *bounds != Bounds::new(3, 1).with_check_quorum())
+    {
         for faults in budgets {
             let monotone = ours(bounds).crashes(faults.crashes).world();
             let monotone = node_states(&monotone, &reach_unreduced(&monotone));

@@ -11,12 +11,26 @@ use althing_check::limits::Cut;
 use althing_check::model::Mutant;
 use althing_check::search::MAX_PROPERTIES;
 use althing_check::trace::Trace;
-use althing_check::{Cluster, Faults, Limits, Report, Space, State, Status};
+use althing_check::{Cluster, Faults, Limits, Model, Report, Space, State, Status};
 use althing_models::election::{self, Bounds, Server};
+use althing_test_size::sized;
 
-/// Profiles that are small enough for a build without optimisation. `althing check --engine both` compares
-/// the others.
-pub(crate) const SMALL: [(&str, &[&str]); 8] = [
+use crate::common::{SLOW_ELECTION_MUTANTS, affordable, model_within, quiet};
+
+/// The bounds of a quick run.
+const TINY: [(&str, &[&str]); 8] = [
+    ("raft-election", &["one-server", "nodes=2,terms=2,crashes=1,check_quorum=1,symmetry=1"]),
+    ("raft", &["nodes=2,terms=1,log=2"]),
+    ("raft-membership", &["nodes=2,terms=1,log=0,change=1"]),
+    ("replicated", &["one-replica"]),
+    ("contract-net", &["contractors=1,rounds=1"]),
+    ("contract-net-timed", &["contractors=1,rounds=1,claims=1"]),
+    ("paxos", &["nodes=2,rounds=2"]),
+    ("register", &["nodes=2,rounds=1"]),
+];
+
+/// The profiles of a large run. `althing check --engine both` compares the others.
+const SMALL: [(&str, &[&str]); 8] = [
     (
         "raft-election",
         &["one-server", "four-servers", "five-servers-check-quorum", "faults", "faults-check-quorum"],
@@ -36,18 +50,18 @@ pub(crate) const SMALL: [(&str, &[&str]); 8] = [
     ("register", &["two-participants"]),
 ];
 
+/// Models with bounds that every search can explore.
+pub(crate) fn small_profiles() -> impl Iterator<Item = (Model, String)> {
+    let models = sized(TINY, SMALL).into_iter();
+    models.flat_map(|(model, profiles)| profiles.iter().map(move |profile| model_within(model, profile)))
+}
+
 #[test]
 fn both_searches_find_the_same() {
-    for (model, profiles) in SMALL {
-        let models = althing_models::all();
-        let model = models.iter().find(|known| known.name == model).expect("a model");
-        for name in profiles {
-            let (_, bounds) = model.quick.iter().find(|(known, _)| known == name).expect("a quick profile");
-            let space = model.space(bounds).expect("the bounds of a profile agree");
-            let [ours, theirs] =
-                [space.check(&Limits::default()), space.check_by_stateright(&Limits::default())];
-            assert_eq!(figures(&ours), figures(&theirs), "{} {name}", model.name);
-        }
+    for (model, bounds) in small_profiles() {
+        let space = model.space(&bounds).expect("the bounds of a profile agree");
+        let [ours, theirs] = [space.check(&quiet()), space.check_by_stateright(&quiet())];
+        assert_eq!(figures(&ours), figures(&theirs), "{} {bounds}", model.name);
     }
 }
 
@@ -66,7 +80,7 @@ fn figures(report: &Report) -> Figures {
 #[test]
 fn no_property_is_said_to_hold_after_an_incomplete_check() {
     let bounds = Bounds { terms: 4, pre_vote: true, symmetry: true, ..Bounds::DEFAULT };
-    let limits = Limits { time: Some(Duration::from_millis(200)), ..Limits::default() };
+    let limits = Limits { time: Some(Duration::from_millis(sized(0, 200))), ..quiet() };
     let space = election::model().space(&bounds.text()).expect("the bounds agree");
     for report in [space.check(&limits), space.check_by_stateright(&limits)] {
         assert_eq!(report.cut, Some(Cut::Time));
@@ -80,9 +94,9 @@ fn no_property_is_said_to_hold_after_an_incomplete_check() {
 
 #[test]
 fn a_counterexample_is_the_same_for_any_number_of_threads() {
-    for mutant in &election::model().mutants {
+    for mutant in affordable(&election::model().mutants, &SLOW_ELECTION_MUTANTS) {
         let alone = caught(mutant, 1);
-        for threads in [1, 2, 4] {
+        for &threads in sized(&[4][..], &[1, 2, 4]) {
             assert_eq!(caught(mutant, threads), alone, "{} with {threads} threads", mutant.name);
         }
     }
@@ -90,14 +104,14 @@ fn a_counterexample_is_the_same_for_any_number_of_threads() {
 
 #[test]
 fn no_counterexample_could_be_shorter() {
-    for mutant in &election::model().mutants {
+    for mutant in affordable(&election::model().mutants, &SLOW_ELECTION_MUTANTS) {
         let distance = distance(&mutant.space().expect("the bounds agree"), mutant.expected);
         assert_eq!(caught(mutant, 2).lines.len(), distance, "{}", mutant.name);
     }
 }
 
 fn caught(mutant: &Mutant, threads: usize) -> Trace {
-    let report = mutant.check(&Limits { threads, ..Limits::default() }).expect("the bounds agree");
+    let report = mutant.check(&Limits { threads, ..quiet() }).expect("the bounds agree");
     let caught = report.properties.into_iter().find(|property| property.name == mutant.expected);
     caught.and_then(|property| property.trace).expect("the mutant is caught")
 }
@@ -133,10 +147,10 @@ fn small() -> Cluster<Server, Elections> {
 #[test]
 fn a_cluster_has_at_most_max_properties() {
     let with = |count: usize| {
-        let has = small().check(&Limits::default()).properties.len();
+        let has = small().check(&quiet()).properties.len();
         (has..count).fold(small(), |cluster, _| cluster.each_step("Never", |_| false))
     };
-    let report = with(MAX_PROPERTIES).check(&Limits::default());
+    let report = with(MAX_PROPERTIES).check(&quiet());
     let last = report.properties.last().expect("there are properties");
     assert_eq!((report.properties.len(), last.name), (MAX_PROPERTIES, "Never"));
     assert_eq!(last.status, Status::Violated);
@@ -148,5 +162,5 @@ fn a_cluster_has_at_most_max_properties() {
 #[should_panic(expected = "a symmetric cluster needs Network::Monotone and no cuts")]
 fn a_network_that_may_be_cut_has_no_symmetry() {
     let cut = Faults { cuts: 1, ..Faults::default() };
-    small().faults(cut).symmetric().check(&Limits::default());
+    small().faults(cut).symmetric().check(&quiet());
 }

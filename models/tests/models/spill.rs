@@ -8,7 +8,10 @@ use std::time::Duration;
 use althing_check::limits::Cut;
 use althing_check::{Limits, Report, Space, Spill, SpillError};
 use althing_models::election;
+use althing_test_size::sized;
 use tempfile::tempdir;
+
+use crate::common::{model_within, quiet};
 
 /// Room for some 500 fingerprints, so that nearly all states are compared with those on the disk.
 const TINY: usize = 10_000;
@@ -23,7 +26,7 @@ fn election(bounds: &str) -> Space {
 }
 
 fn until(name: &'static str) -> Limits {
-    Limits { until: Some(name), ..Limits::default() }
+    Limits { until: Some(name), ..quiet() }
 }
 
 #[track_caller]
@@ -39,17 +42,21 @@ fn assert_same(on_disk: &Report, in_memory: &Report) {
 /// These profiles cover crashes, symmetry and clocks. Each call starts with a fresh space, as a new process would.
 #[test]
 fn a_search_can_resume_after_each_witness_with_other_threads_and_another_buffer() {
-    for (name, profile) in [
+    let quick = [
+        ("raft-election", "nodes=2,terms=2,crashes=1,check_quorum=1,symmetry=1"),
+        ("raft-election", "nodes=2,terms=2,in_flight=1,losses=1"),
+        ("contract-net-timed", "contractors=1,rounds=1,claims=1"),
+    ];
+    let large = [
         ("raft-election", "faults-check-quorum"),
         ("raft", "counted-faults"),
         ("raft", "one-server-behind"),
         ("replicated", "snapshot-crash"),
         ("contract-net-timed", "exact-clocks"),
-    ] {
-        let model =
-            althing_models::all().into_iter().find(|model| model.name == name).expect("the model exists");
-        let (_, bounds) = model.quick.iter().find(|(name, _)| *name == profile).expect("the profile exists");
-        let (space, folder) = (model.space(bounds).expect("valid bounds"), tempdir().expect("a folder"));
+    ];
+    for (name, profile) in sized(&quick[..], &large) {
+        let (model, bounds) = model_within(name, profile);
+        let (space, folder) = (model.space(&bounds).expect("valid bounds"), tempdir().expect("a folder"));
         let check =
             |limits, buffer| space.check_on_disk(&limits, &spill(folder.path(), buffer)).expect("no error");
         let witnesses = space.claims().iter().filter(|claim| claim.is_witness()).enumerate();
@@ -57,32 +64,42 @@ fn a_search_can_resume_after_each_witness_with_other_threads_and_another_buffer(
             check(Limits { threads: 1 + i % 3, ..until(claim.name) }, [AMPLE, TINY][i % 2])
         });
         assert!(stops.filter(|report| report.progress.queue > 0).count() > 1, "{profile} was not stopped");
-        let in_memory = space.check(&Limits::default());
+        let in_memory = space.check(&quiet());
         assert!(in_memory.is_ok(), "{in_memory}");
-        assert_same(&check(Limits::default(), TINY), &in_memory);
+        assert_same(&check(quiet(), TINY), &in_memory);
         // A search that is over gives its result again.
-        assert_same(&check(Limits::default(), AMPLE), &in_memory);
+        assert_same(&check(quiet(), AMPLE), &in_memory);
     }
 }
 
 #[test]
 fn a_search_that_a_limit_ends_anywhere_is_incomplete_and_goes_on() {
-    let (space, folder) = (election("terms=3"), tempdir().expect("a folder"));
-    for stops in 0.. {
-        let limits = Limits { time: Some(Duration::from_millis(30 * stops)), ..Limits::default() };
+    // A fast machine may finish a small search before the limit is first looked at.
+    let growing = ["terms=2", "terms=2,crashes=1", "terms=3", "terms=3,crashes=1"];
+    assert!(growing[sized(0, 2)..].iter().any(|bounds| count_stops(&election(bounds)) > 0));
+}
+
+/// Resumes a search with more and more time until it is complete. Returns how often the time ran out.
+fn count_stops(space: &Space) -> u64 {
+    let folder = tempdir().expect("a folder");
+    let mut stops = 0;
+    loop {
+        let limits = Limits { time: Some(Duration::from_millis(30 * stops)), ..quiet() };
         let buffer = [TINY, AMPLE][stops as usize % 2];
         let report = space.check_on_disk(&limits, &spill(folder.path(), buffer)).expect("no error");
         if report.cut != Some(Cut::Time) {
-            assert!(stops > 0);
-            return assert_same(&report, &space.check(&Limits::default()));
+            assert_same(&report, &space.check(&quiet()));
+            return stops;
         }
+        stops += 1;
     }
 }
 
 #[test]
 fn a_counterexample_from_the_disk_is_as_short_as_one_from_memory() {
     let model = election::model();
-    let mutant = model.mutant("vote-after-reply").expect("the mutant exists");
+    let mutant =
+        model.mutant(sized("step-down-forgets-vote", "vote-after-reply")).expect("the mutant exists");
     for symmetry in 0..=1 {
         let space =
             mutant.space_within(&format!("{},symmetry={symmetry}", mutant.bounds)).expect("valid bounds");
@@ -100,23 +117,33 @@ fn a_counterexample_from_the_disk_is_as_short_as_one_from_memory() {
     }
 }
 
-/// Stops a search early, changes one of its files, and resumes it.
-fn resume_after(space: &Space, file: &str, change: fn(&mut Vec<u8>)) -> Result<Report, SpillError> {
+/// Copies the folder of a search that was stopped, changes one of its files, and resumes the search.
+fn resume_after(
+    space: &Space,
+    stopped: &Path,
+    file: &str,
+    change: fn(&mut Vec<u8>),
+) -> Result<Report, SpillError> {
     let folder = tempdir().expect("a folder");
     let spill = spill(folder.path(), TINY);
-    space.check_on_disk(&until("leaders in two terms"), &spill).expect("no error");
+    for entry in fs::read_dir(stopped).expect("the folder can be read") {
+        let entry = entry.expect("an entry");
+        fs::copy(entry.path(), folder.path().join(entry.file_name())).expect("the file can be copied");
+    }
     let mut paths = file.split(' ').map(|file| folder.path().join(file));
     let path = paths.find(|path| fs::metadata(path).is_ok_and(|it| it.len() > 0)).expect("a file has data");
     let mut bytes = fs::read(&path).expect("the file can be read");
     change(&mut bytes);
     fs::write(path, bytes).expect("the file can be written");
-    space.check_on_disk(&Limits::default(), &spill)
+    space.check_on_disk(&quiet(), &spill)
 }
 
 #[test]
 fn damage_is_noticed_and_what_follows_the_checkpoint_is_dropped() {
-    let space = election("terms=2");
-    let in_memory = space.check(&Limits::default());
+    let space = election(sized("nodes=2,terms=3,crashes=1", "terms=2"));
+    let stopped = tempdir().expect("a folder");
+    space.check_on_disk(&until("leaders in two terms"), &spill(stopped.path(), TINY)).expect("no error");
+    let in_memory = space.check(&quiet());
     for file in ["even odd", "seen", "numbers", "checkpoint"] {
         let damages: [fn(&mut Vec<u8>); 3] = [
             |bytes| bytes.fill(0xff),
@@ -124,17 +151,17 @@ fn damage_is_noticed_and_what_follows_the_checkpoint_is_dropped() {
             |bytes| _ = bytes.pop(),
         ];
         for damage in damages {
-            let result = resume_after(&space, file, damage);
+            let result = resume_after(&space, stopped.path(), file, damage);
             assert!(matches!(result, Err(SpillError::Damaged(_))), "{file}: {result:?}");
         }
-        let report = resume_after(&space, file, |bytes| bytes.extend_from_within(..));
+        let report = resume_after(&space, stopped.path(), file, |bytes| bytes.extend_from_within(..));
         assert_same(&report.expect("no error"), &in_memory);
     }
 }
 
 #[test]
 fn the_folder_of_another_search_is_refused() {
-    let (space, folder, limits) = (election("terms=1"), tempdir().expect("a folder"), Limits::default());
+    let (space, folder, limits) = (election("terms=1"), tempdir().expect("a folder"), quiet());
     let ours = spill(&folder.path().join("ours"), TINY);
     space.check_on_disk(&limits, &ours).expect("no error");
     let renamed = Spill { name: "other".into(), ..ours.clone() };
@@ -162,8 +189,7 @@ fn a_folder_has_one_search_at_a_time() {
     let folder = tempdir().expect("a folder");
     let ours = spill(folder.path(), TINY);
     let check = move |watch| {
-        election("terms=9")
-            .check_on_disk(&Limits { time: Some(Duration::ZERO), watch, ..Limits::default() }, &ours)
+        election("terms=9").check_on_disk(&Limits { time: Some(Duration::ZERO), watch, ..quiet() }, &ours)
     };
     let second = check.clone();
     let report = check(Some(Arc::new(move |_| assert!(matches!(second(None), Err(SpillError::InUse(_)))))));

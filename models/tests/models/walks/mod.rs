@@ -1,19 +1,22 @@
 //! Random walks through clusters that are too large to explore: the same as `althing walk` takes.
 
 use althing_check::walk::{Violation, Walk};
-use althing_check::{Limits, Model, Space};
+use althing_check::{Model, Space};
 use althing_models::{contract_net, contract_net_timed, election, paxos, raft, task_plan};
+use althing_test_size::sized;
+
+use crate::common::quiet;
 
 /// Takes the walks with these seeds, each through a cluster of its own, until one returns something.
 fn walks<T>(
     model: &Model,
     mutant: Option<&str>,
-    seeds: u64,
+    mut seeds: impl Iterator<Item = u64>,
     steps: usize,
     found: impl Fn(&Space, &Walk<'_>, Option<Violation>) -> Option<T>,
 ) -> Option<T> {
     let mutant = mutant.map(|name| model.mutant(name).expect("the mutant exists"));
-    (0..seeds).find_map(|seed| {
+    seeds.find_map(|seed| {
         let (_, space) = model.drawn(seed, mutant, "").expect("the drawn bounds agree");
         let mut walk = Walk::new(&space);
         let violation = walk.wander(seed, steps, || false).err();
@@ -23,79 +26,90 @@ fn walks<T>(
 
 /// Checks that no walk with these seeds violates an invariant.
 fn violate_nothing(model: &Model, seeds: u64) {
-    let violation = walks(model, None, seeds, 500, |space, _, violation| Some(violation?.story(space)));
+    let violation =
+        walks(model, None, 0..seeds, sized(150, 500), |space, _, violation| Some(violation?.story(space)));
     assert_eq!(violation, None, "{}", model.name);
 }
 
 /// Whether one of the walks with these seeds violates an invariant.
-fn find(model: &Model, mutant: &str, seeds: u64) -> bool {
+fn find(model: &Model, mutant: &str, seeds: impl Iterator<Item = u64>) -> bool {
     walks(model, Some(mutant), seeds, 1000, |_, _, violation| violation).is_some()
+}
+
+/// Twenty seeds, beginning with one that is known to find the violation, so that no time goes into the others.
+fn seeds_from(first: u64) -> impl Iterator<Item = u64> {
+    (first..20).chain(0..first)
 }
 
 #[test]
 fn walks_of_an_election_violate_nothing() {
-    violate_nothing(&election::model(), 30);
+    violate_nothing(&election::model(), sized(6, 30));
 }
 
 #[test]
 fn walks_of_a_log_violate_nothing() {
-    violate_nothing(&raft::model(), 20);
+    violate_nothing(&raft::model(), sized(4, 20));
 }
 
 #[test]
 fn walks_of_changing_members_violate_nothing() {
-    violate_nothing(&raft::membership_model(), 20);
+    violate_nothing(&raft::membership_model(), sized(4, 20));
 }
 
 #[test]
 fn walks_of_the_contract_net_violate_nothing() {
-    violate_nothing(&contract_net::model(), 100);
+    violate_nothing(&contract_net::model(), sized(10, 100));
 }
 
 #[test]
 fn walks_of_the_contract_net_with_clocks_violate_nothing() {
-    violate_nothing(&contract_net_timed::model(), 30);
+    violate_nothing(&contract_net_timed::model(), sized(4, 30));
 }
 
 #[test]
 fn walks_of_a_task_plan_violate_nothing() {
-    violate_nothing(&task_plan::model(), 20);
+    violate_nothing(&task_plan::model(), sized(2, 20));
 }
 
 #[test]
 fn walks_of_paxos_violate_nothing() {
-    violate_nothing(&paxos::model(), 40);
+    violate_nothing(&paxos::model(), sized(8, 40));
 }
 
 /// Linearizable: whatever clients of up to five participants see, a single register could have said.
 #[test]
 fn walks_of_a_register_violate_nothing() {
-    violate_nothing(&paxos::register_model(), 40);
+    violate_nothing(&paxos::register_model(), sized(8, 40));
 }
 
 #[test]
 fn walks_find_mutants() {
-    for (model, mutant) in [
-        (election::model(), "vote-after-reply"),
-        (election::model(), "half-quorum"),
-        (election::model(), "second-vote"),
-        (raft::model(), "vote-after-reply"),
-        (raft::model(), "step-down-forgets-vote"),
-        (contract_net::model(), "stale-bid"),
-        (contract_net::model(), "award-never-sent"),
-        (contract_net_timed::model(), "work-begins-at-award"),
-        (paxos::model(), "accepted-below-promise"),
-        (paxos::register_model(), "read-from-one"),
-        (paxos::register_model(), "change-made-twice"),
+    for (model, mutant, first) in [
+        (election::model(), "vote-after-reply", 0),
+        (election::model(), "half-quorum", 9),
+        (election::model(), "second-vote", 0),
+        (raft::model(), "vote-after-reply", 0),
+        (raft::model(), "step-down-forgets-vote", 0),
+        (contract_net::model(), "stale-bid", 1),
+        (contract_net::model(), "award-never-sent", 1),
+        (contract_net_timed::model(), "work-begins-at-award", 0),
+        (paxos::model(), "accepted-below-promise", 16),
+        (paxos::register_model(), "read-from-one", 4),
+        (paxos::register_model(), "change-made-twice", 17),
     ] {
-        assert!(find(&model, mutant, 20), "{}: no walk found that `{mutant}` is broken", model.name);
+        assert!(
+            find(&model, mutant, seeds_from(first)),
+            "{}: no walk found that `{mutant}` is broken",
+            model.name
+        );
     }
 }
 
 #[test]
 fn the_story_of_a_violation_has_only_the_steps_that_matter() {
     let story = |space: &Space, _: &Walk<'_>, violation: Option<Violation>| Some(violation?.story(space));
-    let story = walks(&election::model(), Some("old-vote"), 20, 1000, story).expect("a violation");
+    let story =
+        walks(&election::model(), Some("old-vote"), seeds_from(11), 1000, story).expect("a violation");
     println!("{story}");
     assert!(story.contains(" is violated after ") && story.lines().count() <= 100, "{story}");
 }
@@ -103,6 +117,6 @@ fn the_story_of_a_violation_has_only_the_steps_that_matter() {
 #[test]
 fn an_exploration_with_unlimited_crashes_ends() {
     let space = election::model().space("nodes=2,terms=1,crashes=255").expect("valid bounds");
-    let report = space.check(&Limits::default());
+    let report = space.check(&quiet());
     assert!(report.is_complete() && !report.is_violated(), "{:?}", report.properties);
 }

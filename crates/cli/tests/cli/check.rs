@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 
 use crate::command::{self, folder, json_lines, missing, run, text};
@@ -14,15 +15,15 @@ use crate::command::{self, folder, json_lines, missing, run, text};
 /// Bounds that are explored in a moment.
 const SMALL: &str = "nodes=3,terms=1";
 /// Bounds that would take far too long to explore completely.
-const ENDLESS: &str = "nodes=3,terms=6,pre_vote=1,symmetry=1";
+pub const ENDLESS: &str = "nodes=3,terms=6,pre_vote=1,symmetry=1";
 
-fn spawn(args: &[&str]) -> Child {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_althing"));
+pub fn spawn(args: &[&str]) -> Child {
+    let mut command = command::program();
     command.args(args).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the command starts")
 }
 
 /// Runs a command that must be refused. The error must contain these names.
-fn refused(args: &[&str], names: &[&str]) {
+pub fn refused(args: &[&str], names: &[&str]) {
     let error = command::refused(&run(args));
     for name in names {
         assert!(error.contains(name), "{args:?}: {error}");
@@ -74,8 +75,9 @@ fn check_prints_a_table_with_verdicts() {
 
 #[test]
 fn the_full_search_has_more_states_but_the_same_results() {
+    let bounds = sized("nodes=3,terms=1,crashes=1", "nodes=3,terms=2");
     let check = |more: &[&str]| {
-        let args = [&["check", "raft-election", "--bounds", "nodes=3,terms=2", "--json"], more].concat();
+        let args = [&["check", "raft-election", "--bounds", bounds, "--json"], more].concat();
         json_lines(&run(&args)).remove(0)
     };
     let (reduced, full, both) = (check(&[]), check(&["--full-search"]), check(&["--engine", "both"]));
@@ -126,7 +128,7 @@ fn engines_that_a_limit_ended_are_not_compared() {
         "--engine",
         "both",
         "--time-limit",
-        "500ms",
+        sized("0s", "500ms"),
         "--force",
     ];
     let output = run(&[&args[..], &["--json"]].concat());
@@ -311,80 +313,6 @@ fn too_many_threads_are_refused() {
 }
 
 #[test]
-fn bounds_that_would_not_fit_into_memory_are_refused() {
-    refused(
-        &["check", "raft-election", "--bounds", "nodes=7,terms=9,pre_vote=1", "--memory-limit", "2GiB"],
-        &["nodes=7", "2.0 GiB"],
-    );
-    let huge = ["check", "raft-election", "--bounds", "terms=1000000000", "--memory-limit", "2GiB"];
-    refused(&huge, &["it would fit", "--force"]);
-    // The limit is enough for althing's search but not for stateright's.
-    let large = ["check", "raft-election", "--bounds", "four-terms", "--memory-limit", "600MB"];
-    refused(&[&large[..], &["--engine", "both"]].concat(), &["--force"]);
-}
-
-#[test]
-fn after_a_time_limit_there_are_partial_results_and_exit_3() {
-    let output = run(&[
-        "check",
-        "raft-election",
-        "--bounds",
-        ENDLESS,
-        "--time-limit",
-        "500ms",
-        "--memory-limit",
-        "1000TB",
-        "--json",
-    ]);
-    assert_eq!(output.status.code(), Some(3), "{}", text(&output.stderr));
-    let line = &json_lines(&output)[0];
-    assert_eq!((&line["complete"], &line["ok"]), (&false.into(), &false.into()));
-    assert_eq!(line["incomplete"], "time limit");
-    assert!(line["unique_states"].as_u64().expect("a number") > 100);
-    let claimed = line["properties"].as_array().expect("a list").iter().any(|p| p["status"] == "holds");
-    assert!(!claimed, "an invariant can only hold after a complete exploration");
-}
-
-/// With `--force`, a check that would be refused starts, and stops soon after the memory limit.
-#[test]
-fn after_a_memory_limit_the_exit_code_is_3() {
-    // Without optimisation, the program takes about 26 MB before it has any states.
-    const LIMIT: u64 = 40_000_000;
-    let limit = LIMIT.to_string();
-    let args = ["check", "raft-election", "--memory-limit", &limit, "--json"];
-    for (engine, more) in [
-        ("althing", &["--bounds", "nodes=4,terms=4"][..]),
-        ("althing", &["--bounds", "four-terms", "--full-search"]),
-        ("stateright", &["--bounds", "four-terms"]),
-    ] {
-        let args = [&args[..], &["--engine", engine], more].concat();
-        refused(&args, &["terms=4", "--force"]);
-        let output = run(&[&args[..], &["--force"]].concat());
-        assert_eq!(output.status.code(), Some(3), "{engine}: {}", text(&output.stderr));
-        let line = &json_lines(&output)[0];
-        assert_eq!((&line["engine"], &line["complete"]), (&engine.into(), &false.into()));
-        assert_eq!((&line["incomplete"], &line["ok"]), (&"memory limit".into(), &false.into()));
-        assert!(line["unique_states"].as_u64() > Some(10_000), "{line}");
-        let memory = line["memory"].as_u64().expect("the system reports memory");
-        assert!(memory < LIMIT / 10 * 13, "{engine}: {memory} bytes");
-        assert!(line["properties"].as_array().expect("a list").iter().all(|p| p["status"] != "holds"));
-    }
-}
-
-#[cfg(unix)]
-#[test]
-fn after_ctrl_c_there_are_partial_results_and_exit_3() {
-    let args = ["check", "raft-election", "--bounds", ENDLESS, "--memory-limit", "1000TB", "--json"];
-    let child = spawn(&args);
-    std::thread::sleep(Duration::from_millis(700));
-    let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("kill runs");
-    assert!(killed.success());
-    let output = child.wait_with_output().expect("the command ends");
-    assert_eq!(output.status.code(), Some(3));
-    assert_eq!(json_lines(&output)[0]["incomplete"], "interrupted");
-}
-
-#[test]
 fn a_closed_pipe_is_no_error() {
     let mut child = spawn(&["check", "--list"]);
     drop(child.stdout.take());
@@ -408,18 +336,24 @@ fn an_address_in_use_is_refused() {
 
 #[test]
 fn the_explorer_serves_states_in_words() {
-    let free = TcpListener::bind("127.0.0.1:0").expect("some port is free");
-    let address = free.local_addr().expect("an address").to_string();
-    drop(free);
-    let args = ["explore", "raft-election", "--listen", &address];
-    let mut child = Killed(spawn(&args));
-    let mut said = String::new();
-    BufReader::new(child.0.stderr.take().expect("piped")).read_line(&mut said).expect("the address");
-    assert!(said.contains(&address), "{said}");
+    // Another test may take the port before the explorer does.
+    let (_explorer, address) = (0..10).find_map(|_| start_explorer()).expect("some port stays free");
     let page = get(&address, "/");
     assert!(page.contains("<html"), "{page}");
     let states = get(&address, "/.states/");
     assert!(states.contains("term 0, no vote, follower"), "{states}");
+}
+
+/// The explorer and its address. `None` if the address was taken meanwhile.
+fn start_explorer() -> Option<(Killed, String)> {
+    let free = TcpListener::bind("127.0.0.1:0").expect("some port is free");
+    let address = free.local_addr().expect("an address").to_string();
+    drop(free);
+    let mut child = Killed(spawn(&["explore", "raft-election", "--listen", &address]));
+    let mut said = String::new();
+    BufReader::new(child.0.stderr.take().expect("piped")).read_line(&mut said).expect("the address");
+    assert!(said.contains(&address), "{said}");
+    (!said.contains("in use")).then_some((child, address))
 }
 
 /// A process that is killed when its test ends.
@@ -434,7 +368,7 @@ impl Drop for Killed {
 
 /// Sends an HTTP request, and retries until the server listens.
 fn get(address: &str, path: &str) -> String {
-    for _ in 0..100 {
+    for _ in 0..2_400 {
         if let Ok(mut stream) = TcpStream::connect(address) {
             let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n");
             stream.write_all(request.as_bytes()).expect("sent");

@@ -3,17 +3,36 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::time::Duration;
 
 use serde_json::Value;
 
+/// The binary. The variable `ALTHING` can name another by its absolute path, such as an optimised build.
+pub fn program() -> Command {
+    Command::new(std::env::var_os("ALTHING").unwrap_or_else(|| env!("CARGO_BIN_EXE_althing").into()))
+}
+
 /// Runs `althing` with this text on standard input.
 pub fn althing(arguments: &[&str], input: &[u8]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_althing"));
+    let mut command = program();
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().expect("althing starts");
     // The write fails if `althing` ends before it has read everything.
     let _ = child.stdin.take().expect("piped").write_all(input);
     child.wait_with_output().expect("althing ends")
+}
+
+/// Repeats an attempt until it returns something, and passes it a time that doubles from 50 ms to some minutes.
+/// An attempt returns `None` if the command was too slow or too fast for the situation under test to arise.
+pub fn with_growing_time<T>(attempt: impl FnMut(Duration) -> Option<T>) -> T {
+    let mut times = (0..12).map(|doublings| Duration::from_millis(50 << doublings));
+    times.find_map(attempt).expect("no attempt led to the situation under test")
+}
+
+/// How many bytes of memory `althing` takes before it has any states. That depends on the build.
+pub fn idle_memory() -> u64 {
+    let output = run(&["check", "raft-election", "--bounds", "one-server", "--json"]);
+    json_lines(&output)[0]["memory"].as_u64().expect("the system reports memory")
 }
 
 /// Runs `althing` without input.

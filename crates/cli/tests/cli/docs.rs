@@ -2,11 +2,13 @@
 //! shown as printed is printed.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+use std::{fs, io};
 
-use crate::command::{folder, text};
+use althing_test_size::{is_large, sized};
+
+use crate::command::{folder, program, text};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -41,12 +43,29 @@ fn commands(page: &str) -> Vec<&str> {
 
 /// Runs `althing` in a folder that has the examples.
 fn althing(arguments: &[&str], folder: &Path) -> Output {
+    prepare(arguments, folder).output().expect("it runs")
+}
+
+/// Runs `althing` until it prints its first result: nobody reads its output, so it then stops.
+fn until_first_result(arguments: &[&str], folder: &Path) -> Output {
+    let (reader, writer) = io::pipe().expect("a pipe");
+    drop(reader);
+    let mut command = prepare(arguments, folder);
+    if !arguments.contains(&"--json") {
+        command.arg("--json"); // A table would come only after the last result.
+    }
+    command.stdout(writer).output().expect("it runs")
+}
+
+fn prepare(arguments: &[&str], folder: &Path) -> Command {
     let examples = format!("{ROOT}/examples/");
     let is_root = folder == Path::new(ROOT);
     let arguments = arguments
         .iter()
         .map(|it| if is_root { (*it).to_owned() } else { it.replace("examples/", &examples) });
-    Command::new(env!("CARGO_BIN_EXE_althing")).args(arguments).current_dir(folder).output().expect("it runs")
+    let mut command = program();
+    command.args(arguments).current_dir(folder);
+    command
 }
 
 #[test]
@@ -70,7 +89,11 @@ fn every_command_of_althing_is_valid() {
                 arguments.retain(|it| !it.ends_with("min") && *it != "--time-limit");
                 arguments.extend(["--time-limit", "0s"]); // Just long enough to understand its arguments.
             }
-            let output = althing(&arguments, &folder);
+            // Even without time, each profile takes a moment. All of them are selected before the first begins.
+            let output = match arguments.ends_with(&["--time-limit", "0s"]) && !is_large() {
+                true => until_first_result(&arguments, &folder),
+                false => althing(&arguments, &folder),
+            };
             let fine = match arguments[0] {
                 "replay" => [0, 1], // A counterexample violates its property again.
                 _ if explores => [0, 3],
@@ -175,6 +198,9 @@ fn what_is_shown_as_printed_is_printed() {
             else {
                 continue;
             };
+            if command.starts_with("check") && !is_large() {
+                continue; // Exploring all profiles of a model needs an optimised build.
+            }
             let printed = text(&althing(&command.split(' ').collect::<Vec<_>>(), Path::new(ROOT)).stdout);
             let mut lines = printed.lines().map(str::trim_end);
             let mut skips = false;
@@ -188,7 +214,7 @@ fn what_is_shown_as_printed_is_printed() {
             checked += 1;
         }
     }
-    assert!(checked >= 3, "only {checked} outputs are shown");
+    assert!(checked >= sized(2, 3), "only {checked} outputs are shown");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Tests of `althing liveness`, and of `althing replay` with its traces.
 
+use althing_test_size::sized;
 use serde_json::Value;
 
 use crate::command::{folder, json_lines, run, text};
@@ -80,7 +81,8 @@ fn a_trace_without_a_next_step_misses_its_goal() {
 
 #[test]
 fn after_a_time_limit_the_exit_code_is_3() {
-    let output = run(&["liveness", "--time-limit", "1ms", "--json"]);
+    let models = sized(&["raft-election"][..], &[]);
+    let output = run(&[&["liveness", "--time-limit", "1ms", "--json"], models].concat());
     assert_eq!(output.status.code(), Some(3), "{}", text(&output.stderr));
     let lines = json_lines(&output);
     let ended: Vec<_> = lines.iter().filter(|line| line["incomplete"] == "time limit").collect();

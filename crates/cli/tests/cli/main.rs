@@ -7,6 +7,7 @@ mod command;
 mod data;
 mod docs;
 mod fit;
+mod limits;
 mod liveness;
 mod plan;
 mod plan_advice;

@@ -2,6 +2,7 @@
 
 use std::process::Output;
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 
 use crate::command::{althing, lines, missing, number, plot, printed, refused};
@@ -240,16 +241,20 @@ fn errors_are_one_line_and_name_the_field() {
             "agents: there are 10001, but the limit is 10000".into(),
         ),
         (
-            json!({"tasks": tasks(100_001)}).to_string(),
-            "tasks: there are 100001, but the limit is 100000".into(),
-        ),
-        (
             json!({"tasks": delayed}).to_string(),
             "tasks: there are 1001, but the limit is 1000 if a task has a `delay`".into(),
         ),
     ] {
         assert_eq!(refused(&plan(&problem, &["--json"])), format!("althing: -: {expected}"));
     }
+}
+
+#[test]
+fn too_many_tasks_are_refused() {
+    let tasks: Vec<_> = (0..100_001).map(|i| format!(r#"{{"name":"{i}","time":1}}"#)).collect();
+    let tasks = tasks.join(",");
+    let said = refused(&plan(&format!(r#"{{"tasks":[{tasks}]}}"#), &["--json"]));
+    assert_eq!(said, "althing: -: tasks: there are 100001, but the limit is 100000");
 }
 
 #[test]
@@ -347,7 +352,8 @@ fn each_field_changes_the_advice() {
 /// Without `agents`, there are as many as it takes to reach the critical path. If there are many, only some numbers have rows.
 #[test]
 fn many_tasks_and_agents_are_planned_quickly() {
-    let tasks: Vec<_> = (0..3_000).map(|i| json!({"name": i.to_string(), "time": 1 + i % 7})).collect();
+    let tasks: Vec<_> =
+        (0..sized(1_000, 3_000)).map(|i| json!({"name": i.to_string(), "time": 1 + i % 7})).collect();
     let output =
         plan(&json!({"tasks": tasks, "sync": {"price": 1e-3, "shape": "linear"}}).to_string(), &["--json"]);
     let problem = &lines(&output, "problem")[0];

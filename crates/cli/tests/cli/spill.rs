@@ -1,48 +1,77 @@
 //! `althing check --spill`: real processes that are killed, or run out of disk or memory.
 
 use std::fs;
-use std::process::{Command, Stdio};
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
-use crate::command::{folder, json_lines, printed, refused, run, text};
+use althing_test_size::sized;
 
-const ALTHING: &str = env!("CARGO_BIN_EXE_althing");
+use crate::command::{folder, idle_memory, json_lines, printed, program, refused, run, text};
 
-/// Spin finds as many states within these bounds.
-const CHECK: [&str; 7] =
-    ["check", "raft-election", "--bounds", "reduce=0", "--threads", "2", "--full-search"];
-const STATES: u64 = 1_279_461;
+/// Bounds, and the number of states that Spin finds within them.
+fn search() -> (&'static str, u64) {
+    sized(("nodes=4,terms=1,crashes=1,reduce=0", 68_450), ("reduce=0", 1_279_461))
+}
 
 #[cfg(target_os = "linux")]
 #[test]
 fn a_search_that_does_not_fit_into_memory_survives_a_full_disk_and_being_killed() {
-    let folder = folder("spill-killed");
-    let in_memory = [&CHECK[..], &["--memory-limit", "56MB"]].concat();
-    let stopped = text(&run(&[&in_memory[..], &["--force"]].concat()).stdout);
+    let (bounds, states) = search();
+    let check = ["check", "raft-election", "--bounds", bounds, "--threads", "2", "--full-search"];
+    // The quick search is too small for any one limit to stop it in memory but not on disk.
+    let large_limit = (idle_memory() + 30_000_000).to_string();
+    let (memory_limit, disk_limit) = sized(("1MB", "1GB"), (&large_limit, &large_limit));
+
+    let in_memory = [&check[..], &["--memory-limit", memory_limit, "--force"]].concat();
+    let stopped = before_the_end(|| Some(run(&in_memory)).filter(|output| !output.status.success()));
+    let stopped = text(&stopped.stdout);
     assert!(stopped.contains("INCOMPLETE (memory limit)") && stopped.contains("--spill"), "{stopped}");
 
-    let on_disk = [&in_memory[..], &["--json", "--spill", folder.to_str().expect("text")]].concat();
-    let small_files = ["-c", r#"trap "" XFSZ; ulimit -f 500; exec "$0" "$@""#, ALTHING];
-    let full = refused(&Command::new("sh").args(small_files).args(&on_disk).output().expect("sh runs"));
-    assert!(full.contains("too large"), "{full}");
+    let output = before_the_end(|| {
+        let folder = folder("spill-killed");
+        let spill = ["--memory-limit", disk_limit, "--json", "--spill", folder.to_str().expect("text")];
+        let on_disk = [&check[..], &spill].concat();
+        let script = format!(r#"trap "" XFSZ; ulimit -f {}; exec "$0" "$@""#, sized(50, 500));
+        let full =
+            Command::new("sh").args(["-c", &script]).arg(program().get_program()).args(&on_disk).output();
+        let full = refused(&full.expect("sh runs"));
+        assert!(full.contains("too large"), "{full}");
 
-    let seen = || fs::metadata(folder.join("raft-election/reduce=0/seen")).map_or(0, |file| file.len() / 8);
-    for states in [STATES / 5, STATES / 3, STATES / 2] {
-        let mut child =
-            Command::new(ALTHING).args(&on_disk).stdout(Stdio::null()).spawn().expect("it starts");
-        while seen() < states {
-            assert_eq!(child.try_wait().expect("its status is known"), None);
-            std::thread::sleep(Duration::from_millis(1));
+        let seen = folder.join("raft-election").join(bounds).join("seen");
+        for share in sized(&[2][..], &[5, 3, 2]) {
+            kill_after(&on_disk, &seen, states / share);
         }
-        child.kill().and_then(|()| child.wait()).expect("it can be killed");
-    }
-    let brief = run(&[&on_disk[..], &["--time-limit", "0s"]].concat());
-    assert_eq!(brief.status.code(), Some(3));
-    assert!(json_lines(&brief)[0]["unique_states"].as_u64() >= Some(STATES / 3), "it did not start again");
-
-    let output = run(&on_disk);
+        let brief = run(&[&on_disk[..], &["--time-limit", "0s"]].concat());
+        if brief.status.success() {
+            return None;
+        }
+        assert_eq!(brief.status.code(), Some(3));
+        let resumed = json_lines(&brief)[0]["unique_states"].as_u64();
+        assert!(resumed >= Some(states / 3), "it did not start again");
+        Some(run(&on_disk))
+    });
     let line = &json_lines(&output)[0];
-    assert_eq!((&line["unique_states"], &line["ok"]), (&STATES.into(), &true.into()), "{line}");
+    assert_eq!((&line["unique_states"], &line["ok"]), (&states.into(), &true.into()), "{line}");
+}
+
+/// Repeats an attempt that returns `None`. That happens if a thread stalls, and the search ends before it is stopped.
+fn before_the_end(attempt: impl Fn() -> Option<Output>) -> Output {
+    (0..10).find_map(|_| attempt()).expect("the search is never stopped")
+}
+
+/// Kills the search once its file `seen` has the fingerprints of this many states.
+fn kill_after(arguments: &[&str], seen: &Path, states: u64) {
+    let mut child = program().args(arguments).stdout(Stdio::null()).spawn().expect("it starts");
+    loop {
+        let status = child.try_wait().expect("its status is known");
+        if fs::metadata(seen).is_ok_and(|file| file.len() / 8 >= states) {
+            break;
+        }
+        assert_eq!(status, None);
+        std::thread::sleep(Duration::from_millis(1));
+    }
+    child.kill().and_then(|()| child.wait()).expect("it can be killed");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The last screen of `althing` and of `althing check`.
 
+use althing_test_size::{is_large, sized};
+
 use crate::command::{json_lines, printed, run, text};
 
 /// The lines from the summary's header on, with single spaces.
@@ -10,8 +12,16 @@ fn summary(output: &str) -> Vec<String> {
 
 #[test]
 fn a_quick_check_ends_with_guarantees_bounds_and_commands_that_run() {
-    let lines = summary(&printed(&run(&["check", "paxos"])));
-    assert_eq!(lines[2], "paxos at most one value is chosen holds nodes=3 rounds=3 crashes=1");
+    let lines = if is_large() {
+        let lines = summary(&printed(&run(&["check", "paxos"])));
+        assert_eq!(lines[2], "paxos at most one value is chosen holds nodes=3 rounds=3 crashes=1");
+        lines
+    } else {
+        // Exploring all profiles of a model needs an optimised build.
+        let lines = summary(&text(&run(&["check", "paxos", "--time-limit", "0s"]).stdout));
+        assert!(lines[2].starts_with("paxos at most one value is chosen "), "{lines:#?}");
+        lines
+    };
     let next = lines.iter().find_map(|line| line.strip_suffix(" see a guarantee break")).expect("a mutant");
     let story = printed(&run(&next.split(' ').skip(1).collect::<Vec<_>>()));
     assert!(story.contains("Agreement is violated"), "{story}");
@@ -19,11 +29,15 @@ fn a_quick_check_ends_with_guarantees_bounds_and_commands_that_run() {
 
 #[test]
 fn an_unfinished_check_claims_nothing_and_its_summary_fits_a_screen() {
-    let output = run(&["check", "--time-limit", "0s"]);
+    // Even without time, each profile takes a moment. Naming no model selects all.
+    let named = sized(&["contract-net-timed", "task-bids"][..], &[]);
+    let output = run(&[&["check", "--time-limit", "0s"], named].concat());
+    let (shown, others): (Vec<_>, Vec<_>) =
+        althing_models::all().into_iter().partition(|model| named.is_empty() || named.contains(&model.name));
     assert_eq!(output.status.code(), Some(3), "{}", text(&output.stderr));
     let lines = summary(&text(&output.stdout));
-    assert!(lines.len() < 24, "{lines:#?}");
-    for (model, line) in althing_models::all().iter().zip(&lines[2..]) {
+    assert!(lines.len() + others.len() < 24, "each model takes one line: {lines:#?}");
+    for (model, line) in shown.iter().zip(&lines[2..]) {
         assert!(line.starts_with(model.name) && line.ends_with("INCOMPLETE"), "{line}");
     }
 }

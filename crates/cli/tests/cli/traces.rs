@@ -2,6 +2,7 @@
 //! steps.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use althing::machine::Event;
 use althing::raft::election::invariants::Elections;
@@ -12,11 +13,22 @@ use althing_check::trace::{Header, Nonconformance, Trace, read_header};
 use althing_check::{Action, Limits, Space, State, World};
 use althing_models::election::mutants::{MUTANTS, Mutant};
 use althing_models::election::{self, Bounds, Server};
+use althing_test_size::is_large;
 
 use crate::command::{run, text};
 
 /// A goal of the election. A run misses it if n2 never hears from the leader.
 const LIVENESS: &str = "LeaderEmerges";
+
+/// The mutants that take many states to catch.
+const SLOW_MUTANTS: [&str; 6] = [
+    "duplicate-vote",
+    "old-vote",
+    "leader-gives-up",
+    "leader-forgotten-by-an-answer",
+    "leader-forgotten-by-an-old-message",
+    "old-answer",
+];
 
 const BOUNDS: Bounds = Bounds { nodes: 3, terms: 1, ..Bounds::DEFAULT };
 
@@ -148,7 +160,7 @@ fn a_cycle_without_steps_is_malformed() {
 
 #[test]
 fn no_step_of_a_counterexample_can_be_left_out() {
-    for mutant in &MUTANTS {
+    for mutant in MUTANTS.iter().filter(|mutant| is_large() || !SLOW_MUTANTS.contains(&mutant.name)) {
         let (cluster, trace) = caught(mutant);
         let actions = cluster.actions_of(&trace.lines).expect("it conforms");
         let violates = |state: &State| cluster.violates(state, mutant.expected);
@@ -179,7 +191,9 @@ fn a_needless_step_is_noticed() {
 fn caught(mutant: &Mutant) -> (Space, Trace) {
     let cluster = election::cluster(&mutant.bounds, mutant.broken, (mutant.tamper)()).expect("valid bounds");
     let space = cluster.into_space();
-    let report = space.check(&Limits { until: Some(mutant.expected), ..Limits::default() });
+    // Without a watcher, a slow check writes its progress past the test harness.
+    let quiet = Limits { watch: Some(Arc::new(|_| {})), ..Limits::default() };
+    let report = space.check(&Limits { until: Some(mutant.expected), ..quiet });
     let caught = report.properties.into_iter().find(|property| property.name == mutant.expected);
     (space, caught.and_then(|property| property.trace).expect("the mutant is caught"))
 }

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use althing_test_size::sized;
+
 use crate::command::{folder, json_lines, refused, run, text};
 
 #[test]
 fn shards_together_print_what_one_run_prints() {
     let lines = |more: &[&str]| {
-        let common = ["walk", "raft-election", "contract-net", "--steps", "100", "--json"];
+        let common = ["walk", "raft-election", "contract-net", "--steps", sized("30", "100"), "--json"];
         let output = run(&[&common, more].concat());
         assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
         text(&output.stdout).lines().map(str::to_owned).collect::<BTreeSet<_>>()
@@ -23,7 +25,7 @@ fn shards_together_print_what_one_run_prints() {
 fn a_violation_can_be_repeated_from_its_seed_and_replayed() {
     let folder = folder("walk");
     let mutant = ["walk", "raft-election", "--mutant", "half-quorum", "--steps", "300", "--json"];
-    let found = run(&[&mutant[..], &["--seeds", "0..30"]].concat());
+    let found = run(&[&mutant[..], &["--seeds", sized("8..12", "0..30")]].concat());
     assert_eq!(found.status.code(), Some(1), "{}", text(&found.stderr));
     let violated = json_lines(&found).into_iter().find(|line| line["ok"] == false).expect("a violation");
     let seed = violated["seed"].to_string();

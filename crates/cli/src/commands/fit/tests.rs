@@ -1,6 +1,7 @@
 //! Tests with generated measurements.
 
 use althing_table::measurements::{Measurements, Options};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use super::fitted::Fitted;
@@ -13,7 +14,7 @@ fn numbers() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(64, 400), failure_persistence: None, ..ProptestConfig::default() })]
 
     /// Any rows are either refused with one line, or fitted and drawn without NaN.
     #[test]

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use althing_test_size::sized;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -53,7 +54,7 @@ fn place() -> impl Strategy<Value = &'static str> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(64, 400), failure_persistence: None, ..ProptestConfig::default() })]
 
     /// Any problem is either refused with one line, or has valid schedules and a picture without NaN.
     #[test]

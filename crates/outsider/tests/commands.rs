@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use althing_test_size::sized;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -152,6 +153,7 @@ fn the_help_is_about_this_program_and_its_examples_work() {
         assert!(examples.len() >= 2, "{help}");
         for example in examples {
             let arguments = example.split("   ").next().unwrap_or_default();
+            let arguments = arguments.replace("--seeds 0..1000", sized("--seeds 0..10", "--seeds 0..1000"));
             let finds_bug = arguments.starts_with("replay") || arguments.starts_with("walk commit --mutant");
             program.exits(i32::from(finds_bug), &arguments.split(' ').collect::<Vec<_>>());
         }

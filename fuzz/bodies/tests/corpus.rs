@@ -14,6 +14,7 @@ use althing_fuzz_bodies::{
     task_server_walk,
 };
 use althing_models::raft::{Bounds, model};
+use althing_test_size::sized;
 
 type Body = fn(&[u8]);
 
@@ -66,8 +67,8 @@ fn corpus(target: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../corpus").join(target)
 }
 
-/// Runs every file in the corpus of a target.
-fn replay(target: &str, run: Body) {
+/// Runs every `stride`-th file in the corpus of a target, up to `max_bytes` of each.
+fn replay(target: &str, run: Body, stride: usize, max_bytes: usize) {
     let folder = corpus(target);
     let mut files: Vec<_> = fs::read_dir(&folder)
         .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
@@ -75,36 +76,38 @@ fn replay(target: &str, run: Body) {
         .collect();
     files.sort();
     assert!(files.len() >= 5, "{} has only {} files, expected at least 5", folder.display(), files.len());
-    for file in files {
+    for file in files.into_iter().step_by(stride) {
         // The output is shown if the test fails; the last file is the one that failed.
         println!("{}", file.display());
-        run(&fs::read(&file).expect("the file must be readable"));
+        let mut bytes = fs::read(&file).expect("the file must be readable");
+        bytes.truncate(max_bytes);
+        run(&bytes);
     }
 }
 
 #[test]
 fn the_corpus_of_walks_violates_nothing() {
-    WALKS.into_iter().for_each(|(target, run, _)| replay(target, run));
+    WALKS.into_iter().for_each(|(target, run, _)| replay(target, run, sized(2, 1), sized(100, usize::MAX)));
 }
 
 #[test]
 fn the_corpus_of_events_and_traces_breaks_no_contract() {
-    DECODERS.into_iter().for_each(|(target, run)| replay(target, run));
+    DECODERS.into_iter().for_each(|(target, run)| replay(target, run, 1, usize::MAX));
 }
 
 #[test]
 fn the_corpus_of_the_parsers_is_read_or_refused_cleanly() {
-    PARSERS.into_iter().for_each(|(target, run)| replay(target, run));
+    PARSERS.into_iter().for_each(|(target, run)| replay(target, run, 1, usize::MAX));
 }
 
 #[test]
 fn inputs_may_end_anywhere() {
     let bytes: Vec<u8> = (0..=255_u8).map(|byte| byte.wrapping_mul(151)).collect();
-    for end in 0..bytes.len() {
+    for end in (0..bytes.len()).filter(|end| *end < sized(16, 256) || end % 51 == 0) {
         DECODERS.into_iter().chain(PARSERS).for_each(|(_, run)| run(&bytes[..end]));
     }
     // After the bounds, all bytes are steps.
-    for end in 0..32 {
+    for end in 0..sized(12, 32) {
         WALKS.into_iter().for_each(|(_, run, _)| run(&bytes[..end]));
     }
 }

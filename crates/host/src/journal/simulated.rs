@@ -176,13 +176,14 @@ impl Content {
     fn write_at(&mut self, offset: usize, bytes: &[u8]) {
         let end = offset + bytes.len();
         self.mark(offset.min(self.cached.len()), end);
-        self.cached.resize(self.cached.len().max(end), 0);
+        let length = self.cached.len().max(end);
+        resize(&mut self.cached, length);
         self.cached[offset..end].copy_from_slice(bytes);
     }
 
     fn truncate(&mut self, length: usize) {
         self.mark(length, self.cached.len());
-        self.cached.resize(length, 0);
+        resize(&mut self.cached, length);
     }
 
     fn mark(&mut self, start: usize, end: usize) {
@@ -190,7 +191,7 @@ impl Content {
     }
 
     fn sync(&mut self) {
-        self.durable.resize(self.cached.len(), 0);
+        resize(&mut self.durable, self.cached.len());
         for sector in std::mem::take(&mut self.dirty) {
             self.write_back(sector);
         }
@@ -208,11 +209,17 @@ impl Content {
         if !dirty.is_empty() {
             // The length reaches the disk on its own.
             let length = if survives() { self.cached.len() } else { self.durable.len() };
-            self.durable.resize(length, 0);
+            resize(&mut self.durable, length);
             dirty.into_iter().filter(|_| survives()).for_each(|sector| self.write_back(sector));
         }
         self.cached.clone_from(&self.durable);
     }
+}
+
+/// Cuts the bytes, or pads them with zeros. In an unoptimised build, [`Vec::resize`] would add them one by one.
+fn resize(bytes: &mut Vec<u8>, length: usize) {
+    bytes.truncate(length);
+    bytes.extend_from_slice(&vec![0; length - bytes.len()]);
 }
 
 fn stopped() -> io::Error {

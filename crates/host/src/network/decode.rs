@@ -47,7 +47,12 @@ pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Undecodable
 
 /// Decodes a value, and says how many bytes follow it.
 pub(super) fn decode_begin<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, usize), Undecodable> {
-    let budget = Budget { rest: Cell::new(bytes), memory: Cell::new(MEMORY), exceeded: Cell::new(None) };
+    decode_within(bytes, MEMORY)
+}
+
+/// Like [`decode_begin`], with any limit on the memory.
+fn decode_within<T: DeserializeOwned>(bytes: &[u8], memory: usize) -> Result<(T, usize), Undecodable> {
+    let budget = Budget { rest: Cell::new(bytes), memory: Cell::new(memory), exceeded: Cell::new(None) };
     let mut decoder = postcard::Deserializer::from_flavor(Rest(&budget.rest));
     let decoded =
         T::deserialize(Guarded { inner: &mut decoder, budget: &budget, depth: DEPTH, is_struct: false });
@@ -318,6 +323,7 @@ impl<'de, A: de::VariantAccess<'de>> de::VariantAccess<'de> for Guarded<'_, A> {
 mod tests {
     use std::collections::BTreeMap;
 
+    use althing_test_size::sized;
     use serde::{Deserialize, Serialize};
 
     use super::*;
@@ -374,10 +380,19 @@ mod tests {
     #[test]
     fn a_list_of_a_trillion_units_is_refused() {
         let length = postcard::to_stdvec(&(1_u64 << 40)).unwrap();
-        assert_eq!(decode::<Vec<()>>(&length), Err(Undecodable::TooLong));
-        assert_eq!(decode::<Vec<[u64; 0]>>(&length), Err(Undecodable::TooLong));
+        let memory = sized(MEMORY >> 12, MEMORY);
+        assert_eq!(decode_within::<Vec<()>>(&length, memory), Err(Undecodable::TooLong));
+        assert_eq!(decode_within::<Vec<[u64; 0]>>(&length, memory), Err(Undecodable::TooLong));
         assert!(matches!(decode::<Vec<u64>>(&length), Err(Undecodable::Type(_))));
         assert_eq!(decode::<Vec<()>>(&[5]), Ok(vec![(); 5]));
+    }
+
+    /// Both limits shrink by the same factor. The large tests of the network send such a list at its full length.
+    #[test]
+    fn the_memory_is_enough_for_a_message_full_of_pairs() {
+        let pairs = vec![(1_u64, 2_u64); (MAX_MESSAGE >> 12) / 2 - 10];
+        let bytes = postcard::to_stdvec(&pairs).unwrap();
+        assert_eq!(decode_within(&bytes, MEMORY >> 12), Ok((pairs, 0)));
     }
 
     /// A byte on the wire can be a kilobyte in memory.

@@ -1,7 +1,7 @@
 //! Moments that only a node itself can bring about.
 
 use std::net::{SocketAddr, TcpListener};
-use std::thread;
+use std::sync::mpsc;
 use std::time::Duration;
 
 use althing::hosted::{Hosted, Report};
@@ -11,9 +11,13 @@ use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use super::order::Order;
-use super::{AskError, Config, Node};
+use super::{AskError, Config, Error, Node};
 use crate::journal::simulated::Disk;
 use crate::network;
+
+const TIMER: Duration = Duration::from_millis(200);
+/// Only ends tests that would hang.
+const LIMIT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Nothing;
@@ -26,17 +30,20 @@ impl Durable for Nothing {
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Ask {
-    /// Start a timer of a second.
+    /// Start the timer.
     Start,
-    /// Do nothing else for a second and a half.
-    Block,
+    /// Only answer.
+    Ping,
     /// Tell node 0 to stop its timer.
     Calm,
 }
 
-/// Whether its timer has expired.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Alarm(bool);
+/// A timer that any message stops.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Alarm {
+    has_heard: bool,
+    has_expired: bool,
+}
 
 impl Machine for Alarm {
     type Config = ();
@@ -47,7 +54,7 @@ impl Machine for Alarm {
     type Output = u64;
 
     fn restart((): (), _: Nothing, _: &mut Outbox<Self>) -> Self {
-        Self(false)
+        Self::default()
     }
 
     fn durable(&self) -> Nothing {
@@ -59,13 +66,16 @@ impl Machine for Alarm {
             Event::Input((number, ask)) => {
                 match ask {
                     Ask::Start => out.arm(()),
-                    Ask::Block => thread::sleep(Duration::from_millis(1_500)),
+                    Ask::Ping => {}
                     Ask::Calm => out.send(NodeId::default(), ()),
                 }
                 out.output(number);
             }
-            Event::Message { .. } => out.disarm(()),
-            Event::Timer(()) => self.0 = true,
+            Event::Message { .. } => {
+                self.has_heard = true;
+                out.disarm(());
+            }
+            Event::Timer(()) => self.has_expired = true,
         }
     }
 }
@@ -83,39 +93,78 @@ impl Hosted for Alarm {
     }
 }
 
-async fn start(id: NodeId, cluster: &str, listen: SocketAddr, peer: (NodeId, String)) -> Node<Alarm> {
-    let network = network::Config { peers: [peer].into(), ..network::Config::new(cluster, id, listen) };
-    let second = |()| Duration::from_secs(1)..=Duration::from_secs(1);
-    let config = Config::new("", network, second);
-    Node::start_in(|| Ok(Disk::default()), config, ()).await.expect("disk and port are free")
+async fn start(id: NodeId, listen: SocketAddr, peer: (NodeId, SocketAddr)) -> Result<Node<Alarm>, Error> {
+    let peers = [(peer.0, peer.1.to_string())].into();
+    let network = network::Config { peers, ..network::Config::new("test", id, listen) };
+    let config = Config { patience: LIMIT, seed: 1, ..Config::new("", network, |()| TIMER..=TIMER) };
+    Node::start_in(|| Ok(Disk::default()), config, ()).await
 }
 
 /// Two nodes. Only the second one can reach the other.
 async fn pair() -> (Node<Alarm>, Node<Alarm>) {
     let [first, second] = [0, 1].map(|number| NodeId::new(number).expect("a small number"));
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-    let address = free.expect("a port is free");
-    let cluster = format!("test {address}");
-    (
-        start(first, &cluster, address, (second, "127.0.0.1:1".into())).await,
-        start(second, &cluster, SocketAddr::from(([127, 0, 0, 1], 0)), (first, address.to_string())).await,
-    )
+    let no_port = SocketAddr::from(([127, 0, 0, 1], 0));
+    loop {
+        let address = TcpListener::bind(no_port).and_then(|free| free.local_addr()).expect("a port is free");
+        let started = start(first, address, (second, no_port)).await;
+        // Another test may have taken the port in between.
+        if !matches!(started, Err(Error::Network(network::Error::InUse(_)))) {
+            let other = start(second, no_port, (first, address)).await;
+            return (started.expect("the disk is free"), other.expect("the disk is free"));
+        }
+    }
 }
 
 /// The message that stops the timer arrives in time, but the node is busy until the timer has expired.
 #[tokio::test]
 async fn a_busy_node_hears_its_messages_before_its_timers_expire() {
-    let (busy, other) = pair().await;
-    sleep(Duration::from_millis(300)).await; // They connect.
-    busy.ask(Ask::Start).await.expect("it answers everything");
-    let calm = async {
-        sleep(Duration::from_millis(100)).await;
-        other.ask(Ask::Calm).await
+    let attempts = async {
+        loop {
+            if let Some(has_expired) = expires_while_busy().await {
+                return has_expired;
+            }
+        }
     };
-    let (blocked, calmed) = tokio::join!(busy.ask(Ask::Block), calm);
-    assert_eq!((blocked, calmed), (Ok(()), Ok(())));
-    sleep(Duration::from_millis(100)).await;
-    assert_eq!(busy.inspect(|alarm| alarm.0).await, Ok(false));
+    assert_eq!(timeout(LIMIT, attempts).await, Ok(false));
+}
+
+/// Whether the machine saw its timer expire. Returns `None` if a stall has spoilt the order of events.
+async fn expires_while_busy() -> Option<bool> {
+    let (busy, other) = pair().await;
+    let status = async || other.status().await.expect("the node is up");
+    while status().await.connected.is_empty() {
+        sleep(Duration::from_millis(1)).await;
+    }
+    // The listening side ends its handshake later, and must not be blocked before that.
+    other.ask(Ask::Calm).await.expect("it answers everything");
+    while !busy.inspect(|alarm| alarm.has_heard).await.expect("the node is up") {
+        if status().await.connected.is_empty() {
+            return None;
+        }
+        sleep(Duration::from_millis(1)).await;
+    }
+    busy.ask(Ask::Start).await.expect("it answers everything");
+
+    let (blocked, is_blocked) = oneshot::channel();
+    let (release, released) = mpsc::channel::<()>();
+    let block = move |alarm: &Alarm| {
+        let _ = blocked.send(alarm.has_expired);
+        let _ = released.recv();
+    };
+    busy.order(Order::Inspect(Box::new(block))).await.expect("the node is up");
+    let is_too_late = is_blocked.await.expect("the node is up");
+    other.ask(Ask::Calm).await.expect("it answers everything");
+    while status().await.unsent > 0 {
+        sleep(Duration::from_millis(1)).await;
+    }
+    let may_be_lost = status().await.connected.is_empty();
+    sleep(TIMER).await;
+    drop(release);
+
+    // A node delivers answers only after it has looked at its timers.
+    busy.ask(Ask::Ping).await.expect("it answers everything");
+    let has_expired = busy.inspect(|alarm| alarm.has_expired).await.expect("the node is up");
+    (!is_too_late && !may_be_lost).then_some(has_expired)
 }
 
 /// A caller has a place in the queue, but is interrupted before it takes it.
@@ -125,10 +174,10 @@ async fn a_request_that_arrives_while_the_node_stops_has_an_answer() {
     let place = node.orders.reserve().await.expect("the node is up");
     let stopping = node.clone();
     let stopping = tokio::spawn(async move { stopping.shutdown().await });
-    sleep(Duration::from_millis(200)).await;
+    node.orders.closed().await;
     let (reply, answer) = oneshot::channel();
     place.send(Order::Ask(Ask::Start, reply));
-    let answer = timeout(Duration::from_secs(10), answer).await.expect("it never hears anything");
+    let answer = timeout(LIMIT, answer).await.expect("it never hears anything");
     assert_eq!(answer, Ok(Err(AskError::Stopped)));
     assert!(stopping.await.expect("no panic").is_ok());
 }

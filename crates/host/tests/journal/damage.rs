@@ -5,12 +5,18 @@ use std::ops::Range;
 use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::{Storage, StoredFile};
 use althing_host::journal::{Dropped, Error};
+use althing_test_size::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use crate::{History, group, open};
+use super::{History, group, open};
 
 const SEGMENT: &str = "00000001.journal";
+
+/// The bits to flip in these bytes: all in a large run, and otherwise at least one of each byte.
+fn bits(bytes: Range<usize>) -> impl Iterator<Item = usize> {
+    (bytes.start * 8..bytes.end * 8).step_by(sized(7, 1))
+}
 
 /// The length of a file without the zeros at its end.
 fn length(disk: &Disk, name: &str) -> usize {
@@ -72,7 +78,7 @@ fn a_journal_that_is_cut_in_its_last_group_opens_without_it() {
 #[test]
 fn a_flipped_bit_in_the_last_group_removes_it() {
     let (disk, groups) = journal(3, 20);
-    for bit in groups[2].start * 8..groups[2].end * 8 {
+    for bit in bits(groups[2].clone()) {
         let disk = disk.copy();
         disk.tamper(SEGMENT, |bytes| bytes[bit / 8] ^= 1 << (bit % 8));
         let dropped = opens_with(&disk, 4).expect("the group was dropped");
@@ -83,7 +89,7 @@ fn a_flipped_bit_in_the_last_group_removes_it() {
 #[test]
 fn any_earlier_flipped_bit_is_an_error() {
     let (disk, groups) = journal(4, 20);
-    for bit in 0..groups[3].start * 8 {
+    for bit in bits(0..groups[3].start) {
         let disk = disk.copy();
         disk.tamper(SEGMENT, |bytes| bytes[bit / 8] ^= 1 << (bit % 8));
         let group = groups.iter().find(|group| group.contains(&(bit / 8)));
@@ -105,7 +111,7 @@ fn any_flipped_or_missing_byte_of_an_older_file_is_an_error() {
     assert!(disk.list().unwrap().iter().eq(names));
 
     for name in &names[..2] {
-        for bit in 0..length(&disk, name) * 8 {
+        for bit in bits(0..length(&disk, name)) {
             let disk = disk.copy();
             disk.tamper(name, |bytes| bytes[bit / 8] ^= 1 << (bit % 8));
             assert!(matches!(open(&disk), Err(Error::Damaged { .. })), "bit {bit} of {name}");
@@ -130,7 +136,7 @@ fn missing_pages_of_the_last_group_remove_it() {
     let (disk, groups) = journal(3, 9000);
     let last = groups[2].clone();
     let mut random = ChaCha8Rng::seed_from_u64(1);
-    for _ in 0..100 {
+    for _ in 0..sized(20, 100) {
         let disk = disk.copy();
         let density = random.random_range(0.01..1.0);
         let mut is_missing = false;
@@ -152,7 +158,7 @@ fn a_group_in_the_data_of_another_is_not_taken_for_one() {
     let file = disk.open(SEGMENT).unwrap().read().unwrap();
     let mut journal = open(&disk).unwrap().journal;
     let mut last = althing_host::journal::Group::default();
-    last.push(&crate::Write { number: 6, data: file }).unwrap();
+    last.push(&super::Write { number: 6, data: file }).unwrap();
     journal.commit(&mut last).unwrap();
     drop(journal);
     disk.tamper(SEGMENT, |bytes| bytes[groups[2].end] ^= 1);

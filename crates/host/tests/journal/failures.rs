@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use althing_host::journal::Error;
 use althing_host::journal::simulated::{Disk, Fault};
 
-use crate::{History, group, open};
+use super::{History, group, open};
 
 /// Whichever operation fails, the error is returned once. Then the journal refuses everything until it is opened again.
 /// What it shows then is durable, even if it was only in the system's memory after a failed sync.

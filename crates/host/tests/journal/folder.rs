@@ -4,8 +4,9 @@ use std::fs;
 use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use althing_host::journal::{Error, Group, Journal, Opened};
+use althing_test_size::sized;
 
-use crate::{History, NODE, group};
+use super::{History, NODE, group};
 
 /// A folder that is removed at the end of a test.
 struct Folder(PathBuf);
@@ -46,7 +47,7 @@ fn a_folder_keeps_groups_and_checkpoints() {
 
 #[test]
 fn nodes_can_create_their_common_parent_at_the_same_time() {
-    for _ in 0..20 {
+    for _ in 0..sized(5, 20) {
         let folder = Folder::new("parent");
         let paths = [0, 1, 2].map(|node| folder.0.join(format!("data/{node}")));
         let opening = paths.map(|path| std::thread::spawn(|| Journal::<History>::open(path, NODE).map(drop)));
@@ -92,6 +93,7 @@ fn another_format_is_refused() {
 
 /// `postcard` can't read this type: it omits a field when it writes.
 #[test]
+#[cfg_attr(not(debug_assertions), ignore = "only debug builds read each write back")]
 fn a_write_that_would_be_read_as_another_one_is_refused() {
     #[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize, serde::Deserialize)]
     struct Odd(#[serde(skip_serializing_if = "Option::is_none")] Option<u8>, u8);

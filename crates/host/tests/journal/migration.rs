@@ -8,7 +8,7 @@ use althing_host::journal::storage::Storage;
 use althing_host::journal::{Error, Group, Journal, Migrations, Opened};
 use serde::{Deserialize, Serialize};
 
-use crate::{History, NODE, Write, group};
+use super::{History, NODE, Write, group};
 
 /// The writes of version 1.
 const OLD: u64 = 6;
@@ -67,9 +67,10 @@ fn interrupt(migrate: fn(&Disk) -> Result<(), Error>, check: fn(&Disk, bool)) {
         [Disk::kill, |disk| disk.cut_power(|| false), |disk| disk.cut_power(|| true)];
     let faults = [Fault::Crash, Fault::Failure(ErrorKind::StorageFull)];
     for (has_checkpoint, fault) in [false, true].into_iter().flat_map(|it| faults.map(|fault| (it, fault))) {
+        let old = old_folder(has_checkpoint).expect("the disk works");
         for crash in crashes {
             let is_complete = |operation: &u64| {
-                let disk = old_folder(has_checkpoint).expect("the disk works");
+                let disk = old.copy();
                 disk.plan(disk.operations() + operation, fault);
                 let is_complete = migrate(&disk).is_ok();
                 crash(&disk);

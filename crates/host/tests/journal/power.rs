@@ -6,10 +6,11 @@ use std::io::ErrorKind;
 
 use althing_host::journal::Error;
 use althing_host::journal::simulated::{Disk, Fault};
+use althing_test_size::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use crate::{History, group, open};
+use super::{History, group, open};
 
 /// How many writes were committed, and how many were at least begun.
 #[derive(Clone, Copy, Default)]
@@ -65,12 +66,12 @@ fn crash(disk: &Disk, random: &mut impl Rng) {
 #[test]
 fn no_crash_loses_a_committed_write() {
     let (mut crashes, faults) = (0, [Fault::Crash, Fault::Failure(ErrorKind::StorageFull)]);
-    for seed in 0..4 {
+    for seed in 0..sized(2, 4) {
         for operation in 0.. {
             let (disk, mut progress) = (Disk::default(), Progress::default());
             let mut random = ChaCha8Rng::seed_from_u64(seed);
             disk.plan(operation, faults[seed as usize % 2]);
-            let is_complete = run(&disk, &mut random, &mut progress, 40).is_ok();
+            let is_complete = run(&disk, &mut random, &mut progress, sized(20, 40)).is_ok();
             // What has crashed crashes again, at a random moment of its recovery or soon after.
             for _ in 0..3 {
                 crash(&disk, &mut random);
@@ -85,14 +86,14 @@ fn no_crash_loses_a_committed_write() {
             crashes += 1;
         }
     }
-    assert!(crashes > 300, "only {crashes} crashes");
+    assert!(crashes > sized(75, 300), "only {crashes} crashes");
 }
 
 /// A power cut while one thread commits and another writes a checkpoint.
 #[test]
 fn a_checkpoint_in_the_background_loses_nothing() {
     let mut random = ChaCha8Rng::seed_from_u64(7);
-    for _ in 0..200 {
+    for _ in 0..sized(40, 200) {
         let (disk, mut progress) = (Disk::default(), Progress::default());
         run(&disk, &mut random, &mut progress, 5).unwrap();
         disk.plan(disk.operations() + random.random_range(0..60), Fault::Crash);

@@ -2,16 +2,18 @@
 
 use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::Storage;
+use althing_test_size::sized;
 
-use crate::{History, group, open};
+use super::{History, group, open};
 
 #[test]
 fn a_long_journal_has_several_segments_until_a_checkpoint_replaces_them() {
     let disk = Disk::default();
     let mut journal = open(&disk).unwrap().journal;
-    for number in 0..4 {
-        assert_eq!(journal.is_checkpoint_due(), number >= 3, "{number} groups of 25 MB");
-        journal.commit(&mut group(number..number + 1, 25_000_000)).unwrap();
+    // Three groups fill a segment of 64 MiB, and the fourth begins the next one.
+    for (number, bytes) in (0..).zip(sized([22_400_000, 22_400_000, 22_400_000, 1], [25_000_000; 4])) {
+        assert_eq!(journal.is_checkpoint_due(), number >= 3, "{number} groups");
+        journal.commit(&mut group(number..number + 1, bytes)).unwrap();
     }
     drop(journal);
     let mut opened = open(&disk).unwrap();

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use althing_host::network::simulated::Wires;
@@ -20,10 +20,12 @@ use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
-use tracing::subscriber::DefaultGuard;
+use tracing::Dispatch;
+use tracing::subscriber::{DefaultGuard, NoSubscriber};
 
-use crate::Message::{self, Bytes, Number};
-use crate::{Node, loopback, next_message, node, reach};
+use super::Message::{self, Bytes, Number};
+use super::{Node, loopback, next_message, node, reach};
+use crate::support::ignore_stalls;
 
 const DAY: i64 = 24 * 60 * 60;
 
@@ -76,6 +78,10 @@ struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
     fn start() -> (Self, DefaultGuard) {
+        // While there is only one subscriber, `tracing` lets the first thread that reaches an event decide for all threads
+        // whether it is logged. That may be the thread of another test, which has none.
+        static SECOND: OnceLock<Dispatch> = OnceLock::new();
+        SECOND.get_or_init(|| Dispatch::new(NoSubscriber::default()));
         let log = Self::default();
         let writer = log.clone();
         let subscriber =
@@ -127,12 +133,13 @@ async fn pair(tls_0: Option<Tls>, tls_1: Option<Tls>) -> (Node, Node) {
 
 #[tokio::test]
 async fn nodes_with_certificates_exchange_messages() {
+    ignore_stalls();
     let authority = Authority::new();
     let tls = |id| Some(authority.sign(id, DAY));
     let ((a, mut inbox_a), (b, mut inbox_b)) = pair(tls(0), tls(1)).await;
     reach(&a, 1, &mut inbox_b, 0).await;
     reach(&b, 0, &mut inbox_a, 0).await;
-    let large = Bytes((0..MAX_MESSAGE - 10).map(|byte| byte as u8).collect());
+    let large = Bytes(Vec::from_iter(0..=u8::MAX).repeat(MAX_MESSAGE / 256)[..MAX_MESSAGE - 10].to_vec());
     b.send(node(0), &large).unwrap();
     while next_message(&mut inbox_a).await != large {}
     a.send(node(1), &Number(1_000_000)).unwrap();
@@ -164,6 +171,7 @@ async fn the_end_of_a_message_does_not_wait_for_the_next_beat() {
 
 #[tokio::test]
 async fn certificates_of_another_authority_are_refused() {
+    ignore_stalls();
     let (log, _guard) = Log::start();
     let (ours, theirs) = (Authority::new(), Authority::new());
     let _pair = pair(Some(ours.sign(0, DAY)), Some(theirs.sign(1, DAY))).await;
@@ -180,6 +188,7 @@ async fn certificates_of_another_authority_are_refused() {
 /// While nodes get their new certificates one after the other, they trust both authorities.
 #[tokio::test]
 async fn one_authority_can_replace_another() {
+    ignore_stalls();
     let (old, new) = (Authority::new(), Authority::new());
     let both = old.folder.join("both.pem");
     let read = |authority: &Authority| fs::read_to_string(authority.folder.join("ca.pem")).unwrap();
@@ -192,11 +201,21 @@ async fn one_authority_can_replace_another() {
 
 #[tokio::test]
 async fn certificates_that_have_expired_are_refused() {
+    ignore_stalls();
     let (log, _guard) = Log::start();
     let authority = Authority::new();
     let (a, _inbox_a) = start(0, Some(authority.sign(0, DAY))).await;
-    let (b, _inbox_b) = start(1, Some(authority.sign(1, 2))).await;
-    sleep(Duration::from_millis(3_100)).await;
+    // The certificate is valid until this second ends, which may happen before the node has read it.
+    let (b, _inbox_b) = loop {
+        match try_start(1, Some(authority.sign(1, 0))).await {
+            Err(Error::Certificate { problem, .. }) if problem.ends_with("has expired") => {}
+            started => break started.unwrap(),
+        }
+    };
+    let second = OffsetDateTime::now_utc().unix_timestamp();
+    while OffsetDateTime::now_utc().unix_timestamp() <= second {
+        sleep(Duration::from_millis(10)).await;
+    }
     a.connect(node(1), &b.address().to_string());
     b.connect(node(0), &a.address().to_string());
     log.expect(0, "not connected: the peer's certificate has expired").await;
@@ -209,6 +228,7 @@ async fn certificates_that_have_expired_are_refused() {
 
 #[tokio::test]
 async fn a_node_notices_that_it_has_reached_another_one() {
+    ignore_stalls();
     let (log, _guard) = Log::start();
     let authority = Authority::new();
     let (a, _inbox_a) = start(0, Some(authority.sign(0, DAY))).await;
@@ -221,6 +241,7 @@ async fn a_node_notices_that_it_has_reached_another_one() {
 
 #[tokio::test]
 async fn either_all_nodes_have_certificates_or_none() {
+    ignore_stalls();
     let (log, _guard) = Log::start();
     let authority = Authority::new();
     let _pair = pair(Some(authority.sign(0, DAY)), None).await;
@@ -232,6 +253,7 @@ async fn either_all_nodes_have_certificates_or_none() {
 
 #[tokio::test]
 async fn a_stranger_needs_a_certificate() {
+    ignore_stalls();
     let (log, _guard) = Log::start();
     let authority = Authority::new();
     let tls = authority.sign(0, DAY);

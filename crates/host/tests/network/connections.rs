@@ -1,16 +1,22 @@
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::net::SocketAddr;
+use std::time::Duration;
 
-use althing_host::network::{Config, Error, Incoming, MAX_MESSAGE, Network, SendError};
+use althing_host::network::simulated::Wires;
+use althing_host::network::{Config, Error, Incoming, Listener, MAX_MESSAGE, Network, SendError, Sockets};
+use althing_test_size::sized;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{Instant, timeout};
 
-use crate::Message::{self, Bytes, Number};
-use crate::hostile::{WELCOME, hello};
-use crate::{loopback, next, next_message, node, pair, reach, start};
+use super::Message::{self, Bytes, Number};
+use super::hostile::{WELCOME, hello};
+use super::{loopback, next, next_message, node, pair, pair_at, reach, start};
+use crate::support::{LONG, Port, ignore_stalls};
 
 #[tokio::test]
 async fn messages_arrive_in_order_in_both_directions() {
+    ignore_stalls();
     let ((a, mut inbox_a), (b, mut inbox_b)) = pair().await;
     for number in 0..10_000 {
         a.send(node(1), &Number(number)).unwrap();
@@ -24,6 +30,7 @@ async fn messages_arrive_in_order_in_both_directions() {
 
 #[tokio::test]
 async fn a_message_can_have_many_bytes_but_not_too_many() {
+    ignore_stalls();
     let ((a, _inbox), (_b, mut inbox_b)) = pair().await;
     let large = Bytes(vec![7; MAX_MESSAGE - 10]);
     a.send(node(1), &large).unwrap();
@@ -34,7 +41,9 @@ async fn a_message_can_have_many_bytes_but_not_too_many() {
 
 #[tokio::test]
 async fn a_restarted_peer_is_reached_again_at_once() {
-    let ((a, mut inbox_a), (b, inbox_b)) = pair().await;
+    ignore_stalls();
+    let port = Port::reserve();
+    let ((a, mut inbox_a), (b, inbox_b)) = pair_at(loopback(), port.address).await;
     let (address_a, address_b) = (a.address(), b.address());
     b.shutdown().await;
     drop(inbox_b);
@@ -47,13 +56,14 @@ async fn a_restarted_peer_is_reached_again_at_once() {
     let (_b, mut inbox_b) = start(1, address_b, &[(0, address_a)]).await;
     reach(&a, 1, &mut inbox_b, 1).await;
     let elapsed = restarted.elapsed();
-    println!("reached again after {elapsed:?}");
     assert!(elapsed < Duration::from_millis(500), "{elapsed:?}");
 }
 
 #[tokio::test]
 async fn after_a_shutdown_the_last_messages_have_arrived_and_the_port_is_free() {
-    let ((a, mut inbox_a), (_b, mut inbox_b)) = pair().await;
+    ignore_stalls();
+    let port = Port::reserve();
+    let ((a, mut inbox_a), (_b, mut inbox_b)) = pair_at(port.address, loopback()).await;
     reach(&a, 1, &mut inbox_b, 0).await;
     for number in 100..200 {
         a.send(node(1), &Number(number)).unwrap();
@@ -81,6 +91,7 @@ async fn a_node_listens_on_loopback_unless_it_may_do_more() {
 /// One peer answers nothing, and the host of another one never reads its inbox.
 #[tokio::test]
 async fn stuck_peers_lose_their_own_messages_and_delay_nobody() {
+    ignore_stalls();
     let silent = TcpListener::bind(loopback()).await.unwrap();
     let (b, mut inbox_b) = start(1, loopback(), &[]).await;
     let (busy, _unread) = start(3, loopback(), &[]).await;
@@ -106,20 +117,21 @@ async fn stuck_peers_lose_their_own_messages_and_delay_nobody() {
 }
 
 /// A cut cable closes no connection, so both sides have to notice the silence.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn dead_connections_are_noticed() {
-    let silent = TcpListener::bind(loopback()).await.unwrap();
-    let (a, mut inbox_a) = start(0, loopback(), &[(1, silent.local_addr().unwrap())]).await;
+    let wires = Wires::new(1);
+    let [near, far] = [1, 2].map(|machine| SocketAddr::from(([127, 0, 0, machine], 7100)));
+    let mut silent = wires.machine(far.ip()).listen(far).await.unwrap();
+    let config = Config { peers: [(node(1), far.to_string())].into(), ..Config::new("test", node(0), near) };
+    let (_a, mut inbox_a) = Network::start_with(wires.machine(near.ip()), config).await.unwrap();
     let (mut accepted, _) = silent.accept().await.unwrap();
     accepted.read_exact(&mut hello(1, 0, 1)).await.unwrap();
     accepted.write_all(WELCOME).await.unwrap();
-    let mut connected = TcpStream::connect(a.address()).await.unwrap();
+    let mut connected = wires.machine(far.ip()).connect(&near.to_string()).await.unwrap();
     connected.write_all(&hello(1, 1, 0)).await.unwrap();
     connected.read_exact(&mut [0; WELCOME.len()]).await.unwrap();
 
-    // From now on, the clock jumps to the next timer whenever nothing else happens.
-    tokio::time::pause();
-    let before = tokio::time::Instant::now();
+    let before = Instant::now();
     assert_eq!(next(&mut inbox_a).await, Incoming::Unreachable(node(1)));
     connected.read_to_end(&mut Vec::new()).await.unwrap();
     assert!(before.elapsed() < Duration::from_secs(5));
@@ -128,8 +140,10 @@ async fn dead_connections_are_noticed() {
 /// Each direction has its own connection, so one can be cut without the other.
 #[tokio::test]
 async fn a_proxy_can_cut_one_direction() {
+    ignore_stalls();
     let (b, mut inbox_b) = start(1, loopback(), &[]).await;
-    let proxy = TcpListener::bind(loopback()).await.unwrap();
+    let port = Port::reserve();
+    let proxy = TcpListener::bind(port.address).await.unwrap();
     let (a, mut inbox_a) = start(0, loopback(), &[(1, proxy.local_addr().unwrap())]).await;
     b.connect(node(0), &a.address().to_string());
     let address_b = b.address();
@@ -147,6 +161,7 @@ async fn a_proxy_can_cut_one_direction() {
 
 #[tokio::test]
 async fn a_removed_peer_is_refused() {
+    ignore_stalls();
     let ((a, mut inbox_a), (b, _inbox_b)) = pair().await;
     reach(&b, 0, &mut inbox_a, 0).await;
     a.disconnect(node(1));
@@ -162,6 +177,7 @@ async fn a_removed_peer_is_refused() {
 /// The shutdown comes before there is a connection.
 #[tokio::test]
 async fn what_was_sent_last_still_arrives() {
+    ignore_stalls();
     let (b, mut inbox_b) = start(1, loopback(), &[(0, loopback())]).await;
     let (a, _inbox_a) = start(0, loopback(), &[(1, b.address())]).await;
     a.send(node(1), &Number(7)).unwrap();
@@ -169,25 +185,28 @@ async fn what_was_sent_last_still_arrives() {
     assert_eq!(next_message(&mut inbox_b).await, Number(7));
 }
 
-/// Each pair of small numbers takes two bytes, and more in memory.
+/// Each pair of small numbers takes two bytes, and more in memory. A unit test of the decoder checks the same at a
+/// smaller scale, with a smaller limit.
 #[tokio::test]
 async fn a_list_of_pairs_may_be_as_long_as_a_message() {
+    ignore_stalls();
     let b = Config::new("pairs", node(1), loopback());
     let (b, mut inbox_b) = Network::<Vec<(u64, u64)>>::start(b).await.unwrap();
     let (a, _inbox_a) = Network::start(Config::new("pairs", node(0), loopback())).await.unwrap();
     a.connect(node(1), &b.address().to_string());
     b.connect(node(0), &a.address().to_string());
-    let pairs = vec![(1, 2); MAX_MESSAGE / 2 - 10];
+    let pairs = vec![(1, 2); sized(50_000, MAX_MESSAGE / 2 - 10)];
     a.send(node(1), &pairs).unwrap();
-    let arrived = tokio::time::timeout(Duration::from_secs(20), inbox_b.next()).await;
+    let arrived = timeout(LONG, inbox_b.next()).await;
     assert!(arrived == Ok(Some(Incoming::Message { from: node(0), message: pairs })), "it was refused");
 }
 
 #[tokio::test]
 async fn a_node_that_others_do_not_know_introduces_itself() {
+    ignore_stalls();
     let (a, mut inbox_a) = start(0, loopback(), &[]).await;
-    let free = TcpListener::bind(loopback()).await.unwrap().local_addr().unwrap();
-    let (b, mut inbox_b) = start(1, free, &[(0, a.address()), (1, free)]).await;
+    let port = Port::reserve();
+    let (b, mut inbox_b) = start(1, port.address, &[(0, a.address()), (1, port.address)]).await;
     reach(&b, 0, &mut inbox_a, 0).await;
     reach(&a, 1, &mut inbox_b, 0).await;
     assert!(a.connected().contains(node(1)));
@@ -196,12 +215,13 @@ async fn a_node_that_others_do_not_know_introduces_itself() {
 /// It may be the address of a proxy.
 #[tokio::test]
 async fn the_address_that_a_node_was_told_wins() {
+    ignore_stalls();
     let (a, mut inbox_a) = start(0, loopback(), &[]).await;
     let proxy = TcpListener::bind(loopback()).await.unwrap();
     a.connect(node(1), &proxy.local_addr().unwrap().to_string());
     drop(proxy.accept().await.unwrap());
-    let free = TcpListener::bind(loopback()).await.unwrap().local_addr().unwrap();
-    let (b, _inbox) = start(1, free, &[(0, a.address()), (1, free)]).await;
+    let port = Port::reserve();
+    let (b, _inbox) = start(1, port.address, &[(0, a.address()), (1, port.address)]).await;
     reach(&b, 0, &mut inbox_a, 0).await;
     drop(proxy.accept().await.unwrap()); // Still there, and not at the node itself.
     assert!(a.connected().is_empty());

@@ -1,23 +1,25 @@
 //! Bad bytes close their own connection, and nothing else.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use althing_host::network::{Config, Incoming, Network};
+use althing_test_size::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
-use crate::{loopback, node, reach, start};
+use super::{loopback, node, reach, start};
+use crate::support::ignore_stalls;
 
 /// The greeting of a node of the cluster "test".
-pub(crate) fn hello(version: u8, from: u8, to: u8) -> Vec<u8> {
+pub(super) fn hello(version: u8, from: u8, to: u8) -> Vec<u8> {
     [&b"althing?"[..], &[10, 0, version, version, 4], b"test", &[from, to, 0]].concat()
 }
 
 /// The answer to a good greeting.
-pub(crate) const WELCOME: &[u8; 12] = b"althing!\x02\x00\x00\x01";
+pub(super) const WELCOME: &[u8; 12] = b"althing!\x02\x00\x00\x01";
 
 /// Sends bytes and waits until the other side closes the connection.
 async fn send_until_closed(stream: &mut TcpStream, bytes: &[u8]) {
@@ -34,13 +36,15 @@ fn frame(length: u32, content: &[u8]) -> Vec<u8> {
 
 #[tokio::test]
 async fn bad_frames_close_their_connection_and_everything_else_goes_on() {
+    ignore_stalls();
     let (b, mut inbox_b) = start(1, loopback(), &[(2, loopback())]).await;
     let (a, _inbox_a) = start(0, loopback(), &[(1, b.address())]).await;
     b.connect(node(0), &a.address().to_string());
     let first = reach(&a, 1, &mut inbox_b, 0).await;
 
     let nested = vec![2; 10_000_000];
-    let trillion = [3, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20];
+    // A trillion bytes, or a trillion units. Those are refused only after millions of them were decoded.
+    let trillion = [sized(1, 3), 0x80, 0x80, 0x80, 0x80, 0x80, 0x20];
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut frames = vec![
         frame(10_000_000, &nested),
@@ -64,10 +68,10 @@ async fn bad_frames_close_their_connection_and_everything_else_goes_on() {
         send_until_closed(&mut stream, &bytes).await;
     }
     // Nothing was lost meanwhile, because the connection is still the same.
-    a.send(node(1), &crate::Number(1_000_000)).unwrap();
+    a.send(node(1), &super::Number(1_000_000)).unwrap();
     let mut expected = first;
     while expected != 1_000_000 {
-        let crate::Number(number) = crate::next_message(&mut inbox_b).await else {
+        let super::Number(number) = super::next_message(&mut inbox_b).await else {
             panic!("a bad frame arrived")
         };
         assert!(number == expected + 1 || number == 1_000_000);
@@ -77,6 +81,7 @@ async fn bad_frames_close_their_connection_and_everything_else_goes_on() {
 
 #[tokio::test]
 async fn bad_greetings_are_refused() {
+    ignore_stalls();
     let (b, _inbox_b) = start(1, loopback(), &[(0, loopback())]).await;
     for bytes in [
         b"GET / HTTP/1.1\r\n\r\n".to_vec(),
@@ -97,6 +102,7 @@ async fn bad_greetings_are_refused() {
 /// Whoever only connects makes room for others.
 #[tokio::test]
 async fn silent_connections_lock_nobody_out() {
+    ignore_stalls();
     let started = Instant::now();
     let (b, mut inbox_b) = start(1, loopback(), &[]).await;
     let mut silent = Vec::new();
@@ -114,6 +120,7 @@ async fn silent_connections_lock_nobody_out() {
 /// Each closes the other's connections, and neither may keep the processor busy with it.
 #[tokio::test]
 async fn nodes_that_cannot_read_each_other_try_less_and_less_often() {
+    ignore_stalls();
     let (a, mut inbox_a) = start(0, loopback(), &[]).await;
     let config = Config::new("test", node(1), loopback());
     let (b, mut inbox_b) = Network::<String>::start(config).await.unwrap();
@@ -122,7 +129,7 @@ async fn nodes_that_cannot_read_each_other_try_less_and_less_often() {
     let started = Instant::now();
     let (mut lost_by_a, mut lost_by_b) = (0, 0);
     while lost_by_a < 6 || lost_by_b < 6 {
-        a.send(node(1), &crate::Number(7)).unwrap();
+        a.send(node(1), &super::Number(7)).unwrap();
         b.send(node(0), &"seven".to_string()).unwrap();
         tokio::select! {
             incoming = inbox_a.next() => lost_by_a += u32::from(incoming == Some(Incoming::Unreachable(node(1)))),

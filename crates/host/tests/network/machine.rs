@@ -7,7 +7,8 @@ use althing::{Event, Machine, NodeSet, Op, Outbox};
 use althing_host::network::{self, Inbox, Incoming, Network};
 use tokio::time::timeout;
 
-use crate::{loopback, node};
+use super::{loopback, node};
+use crate::support::{LONG, ignore_stalls};
 
 type Server = Raft<String>;
 type Wire = Message<String>;
@@ -56,6 +57,7 @@ async fn serve(id: u8, (network, mut inbox): (Network<Wire>, Inbox<Wire>)) -> Ve
 
 #[tokio::test]
 async fn raft_replicates_over_the_network() {
+    ignore_stalls();
     let mut nodes = Vec::new();
     for id in 0..3 {
         nodes.push(Network::start(network::Config::new("raft", node(id), loopback())).await.unwrap());
@@ -69,7 +71,7 @@ async fn raft_replicates_over_the_network() {
     let followers = async { tokio::join!(serve(1, b), serve(2, c)) };
     let (committed, same) = tokio::select! {
         _ = serve(0, a) => panic!("server 0 never ends"),
-        committed = timeout(Duration::from_secs(20), followers) => committed.expect("they commit"),
+        committed = timeout(LONG, followers) => committed.expect("they commit"),
     };
     assert_eq!(committed, same);
     assert_eq!(committed[COMMANDS - 1], format!("command {COMMANDS}"));

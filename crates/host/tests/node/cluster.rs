@@ -1,9 +1,8 @@
-//! Replicated machines, each on a node of its own.
+//! Replicated machines, each on a node of its own, under simulated time.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::sync::atomic::{AtomicU16, Ordering};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use althing::hosted::{Change, Obstacle};
@@ -12,36 +11,28 @@ use althing::replicated::{self, Replicable, Replicated, Timer};
 use althing::{Machine, NodeId, NodeSet};
 use althing_host::journal::simulated::Disk;
 use althing_host::network;
+use althing_host::network::simulated::Wires;
 use althing_host::node::{AskError, Config, Node, Runnable};
 use tokio::time::{sleep, timeout};
 
-use crate::{Counter, node};
-
-/// Only ends tests that would hang.
-pub(crate) const LONG: Duration = Duration::from_secs(20);
-
-/// Which port comes next.
-static NEXT: AtomicU16 = AtomicU16::new(0);
+use super::{Counter, fix_seeds, node};
+use crate::support::LONG;
 
 type Replica = Node<Replicated<Counter>>;
 
-/// Three nodes, with the disks and ports that they keep when they restart.
+/// Three nodes, with the disks and addresses that they keep when they restart.
 #[derive(Clone)]
-pub(crate) struct Cluster {
-    name: String,
+pub(super) struct Cluster {
+    wires: Wires,
     disks: [Disk; 3],
     addresses: [SocketAddr; 3],
 }
 
 impl Cluster {
-    pub(crate) fn new() -> Self {
-        // The system hands out only higher ports, so nobody else gets one while its node is down.
-        let ports = 10_000 + (std::process::id() % 1_000) as u16 * 20;
-        let is_free = |port: &u16| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok();
-        let mut free = (0..).map(|_| ports + NEXT.fetch_add(1, Ordering::Relaxed)).filter(is_free);
-        let addresses = [(); 3].map(|()| (Ipv4Addr::LOCALHOST, free.next().expect("there are many")).into());
-        // Other tests may get a port that this cluster has just left.
-        Self { name: format!("test {addresses:?}"), disks: Default::default(), addresses }
+    pub(super) fn new() -> Self {
+        fix_seeds();
+        let addresses = [1, 2, 3].map(|machine| SocketAddr::from(([127, 0, 0, machine], 7400)));
+        Self { wires: Wires::new(1), disks: Default::default(), addresses }
     }
 
     async fn start(&self, id: u8, patience: Duration) -> Replica {
@@ -54,7 +45,7 @@ impl Cluster {
     }
 
     /// Starts a node of any program.
-    pub(crate) async fn start_version<M>(
+    pub(super) async fn start_version<M>(
         &self,
         version: u16,
         id: u8,
@@ -68,15 +59,17 @@ impl Cluster {
         let peers: BTreeMap<_, _> =
             (0..3).map(|peer| (node(peer), self.addresses[usize::from(peer)].to_string())).collect();
         let (disk, listen) = (self.disks[usize::from(id)].clone(), self.addresses[usize::from(id)]);
-        let network =
-            network::Config { peers, version, ..network::Config::new(&self.name, node(id), listen) };
+        let network = network::Config { peers, version, ..network::Config::new("test", node(id), listen) };
         let timers = |timer| match timer {
-            Timer::Raft(timer) => raft::Timer::duration(timer, Duration::from_millis(100)),
+            Timer::Raft(timer) => raft::Timer::duration(timer, Duration::from_millis(300)),
             Timer::Machine(_, never) => match never {},
         };
         let config = Config { patience, ..Config::new("", network, timers) };
         let machine = replicated::Config::new(raft::Config::new(node(id), members), ());
-        Node::start_in(move || Ok(disk), config, machine).await.expect("disk and port are free")
+        let started = Node::simulate(disk, self.wires.machine(listen.ip()), config, machine).await;
+        let (replica, run) = started.expect("disk and port are free");
+        tokio::spawn(run);
+        replica
     }
 }
 
@@ -85,7 +78,7 @@ async fn leader(replica: &Replica) -> Option<NodeId> {
     replica.inspect(|replica| replica.raft().leader()).await.expect("the node is up")
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn every_node_answers_and_a_new_leader_goes_on() {
     let cluster = Cluster::new();
     let mut nodes = Vec::new();
@@ -109,7 +102,7 @@ async fn every_node_answers_and_a_new_leader_goes_on() {
     assert_eq!(nodes[1].ask(1).await, Ok(32));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn without_a_majority_nothing_is_done() {
     let cluster = Cluster::new();
     let alone = cluster.start(0, Duration::from_millis(200)).await;
@@ -127,7 +120,7 @@ async fn without_a_majority_nothing_is_done() {
 }
 
 /// Whoever gives up and asks again has asked once.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_request_that_nobody_waits_for_is_not_carried_out_later() {
     let cluster = Cluster::new();
     let alone = cluster.start(0, LONG).await;
@@ -137,7 +130,7 @@ async fn a_request_that_nobody_waits_for_is_not_carried_out_later() {
 }
 
 /// If the first node failed, they could not elect each other. Once a node has left, it doesn't matter whom it can reach.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_new_node_must_reach_the_other_voters() {
     let cluster = Cluster::new();
     let nowhere = SocketAddr::from((Ipv4Addr::LOCALHOST, 1));
@@ -157,7 +150,7 @@ async fn a_new_node_must_reach_the_other_voters() {
     assert_eq!(first.change_members(add(2)).await, Ok(()));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_node_takes_the_place_of_the_only_one() {
     let cluster = Cluster::new();
     let alone = Membership::new(NodeSet::only(node(0)), NodeSet::EMPTY).expect("there is a voter");

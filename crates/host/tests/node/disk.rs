@@ -1,7 +1,6 @@
 //! What was answered is on the disk, whatever happens to it.
 
 use std::io::ErrorKind;
-use std::time::Duration;
 
 use althing_host::journal::simulated::{Disk, Fault};
 use althing_host::journal::{self};
@@ -9,14 +8,13 @@ use althing_host::network;
 use althing_host::node::{AskError, Config, Error, Node};
 use tokio::time::timeout;
 
-use crate::{Counter, node};
-
-/// Only ends tests that would hang.
-const LONG: Duration = Duration::from_secs(20);
+use super::{Counter, node};
+use crate::support::LONG;
 
 async fn start(disk: &Disk) -> Result<Node<Counter>, Error> {
     let network = network::Config::new("test", node(0), "127.0.0.1:0".parse().expect("it is an address"));
-    let (disk, config) = (disk.clone(), Config::new("", network, |never| match never {}));
+    let config = Config { patience: LONG, ..Config::new("", network, |never| match never {}) };
+    let disk = disk.clone();
     Node::start_in(move || Ok(disk), config, ()).await
 }
 

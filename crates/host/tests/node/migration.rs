@@ -12,8 +12,8 @@ use althing_host::network;
 use althing_host::node::{Config, Node, Runnable};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::LONG;
-use crate::{Add, Counter, Sum, node};
+use super::{Add, Counter, Sum, fix_seeds, node};
+use crate::support::LONG;
 
 /// The state of version 2, and its write: as many marks as version 1 has counted.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -85,6 +85,7 @@ where
 
 #[tokio::test]
 async fn the_state_and_the_log_of_a_replica_are_converted() {
+    fix_seeds();
     let disk = Disk::default();
     let old = start::<Counter>(&disk, 1, Migrations::new()).await;
     for sum in 1..=6 {

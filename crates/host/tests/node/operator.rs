@@ -14,7 +14,8 @@ use althing_host::operator::{Operator, Program, http};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::{Counter, Sum, node};
+use super::{Counter, Sum, fix_seeds, node};
+use crate::support::ignore_stalls;
 
 type Replica = Node<Replicated<Counter>>;
 
@@ -48,6 +49,7 @@ async fn start(
 
 #[tokio::test(start_paused = true)]
 async fn a_server_that_cannot_catch_up_answers_clients_but_is_not_healthy() {
+    fix_seeds();
     let wires = Wires::new(1);
     let ((first, healthy), _second) = (start(&wires, (0, 3), 1).await, start(&wires, (1, 3), 1).await);
     for _ in 0..50 {
@@ -64,6 +66,7 @@ async fn a_server_that_cannot_catch_up_answers_clients_but_is_not_healthy() {
 
 #[tokio::test(start_paused = true)]
 async fn a_server_holds_one_copy_for_backups_at_a_time() {
+    fix_seeds();
     let (_, operator) = start(&Wires::new(1), (0, 1), 1).await;
     let first = operator.backup(false).await.expect("it leads");
     assert!(operator.backup(true).await.is_err_and(|error| error.to_string().contains("another backup")));
@@ -73,6 +76,8 @@ async fn a_server_holds_one_copy_for_backups_at_a_time() {
 
 #[tokio::test]
 async fn web_pages_cannot_operate_a_server() {
+    ignore_stalls();
+    fix_seeds();
     let (_, operator) = start(&Wires::new(1), (0, 1), 1).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
     let address = listener.local_addr().expect("it is bound");

@@ -11,9 +11,10 @@ use althing_host::journal::simulated::Disk;
 use althing_host::network;
 use althing_host::network::simulated::Wires;
 use althing_host::node::{AskError, Config, Node};
+use althing_test_size::sized;
 use tokio::time::{Instant, sleep};
 
-use crate::{Counter, node};
+use super::{Counter, node};
 
 type Replica = Node<Replicated<Counter>>;
 
@@ -43,7 +44,7 @@ async fn disturb() -> Vec<(Duration, usize, Result<u64, AskError>)> {
     let (begin, wires) = (Instant::now(), Wires::new(7));
     let nodes = [start(0, &wires).await, start(1, &wires).await, start(2, &wires).await];
     let mut answers = Vec::new();
-    for _ in 0..20 {
+    for _ in 0..sized(6, 20) {
         for (number, node) in nodes.iter().enumerate() {
             let answer = node.ask(1).await;
             answers.push((begin.elapsed(), number, answer));
@@ -71,5 +72,5 @@ fn a_simulation_can_be_repeated() {
     assert_eq!(answers, run());
     let sums: Vec<_> = answers.iter().filter_map(|(_, _, answer)| answer.as_ref().ok()).collect();
     assert!(sums.is_sorted_by(|a, b| a < b), "{answers:?}");
-    assert!(sums.len() > 50, "{answers:?}");
+    assert!(sums.len() > sized(15, 50), "{answers:?}");
 }

@@ -11,8 +11,9 @@ use althing_host::node::{AskError, Node};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
-use crate::cluster::{Cluster, LONG};
-use crate::{Add, Counter, Sum};
+use super::cluster::Cluster;
+use super::{Add, Counter, Sum};
+use crate::support::LONG;
 
 /// What the first version writes as a plain number.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -95,7 +96,7 @@ async fn add_until(is_over: &AtomicBool, server: &Server) -> u64 {
     count
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn clients_of_other_servers_notice_nothing_of_an_upgrade() {
     let members = Membership::new(NodeSet::first(3), NodeSet::EMPTY).expect("there are voters");
     let (cluster, mut servers, mut sum) = (Cluster::new(), Vec::new(), 0);

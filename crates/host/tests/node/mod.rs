@@ -13,6 +13,7 @@ use std::convert::Infallible;
 use althing::hosted::{Hosted, Report};
 use althing::raft::Command;
 use althing::{Durable, Event, Machine, NodeId, Outbox, Persistent};
+use althing_test_size::is_large;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -74,6 +75,13 @@ impl Hosted for Counter {
 
     fn report((number, sum): (u64, u64)) -> Report<Self> {
         Report::Answer(number, sum)
+    }
+}
+
+/// Makes the seeds of this test's nodes the same in every quick run. A large run draws new ones.
+fn fix_seeds() {
+    if !is_large() {
+        fastrand::seed(1);
     }
 }
 

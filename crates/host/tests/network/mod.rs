@@ -1,4 +1,4 @@
-//! Networks on real sockets.
+//! Networks on real sockets. Each test runs all its nodes on one thread, with a clock that ignores stalls.
 
 mod certificates;
 mod connections;
@@ -13,6 +13,8 @@ use althing::NodeId;
 use althing_host::network::{Config, Inbox, Incoming, Network};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
+
+use crate::support::LONG;
 
 /// A message that can be nested.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -42,15 +44,19 @@ async fn start(id: u8, listen: SocketAddr, peers: &[(u8, SocketAddr)]) -> Node {
 
 /// Nodes 0 and 1, which know each other.
 async fn pair() -> (Node, Node) {
-    let a = start(0, loopback(), &[]).await;
-    let b = start(1, loopback(), &[(0, a.0.address())]).await;
+    pair_at(loopback(), loopback()).await
+}
+
+async fn pair_at(listen_a: SocketAddr, listen_b: SocketAddr) -> (Node, Node) {
+    let a = start(0, listen_a, &[]).await;
+    let b = start(1, listen_b, &[(0, a.0.address())]).await;
     a.0.connect(node(1), &b.0.address().to_string());
     (a, b)
 }
 
 /// The next thing that arrives. The limit only ends tests that would hang.
 async fn next(inbox: &mut Inbox<Message>) -> Incoming<Message> {
-    timeout(Duration::from_secs(20), inbox.next()).await.expect("nothing arrives").expect("the network is up")
+    timeout(LONG, inbox.next()).await.expect("nothing arrives").expect("the network is up")
 }
 
 async fn next_message(inbox: &mut Inbox<Message>) -> Message {

@@ -1,0 +1,50 @@
+//! Makes tests on real sockets independent of the machine's speed, and of each other.
+
+use std::net::SocketAddr;
+use std::thread;
+use std::time::Duration;
+
+use tokio::net::TcpSocket;
+use tokio::sync::mpsc;
+use tokio::task::spawn_blocking;
+use tokio::time::{advance, pause};
+
+/// Only ends tests that would hang.
+pub(crate) const LONG: Duration = Duration::from_secs(60);
+
+/// From now on, tokio's clock moves only while this test's thread runs. A stall of any length counts as a tick or two, so
+/// it expires no timeout. Unlike a clock that is merely paused, this one does not jump ahead of bytes in a socket.
+pub(crate) fn ignore_stalls() {
+    const TICK: Duration = Duration::from_millis(2);
+    let (tick, mut ticks) = mpsc::channel(1);
+    pause();
+    // A paused clock does not jump while a blocking task runs. This one ends with the runtime.
+    spawn_blocking(move || {
+        while tick.blocking_send(()).is_ok() {
+            thread::sleep(TICK);
+        }
+    });
+    tokio::spawn(async move {
+        while ticks.recv().await.is_some() {
+            advance(TICK).await;
+        }
+    });
+}
+
+/// A port on loopback that stays free while nobody listens on it.
+pub(crate) struct Port {
+    pub(crate) address: SocketAddr,
+    /// Linux gives the port of a bound socket to nobody else, but lets a listener that names it share it. Other systems
+    /// would refuse the listener, so there the port is only likely to stay free.
+    _reservation: Option<TcpSocket>,
+}
+
+impl Port {
+    pub(crate) fn reserve() -> Self {
+        let socket = TcpSocket::new_v4().expect("there is a socket");
+        socket.set_reuseaddr(true).expect("the option exists");
+        socket.bind(([127, 0, 0, 1], 0).into()).expect("a port is free");
+        let address = socket.local_addr().expect("it is bound");
+        Self { address, _reservation: cfg!(target_os = "linux").then_some(socket) }
+    }
+}

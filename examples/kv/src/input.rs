@@ -133,6 +133,8 @@ pub(crate) fn is_http(arguments: &[Bytes]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use althing_test_size::sized;
+
     use super::*;
 
     /// The first argument of each request, or `refused`, when the bytes arrive in pieces of this size.
@@ -154,7 +156,7 @@ mod tests {
         resp::write_request(&[b"SET", b"a", &value, b"", b"NX"], &mut bytes);
         resp::write_request(&[&b"DEL"[..]; 2_000], &mut bytes);
         bytes.extend(b"QUIT\r\n");
-        for piece in [1, 2, 3, 1_000, bytes.len()] {
+        for piece in (1..=sized(1, 3)).chain([1_000, bytes.len()]) {
             assert_eq!(split(&bytes, piece).unwrap(), ["PING", "refused", "refused", "QUIT"], "{piece}");
         }
     }

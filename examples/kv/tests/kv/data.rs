@@ -1,66 +1,51 @@
 //! Each version opens the data of earlier ones. `tests/data` has a folder for each version.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::thread::sleep;
-use std::time::{Duration, Instant};
 
 use althing::replicated::Disk;
 use althing_host::journal::Journal;
 use kv::store::Table;
 
+use crate::process::{Folder, Port, Process, ask_until, kv};
+use crate::servers::Client;
+
 struct Server {
-    process: Child,
-    port: u16,
+    _process: Process,
+    port: Port,
+    _logs: Folder,
 }
 
 impl Server {
+    /// Starts a cluster of one, and waits until it serves. It never loses its place as the leader.
     fn start(data: &Path) -> Self {
-        let port = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr());
-        let port = port.expect("a port is free").port();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kv"));
-        command.args(["--listen", &format!("127.0.0.1:{port}")]).arg("--data").arg(data);
-        Self { process: command.stderr(Stdio::null()).spawn().expect("it can be started"), port }
+        let port = Port::reserve();
+        let logs = Folder::new();
+        let mut command = kv();
+        command.args(["--listen", &port.address.to_string()]).arg("--data").arg(data);
+        let server = Self { _process: Process::start(&mut command, &logs.log(0)), port, _logs: logs };
+        ask_until(|| server.ask("EXISTS a\n").remove(0), |reply| reply.starts_with(':'));
+        server
     }
 
-    /// Sends lines, and returns as many lines of replies.
+    /// Sends lines, and returns as many replies.
     fn ask(&self, lines: &str) -> Vec<String> {
-        let started = Instant::now();
-        let mut stream = loop {
-            match TcpStream::connect(("127.0.0.1", self.port)) {
-                Ok(stream) => break stream,
-                Err(error) => assert!(started.elapsed() < Duration::from_secs(20), "{error}"),
-            }
-            sleep(Duration::from_millis(5));
-        };
-        stream.write_all(lines.as_bytes()).expect("it is up");
-        BufReader::new(stream).lines().take(lines.lines().count()).map(|line| line.expect("text")).collect()
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        Client::connect_when_up(self.port.address).ask_all(lines).expect("it answers")
     }
 }
 
 /// The first five keys are in a checkpoint, and the others in the journal after it.
 #[test]
 fn data_of_version_1_opens() {
-    let data = std::env::temp_dir().join(format!("althing-data-{}", std::process::id()));
-    fs::create_dir(&data).expect("it is new");
+    let data = tempfile::tempdir().expect("there is room");
     for file in fs::read_dir("tests/data/version-1").expect("it is there") {
         let file = file.expect("it can be read");
-        fs::copy(file.path(), data.join(file.file_name())).expect("there is room");
+        fs::copy(file.path(), data.path().join(file.file_name())).expect("there is room");
     }
-    let server = Server::start(&data);
+    let server = Server::start(data.path());
     assert_eq!(server.ask("EXISTS a b c d e f g\nINCR a\nINCR g\n"), [":7", ":2", ":8"]);
-    drop(server);
-    fs::remove_dir_all(&data).expect("it is there");
 }
 
 #[test]
@@ -68,11 +53,11 @@ fn a_backup_of_version_1_is_restored() {
     let data = tempfile::tempdir().expect("there is room");
     let server = Server::start(data.path());
     assert_eq!(server.ask("EXISTS a b bytes\n"), [":0"]);
-    let address = format!("127.0.0.1:{}", server.port);
+    let address = server.port.address.to_string();
     let restore = ["restore", "tests/data/backup-1", "--server", &address];
-    let output = Command::new(env!("CARGO_BIN_EXE_kv")).args(restore).output().expect("it can be started");
+    let output = kv().args(restore).output().expect("it can be started");
     assert!(output.status.success(), "{output:?}");
-    let mut stream = TcpStream::connect(("127.0.0.1", server.port)).expect("it is up");
+    let mut stream = TcpStream::connect(server.port.address).expect("it is up");
     let mut reply = Vec::new();
     stream
         .write_all(b"MGET a b bytes\nQUIT\n")

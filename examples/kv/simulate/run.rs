@@ -39,18 +39,28 @@ pub struct Outcome {
 
 type Occurrence = (Duration, Fault, usize);
 
+/// What tests can change about a run.
+#[derive(Clone, Copy)]
+struct Script {
+    /// Wiped disks cannot be noticed.
+    peers_forget: bool,
+    /// The faults that can happen inside of servers, outside of them, and to the members.
+    faults: [&'static [Fault]; 3],
+}
+
+const EVERYTHING: Script = Script { peers_forget: false, faults: [&INSIDE, &OUTSIDE, &MEMBERS] };
+
 /// Simulates a cluster.
 pub fn run(seed: u64, bug: Option<Bug>) -> Result<Outcome> {
-    run_with(seed, bug, false)
+    run_with(seed, bug, EVERYTHING)
 }
 
-/// With `peers_forget`, wiped disks cannot be noticed.
-fn run_with(seed: u64, bug: Option<Bug>, peers_forget: bool) -> Result<Outcome> {
+fn run_with(seed: u64, bug: Option<Bug>, script: Script) -> Result<Outcome> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
-    Ok(runtime.block_on(simulate(seed, bug, peers_forget)))
+    Ok(runtime.block_on(simulate(seed, bug, script)))
 }
 
-async fn simulate(seed: u64, bug: Option<Bug>, peers_forget: bool) -> Outcome {
+async fn simulate(seed: u64, bug: Option<Bug>, script: Script) -> Outcome {
     let mut random = Rng::with_seed(seed);
     let begin = Instant::now();
     let servers = [3, 5][random.usize(..2)];
@@ -70,8 +80,8 @@ async fn simulate(seed: u64, bug: Option<Bug>, peers_forget: bool) -> Outcome {
     };
     let last = client(CLIENTS);
     let clients: Vec<_> = (0..CLIENTS).map(|number| tokio::spawn(client(number).run())).collect();
-    let (wiped, (mut faults, ended)) = match start(&cluster, peers_forget, &mut random).await {
-        Ok(wiped) => (wiped, disturb(&cluster, begin, &mut random).await),
+    let (wiped, (mut faults, ended)) = match start(&cluster, script.peers_forget, &mut random).await {
+        Ok(wiped) => (wiped, disturb(&cluster, script.faults, begin, &mut random).await),
         Err(error) => (Vec::new(), (Vec::new(), Err(error))),
     };
     faults.sort_unstable();
@@ -87,6 +97,8 @@ async fn simulate(seed: u64, bug: Option<Bug>, peers_forget: bool) -> Outcome {
     let history = std::mem::take(&mut *history.lock().unwrap_or_else(PoisonError::into_inner));
     let problem = match (ended, recovered) {
         (Err(error), _) => Some(format!("a server cannot start or be replaced: {error}")),
+        // Servers whose logs have diverged may never answer again. What matters then is what clients saw before.
+        (Ok(()), Err(_)) if script.peers_forget => history.judge().map(|wrong| wrong.to_string()),
         (Ok(()), Err(_)) => {
             Some(format!("{RECOVERY:?} after the last fault, the servers still don't answer"))
         }
@@ -105,14 +117,19 @@ async fn start(cluster: &Cluster, peers_forget: bool, random: &mut Rng) -> Resul
 }
 
 /// Lets things go wrong. In the end, everything works again.
-async fn disturb(cluster: &Cluster, begin: Instant, random: &mut Rng) -> (Vec<Occurrence>, Result<()>) {
+async fn disturb(
+    cluster: &Cluster,
+    kinds: [&[Fault]; 3],
+    begin: Instant,
+    random: &mut Rng,
+) -> (Vec<Occurrence>, Result<()>) {
     let (mut inside, mut outside, mut members) = (Vec::new(), Vec::new(), Vec::new());
     let (mut other_random, mut third_random) = (random.fork(), random.fork());
     let ended = async {
         tokio::try_join!(
-            let_happen(&INSIDE, begin, cluster, &mut inside, random),
-            let_happen(&OUTSIDE, begin, cluster, &mut outside, &mut other_random),
-            let_happen(&MEMBERS, begin, cluster, &mut members, &mut third_random),
+            let_happen(kinds[0], begin, cluster, &mut inside, random),
+            let_happen(kinds[1], begin, cluster, &mut outside, &mut other_random),
+            let_happen(kinds[2], begin, cluster, &mut members, &mut third_random),
         )
     };
     let ended = ended.await.map(|_| ());
@@ -127,6 +144,9 @@ async fn let_happen(
     faults: &mut Vec<Occurrence>,
     random: &mut Rng,
 ) -> Result<()> {
+    if kinds.is_empty() {
+        return Ok(());
+    }
     for _ in 0..FAULTS {
         sleep(Duration::from_millis(random.u64(..1_000))).await;
         let fault = kinds[random.usize(..kinds.len())];
@@ -141,11 +161,16 @@ async fn let_happen(
 
 #[cfg(test)]
 mod tests {
+    //! A quick run begins at a seed that is cheap and shows what the test looks for. If a change to the servers makes a test
+    //! slow, it has to search further: put the seed that it prints in place of the old one.
+
+    use althing_test_size::sized;
+
     use super::*;
 
     #[test]
     fn the_same_seed_leads_to_the_same_run() {
-        for seed in 0..3 {
+        for seed in sized(94..95, 0..3) {
             let first = run(seed, None).expect("there is a runtime");
             let again = std::thread::spawn(move || run(seed, None)).join().expect("it ends");
             assert_eq!(Some(&first), again.ok().as_ref());
@@ -155,10 +180,14 @@ mod tests {
 
     #[test]
     fn a_wiped_disk_loses_writes_only_if_the_peers_forget_it() {
-        let outcome = |seed, peers_forget| run_with(seed, None, peers_forget).expect("there is a runtime");
+        let script = |peers_forget| Script { peers_forget, faults: sized([&[]; 3], EVERYTHING.faults) };
+        let outcome =
+            |seed, peers_forget| run_with(seed, None, script(peers_forget)).expect("there is a runtime");
         let is_lost = |problem: String| problem.contains("nothing explains");
+        let mut seeds = (sized(18, 0)..).take(200);
         let seed =
-            (0..200).find(|seed| outcome(*seed, true).problem.is_some_and(is_lost)).expect("a write is lost");
+            seeds.find(|seed| outcome(*seed, true).problem.is_some_and(is_lost)).expect("a write is lost");
+        println!("seed {seed} loses a write");
         let remembering = outcome(seed, false);
         assert!(!remembering.wiped.is_empty());
         assert_eq!(remembering.problem, None);
@@ -167,9 +196,19 @@ mod tests {
     /// A check that never fails would show nothing.
     #[test]
     fn every_bug_is_noticed() {
-        for bug in [Bug::UnconfirmedReads, Bug::EarlyAnswers, Bug::RepeatedRequests] {
-            let mut runs = (0..200).map(|seed| run(seed, Some(bug)).expect("there is a runtime"));
-            assert!(runs.any(|outcome| outcome.problem.is_some()), "{bug:?}");
+        // Two of the bugs show when a leader stands still while it is replaced. Other faults only make runs longer.
+        let pauses = Script { faults: [&[], &[Fault::Pause], &[]], ..EVERYTHING };
+        for (bug, first, script) in [
+            (Bug::UnconfirmedReads, 86, sized(pauses, EVERYTHING)),
+            (Bug::EarlyAnswers, 15, EVERYTHING),
+            (Bug::RepeatedRequests, 47, sized(pauses, EVERYTHING)),
+        ] {
+            let is_noticed = |seed: &u64| {
+                run_with(*seed, Some(bug), script).expect("there is a runtime").problem.is_some()
+            };
+            let seed = (sized(first, 0)..).take(200).find(is_noticed);
+            assert!(seed.is_some(), "{bug:?}");
+            println!("{bug:?} is noticed with seed {seed:?}");
         }
     }
 }

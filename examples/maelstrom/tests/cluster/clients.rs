@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use althing_check::history::{Call, Specification, Verdict, judge};
 use serde_json::{Value, json};
 
-use crate::network::{NODES, Network};
+use crate::network::{LIMIT, NODES, Network};
 
 const CLIENTS: usize = 9;
 const KEYS: usize = 3;
@@ -57,7 +57,7 @@ impl Clients {
     pub fn go_on(&mut self, network: &mut Network, mut count: usize) {
         let (begin, first) = (Instant::now(), self.calls.len());
         while count > 0 {
-            assert!(begin.elapsed() < Duration::from_secs(20), "the nodes no longer answer");
+            assert!(begin.elapsed() < LIMIT, "the nodes no longer answer");
             for client in 0..CLIENTS {
                 if self.latest[client].is_none_or(|call| self.has_ended(call)) {
                     self.ask(client, network);
@@ -104,7 +104,8 @@ impl Clients {
         (0..KEYS).find_map(|key| {
             let calls = self.calls.iter().filter(|call| call.request["key"] == key).cloned();
             let calls: Vec<_> = calls.filter_map(what_is_certain).collect();
-            match judge(Key(None), &calls, 200 * calls.len() + 200) {
+            // On a slow machine, clients give up on many calls, and all of those overlap.
+            match judge(Key(None), &calls, 200 * calls.len() + 10_000_000) {
                 Verdict::Linearizable => None,
                 Verdict::Wrong { call, possible } => {
                     Some(format!("{:?}, possible: {possible:?}", calls[call]))

@@ -4,10 +4,11 @@ mod clients;
 mod network;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use althing_test_size::sized;
 use clients::Clients;
-use network::{NODES, Network};
+use network::{LIMIT, NODES, Network};
 use serde_json::{Value, json};
 
 /// At least once, it is the leader that is cut off: if it isn't the first or the second node, it leads until it is the turn
@@ -16,15 +17,15 @@ use serde_json::{Value, json};
 fn the_store_is_linearizable_while_nodes_are_cut_off_and_killed() {
     let (mut network, mut clients) = (start(), Clients::new());
     for node in NODES {
-        clients.go_on(&mut network, 50);
+        clients.go_on(&mut network, answers());
         network.cut_off = Some(node);
-        clients.go_on(&mut network, 50);
+        clients.go_on(&mut network, answers());
         network.cut_off = None;
     }
     assert!(network.lost > 0);
-    clients.go_on(&mut network, 50);
+    clients.go_on(&mut network, answers());
     network.start();
-    clients.go_on(&mut network, 50);
+    clients.go_on(&mut network, answers());
     assert_eq!(clients.judge(), None);
 }
 
@@ -33,16 +34,17 @@ fn the_store_is_linearizable_while_nodes_are_cut_off_and_killed() {
 #[test]
 fn old_answers_are_noticed() {
     let (mut network, mut clients) = (start(), Clients::new());
-    clients.go_on(&mut network, 50);
+    clients.go_on(&mut network, answers());
     network.cut_off = Some("n3");
-    clients.go_on(&mut network, 50);
+    clients.go_on(&mut network, answers());
     assert_eq!(clients.judge(), None);
     network.restart("n3", &["n3"]);
     // It answers once it has elected itself.
-    assert!((0..30).any(|_| {
-        clients.go_on(&mut network, 200);
-        clients.judge().is_some()
-    }));
+    let restarted = Instant::now();
+    while clients.judge().is_none() {
+        assert!(restarted.elapsed() < LIMIT, "no old answer is noticed");
+        clients.go_on(&mut network, 4 * answers());
+    }
 }
 
 /// Maelstrom starts one node after another.
@@ -53,15 +55,34 @@ fn a_node_says_nothing_until_all_are_there() {
     assert_eq!(network.next(Duration::from_secs(1)), None);
 }
 
+/// How many answers the clients get between two faults.
+fn answers() -> usize {
+    sized(20, 50)
+}
+
 fn start() -> Network {
     let mut network = Network::new();
     network.start();
     network
 }
 
-/// Asks until there is a leader.
+/// Asks until there is an answer. After an election, the request may be carried out twice.
 fn ask(network: &mut Network, node: &'static str, body: &Value) -> Value {
+    let started = Instant::now();
     loop {
+        let answer = ask_leader(network, node, body);
+        if answer["code"] != 13 {
+            return answer;
+        }
+        assert!(started.elapsed() < LIMIT, "no leader lasts");
+    }
+}
+
+/// Asks until there is a leader. If it loses its place meanwhile, the answer is error 13.
+fn ask_leader(network: &mut Network, node: &'static str, body: &Value) -> Value {
+    let started = Instant::now();
+    loop {
+        assert!(started.elapsed() < LIMIT, "there is no leader");
         let mut answer = network.ask(node, body.clone());
         if answer["code"] != 11 {
             let answer = answer.as_object_mut().expect("a body is an object");
@@ -74,7 +95,14 @@ fn ask(network: &mut Network, node: &'static str, body: &Value) -> Value {
 
 #[test]
 fn requests_have_the_answers_that_maelstrom_expects() {
-    let mut network = start();
+    let started = Instant::now();
+    while !check_answers(&mut start()) {
+        assert!(started.elapsed() < LIMIT, "no leader lasts");
+    }
+}
+
+/// Returns false if an election has interrupted a request. Then nobody knows which answers to expect.
+fn check_answers(network: &mut Network) -> bool {
     let error = |code: u32| json!({ "type": "error", "code": code });
     for (request, answer) in [
         (json!({ "type": "read", "key": 1 }), error(20)),
@@ -98,8 +126,13 @@ fn requests_have_the_answers_that_maelstrom_expects() {
     ] {
         // Whichever of them leads.
         let node = NODES[fastrand::usize(0..3)];
-        assert_eq!(ask(&mut network, node, &request), answer, "{request}");
+        let found = ask_leader(network, node, &request);
+        if found["code"] == 13 {
+            return false;
+        }
+        assert_eq!(found, answer, "{request}");
     }
+    true
 }
 
 #[test]
@@ -147,16 +180,25 @@ fn lines_that_are_no_messages_do_no_harm() {
 #[test]
 fn a_node_that_is_cut_off_says_so() {
     let mut network = start();
-    let write = json!({ "type": "write", "key": 1, "value": 1, "msg_id": 1 });
+    let started = Instant::now();
     let mut all = BTreeSet::new();
-    for node in NODES {
+    for (round, node) in NODES.into_iter().cycle().enumerate() {
+        // One round for each node finds the leader, unless a stall has caused an election.
+        if round >= NODES.len() && all.contains(&Some(13)) {
+            break;
+        }
+        let write = json!({ "type": "write", "key": 1, "value": 1, "msg_id": round });
         ask(&mut network, node, &write);
         network.cut_off = Some(node);
         let mut codes = BTreeSet::new();
         while !codes.contains(&Some(11)) {
+            assert!(started.elapsed() < LIMIT, "the only codes are {all:?} and {codes:?}");
             network.send("c1", node, &write);
             while let Some(reply) = network.next(Duration::from_millis(50)) {
-                codes.insert(reply["body"]["code"].as_u64());
+                // A request of an earlier round may have reached the leader after its cut had ended.
+                if reply["body"]["in_reply_to"] == round {
+                    codes.insert(reply["body"]["code"].as_u64());
+                }
             }
         }
         network.cut_off = None;

@@ -3,15 +3,20 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{self, Child, Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
+use althing_test_size::is_large;
 use serde_json::{Value, json};
 
 /// How long a message between nodes takes at most, in milliseconds. So messages overtake each other.
 const DELAY: u64 = 10;
+
+/// How long anything may take. It only ends tests that would hang.
+pub const LIMIT: Duration = Duration::from_secs(60);
 
 pub const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
@@ -29,9 +34,17 @@ pub struct Network {
 }
 
 impl Network {
+    /// In a quick run, this also fixes the random choices of the test. Those of the nodes differ from run to run.
     pub fn new() -> Self {
+        static NETWORKS: AtomicU32 = AtomicU32::new(0);
+        if !is_large() {
+            fastrand::seed(1);
+        }
+        let name = format!("lin-kv-test-{}-{}", process::id(), NETWORKS.fetch_add(1, Ordering::Relaxed));
+        let folder = env::temp_dir().join(name);
+        let _ = fs::remove_dir_all(&folder); // A run that was killed may have left it behind.
         Self {
-            folder: env::temp_dir().join(format!("lin-kv-test-{:x}", fastrand::u64(..))),
+            folder,
             nodes: BTreeMap::new(),
             written: channel(),
             under_way: BTreeMap::new(),
@@ -51,7 +64,8 @@ impl Network {
     pub fn restart(&mut self, node: &'static str, all: &[&str]) {
         self.nodes.get_mut(node).into_iter().for_each(kill);
         let mut command = Command::new(env!("CARGO_BIN_EXE_lin-kv"));
-        let command = command.arg(&self.folder).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let command =
+            command.arg(&self.folder).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut process = command.spawn().expect("the program can be started");
         let (output, written) = (process.stdout.take().expect("it is a pipe"), self.written.0.clone());
         thread::spawn(move || {
@@ -59,6 +73,9 @@ impl Network {
                 let _ = written.send(serde_json::from_str(&line).expect("a node writes only JSON"));
             }
         });
+        // The harness captures this, and shows it if the test fails.
+        let log = BufReader::new(process.stderr.take().expect("it is a pipe"));
+        thread::spawn(move || log.lines().map_while(Result::ok).for_each(|line| eprintln!("{node}: {line}")));
         self.nodes.insert(node, process);
         assert_eq!(self.ask(node, json!({ "type": "read", "key": 1 }))["code"], 11); // It knows nobody yet.
         let init = json!({ "type": "init", "node_id": node, "node_ids": all });
@@ -70,7 +87,7 @@ impl Network {
         body["msg_id"] = json!(self.sent);
         self.send("c99", node, &body);
         loop {
-            let reply = self.next(Duration::from_secs(10)).expect("a node answers within 10 seconds");
+            let reply = self.next(LIMIT).expect("a node answers");
             if reply["dest"] == "c99" && reply["body"]["in_reply_to"] == body["msg_id"] {
                 assert_eq!(reply["src"], node);
                 return reply["body"].clone();

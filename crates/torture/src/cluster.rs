@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -36,6 +36,7 @@ pub struct Cluster {
     is_hasty: bool,
     /// Where clients connect, and where servers do.
     ports: Vec<(u16, u16)>,
+    _port_locks: Vec<UdpSocket>,
     processes: Vec<Mutex<Option<Child>>>,
     /// The connections between the servers.
     pub links: Links,
@@ -66,14 +67,24 @@ impl Cluster {
         draw: DrawOptions,
         random: Rng,
     ) -> Result<Self> {
-        let ports = free_ports(servers * 2)?;
+        let (ports, _port_locks) = free_ports(servers * 2)?;
         let ports: Vec<_> = ports.chunks(2).map(|ports| (ports[0], ports[1])).collect();
         let links = Links::start(&ports.iter().map(|(_, port)| *port).collect::<Vec<_>>()).await?;
         let (folder, has_real_disks) = (folder.to_path_buf(), AtomicBool::new(false));
         let processes = (0..servers).map(|_| Mutex::default()).collect();
         let random = Mutex::new(random);
-        let cluster =
-            Self { folder, options, draw, random, is_hasty, ports, processes, links, has_real_disks };
+        let cluster = Self {
+            folder,
+            options,
+            draw,
+            random,
+            is_hasty,
+            ports,
+            _port_locks,
+            processes,
+            links,
+            has_real_disks,
+        };
         cluster.run_all()?;
         Ok(cluster)
     }
@@ -208,10 +219,15 @@ pub fn end_with_parent() {
 
 /// Ports that nobody uses. They are below those that the system gives to outgoing connections, so that they stay free while a
 /// server is down. Processes that run at the same time begin their search at different ones.
-fn free_ports(count: usize) -> Result<Vec<u16>> {
+///
+/// Each comes with the UDP socket of the same number, which keeps other clusters from choosing it.
+fn free_ports(count: usize) -> Result<(Vec<u16>, Vec<UdpSocket>)> {
     let first = 10_000 + (std::process::id() % 1_250) as u16 * 16;
-    let is_free = |port: &u16| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok();
-    let ports: Vec<_> = (first..32_000).filter(is_free).take(count).collect();
+    let reserve = |port: u16| {
+        let lock = UdpSocket::bind((Ipv4Addr::LOCALHOST, port)).ok()?;
+        TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok().then_some((port, lock))
+    };
+    let (ports, locks): (Vec<_>, Vec<_>) = (first..32_000).filter_map(reserve).take(count).unzip();
     ensure!(ports.len() == count, "there are not enough free ports");
-    Ok(ports)
+    Ok((ports, locks))
 }

@@ -71,3 +71,29 @@ impl Drop for Claim {
         state.bytes -= state.holders.remove(&self.number).map_or(0, |holder| holder.bytes);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_full_pool_evicts_its_oldest_claim_only_after_the_grace_period() {
+        static POOL: std::sync::LazyLock<Pool> = std::sync::LazyLock::new(|| Pool::new(10));
+        let day = Duration::from_secs(86_400);
+        let holders = [(); 3].map(|()| Arc::new(Notify::new()));
+        let evicted = || holders.each_ref().map(|holder| holder.notified().now_or_never().is_some());
+        let oldest = POOL.claim(5, day, &holders[0]).expect("there is room");
+        let second = POOL.claim(5, day, &holders[1]).expect("there is room");
+        assert!(POOL.claim(1, day, &holders[2]).is_none());
+        assert_eq!(evicted(), [false; 3]);
+
+        let _newest = POOL.claim(1, Duration::ZERO, &holders[2]).expect("it makes room");
+        assert_eq!(evicted(), [true, false, false]);
+        drop(oldest);
+        assert!(POOL.claim(5, day, &holders[0]).is_none(), "an evicted claim frees its bytes only once");
+        drop(second);
+        assert!(POOL.claim(9, day, &holders[0]).is_some());
+    }
+}

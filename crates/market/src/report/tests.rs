@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 use althing::coordination::dag::project::WrittenProject;
 use althing::task_market::server::{Outcome, Status};
 use althing::task_market::touches::overlap;
+use althing_test_size::sized;
 use fastrand::Rng;
 
 use super::record::Attempt;
@@ -204,15 +205,16 @@ fn memory_and_time_are_limited() {
 }
 
 #[test]
-fn ten_thousand_tasks_with_a_contested_file() {
+fn many_tasks_with_a_contested_file() {
+    let count = sized(1_000, 10_000);
     let task = |index: u64| {
         let mut task = done(index + 1, ["ada", "bob"][index as usize % 2], index * 10, index * 10 + 10);
         task.touches = ["Cargo.toml".into(), format!("src/{index}.rs").into()].into();
         task
     };
-    let run = Run::new((0..10_000).map(task).collect(), settings(0));
-    assert_eq!(time_for_files(&run), 10 * 9_999 * 10_000 / 2);
-    assert_eq!(replay::elapsed(&Stages::new(&run), 4, 0, settings(0).deadline), Some(100_000));
+    let run = Run::new((0..count).map(task).collect(), settings(0));
+    assert_eq!(time_for_files(&run), 10 * (count - 1) * count / 2);
+    assert_eq!(replay::elapsed(&Stages::new(&run), 4, 0, settings(0).deadline), Some(10 * count));
 }
 
 #[test]
@@ -271,7 +273,7 @@ fn arbitrary(rng: &mut Rng) -> Vec<Task> {
 
 #[test]
 fn the_parts_add_up_for_any_records() {
-    for seed in 0..500 {
+    for seed in 0..sized(60, 500) {
         let report = report(arbitrary(&mut Rng::with_seed(seed)));
         assert_eq!(sum(report.task_time), report.task_time_ms, "seed {seed}");
         assert_eq!(sum(report.elapsed), report.run.elapsed_ms, "seed {seed}");

@@ -25,6 +25,9 @@ beat() {
 beats() {
     while :; do beat; sleep 0.05; done
 }
+noted() {
+    until grep -qs "^$task $token " "$BEATS"; do [ -d "${BEATS%/*}" ] || exit; sleep 0.05; done
+}
 again() {
     beat
     again &
@@ -70,7 +73,15 @@ pub(crate) type Harm = fn(&Work, &mut Rng) -> bool;
 /// Kills or pauses an agent or its guard, but never both at the same time.
 pub(crate) fn harm(work: &Work, random: &mut Rng) -> bool {
     let pause = Duration::from_millis(random.u64(..4_000));
-    match random.u8(..4) {
+    inflict(random.u8(..HARMS), work, pause)
+}
+
+/// How many kinds of harm there are.
+pub(crate) const HARMS: u8 = 4;
+
+/// Does the harm with this number. Returns whether the caller should kill and replace the agent.
+pub(crate) fn inflict(harm: u8, work: &Work, pause: Duration) -> bool {
+    match harm {
         0 => return true,
         1 => {
             work.signal(Signal::STOP);

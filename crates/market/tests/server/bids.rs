@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use crate::common::{Server, assert_refused, program, until};
-use crate::failures::cluster_with;
 
 fn deliver(server: &Server, agent: &str, work: &Value, cost: u64) {
     let body = json!({ "agent": agent, "token": work["token"], "result": "", "cost": cost });
@@ -45,7 +44,7 @@ fn what_was_learnt_survives_a_restart_and_decides_awards() {
     assert_eq!(printed(&server, &["agents"]).lines().count(), 3);
 
     let mut patient = dear;
-    patient["wait"] = 30.into();
+    patient["wait"] = 60.into();
     let _waiting = server.open(&["POST", "/v1/work"], &patient.to_string());
     let why = || server.get("/v1/tasks/4").1["why"].to_string();
     until("the task says why it waits", || why().contains("waits for a much better agent"));
@@ -54,9 +53,7 @@ fn what_was_learnt_survives_a_restart_and_decides_awards() {
 #[test]
 fn what_was_learnt_survives_the_leader_and_decides_the_awards_of_the_next_one() {
     let mut servers =
-        cluster_with([&["--award", "expected-cost", "--award-wait", "1day", "--lease", "1day"]; 3]);
-    let reports = |server: &Server, metric: &str| server.get("/metrics").1.to_string().contains(metric);
-    until("the upgrade", || servers.iter().all(|server| reports(server, "althing_data_version 2")));
+        Server::cluster([&["--award", "expected-cost", "--award-wait", "1day", "--lease", "1day"]; 3]);
     servers[0].must("/v1/tasks", &json!(vec![json!({ "title": "a", "kind": "fix" }); 4]));
     let (dear, cheap) = (json!({ "agent": "dear", "cost": 1 }), json!({ "agent": "cheap", "cost": 10 }));
     deliver(&servers[0], "dear", &servers[0].must("/v1/work", &dear), 100);
@@ -68,7 +65,7 @@ fn what_was_learnt_survives_the_leader_and_decides_the_awards_of_the_next_one() 
 
     let mut leader = None;
     until("a server leads", || {
-        leader = servers.iter().position(|server| reports(server, "althing_is_leader 1"));
+        leader = servers.iter().position(|server| server.gauge("althing_is_leader") == Some(1.0));
         leader.is_some()
     });
     drop(servers.remove(leader.expect("it was found")));

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Command, Output};
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -52,7 +53,7 @@ fn assert_task_can_finish(server: &Server) {
 #[test]
 fn beyond_the_connection_limit_only_running_tasks_are_served() {
     let server = with_running_task(small_server());
-    let mut idle = Vec::new();
+    let mut idle: Vec<_> = (0..58).map(|_| connect(&server, "")).collect();
     until("a request is refused", || {
         idle.push(connect(&server, ""));
         let (status, answer) = server.get("/v1/tasks");
@@ -82,10 +83,26 @@ fn slow_bodies_make_room_for_fast_ones() {
     let head =
         format!("POST /v1/tasks/1/result HTTP/1.1\r\nHost: localhost\r\nContent-Length: {MIB}\r\n\r\n");
     let all_but_one_byte = head + &" ".repeat(MIB - 1);
-    let mut slow: Vec<_> = (0..100).map(|_| connect(&server, &all_but_one_byte)).collect();
+    let mut slow = vec![connect(&server, &all_but_one_byte)];
+    until("the first body is the oldest", || has_read_everything(&server));
+    slow.extend((1..sized(70, 100)).map(|_| connect(&server, &all_but_one_byte)));
+    until("the bodies fill their 64 MiB", || has_read_everything(&server));
     assert_task_can_finish(&server);
     slow[0].write_all(b" ").expect("it is still connected");
     assert_eq!(status(&mut slow[0]), 503);
+}
+
+/// Whether the kernel holds no bytes that were sent to this server.
+fn has_read_everything(server: &Server) -> bool {
+    let port = format!(":{:04X}", server.address.port());
+    let sockets = std::fs::read_to_string("/proc/net/tcp").expect("Linux has it");
+    sockets.lines().skip(1).all(|line| {
+        let fields: Vec<_> = line.split_whitespace().take(5).collect();
+        let [_, local, remote, _, queues] = fields[..] else { panic!("{line}") };
+        let (unsent, unread) = queues.split_once(':').expect("there are two queues");
+        (!remote.ends_with(&port) || unsent == "00000000")
+            && (!local.ends_with(&port) || unread == "00000000")
+    })
 }
 
 #[test]
@@ -110,12 +127,14 @@ fn large_requests_in_progress_leave_room_for_running_tasks() {
 
 #[test]
 fn only_some_connections_may_have_long_heads() {
+    // All tests share this limit, and its usual value is 1024.
+    rlimit::increase_nofile_limit(4_096).expect("the limit can be read");
     fill_with_long_heads(&Server::start(&[]), 256);
     fill_with_long_heads(&Server::start(&["--buffer-factor", "2"]), 512);
 }
 
 fn fill_with_long_heads(server: &Server, limit: usize) {
-    let padding = format!("Padding: {}", "x".repeat(40_000));
+    let padding = format!("Padding: {}", "x".repeat(sized(17_000, 40_000)));
     let request = format!("GET /page/icon.svg HTTP/1.1\r\nHost: localhost\r\n{padding}\r\n\r\n");
     let mut open: Vec<_> = (0..limit).map(|_| connect(server, &request)).collect();
     open.iter_mut().for_each(|connection| assert_eq!(status(connection), 200));
@@ -128,12 +147,13 @@ fn fill_with_long_heads(server: &Server, limit: usize) {
 #[test]
 fn answers_that_nobody_reads_are_not_all_kept() {
     let server = with_running_task(Server::start(&[]));
-    // A page of these has 8 MB of JSON, which is more than a socket takes.
+    // A full page of these has 8 MB of JSON, which is more than a socket takes.
     let name = |number: usize| format!("{number}{}", "\"".repeat(990));
     let task = json!({ "title": name(0), "needs": [name(1), name(2), name(3)] });
-    (0..10).for_each(|_| drop(server.must("/v1/tasks", &json!(vec![&task; 100]))));
+    (0..sized(1, 10)).for_each(|_| drop(server.must("/v1/tasks", &json!(vec![&task; 100]))));
     let mut deaf = Vec::new();
-    for _ in 0..22 {
+    // Only the large version fills the 128 MiB. The pool's eviction also has a unit test.
+    for _ in 0..sized(2, 22) {
         let mut connection = server.open(&["GET", "/v1/tasks?limit=1000"], "");
         deaf.push((status(&mut connection), connection));
     }
@@ -159,7 +179,7 @@ fn harmless(output: &Output) -> String {
 
 #[test]
 fn text_from_agents_is_escaped() {
-    let server = Server::start(&[]);
+    let server = Server::start(&["--retry-delay", "0s"]);
     let task = json!({ "title": "a\u{202e}b", "input": GARBLING, "key": "k" });
     server.must("/v1/tasks", &task);
     server.work("ada");

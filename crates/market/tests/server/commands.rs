@@ -5,7 +5,7 @@ use std::process::{Output, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::common::{Server, assert_refused, program};
+use crate::common::{Server, assert_refused, program, spawn_logged};
 
 fn text(output: &Output) -> (Option<i32>, &str) {
     (output.status.code(), std::str::from_utf8(&output.stdout).expect("text"))
@@ -39,12 +39,9 @@ fn people_can_post_look_and_cancel() {
 #[test]
 fn a_pipe_waits_for_results_even_if_the_server_restarts() {
     let server = Server::start(&[]);
-    let mut post = program()
-        .args(["post", "--wait", "--url", &format!("http://{}", server.address)])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("it runs");
+    let mut post = program();
+    post.args(["post", "--wait", "--url", &format!("http://{}", server.address)]);
+    let mut post = spawn_logged(post.stdin(Stdio::piped()).stdout(Stdio::piped()));
     let mut input = post.stdin.take().expect("it is piped");
     input.write_all(b"{\"title\": \"a\"}\n{\"title\": \"b\", \"attempts\": 1}\n").expect("it reads");
     drop(input);

@@ -4,25 +4,64 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::Mutex;
-use std::thread::sleep;
+use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tokio::net::TcpSocket;
 
 /// How long anything may take. It only ends tests that would hang.
-pub(crate) const LIMIT: Duration = Duration::from_secs(30);
+pub(crate) const LIMIT: Duration = Duration::from_secs(120);
+/// Less than the longest time that a request can wait. A server that stops within it has not waited for its requests.
+pub(crate) const STOP_LIMIT: Duration = Duration::from_secs(40);
+
+/// With the default, a busy machine can depose one leader after another, until requests give up.
+const PATIENT_ELECTIONS: [&str; 2] = ["--election-timeout", "1s"];
 
 /// A server, and the folder of its data.
 pub(crate) struct Server {
     pub(crate) folder: TempDir,
-    arguments: Vec<String>,
+    arguments: Mutex<Vec<String>>,
     process: Mutex<Child>,
     pub(crate) address: SocketAddr,
+    _ports: Vec<Port>,
+}
+
+/// A loopback port that the system gives to nobody else, even while its server is down.
+pub(crate) struct Port {
+    pub(crate) address: SocketAddr,
+    /// Bound, but not listening. Only Linux lets a server bind the same address, so other systems have no reservation.
+    _socket: Option<TcpSocket>,
+}
+
+impl Port {
+    pub(crate) fn reserve() -> Self {
+        let socket = TcpSocket::new_v4().expect("there are sockets");
+        socket.set_reuseaddr(true).expect("it is a socket");
+        socket.bind(([127, 0, 0, 1], 0).into()).expect("a port is free");
+        let address = socket.local_addr().expect("it is bound");
+        Self { address, _socket: cfg!(target_os = "linux").then_some(socket) }
+    }
+}
+
+/// Starts a process whose log is shown only if the test fails.
+pub(crate) fn spawn_logged(command: &mut Command) -> Child {
+    let mut child = command.stderr(Stdio::piped()).spawn().expect("it starts");
+    let (id, log) = (child.id(), BufReader::new(child.stderr.take().expect("it is piped")));
+    // The harness captures what the threads of a test print, but not what its processes print.
+    thread::spawn(move || {
+        for line in log.split(b'\n').map_while(Result::ok) {
+            eprintln!("[{id}] {}", String::from_utf8_lossy(&line));
+        }
+    });
+    child
 }
 
 pub(crate) fn program() -> Command {
-    Command::new(env!("CARGO_BIN_EXE_althing-market"))
+    let mut command = Command::new(env!("CARGO_BIN_EXE_althing-market"));
+    command.env("MIMALLOC_ALLOW_THP", "0"); // Clearing huge pages doesn't pay in such short-lived processes.
+    command
 }
 
 impl Server {
@@ -32,17 +71,39 @@ impl Server {
     }
 
     pub(crate) fn start_in(folder: TempDir, arguments: &[&str]) -> Self {
-        let arguments: Vec<_> = arguments.iter().map(ToString::to_string).collect();
-        let (process, address) = spawn(program(), &folder, "127.0.0.1:0", &arguments);
-        Self { folder, arguments, process: process.into(), address }
+        Self::launch(program(), folder, arguments)
     }
 
     /// Starts a server through a command that ends by running the program.
     #[cfg(target_os = "linux")]
     pub(crate) fn start_with(command: Command) -> Self {
-        let folder = TempDir::new().expect("there is room");
-        let (process, address) = spawn(command, &folder, "127.0.0.1:0", &[]);
-        Self { folder, arguments: Vec::new(), process: process.into(), address }
+        Self::launch(command, TempDir::new().expect("there is room"), &[])
+    }
+
+    fn launch(command: Command, folder: TempDir, arguments: &[&str]) -> Self {
+        let arguments: Vec<_> = arguments.iter().map(ToString::to_string).collect();
+        let port = Port::reserve();
+        let process = spawn(command, &folder, port.address, &arguments).into();
+        Self { folder, arguments: arguments.into(), process, address: port.address, _ports: vec![port] }
+    }
+
+    /// Starts three servers, each with its own options. Waits until all of them have the current version of the data.
+    pub(crate) fn cluster(options: [&[&str]; 3]) -> Vec<Self> {
+        let ports = [(); 3].map(|()| Port::reserve());
+        let peers: Vec<_> = ports.iter().enumerate().map(|(id, it)| format!("{id}={}", it.address)).collect();
+        let peers = peers.join(",");
+        let start = |(id, port): (usize, Port)| {
+            let member =
+                ["--id", &id.to_string(), "--peer-listen", &port.address.to_string(), "--peers", &peers];
+            let mut server = Self::start(&[&member[..], &PATIENT_ELECTIONS, options[id]].concat());
+            server._ports.push(port);
+            server
+        };
+        let servers: Vec<_> = ports.into_iter().enumerate().map(start).collect();
+        for server in &servers {
+            until("the upgrade", || server.gauge("althing_data_version") == Some(2.0));
+        }
+        servers
     }
 
     /// Kills the server, and starts it again at the same address.
@@ -50,14 +111,16 @@ impl Server {
         let mut process = self.process.lock().expect("nobody has panicked");
         process.kill().expect("it is running");
         process.wait().expect("it has ended");
-        *process = spawn(program(), &self.folder, &self.address.to_string(), &self.arguments).0;
+        let arguments = self.arguments.lock().expect("nobody has panicked");
+        *process = spawn(program(), &self.folder, self.address, &arguments);
     }
 
-    /// Kills the server, and starts it on the same data with other arguments.
-    pub(crate) fn restart_with(mut self, arguments: &[&str]) -> Self {
-        let folder = std::mem::replace(&mut self.folder, TempDir::new().expect("there is room"));
-        drop(self);
-        Self::start_in(folder, arguments)
+    /// Like [`restart`](Self::restart), but with other arguments.
+    pub(crate) fn restart_with(&self, arguments: &[&str]) -> &Self {
+        *self.arguments.lock().expect("nobody has panicked") =
+            arguments.iter().map(ToString::to_string).collect();
+        self.restart();
+        self
     }
 
     /// Sends a signal, such as `-STOP`.
@@ -110,7 +173,19 @@ impl Server {
 
     /// Asks for work, and waits for it.
     pub(crate) fn work(&self, agent: &str) -> Value {
-        self.must("/v1/work", &json!({ "agent": agent, "wait": 20 }))
+        let mut work = Value::Null;
+        // On a slow machine, a short lease can expire before the answer is sent, and then that has no task.
+        until("there is work", || {
+            work = self.must("/v1/work", &json!({ "agent": agent, "wait": 20 }));
+            work.is_object()
+        });
+        work
+    }
+
+    /// The value of a metric.
+    pub(crate) fn gauge(&self, name: &str) -> Option<f64> {
+        let (_, metrics) = self.get("/metrics");
+        metrics.as_str()?.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
     }
 
     /// Sends a request: the method, the path, and headers.
@@ -147,28 +222,31 @@ impl Drop for Server {
     }
 }
 
-fn spawn(mut command: Command, folder: &TempDir, listen: &str, arguments: &[String]) -> (Child, SocketAddr) {
-    let mut process = command
-        .args(["serve", "--data"])
-        .arg(folder.path().join("data"))
-        .args(["--listen", listen])
-        .args(arguments)
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("it starts");
+fn spawn(mut command: Command, folder: &TempDir, address: SocketAddr, arguments: &[String]) -> Child {
+    command.args(["serve", "--data"]).arg(folder.path().join("data"));
+    command.args(["--listen", &address.to_string()]).args(arguments);
+    let mut process = spawn_logged(command.stdout(Stdio::piped()));
     let output = BufReader::new(process.stdout.take().expect("it is piped"));
     let line = output.lines().next().expect("it says where it listens").expect("it is text");
-    let place = line.rsplit('/').next().expect("it ends with an address");
-    (process, place.parse().expect("it ends with an address"))
+    assert!(line.ends_with(&format!("://{address}")), "{line}");
+    process
 }
 
-/// Waits until something is so.
+/// Waits until something is so. The pauses grow, because looking takes processor time from what the test waits for.
+#[track_caller]
 pub(crate) fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     let start = Instant::now();
     while !is_so() {
         assert!(start.elapsed() < LIMIT, "never: {what}");
-        sleep(Duration::from_millis(10));
+        sleep((start.elapsed() / 4).clamp(Duration::from_millis(10), Duration::from_millis(200)));
     }
+}
+
+/// Checks the length of the lease in an award. The server subtracts each full second that its answer was delayed.
+#[track_caller]
+pub(crate) fn assert_lease(work: &Value, seconds: u64, asked: Instant) {
+    let expected = seconds.saturating_sub(asked.elapsed().as_secs())..=seconds;
+    assert!(work["seconds"].as_u64().is_some_and(|told| expected.contains(&told)), "{expected:?}: {work}");
 }
 
 /// The status and the body of an answer.

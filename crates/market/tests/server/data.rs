@@ -119,7 +119,7 @@ fn write_data() {
     let (state, mut journal) = opened.map(|it| (it.state, it.journal)).expect("it was just written");
     journal.checkpoint(state).and_then(|checkpoint| checkpoint.write()).expect("there is room");
     drop(journal);
-    let mut server = server.restart_with(&flags);
+    server.restart();
     write_plan(&server, 3);
     server.stop();
     copy(&data, Path::new(KEPT_2_PLANS));

@@ -2,11 +2,12 @@
 
 use std::io::{BufRead, BufReader};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 
-use crate::common::{Server, assert_refused};
+use crate::common::{Server, assert_lease, assert_refused, until};
 
 #[test]
 fn two_agents_work_through_tasks_that_depend_on_each_other() {
@@ -28,10 +29,11 @@ fn two_agents_work_through_tasks_that_depend_on_each_other() {
     let (status, _) = server.post("/v1/work", &json!({ "agent": "bob" }));
     assert_eq!(status, 204, "bob can't write Python");
     assert_eq!(server.get("/v1/tasks/1").1["why"], "needs `python`; no connected agent offers it");
+    let asked = Instant::now();
     let ada = server.must("/v1/work", &json!({ "agent": "ada", "can": ["python"], "cost": 5 }));
     assert_eq!((&ada["task"], &ada["token"], &ada["price"]), (&json!(1), &json!(1), &json!(5)));
     assert_eq!(ada["input"], json!({ "file": "a.py" }));
-    assert_eq!(ada["seconds"], 600);
+    assert_lease(&ada, 600, asked);
     // An agent that has lost its memory can go on.
     let busy = server.post("/v1/work", &json!({ "agent": "ada" }));
     assert_eq!((&busy.1["tasks"][0]["token"], &busy.1["tasks"][0]["input"]), (&json!(1), &ada["input"]));
@@ -64,17 +66,23 @@ fn two_agents_work_through_tasks_that_depend_on_each_other() {
 
 #[test]
 fn a_late_result_is_refused_with_the_reason() {
-    let server = Server::start(&["--lease", "2s"]);
-    server.must("/v1/tasks", &json!({ "title": "slow" }));
-    assert_eq!(server.work("ada")["token"], 1);
-    let bob = server.work("bob"); // He waits until ada's lease is over.
-    assert_eq!((&bob["task"], &bob["token"]), (&json!(1), &json!(2)));
-    let late = server.post("/v1/tasks/1/result", &json!({ "agent": "ada", "token": 1, "result": "late" }));
-    assert_refused(late, 409, "task 1 no longer belongs to `ada` under token 1");
+    let server = Server::start(&["--lease", "1s", "--retry-delay", "0s"]);
+    server.must("/v1/tasks", &json!({ "title": "slow", "attempts": 100 }));
+    let old = server.work("ada")["token"].as_u64().expect("a number");
+    server.restart_with(&["--retry-delay", "0s"]); // Only ada's lease is short.
+    let bob = server.work("bob"); // He waits until it is over.
+    assert_eq!((&bob["task"], &bob["token"]), (&json!(1), &json!(old + 1)));
+    let deliver = |agent: &str, token: u64, result: &str| {
+        server.post("/v1/tasks/1/result", &json!({ "agent": agent, "token": token, "result": result }))
+    };
+    assert_refused(
+        deliver("ada", old, "late"),
+        409,
+        &format!("task 1 no longer belongs to `ada` under token {old}"),
+    );
     // Not even with the right token.
-    let stolen = server.post("/v1/tasks/1/result", &json!({ "agent": "ada", "token": 2, "result": "late" }));
-    assert_refused(stolen, 409, "no longer belongs to `ada`");
-    server.must("/v1/tasks/1/result", &json!({ "agent": "bob", "token": 2, "result": "in time" }));
+    assert_refused(deliver("ada", old + 1, "late"), 409, "no longer belongs to `ada`");
+    assert_eq!(deliver("bob", old + 1, "in time").0, 200);
     assert_eq!(server.get("/v1/tasks/1").1["result"], "in time");
 }
 
@@ -165,12 +173,16 @@ fn follow(server: &Server, path: &str, least: usize) -> (String, Vec<Value>) {
 /// Without this, an agent that was paused in between would still work while another one begins.
 #[test]
 fn the_time_of_an_attempt_counts_from_the_first_renewal() {
-    let server = Server::start(&[]);
-    server.must("/v1/tasks", &json!({ "title": "a", "time_limit": 4 }));
-    server.must("/v1/work", &json!({ "agent": "ada", "id": 7 }));
-    thread::sleep(Duration::from_secs(3));
-    server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }));
-    thread::sleep(Duration::from_secs(3)); // Now it is longer ago that ada got the task than an attempt may take.
-    assert_eq!(server.get("/v1/tasks/1").1["state"], "in_progress");
-    assert_eq!(server.work("bob")["token"], 2);
+    let server = Server::start(&["--retry-delay", "0s"]);
+    let limit = Duration::from_secs(sized(2, 4));
+    server.must("/v1/tasks", &json!({ "title": "a", "time_limit": limit.as_secs(), "attempts": 100 }));
+    let (mut token, mut renewed) = (Value::Null, Instant::now());
+    until("a late renewal is still in time", || {
+        token = server.work("ada")["token"].take();
+        thread::sleep(limit * 3 / 4); // More than the server's margin, which would hide the difference.
+        renewed = Instant::now();
+        server.post("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": token })).0 == 200
+    });
+    assert!(server.work("bob")["token"].as_u64() > token.as_u64());
+    assert!(renewed.elapsed() >= limit, "ada had only {:?}", renewed.elapsed());
 }

@@ -1,14 +1,9 @@
 //! The limits on the size of the list.
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 
 use crate::common::{Server, assert_refused, program, until};
-use crate::failures::cluster_with;
-
-fn gauge(server: &Server, name: &str) -> Option<f64> {
-    let (_, metrics) = server.get("/metrics");
-    metrics.as_str()?.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
-}
 
 fn large() -> Value {
     json!({ "title": "large", "input": "x".repeat(250_000) })
@@ -25,11 +20,11 @@ fn a_full_list_names_the_flag_and_lets_its_tasks_finish() {
     (0..4).for_each(|_| drop(server.must("/v1/tasks", &large())));
     assert_refused(server.post("/v1/tasks", &large()), 409, "more than 1 MiB");
     assert_refused(server.post("/v1/tasks", &large()), 409, "--max-bytes");
-    assert_eq!(gauge(&server, "althing_list_max_bytes"), Some(1_048_576.0));
-    assert!(gauge(&server, "althing_list_bytes").is_some_and(|bytes| (1e6..1_048_576.0).contains(&bytes)));
+    assert_eq!(server.gauge("althing_list_max_bytes"), Some(1_048_576.0));
+    assert!(server.gauge("althing_list_bytes").is_some_and(|bytes| (1e6..1_048_576.0).contains(&bytes)));
     let running = server.work("ada");
 
-    let server = server.restart_with(&["--max-bytes", "512KiB"]);
+    server.restart_with(&["--max-bytes", "512KiB"]);
     server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": running["token"] }));
     deliver(&server, "ada", &running, 250_000);
     (2..=4).for_each(|_| deliver(&server, "bob", &server.work("bob"), 10));
@@ -41,7 +36,7 @@ fn a_full_list_names_the_flag_and_lets_its_tasks_finish() {
 
 #[test]
 fn every_server_tells_why_the_leader_awards_nothing() {
-    let servers = cluster_with([&["--max-bytes", "500kB"]; 3]);
+    let servers = Server::cluster([&["--max-bytes", "500kB"]; 3]);
     servers[0].must("/v1/tasks", &json!(vec![json!({ "title": "small" }); 3]));
     (0..2).for_each(|_| deliver(&servers[1], "ada", &servers[1].work("ada"), 250_000));
     for server in &servers {
@@ -50,8 +45,8 @@ fn every_server_tells_why_the_leader_awards_nothing() {
             assert!(task["why"].to_string().contains("--max-bytes"), "{task}");
         }
         until("the gauges tell it", || {
-            gauge(server, "althing_list_awards_paused") == Some(1.0)
-                && gauge(server, "althing_list_result_bytes") == Some(500_000.0)
+            server.gauge("althing_list_awards_paused") == Some(1.0)
+                && server.gauge("althing_list_result_bytes") == Some(500_000.0)
         });
     }
 }
@@ -79,16 +74,16 @@ fn a_size_that_makes_no_sense_is_refused() {
 #[test]
 #[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn a_server_catches_up_after_agents_with_huge_capabilities() {
-    let mut servers = cluster_with([&[]; 3]);
-    until("the list is in version 2", || gauge(&servers[0], "althing_data_version") == Some(2.0));
+    let mut servers = Server::cluster([&[]; 3]);
     servers[2].stop();
-    // More than fits into a message, and then enough entries that the log no longer has these.
-    let can: Vec<_> = (0..1_000).map(|name| format!("{name:0>990}")).collect();
-    for agent in 0..18 {
-        servers[0].must("/v1/work", &json!({ "agent": agent.to_string(), "can": can }));
-    }
-    let tasks = json!(vec![json!({ "title": "small", "needs": ["other"] }); 1_000]);
-    (0..11).for_each(|_| drop(servers[0].must("/v1/tasks", &tasks)));
+    // The large version has more than fits into a message, and then enough entries that the log no longer has these.
+    let (agents, names) = sized((2, 100), (18, 1_000));
+    let can: Vec<_> = (0..names).map(|name| format!("{name:0>990}")).collect();
+    // A busy leader may be deposed. It does no harm if a repeated request adds its tasks twice.
+    let post = |path: &str, body: &Value| until(path, || servers[0].post(path, body).0 < 300);
+    (0..agents).for_each(|agent| post("/v1/work", &json!({ "agent": agent.to_string(), "can": can })));
+    let tasks = json!(vec![json!({ "title": "small", "needs": ["other"] }); sized(100, 1_000)]);
+    (0..sized(2, 11)).for_each(|_| post("/v1/tasks", &tasks));
     servers[2].restart();
     servers[1].stop();
     // The only majority now includes the server that was behind.
@@ -96,6 +91,8 @@ fn a_server_catches_up_after_agents_with_huge_capabilities() {
     servers[0].stop();
     servers[1].restart();
     // Only that server has the latest task, so it leads.
-    until("it leads", || gauge(&servers[2], "althing_is_leader") == Some(1.0));
-    until("it has the agents", || gauge(&servers[2], "althing_list_agent_bytes") > Some(18e6));
+    until("it leads", || servers[2].gauge("althing_is_leader") == Some(1.0));
+    until("it has the agents", || {
+        servers[2].gauge("althing_list_agent_bytes") > Some(f64::from(agents * names) * 1e3)
+    });
 }

@@ -2,12 +2,19 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};
+use std::sync::LazyLock;
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::common::{LIMIT, Server, until};
+use crate::common::{LIMIT, Server, spawn_logged, until};
+
+/// The interpreter itself. `python3` is often a version manager's script, which takes longer than the orchestrator.
+static PYTHON: LazyLock<String> = LazyLock::new(|| {
+    let found = Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).output();
+    String::from_utf8(found.expect("there is Python").stdout).expect("it is text").trim().into()
+});
 
 #[test]
 fn killed_before_the_request() {
@@ -83,8 +90,7 @@ fn pause_at(point: &str, successor_point: &str, splitter: &str) -> String {
 fn start() -> (Server, Process) {
     let server = Server::start(&["--lease", "1s", "--retry-delay", "0s"]);
     server.must("/v1/tasks", &json!({ "title": "goal", "needs": ["lead"], "attempts": 100 }));
-    let mut coder = server.command(&["work", "--can", "code", "--", "echo", "done"]);
-    coder.stderr(Stdio::null());
+    let coder = server.command(&["work", "--can", "code", "--", "echo", "done"]);
     (server, Process::start(coder))
 }
 
@@ -116,14 +122,15 @@ struct Process {
 
 impl Process {
     fn orchestrator(server: &Server, name: &str, point: &str) -> Self {
-        let mut command = Command::new("python3");
+        let mut command = Command::new(&*PYTHON);
+        command.args(["-I", "-S"]); // It needs no installed packages, and starts faster without them.
         command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/orchestrator.py"));
         command.args([&server.address.to_string(), name, point]);
         Self::start(command)
     }
 
     fn start(mut command: Command) -> Self {
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts");
+        let mut child = spawn_logged(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
         let (output, (sender, lines)) =
             (BufReader::new(child.stdout.take().expect("it is piped")), channel());
         thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 
 use crate::common::{Server, assert_refused};
@@ -31,7 +32,7 @@ fn items(list: &Value) -> &[Value] {
 #[test]
 fn no_visitor_changes_the_past_or_gets_two_leaders_in_a_term() {
     let (server, mut elections) = (Server::start(&[]), 0);
-    for seed in 0..10 {
+    for seed in 0..sized(3, 10) {
         let verbs = ["kill", "restart", "restart", "cut", "delay", "heal", "write", "drop"];
         let script = script(seed, &verbs, 6_000);
         let complete = run(&server, "/demo/election?until=130000&", &script);
@@ -46,13 +47,13 @@ fn no_visitor_changes_the_past_or_gets_two_leaders_in_a_term() {
         }
         elections += leaders.len();
     }
-    assert!(elections > 20, "only {elections} elections were won");
+    assert!(elections > sized(6, 20), "only {elections} elections were won");
 }
 
 #[test]
 fn no_task_is_paid_twice_and_results_are_refused_only_after_their_lease() {
     let (server, mut refused) = (Server::start(&[]), 0);
-    for seed in 0..10 {
+    for seed in 0..sized(3, 10) {
         let run = run(&server, "/demo/market?", &script(seed, &["kill", "revive", "revive", "slow"], 4));
         let (mut paid, mut latest) = (Vec::new(), BTreeMap::new());
         for news in items(&run["frames"]).iter().flat_map(|frame| items(&frame["news"])) {
@@ -66,7 +67,7 @@ fn no_task_is_paid_twice_and_results_are_refused_only_after_their_lease() {
             }
         }
     }
-    assert!(refused > 10, "only {refused} results were refused");
+    assert!(refused > sized(3, 10), "only {refused} results were refused");
     assert!(items(&server.get("/v1/tasks").1["tasks"]).is_empty(), "the sandbox has changed the real list");
 }
 

@@ -1,12 +1,10 @@
 //! No flag of any server changes what was promised, and a cancelled task keeps what it touches.
 
+use std::time::Instant;
+
 use serde_json::{Value, json};
 
-use crate::common::{Server, assert_refused, program, until};
-use crate::failures::cluster_with;
-
-/// Longer than a lease of one second with its margin.
-const OUTLAST: u64 = 4;
+use crate::common::{Server, assert_lease, assert_refused, program, until};
 
 fn ask(server: &Server, agent: &str, cost: u64, wait: u64) -> Value {
     server.must("/v1/work", &json!({ "agent": agent, "cost": cost, "wait": wait }))
@@ -16,28 +14,35 @@ fn ask(server: &Server, agent: &str, cost: u64, wait: u64) -> Value {
 fn a_shorter_lease_applies_only_to_later_awards() {
     let server = Server::start(&[]);
     server.must("/v1/tasks", &json!({ "title": "a" }));
-    assert_eq!(server.work("ada")["seconds"], 600);
-    let server = server.restart_with(&["--lease", "1s"]);
-    assert_eq!(ask(&server, "bob", 0, OUTLAST).get("task"), None);
-    assert_eq!(server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"], 600);
-    server.must("/v1/tasks", &json!({ "title": "b" }));
-    assert_eq!(server.work("bob")["seconds"], 1);
-    let work = server.work("cleo");
-    assert_eq!((&work["task"], &work["token"]), (&json!(2), &json!(2)));
+    let asked = Instant::now();
+    assert_lease(&server.work("ada"), 600, asked);
+    server.restart_with(&["--lease", "1s", "--retry-delay", "0s"]);
+    server.must("/v1/tasks", &json!({ "title": "b", "attempts": 100 }));
+    let asked = Instant::now();
+    let mut earlier = server.work("bob");
+    assert_lease(&earlier, 1, asked);
+    // Ada's task outlasts a new lease, both before and after her first renewal.
+    for agent in ["cleo", "dan"] {
+        let work = server.work(agent);
+        assert!(work["task"] == 2 && work["token"].as_u64() > earlier["token"].as_u64(), "{work}");
+        assert_eq!(server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"], 600);
+        earlier = work;
+    }
 }
 
 #[test]
 fn every_server_tells_the_leaders_lease_and_the_next_leader_keeps_it() {
-    let mut servers = cluster_with([&["--lease", "100s"], &["--lease", "200s"], &["--lease", "300s"]]);
-    let reports = |server: &Server, metric: &str| server.get("/metrics").1.to_string().contains(metric);
-    until("the upgrade", || servers.iter().all(|server| reports(server, "althing_data_version 2")));
+    let mut servers = Server::cluster([&["--lease", "1000s"], &["--lease", "2000s"], &["--lease", "3000s"]]);
     servers[0].must("/v1/tasks", &json!({ "title": "a" }));
-    let told = servers[0].work("ada")["seconds"].as_u64().expect("it has a deadline");
+    let asked = Instant::now();
+    let work = servers[0].work("ada");
+    let told = work["seconds"].as_u64().expect("it has a deadline").next_multiple_of(1_000);
+    assert_lease(&work, told, asked);
     let renew = |server: &Server| {
         server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"].as_u64()
     };
     assert_eq!(servers.iter().map(renew).collect::<Vec<_>>(), [Some(told); 3]);
-    drop(servers.remove(told as usize / 100 - 1));
+    drop(servers.remove(told as usize / 1_000 - 1));
     assert_eq!(servers.iter().map(renew).collect::<Vec<_>>(), [Some(told); 2]);
 }
 
@@ -46,11 +51,11 @@ fn a_task_keeps_the_pricing_with_which_it_was_posted() {
     for windows in [&[][..], &["--windows"]] {
         let server = Server::start(windows);
         server.must("/v1/tasks", &json!([{ "title": "a", "key": "a" }, { "title": "b", "price_limit": 9 }]));
-        let server = server.restart_with(&[windows, &["--pricing", "second-price"]].concat());
+        server.restart_with(&[windows, &["--pricing", "second-price"]].concat());
         assert_eq!(server.must("/v1/tasks", &json!({ "title": "a", "key": "a" }))["tasks"], json!([1]));
         server.must("/v1/tasks", &json!({ "title": "c", "price_limit": 9 }));
         let price = |server: &Server| {
-            let work = ask(server, "ada", 7, 20);
+            let work = ask(server, "ada", 7, 60);
             let result = json!({ "agent": "ada", "token": 1, "result": "" });
             assert_eq!(
                 server.must(&format!("/v1/tasks/{}/result", work["task"]), &result)["paid"],
@@ -59,7 +64,7 @@ fn a_task_keeps_the_pricing_with_which_it_was_posted() {
             work["price"].as_u64()
         };
         assert_eq!([price(&server), price(&server)], [Some(7), Some(7)], "{windows:?}");
-        assert_eq!(price(&server.restart_with(windows)), Some(9), "{windows:?}");
+        assert_eq!(price(server.restart_with(windows)), Some(9), "{windows:?}");
     }
 }
 
@@ -110,22 +115,15 @@ fn a_cancelled_task_frees_what_it_touches_when_its_lease_ends() {
 #[test]
 fn work_confirms_a_cancellation_when_its_program_is_dead() {
     let server = Server::start(&[]);
-    server.must(
-        "/v1/tasks",
-        &json!([{ "title": "a", "touches": ["file"] }, { "title": "b", "touches": ["file"] }]),
-    );
+    let next = json!({ "title": "b", "touches": ["file"], "needs": ["bob"] });
+    server.must("/v1/tasks", &json!([{ "title": "a", "touches": ["file"] }, next]));
     let file = server.folder.path().join("pid");
     let script = format!("echo $$ >{0}.new; mv {0}.new {0}; exec sleep 600", file.display());
-    let mut work =
-        server.command(&["work", "--cost", "1", "--", "sh", "-c", &script]).spawn().expect("it starts");
+    let mut work = crate::common::spawn_logged(&mut server.command(&["work", "--", "sh", "-c", &script]));
     until("the program runs", || file.exists());
     let pid = std::fs::read_to_string(&file).expect("it exists");
-    let next = std::thread::scope(|scope| {
-        let next = scope.spawn(|| server.work("bob"));
-        server.let_requests_arrive();
-        assert!(server.run(&["cancel", "1"]).status.success());
-        next.join().expect("it waits")
-    });
+    assert!(server.run(&["cancel", "1"]).status.success());
+    let next = server.must("/v1/work", &json!({ "agent": "bob", "can": ["bob"], "wait": 60 }));
     let is_alive = std::path::Path::new("/proc").join(pid.trim()).exists();
     work.kill().and_then(|()| work.wait()).expect("it runs");
     assert_eq!((&next["task"], is_alive), (&json!(2), false));

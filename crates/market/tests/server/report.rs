@@ -105,7 +105,7 @@ fn the_demo_keeps_its_server_until_it_is_stopped() {
     let folder = TempDir::new().expect("there is room");
     let mut demo = program();
     demo.args(["demo", "--keep"]).env("TMPDIR", folder.path()).stdout(Stdio::piped());
-    let mut demo = demo.spawn().expect("it starts");
+    let mut demo = crate::common::spawn_logged(&mut demo);
     let mut lines = BufReader::new(demo.stdout.take().expect("it is piped")).lines().map_while(Result::ok);
     let url =
         lines.find_map(|line| Some(line.strip_prefix("See the run at ")?.split(' ').next()?.to_string()));

@@ -1,10 +1,11 @@
 //! What a task says holds, through whichever interface it was posted and taken.
 
 use std::thread::scope;
+use std::time::Instant;
 
 use serde_json::{Value, json};
 
-use crate::common::{Server, until};
+use crate::common::{Server, assert_lease, until};
 use crate::mcp;
 
 #[derive(Clone, Copy, Debug)]
@@ -83,11 +84,23 @@ fn tasks_wait_for_other_tasks_and_for_agents_that_fit() {
 
 #[test]
 fn a_task_fails_when_all_attempts_took_too_long() {
-    each_interface(&[], |through, server| {
+    each_interface(&["--retry-delay", "0s"], |through, server| {
         through.post(server, &json!({ "title": "a", "attempts": 2, "time_limit": 1 }));
-        assert_eq!(through.ask(server, "ada", 0, 0)["seconds"], 1);
-        assert_eq!(through.ask(server, "bob", 0, 20)["token"], 2);
-        assert_eq!(server.get("/v1/tasks/1?wait=20").1["state"], "failed");
+        let asked = Instant::now();
+        let first = through.ask(server, "ada", 0, 0);
+        // A stalled server can use up both attempts before it answers.
+        if first.get("task").is_some() || asked.elapsed().as_secs() < 2 {
+            assert_lease(&first, 1, asked);
+        }
+        let mut agents = 0;
+        until("the task fails", || {
+            agents += 1;
+            through.ask(server, &format!("agent {agents}"), 0, 1);
+            server.get("/v1/tasks/1").1["state"] == "failed"
+        });
+        let history = server.get("/v1/tasks/1").1["history"].take();
+        let tokens = history.as_array().into_iter().flatten().map(|attempt| &attempt["token"]);
+        assert_eq!(tokens.collect::<Vec<_>>(), [1, 2]);
     });
 }
 
@@ -101,7 +114,7 @@ fn the_cheaper_agent_wins_at_the_price_of_the_rule() {
                 // Each agent is known to wait once a task that only it could do is too cheap for it.
                 let [dear, cheap] = [(1, "dear", 5), (2, "cheap", 3)].map(|(task, agent, cost)| {
                     through.post(server, &json!({ "title": "bait", "needs": [agent], "price_limit": 0 }));
-                    let ask = json!({ "agent": agent, "can": [agent], "cost": cost, "wait": 25 });
+                    let ask = json!({ "agent": agent, "can": [agent], "cost": cost, "wait": 45 });
                     let work = scope.spawn(move || through.ask_with(server, ask));
                     until("it waits", || {
                         server.get(&format!("/v1/tasks/{task}")).1.to_string().contains("ask for more")

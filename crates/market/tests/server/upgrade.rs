@@ -12,10 +12,11 @@ use std::process::Stdio;
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::common::{LIMIT, Server, assert_refused, program, until};
+use crate::common::{LIMIT, Server, assert_refused, program, spawn_logged, until};
 
 const RELEASED: &str = "tests/data/version-1-all-states";
 const RELEASED_FILES: [&str; 2] = ["00000002.checkpoint", "00000002.journal"];
@@ -117,7 +118,7 @@ fn a_kill_during_the_first_start_breaks_no_promise() {
         until("the old files are removed", || is_migrated(&data(&server.folder)));
     };
     scope(|scope| {
-        for changes in 0..10 {
+        for changes in (0..10).step_by(sized(3, 1)) {
             scope.spawn(move || survive(changes));
         }
     });
@@ -128,7 +129,7 @@ fn kill_after(changes: usize, data: &Path) {
     let (start, mut before, mut seen) = (Instant::now(), contents(data), 0);
     let mut command = program();
     command.args(["serve", "--listen", "127.0.0.1:0", "--data"]).arg(data).args(OTHER_FLAGS);
-    let mut server = command.stdout(Stdio::null()).spawn().expect("it starts");
+    let mut server = spawn_logged(command.stdout(Stdio::null()));
     while seen < changes && !is_migrated(data) && start.elapsed() < LIMIT {
         sleep(Duration::from_micros(200));
         let now = contents(data);
@@ -191,7 +192,7 @@ fn assert_bids_are_prices(server: &Server) {
 
 /// Bids 7 for a task that needs this capability.
 fn take(server: &Server, agent: &str, can: &str) -> Value {
-    server.must("/v1/work", &json!({ "agent": agent, "can": [can], "cost": 7, "wait": 20 }))
+    server.must("/v1/work", &json!({ "agent": agent, "can": [can], "cost": 7, "wait": 60 }))
 }
 
 /// A new folder for a server, with the checkpoints and journals of this one.

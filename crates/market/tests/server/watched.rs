@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::beats::{BEGIN, Work};
-use crate::common::{Server, until};
+use crate::common::{Server, spawn_logged, until};
 
 /// A server, and the notes of all programs that work for it.
 pub(crate) struct Watched {
@@ -38,7 +38,7 @@ impl Watched {
     }
 
     pub(crate) fn work(&self, options: &[&str], script: &str) -> Work {
-        Work(self.command(options, script).spawn().expect("it starts"))
+        Work(spawn_logged(&mut self.command(options, script)))
     }
 
     /// Posts a task, and returns its number.

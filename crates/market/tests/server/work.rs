@@ -6,11 +6,12 @@ use std::os::unix::net::UnixStream;
 use std::thread::{scope, sleep};
 use std::time::Duration;
 
+use althing_test_size::sized;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::beats::{Work, read, shared};
-use crate::common::{LIMIT, program, until};
+use crate::common::{LIMIT, program, spawn_logged, until};
 use crate::watched::Watched;
 
 #[test]
@@ -53,31 +54,35 @@ fn a_program_that_does_not_exist_fails_no_task() {
 
 #[test]
 fn nothing_of_a_program_outlives_its_attempt() {
-    let watched = Watched::start(&[]);
+    let watched = Watched::start(&["--retry-delay", "0s"]);
+    // The last two programs keep a core busy, so the quick version lets them begin shortly before their end.
+    let idle = sized("beat; sleep 0.7", ":");
     let programs = [
         ("never ends", "beats"),
         ("ignores signals", "trap '' HUP INT QUIT TERM; beats"),
         ("has a name that is no text", r"printf '\377' >/proc/$$/comm; beats"),
         ("closes its output", "exec >&- 2>&-; beats"),
-        ("prints 10 MB", "beat; beats & yes | head -c 10000000; sleep 9"),
-        ("leaves something in another session", r#"setsid sh -c "$BEGIN beats" & sleep 0.3; exit 1"#),
-        ("leaves something and has a result", "beats & sleep 0.3; [ $token = 2 ]"),
-        ("starts itself again and again", "again; sleep 9"),
-        ("does so in a new session each time", "flee; sleep 9"),
+        ("prints 10 MB", "beat; beats & yes | head -c 10000000; sleep 600"),
+        ("leaves something in another session", r#"setsid sh -c "$BEGIN beats" & noted; exit 1"#),
+        ("leaves something and has a result", "beats & noted; [ $token = 2 ]"),
+        ("starts itself again and again", &format!("{idle}; again; sleep 600")),
+        ("does so in a new session each time", &format!("{idle}; flee; sleep 600")),
     ];
+    let run_twice = |name: &str, script: &str| {
+        let mut limit = sized(1, 3);
+        until(&format!("both attempts begin within their time limit: {name}"), || {
+            let task =
+                watched.post(&json!({ "title": name, "needs": [name], "time_limit": limit, "attempts": 2 }));
+            let work = watched.command(&["--until-idle", "--can", name], script).output();
+            assert_eq!(work.expect("it runs").status.code(), Some(0), "{name}");
+            limit *= 2;
+            read(&watched.notes()).keys().filter(|(noted, _)| *noted == task).count() == 2
+        });
+    };
     scope(|scope| {
-        for (name, script) in programs {
-            let watched = &watched;
-            scope.spawn(move || {
-                watched.post(&json!({ "title": name, "needs": [name], "time_limit": 3, "attempts": 2 }));
-                let work = watched.command(&["--until-idle", "--can", name], script).output();
-                assert_eq!(work.expect("it runs").status.code(), Some(0), "{name}");
-            });
-        }
+        programs.into_iter().for_each(|(name, script)| _ = scope.spawn(|| run_twice(name, script)))
     });
-    let attempts = read(&watched.notes());
-    assert_eq!(attempts.len(), 2 * programs.len(), "{attempts:?}");
-    assert_eq!(shared(&attempts), [].into());
+    assert_eq!(shared(&read(&watched.notes())), [].into());
     assert_nothing_is_left(&watched);
 }
 
@@ -90,9 +95,10 @@ fn whoever_is_killed_or_paused_another_agent_can_begin() {
         ("the guard is paused", |ada| ada.signal_guard(Signal::STOP)),
     ];
     let attempt = |(what, harm): (&str, fn(&Work))| {
-        let watched = Watched::start(&["--lease", "3s"]);
-        let task = watched.post(&json!({ "title": what, "time_limit": 3 }));
-        let script = "[ $token = 1 ] && beats; beat; sleep 0.2; beat; echo done";
+        let watched = Watched::start(&["--lease", sized("2s", "3s"), "--retry-delay", "0s"]);
+        let task = watched.post(&json!({ "title": what, "time_limit": sized(2, 3), "attempts": 100 }));
+        // The first program that gets to run never ends.
+        let script = r#"[ -s "$BEATS" ] || beats; beat; sleep 0.2; beat; echo done"#;
         let ada = watched.work(&["--can", "ada"], script);
         until("the program runs", || !read(&watched.notes()).is_empty());
         harm(&ada);
@@ -132,7 +138,7 @@ fn a_guard_that_is_too_late_starts_nothing() {
     ours.write_all(b"{}\n1\n").expect("it is short");
     let mut guard = program();
     guard.args(["guard", "touch", "begun"]).current_dir(folder.path()).stdin(OwnedFd::from(theirs));
-    let mut guard = guard.spawn().expect("it starts");
+    let mut guard = spawn_logged(&mut guard);
     ours.set_read_timeout(Some(LIMIT)).expect("it is not zero");
     ours.read_exact(&mut [0]).expect("it says how the program has ended");
     // The program could be killed before it leaves a trace. But a guard renames itself before it starts one.

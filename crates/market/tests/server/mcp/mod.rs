@@ -7,15 +7,16 @@ mod schemas;
 mod sizes;
 
 use std::io::{Read, read_to_string};
-use std::net::TcpStream;
+use std::net::{Shutdown, TcpStream};
 use std::sync::OnceLock;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use althing_test_size::is_large;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::common::{LIMIT, Server, assert_refused, program};
+use crate::common::{STOP_LIMIT, Server, assert_lease, assert_refused, program, until};
 use crate::schema::validate;
 
 const ACCEPT: &str = "Accept: application/json, text/event-stream";
@@ -85,9 +86,11 @@ fn agents_can_do_everything_with_tools() {
     let tasks = json!([{ "title": "write", "input": ["a.py"] }, { "title": "review", "after": [1] }]);
     assert_eq!(call(&server, "post_tasks", json!({ "tasks": tasks }))["tasks"], json!([1, 2]));
 
+    let asked = Instant::now();
     let work = call(&server, "ask_for_work", json!({ "agent": "ada", "cost": 5 }));
     assert_eq!((&work["task"], &work["token"], &work["price"]), (&json!(1), &json!(1), &json!(5)));
-    assert_eq!((&work["input"], &work["seconds"]), (&json!(["a.py"]), &json!(600)));
+    assert_eq!(work["input"], json!(["a.py"]));
+    assert_lease(&work, 600, asked);
     let next = work["next"].as_str().expect("a text");
     assert!(next.contains("deliver_result with task 1 and token 1"), "{next}");
     let nothing = call(&server, "ask_for_work", json!({ "agent": "bob", "wait": 0 }));
@@ -194,7 +197,7 @@ fn pages_of_others_and_thieves_are_refused() {
 
 #[test]
 fn an_agent_that_has_gone_gets_nothing() {
-    let server = Server::start(&["--lease", "1s"]);
+    let server = Server::start(&["--lease", "1s", "--retry-delay", "0s"]);
     let ask = json!({ "name": "ask_for_work", "arguments": { "agent": "gone", "wait": 60 } });
     let (older, body) = request("tools/call", &ask);
     // The latest revision takes another way through `rmcp`.
@@ -210,13 +213,21 @@ fn an_agent_that_has_gone_gets_nothing() {
         let (head, body) = if round % 2 == 0 { (&older[..], &body) } else { (&latest[..], &latest_body) };
         let waiting = server.open(head, body);
         thread::sleep(Duration::from_millis(round * 10)); // It may have arrived or not.
+        // The large version lets the new task race with the end of the connection.
+        if !is_large() {
+            waiting.shutdown(Shutdown::Write).expect("it is connected");
+            let _ = read_to_string(&waiting); // The server closes or resets it.
+        }
         drop(waiting);
         call(&server, "post_tasks", json!({ "tasks": [{ "title": "a", "attempts": 100 }] }));
-        let work = call(&server, "ask_for_work", json!({ "agent": "here" }));
-        assert_eq!(work["task"], round);
-        lost += u32::from(work["note"] == "the agent gave no sign of life in time");
-        let result = json!({ "agent": "here", "task": round, "token": work["token"], "result": 0 });
-        call(&server, "deliver_result", result);
+        until("the task is delivered within a lease", || {
+            let work = call(&server, "ask_for_work", json!({ "agent": "here" }));
+            let result = json!({ "agent": "here", "task": round, "token": work["token"], "result": 0 });
+            let delivery = json!({ "name": "deliver_result", "arguments": result });
+            send(&server, &[], "tools/call", &delivery)["result"]["isError"] == false
+        });
+        let first = &server.get(&format!("/v1/tasks/{round}")).1["history"][0];
+        lost += u32::from(first["agent"] == "gone" && first["outcome"] == "expired");
     }
     // If the server only notices after its answer, the task is lost until the lease ends. That is rare.
     assert!(lost < 4, "{lost} of 8 tasks were lost for a while");
@@ -232,11 +243,11 @@ fn a_server_that_is_told_to_stop_answers_waiting_agents() {
         &json!({ "name": "ask_for_work", "arguments": { "agent": "ada", "wait": 60 } }),
     );
     let mut waiting = server.open(&head, &body);
-    while call(&server, "read_task", json!({ "task": 1 }))["why"] == "no agent has asked for work yet" {
-        thread::sleep(Duration::from_millis(10)); // Until ada's request has arrived.
-    }
+    until("ada's request arrives", || {
+        call(&server, "read_task", json!({ "task": 1 }))["why"] != "no agent has asked for work yet"
+    });
     let (is_well, time) = server.stop();
-    assert!(is_well && time < LIMIT / 3, "it took {time:?}");
+    assert!(is_well && time < STOP_LIMIT, "it took {time:?}");
     let mut answer = String::new();
     waiting.read_to_string(&mut answer).expect("the answer is complete");
     assert!(answer.contains("\"unfinished\":1"), "{answer}");

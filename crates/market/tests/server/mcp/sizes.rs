@@ -1,5 +1,6 @@
 //! Long answers are shortened, and the rest can be read. [`call`] and [`assert_problem`] check the size of each answer.
 
+use althing_test_size::sized;
 use serde_json::{Value, json};
 
 use super::{assert_next, assert_problem, call};
@@ -31,8 +32,8 @@ fn omitted(answer: &Value) -> Vec<&str> {
 #[test]
 fn every_byte_of_a_long_task_can_be_read() {
     let server = Server::start(&[]);
-    let (input, note) = ("漢\"\u{1}😀\n\u{2028}".repeat(3_000), "é\\".repeat(6_000));
-    let result = json!({ "hashes": vec!["9f3a\"07c1"; 4_000] });
+    let (input, note) = ("漢\"\u{1}😀\n\u{2028}".repeat(sized(1_000, 3_000)), "é\\".repeat(6_000));
+    let result = json!({ "hashes": vec!["9f3a\"07c1"; sized(1_500, 4_000)] });
     let touches: Vec<_> = (0..30).map(|number| format!("{number:0500}")).collect();
     let task =
         json!({ "title": "\"".repeat(1_000), "key": "\\".repeat(1_000), "input": input, "touches": touches });

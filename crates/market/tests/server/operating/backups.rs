@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use super::cluster::{Cluster, Printed};
 use super::team::Team;
-use super::{voters, with_small_disk};
+use super::{await_voters, with_small_disk};
 use crate::common::{Server, assert_refused, program};
 
 const FIXTURE: &str = "tests/data/backup-1";
@@ -23,7 +23,7 @@ fn rebuild(cluster: &mut Cluster, file: &str) {
     (0..3).for_each(|id| cluster.start(id, &[0], &[0, 1, 2]));
     cluster.change(&["add", "1"]);
     cluster.change(&["add", "2"]);
-    assert_eq!(voters(cluster), [0, 1, 2]);
+    await_voters(cluster, [0, 1, 2]);
 }
 
 #[test]
@@ -31,8 +31,8 @@ fn a_backup_has_everything_that_was_acknowledged_before() {
     let mut cluster = Cluster::deploy(&[]);
     let team = Team::start(&cluster);
     let saved = team.posted();
-    cluster.run(&["backup", "saved"]).expect(0, "bytes to saved");
-    cluster.run(&["backup", "saved"]).expect(2, "saved: it exists");
+    cluster.eventually(&["backup", "saved"], 0, "bytes to saved");
+    cluster.eventually(&["backup", "saved"], 2, "saved: it exists");
     team.progresses(&cluster);
     (0..3).for_each(|id| cluster.kill(id));
     rebuild(&mut cluster, "saved");
@@ -50,10 +50,10 @@ fn the_last_server_rescues_what_it_has() {
     cluster.wait_until_healthy(2);
     [0, 1].into_iter().for_each(|id| cluster.kill(id));
     let url = cluster.url(2);
-    cluster.run(&["backup", "rescued", "--url", &url]).expect(2, "use --rescue");
+    cluster.eventually(&["backup", "rescued", "--url", &url], 2, "use --rescue");
     let names = fs::read_dir(cluster.path("")).expect("it exists").flatten().map(|file| file.file_name());
     assert!(!names.into_iter().any(|name| name.to_string_lossy().starts_with("rescued")));
-    cluster.run(&["backup", "rescued", "--rescue", "--url", &url]).expect(0, "Wrote");
+    cluster.eventually(&["backup", "rescued", "--rescue", "--url", &url], 0, "Wrote");
     cluster.stop(2);
     rebuild(&mut cluster, "rescued");
     team.progresses(&cluster);

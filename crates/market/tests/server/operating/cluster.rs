@@ -6,14 +6,14 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU8, Ordering};
 
 use althing_host::operator::tls;
+use althing_test_size::sized;
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio_rustls::rustls::{ClientConnection, StreamOwned};
 
-use crate::common::{program, until};
+use crate::common::{Port, program, until};
 
 /// How many servers a test may start.
 const ROOM: u8 = 5;
@@ -22,6 +22,8 @@ pub(super) struct Cluster {
     folder: TempDir,
     /// The first three bytes of each server's loopback address. No other test uses them.
     network: String,
+    /// Its number names the network, and no other process has it.
+    _port: Port,
     servers: BTreeMap<u8, Child>,
     /// The flags that all servers share.
     pub(super) flags: Vec<String>,
@@ -42,6 +44,18 @@ impl Printed {
     }
 
     #[track_caller]
+    pub(super) fn eventually(command: &mut Command, code: i32, words: &str) -> String {
+        let mut text = String::new();
+        until(&format!("exit code {code} with `{words}`"), || {
+            let printed = Self::of(command);
+            eprintln!("{:?}: {}", printed.code, printed.text);
+            text = printed.text;
+            printed.code == Some(code) && text.contains(words)
+        });
+        text
+    }
+
+    #[track_caller]
     pub(super) fn expect(self, code: i32, words: &str) -> String {
         assert!(self.code == Some(code) && self.text.contains(words), "{:?}: {}", self.code, self.text);
         self.text
@@ -51,27 +65,35 @@ impl Printed {
 impl Cluster {
     /// Starts the founders 0, 1 and 2, and waits until they have all met.
     pub(super) fn deploy(flags: &[&str]) -> Self {
-        static CLUSTERS: AtomicU8 = AtomicU8::new(0);
-        let network =
-            format!("127.{}.{}", 1 + std::process::id() % 250, CLUSTERS.fetch_add(1, Ordering::Relaxed));
+        let port = Port::reserve();
+        let [high, low] = port.address.port().to_be_bytes();
         let shared = ["--certificates", "certificates", "--tokens", "althing-tokens", "--lease", "5s"];
+        // Heartbeats are most of the work of an idle cluster, and several clusters run at once.
+        let elections = ["--election-timeout", sized("600ms", "300ms")];
         let mut cluster = Self {
             folder: TempDir::new().expect("there is room"),
-            network,
+            network: format!("127.{high}.{low}"),
+            _port: port,
             servers: BTreeMap::new(),
-            flags: shared.iter().chain(flags).map(ToString::to_string).collect(),
+            flags: shared.iter().chain(&elections).chain(flags).map(ToString::to_string).collect(),
             manager: String::new(),
         };
-        (0..ROOM).for_each(|id| cluster.certify(id));
+        (0..3).for_each(|id| cluster.certify(id));
         cluster.manager = cluster.token(&["operator", "--manager"]);
         (0..3).for_each(|id| cluster.start(id, &[0, 1, 2], &[0, 1, 2]));
+        (0..3).for_each(|id| cluster.wait_until_healthy(id));
+        until("data version 2", || cluster.get(0, "/metrics").contains("althing_data_version 2"));
         until("all have met", || {
             let is_connected =
                 |member: &&Value| member["connected"].as_array().is_some_and(|peers| peers.len() == 2);
-            cluster.members().iter().filter(is_connected).count() == 3
+            cluster.read("/v1/members")["members"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter(is_connected)
+                .count()
+                == 3
         });
-        (0..3).for_each(|id| cluster.wait_until_healthy(id));
-        until("data version 2", || cluster.get(0, "/metrics").contains("althing_data_version 2"));
         cluster
     }
 
@@ -110,9 +132,15 @@ impl Cluster {
         Printed::of(&mut self.command(arguments))
     }
 
+    /// Repeats a command until it ends like this, because an election or a slow server can give it another outcome.
+    #[track_caller]
+    pub(super) fn eventually(&self, arguments: &[&str], code: i32, words: &str) -> String {
+        Printed::eventually(&mut self.command(arguments), code, words)
+    }
+
     /// Repeats a change of the members that an election or a slow start has interrupted.
     pub(super) fn change(&self, change: &[&str]) {
-        until("the members have changed", || self.run(&[&["members"], change].concat()).code == Some(0));
+        self.eventually(&[&["members"], change].concat(), 0, "");
     }
 
     /// What `status --json` prints.
@@ -140,6 +168,13 @@ impl Cluster {
         let _ = stream.write_all(request.as_bytes()).and_then(|()| stream.read_to_string(&mut answer));
         let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_default();
         format!("{body}{}", head.split(' ').nth(1).unwrap_or_default())
+    }
+
+    /// What the first server that serves answers. This takes far less processor time than a command.
+    pub(super) fn read(&self, path: &str) -> Value {
+        let answer =
+            |id: &u8| serde_json::from_str(self.get_as(&self.manager, *id, path).strip_suffix("200")?).ok();
+        self.servers.keys().find_map(answer).unwrap_or_default()
     }
 
     pub(super) fn wait_until_healthy(&self, id: u8) {
@@ -203,6 +238,12 @@ impl Drop for Cluster {
         for server in self.servers.values_mut() {
             let _ = server.kill(); // It may have ended.
             let _ = server.wait();
+        }
+        for id in (0..ROOM).filter(|_| std::thread::panicking()) {
+            eprintln!(
+                "server {id}:\n{}",
+                fs::read_to_string(self.path(&format!("log-{id}"))).unwrap_or_default()
+            );
         }
     }
 }

@@ -15,9 +15,13 @@ use crate::common::until;
 
 const FOUNDERS: &[u8] = &[0, 1, 2];
 
-fn voters(cluster: &Cluster) -> Vec<Value> {
+#[track_caller]
+fn await_voters(cluster: &Cluster, expected: [u8; 3]) {
     let is_voter = |member: &Value| member["role"] == "leader" || member["role"] == "follower";
-    cluster.members().into_iter().filter(is_voter).map(|member| member["server"].clone()).collect()
+    until(&format!("the voters are {expected:?}"), || {
+        let voters = cluster.members().into_iter().filter(is_voter);
+        voters.map(|member| member["server"].clone()).eq(expected)
+    });
 }
 
 /// The same command, but no file may grow beyond 100 blocks, which are 50 or 100 kB, depending on the shell.
@@ -42,18 +46,19 @@ fn a_wiped_server_is_refused_and_replaced_and_nothing_is_lost() {
     assert!(advice.contains("server 2 knew server 1 with another disk"), "{advice}");
     cluster.start(1, FOUNDERS, FOUNDERS);
     cluster.ended(1).expect(2, "members replace 1 NEW");
-    cluster.run(&["status"]).expect(1, "nothing is served: 1 of 3 voters answer, and 2 are needed");
+    cluster.eventually(&["status"], 1, "nothing is served: 1 of 3 voters answer, and 2 are needed");
     assert!(cluster.get(2, "/health").ends_with("503"));
 
     cluster.start(0, FOUNDERS, FOUNDERS);
     team.progresses(&cluster);
-    cluster.run(&["status"]).expect(0, "cannot lose another server");
-    cluster.run(&["members", "replace", "1", "1"]).expect(2, "A new server needs a new number");
-    let advice = cluster.run(&["members", "replace", "1", "3"]).expect(2, "althing-market serve --id 3");
+    cluster.eventually(&["status"], 0, "cannot lose another server");
+    cluster.eventually(&["members", "replace", "1", "1"], 2, "A new server needs a new number");
+    let advice = cluster.eventually(&["members", "replace", "1", "3"], 2, "althing-market serve --id 3");
     assert!(advice.contains("--cluster althing-market --founders 0,1,2 --peers 0=127."), "{advice}");
+    cluster.certify(3);
     cluster.start(3, FOUNDERS, &[0, 2, 3]);
     cluster.change(&["replace", "1", "3"]);
-    assert_eq!(voters(&cluster), [0, 2, 3]);
+    await_voters(&cluster, [0, 2, 3]);
     cluster.kill(0);
     team.progresses(&cluster);
     team.finish(&cluster, |_| true);
@@ -63,24 +68,25 @@ fn a_wiped_server_is_refused_and_replaced_and_nothing_is_lost() {
 fn servers_are_added_and_removed_and_monitoring_sees_it() {
     let mut cluster = Cluster::deploy(&[]);
     let team = Team::start(&cluster);
-    cluster.run(&["status"]).expect(0, "can lose 1 more");
+    cluster.eventually(&["status"], 0, "can lose 1 more");
+    cluster.certify(3);
     cluster.start(3, FOUNDERS, &[0, 1, 2, 3]);
     until("it answers", || cluster.get(3, "/health").ends_with("503"));
     cluster.change(&["add", "3"]);
     cluster.wait_until_healthy(3);
-    assert!(cluster.get(3, "/metrics").contains("\nalthing_voters 4\n"));
+    until("it counts four voters", || cluster.get(3, "/metrics").contains("\nalthing_voters 4\n"));
 
     let mut as_agent = cluster.command(&["members", "remove", "0"]);
     let token = cluster.token(&["eve"]);
     Printed::of(as_agent.env("ALTHING_TOKEN", &token)).expect(2, "`eve` may not operate the cluster");
     Printed::of(cluster.command(&["backup", "b"]).env("ALTHING_TOKEN", &token)).expect(2, "--manager");
-    Printed::of(cluster.command(&["status"]).env("ALTHING_TOKEN", &token)).expect(0, "It serves");
+    Printed::eventually(cluster.command(&["status"]).env("ALTHING_TOKEN", &token), 0, "It serves");
     assert!(["/v1/members", "/v1/backup"].iter().all(|path| cluster.get(0, path).ends_with("401")));
 
     cluster.change(&["remove", "0"]);
     until("it is not healthy", || cluster.get(0, "/health").ends_with("503"));
     cluster.stop(0);
-    assert_eq!(voters(&cluster), [1, 2, 3]);
+    await_voters(&cluster, [1, 2, 3]);
     team.progresses(&cluster);
     team.finish(&cluster, |_| true);
 }
@@ -110,6 +116,7 @@ fn a_full_disk_needs_a_restart_and_a_damaged_one_a_new_server() {
     fs::write(&file, bytes).expect("there is room");
     cluster.start(1, FOUNDERS, FOUNDERS);
     cluster.ended(1).expect(2, "data-1/disk-ids is damaged at byte");
+    cluster.certify(3);
     cluster.start(3, FOUNDERS, &[0, 2, 3]);
     cluster.change(&["replace", "1", "3"]);
     team.progresses(&cluster);
@@ -131,7 +138,7 @@ fn servers_restart_one_at_a_time_and_pass_the_audit() {
         cluster.start(id, FOUNDERS, FOUNDERS);
         cluster.wait_until_healthy(id);
     }
-    assert!(!tasks(&cluster).is_empty());
+    until("the tasks can be listed", || !tasks(&cluster).is_empty());
     team.finish(&cluster, |_| true);
     (0..3).for_each(|id| cluster.stop(id));
 

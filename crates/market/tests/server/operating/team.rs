@@ -1,16 +1,20 @@
 //! Agents and a poster that keep a cluster busy.
 
 use std::collections::BTreeMap;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::thread::{JoinHandle, spawn};
 use std::time::Duration;
 
-use serde_json::Value;
+use althing_market::client::Client;
+use althing_test_size::{is_large, sized};
+use axum::http::Method;
+use clap::Parser;
+use serde_json::{Value, json};
 
 use super::cluster::{Cluster, Printed};
-use crate::common::until;
+use crate::common::{program, spawn_logged, until};
 
 /// The titles of tasks whose posting was acknowledged, by their numbers.
 pub(super) type Posted = BTreeMap<u64, String>;
@@ -18,7 +22,8 @@ pub(super) type Posted = BTreeMap<u64, String>;
 pub(super) struct Team {
     agents: Vec<Child>,
     posted: Arc<Mutex<Posted>>,
-    poster: Option<(mpsc::Sender<()>, JoinHandle<()>)>,
+    /// A message makes the poster skip its pause. It stops when the sender is dropped.
+    poster: Option<(mpsc::SyncSender<()>, JoinHandle<()>)>,
 }
 
 impl Team {
@@ -27,19 +32,16 @@ impl Team {
         let agent = |name| {
             let script = r#"grep -o '"title":"[^"]*"' | cut -d '"' -f 4 | tr -d '\n'"#;
             let mut work = cluster.command(&["work", "--", "sh", "-c", script]);
-            work.env("ALTHING_TOKEN", cluster.token(&[name])).stdout(Stdio::null()).stderr(Stdio::null());
-            work.spawn().expect("it starts")
+            work.env("ALTHING_TOKEN", cluster.token(&[name])).stdout(Stdio::null());
+            spawn_logged(&mut work)
         };
-        let (posted, (stop, stopped)) = (Arc::new(Mutex::new(Posted::new())), mpsc::channel());
+        let (posted, (stop, stopped)) = (Arc::new(Mutex::new(Posted::new())), mpsc::sync_channel(0));
         let (acknowledged, template) = (posted.clone(), cluster.command(&[]));
         let poster = spawn(move || {
-            let pause = || stopped.recv_timeout(Duration::from_millis(30)) == Err(RecvTimeoutError::Timeout);
+            let interval = Duration::from_millis(sized(1_500, 30));
+            let pause = || stopped.recv_timeout(interval) != Err(RecvTimeoutError::Disconnected);
             for title in (0..).take_while(|_| pause()).map(|count| format!("job-{count}")) {
-                let mut post = crate::common::program();
-                post.current_dir(template.get_current_dir().expect("it is set"));
-                post.envs(template.get_envs().filter_map(|(name, value)| Some((name, value?))));
-                post.args(["post", "--title", &title, "--attempts", "100"]);
-                if let Ok(number) = Printed::of(&mut post).text.trim().parse() {
+                if let Some(number) = post(&template, &title) {
                     let earlier = acknowledged.lock().expect("nobody has panicked").insert(number, title);
                     assert_eq!(earlier, None, "the number {number} was used again");
                 }
@@ -57,9 +59,16 @@ impl Team {
     /// Waits until a task that is posted from now on is done.
     pub(super) fn progresses(&self, cluster: &Cluster) {
         let before = self.posted().len();
-        until("tasks are posted", || self.posted().len() > before + 1);
+        let (hurry, _) = self.poster.as_ref().expect("it is running");
+        until("tasks are posted", || {
+            let is_enough = self.posted().len() > before + 1;
+            if !is_enough {
+                let _ = hurry.try_send(()); // It may be posting already.
+            }
+            is_enough
+        });
         let last = self.posted().into_keys().last().expect("there are some");
-        until("a new task is done", || tasks(cluster).get(&last).is_some_and(|task| task["state"] == "done"));
+        until("a new task is done", || cluster.read(&format!("/v1/tasks/{last}"))["state"] == "done");
     }
 
     /// Stops posting. Every acknowledged task for which `is_kept` is true must be done in the end, with its own result.
@@ -67,6 +76,7 @@ impl Team {
         let (stop, poster) = self.poster.take().expect("it is running");
         drop(stop);
         poster.join().expect("no number is used twice");
+        until("all tasks have ended", || cluster.read("/v1/tasks?limit=1")["unfinished"] == 0);
         let mut all = BTreeMap::new();
         until("all tasks are done", || {
             all = tasks(cluster);
@@ -84,7 +94,7 @@ impl Team {
         for (number, title) in [kept.first(), kept.last()].map(|task| task.expect("there are some")) {
             let (path, result) = (format!("/v1/tasks/{number}"), format!("\"result\":\"{title}\""));
             let has_result = |id| cluster.get_as(&token, id, &path).contains(&result);
-            assert!((0..5).any(has_result), "task {number} lacks its result");
+            until(&format!("task {number} has its result"), || (0..5).any(has_result));
         }
     }
 }
@@ -96,6 +106,35 @@ impl Drop for Team {
             let _ = agent.wait();
         }
     }
+}
+
+/// Posts a task with the settings of the operator's command. Returns its number if it was acknowledged.
+fn post(template: &Command, title: &str) -> Option<u64> {
+    #[derive(Parser)]
+    struct Flags {
+        #[command(flatten)]
+        client: Client,
+    }
+
+    let folder = template.get_current_dir().expect("it is set");
+    let settings: BTreeMap<_, _> =
+        template.get_envs().filter_map(|(name, value)| Some((name.to_str()?, value?.to_str()?))).collect();
+    if is_large() {
+        let mut post = program();
+        post.current_dir(folder).envs(settings).args(["post", "--title", title, "--attempts", "100"]);
+        return Printed::of(&mut post).text.trim().parse().ok();
+    }
+    // The command's client, but in this process: a new one spends most of its time seeding its random numbers for TLS.
+    let ca = folder.join(settings["ALTHING_CA"]).display().to_string();
+    let flags = ["test", "--url", settings["ALTHING_URL"], "--token", settings["ALTHING_TOKEN"], "--ca", &ca];
+    let client = Flags::parse_from(flags).client;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("it starts");
+    runtime.block_on(async {
+        // Unlike a post, this goes on to a server that works.
+        client.call::<Value>(Method::GET, "/v1/tasks?limit=1", None).await.ok()?;
+        let task = json!({ "title": title, "attempts": 100 });
+        client.call::<Value>(Method::POST, "/v1/tasks", Some(&task)).await.ok()?["tasks"][0].as_u64()
+    })
 }
 
 /// All tasks, or none if the cluster doesn't answer.

@@ -1,8 +1,11 @@
 //! The client's connections, and servers that are older than the client.
 
+use std::fs;
 use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use althing_market::client::{Client, Unavailable};
+use althing_test_size::sized;
 use axum::http::Method;
 use clap::Parser;
 use serde_json::{Value, json};
@@ -10,6 +13,7 @@ use serde_json::{Value, json};
 use super::proxy::{Answer, Proxy, Request};
 use super::repository::Repository;
 use super::{Bench, assert_contains, assert_fails};
+use crate::common::{Server, until};
 
 #[derive(Parser)]
 struct Flags {
@@ -25,10 +29,12 @@ fn a_worker_reuses_its_connection_and_names_itself() {
         let is_named = request.headers.iter().any(|it| it.starts_with("user-agent: althing-market/"));
         if is_named { request.forward() } else { Some((400, "{}".into())) }
     });
+    let start = Instant::now();
     bench.drain(&["--url", &proxy.url], "echo done");
     assert_eq!(bench.task(10)["result"], "done");
-    // There were over 30 requests. On a slow machine, a renewal can be abandoned with its connection.
-    assert!(proxy.connections() <= 5, "{} connections", proxy.connections());
+    // There were over 30 requests. On a slow machine, a renewal can be abandoned with its connection every two seconds.
+    let most = 5 + start.elapsed().as_secs() as usize / 2;
+    assert!(proxy.connections() <= most, "{} connections", proxy.connections());
 }
 
 #[tokio::test]
@@ -60,6 +66,33 @@ async fn a_post_avoids_an_idle_connection_that_the_server_has_closed() {
         assert_eq!(posted.expect("it is answered")["tasks"][0], number);
         bench.server.restart();
     }
+}
+
+#[test]
+fn a_program_keeps_its_task_when_its_server_freezes() {
+    let mut servers = Server::cluster([&["--lease", sized("1h", "15s")]; 3]);
+    let bench = Bench::with(servers.remove(0));
+    bench.post(&json!({ "title": "needs a renewal", "attempts": 1 }));
+    let mut urls = format!("http://{}", bench.server.address);
+    for server in &servers {
+        let (frozen, renewed) = (bench.path("frozen"), bench.path("renewed"));
+        let proxy = Proxy::start(server, move |request| {
+            let is_renewal = request.line.ends_with("/renew") && frozen.exists();
+            let answer = request.forward()?;
+            if is_renewal && answer.0 == 200 {
+                fs::write(&renewed, "").ok()?;
+            }
+            Some(answer)
+        });
+        urls += &format!(",{}", proxy.url);
+    }
+    // In the large version, the program also outlasts its first lease.
+    let script = format!("mark begun; sleep {}; await renewed", sized(0, 17));
+    let _work = super::spawn(&mut bench.command(&["--url", &urls], &script));
+    bench.await_mark("begun");
+    bench.server.signal("-STOP");
+    bench.mark("frozen");
+    until("the task is done", || servers[0].get("/v1/tasks/1?wait=20").1["state"] == "done");
 }
 
 /// Refuses and omits what the first release didn't know.

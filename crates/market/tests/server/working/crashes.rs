@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::{fs, thread};
 
+use althing_test_size::sized;
 use rustix::process::Signal;
 use serde_json::json;
 
@@ -53,13 +54,14 @@ fn a_crash_after_the_delivery_is_repaired_by_the_next_worker() {
 
 #[test]
 fn a_crash_between_merge_and_delivery_does_not_merge_twice() {
-    let repository = Repository::start(&["--lease", "5s"]);
+    let repository = Repository::start(&["--lease", sized("2s", "5s")]);
     let (bench, proxy) = (&repository.bench, hold_delivery(&repository, false));
-    bench.post(&json!({ "title": "a", "attempts": 9 }));
+    bench.post(&json!({ "title": "a", "attempts": 100 }));
     let work = spawn(&mut repository.command(&["--url", &proxy.url], APPEND));
     bench.await_mark("held");
     drop(work);
     assert_ne!(repository.git(&["for-each-ref", "refs/althing/merges"]), "");
+    bench.set_lease("1h");
     bench.wait_for(1, "open");
     repository.drain(&[], "echo second >>file-1");
     assert_eq!((repository.merged(), repository.show("file-1")), (vec![1], "second".into()));
@@ -68,11 +70,12 @@ fn a_crash_between_merge_and_delivery_does_not_merge_twice() {
 
 #[test]
 fn a_late_agent_never_merges() {
-    let repository = Repository::start(&["--lease", "5s"]);
+    let repository = Repository::start(&["--lease", sized("2s", "5s")]);
     let (bench, proxy) = (&repository.bench, hold_delivery(&repository, false));
-    bench.post(&json!({ "title": "a", "attempts": 9 }));
+    bench.post(&json!({ "title": "a", "attempts": 100 }));
     let late = spawn(&mut repository.command(&["--until-idle", "--url", &proxy.url], "echo late >late"));
     bench.await_mark("held");
+    bench.set_lease("1h");
     bench.wait_for(1, "open");
     // The late delivery arrives while its base is still the head, so only its token is wrong.
     let next =
@@ -112,13 +115,14 @@ fn a_paused_worker_is_passed_and_merges_again_without_using_an_attempt() {
 #[test]
 fn workers_that_share_a_repository_merge_everything_without_a_failure() {
     let repository = Repository::start(&[]);
-    repository.bench.post(&vec![json!({ "title": "a", "attempts": 1 }); 12].into());
+    let tasks = sized(5, 12);
+    repository.bench.post(&vec![json!({ "title": "a", "attempts": 1 }); tasks as usize].into());
     let options = ["--until-idle", "--capacity", "3", "--check", "true"];
     let workers = [(); 3].map(|()| spawn(&mut repository.command(&options, APPEND)));
-    (1..=12).for_each(|task| repository.bench.wait_for(task, "done"));
+    (1..=tasks).for_each(|task| repository.bench.wait_for(task, "done"));
     assert_eq!(workers.map(finish), [Some(0); 3]);
     let mut merged = repository.merged();
     merged.sort_unstable();
-    assert_eq!(merged, (1..=12).collect::<Vec<_>>());
+    assert_eq!(merged, (1..=tasks).collect::<Vec<_>>());
     repository.assert_is_tidy();
 }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::io::Read;
 
+use althing_test_size::sized;
 use serde_json::json;
 
 use super::{Bench, assert_contains};
@@ -40,21 +41,26 @@ fn json_stays_as_written_and_what_only_looks_like_a_number_stays_text() {
 fn a_program_gets_all_results_and_its_input_as_written() {
     const INPUT: &str = r#"{"z":123456789012345678901234567890,"a":1.10}"#;
     let bench = Bench::start(&[]);
-    bench.post(&vec![json!({ "title": "part" }); 20].into());
-    let after = json!((1..=20).collect::<Vec<_>>());
+    // An answer has room for 16 of their results.
+    let parts = sized(17, 20);
+    bench.post(&vec![json!({ "title": "part" }); parts as usize].into());
+    let after = json!((1..=parts).collect::<Vec<_>>());
     let last = format!(r#"{{"title":"sum","after":{after},"touches":["src/"],"input":{INPUT}}}"#);
     assert_eq!(bench.server.send(&["POST", "/v1/tasks"], &last).0, 200);
     // A shell reads a line byte by byte, which takes too long for this one.
     let script = r#"cat >"$0"; head -c 250000 /dev/zero | tr '\0' x"#;
     let mut work = bench.server.command(&["work", "--until-idle", "--", "sh", "-c", script]);
-    let work = super::spawn(work.arg(bench.path("input-21-1")));
+    let file = format!("input-{}-1", parts + 1);
+    let work = super::spawn(work.arg(bench.path(&file)));
     // On a busy machine, all tasks together can take longer than one wait may.
-    (1..=21).for_each(|task| bench.wait_for(task, "done"));
+    (1..=parts + 1).for_each(|task| bench.wait_for(task, "done"));
     assert_eq!(super::finish(work), Some(0));
-    let input = bench.input(21, 1);
-    assert!((1..=20).all(|task| input["results"][task.to_string()].as_str().map(str::len) == Some(250_000)));
+    let input = bench.input(parts + 1, 1);
+    assert!(
+        (1..=parts).all(|task| input["results"][task.to_string()].as_str().map(str::len) == Some(250_000))
+    );
     assert_eq!((&input["touches"], input.get("omitted_results")), (&json!(["src/"]), None));
-    assert!(bench.read("input-21-1").contains(INPUT));
+    assert!(bench.read(&file).contains(INPUT));
 }
 
 #[test]

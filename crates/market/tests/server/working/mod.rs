@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::beats::Work;
-use crate::common::{Server, until};
+use crate::common::{Server, spawn_logged, until};
 
 /// What each script begins with. It saves its input in `$SHARED`, where `mark` and `await` also meet.
 const PRELUDE: &str = r#"
@@ -32,6 +32,8 @@ mark() { touch "$SHARED/$1"; }
 await() { until [ -e "$SHARED/$1" ]; do [ -d "$SHARED" ] || exit 1; sleep 0.05; done; }
 "#;
 
+const QUICK_RETRIES: [&str; 2] = ["--retry-delay", "10ms"];
+
 /// A server, and a folder that the test shares with its scripts.
 struct Bench {
     server: Server,
@@ -40,9 +42,18 @@ struct Bench {
 
 impl Bench {
     fn start(arguments: &[&str]) -> Self {
+        Self::with(Server::start(&[&QUICK_RETRIES, arguments].concat()))
+    }
+
+    fn with(server: Server) -> Self {
         let shared = TempDir::new().expect("there is room");
         fs::create_dir(shared.path().join("tmp")).expect("there is room");
-        Self { server: Server::start(&[&["--retry-delay", "10ms"], arguments].concat()), shared }
+        Self { server, shared }
+    }
+
+    /// Restarts the server with this lease for later awards. Tasks in progress keep theirs.
+    fn set_lease(&self, lease: &str) {
+        self.server.restart_with(&[QUICK_RETRIES, ["--lease", lease]].concat());
     }
 
     /// `althing-market work` with these options and this shell script.
@@ -93,7 +104,7 @@ impl Bench {
 }
 
 fn spawn(command: &mut Command) -> Work {
-    Work(command.spawn().expect("it starts"))
+    Work(spawn_logged(command))
 }
 
 /// Waits for the end of a worker, and returns its exit code.

@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use althing_test_size::sized;
 use serde_json::json;
 
 use super::repository::Repository;
@@ -24,7 +25,10 @@ for needed in ${title%%'"'*}; do
 done
 case $task in
     2 | 3) mark begun-$task; await begun-2; await begun-3;;
-    4) [ -e "$SHARED/killed" ] || { echo 4 >own-4; echo $NUMBER >"$SHARED/victim"; mark hanging; await never; };;
+    4) if [ ! -e "$SHARED/killed" ]; then
+        [ ! -e "$SHARED/hanging" ] || exit 75
+        echo 4 >own-4; echo $NUMBER >"$SHARED/victim"; mark hanging; await never
+    fi;;
     8) mark begun-8; await restarted;;
 esac
 case $task in 4 | 9) echo $task >>own-$task;; *) echo $task >>ledger;; esac
@@ -37,25 +41,35 @@ const AFTER: [&[u64]; 10] =
 
 #[test]
 fn ten_tasks_are_merged_exactly_once_whatever_goes_wrong() {
-    let repository = Repository::start(&["--lease", "8s"]);
+    let repository = Repository::start(&[]);
     let bench = &repository.bench;
     repository.commit("check.sh", CHECK);
     repository.commit("ledger", "");
     let main = repository.git(&["rev-parse", "HEAD"]);
     let plan = (1..).zip(AFTER).map(|(task, after)| {
         let title = after.iter().fold("needs".to_owned(), |title, task| format!("{title} {task}"));
-        let touches = if [5, 6, 7, 8, 10].contains(&task) { vec!["ledger"] } else { vec![] };
+        let touches = match task {
+            4 => vec!["own-4"],
+            5..=8 | 10 => vec!["ledger"],
+            _ => vec![],
+        };
         json!({ "title": title, "after": after, "touches": touches })
     });
     bench.post(&plan.collect());
+    // This holds task 4 back, so that it alone gets a lease that is short enough to expire.
+    bench.post(&json!({ "title": "gate", "touches": ["own-4"], "priority": 1 }));
+    assert_eq!(bench.server.work("gatekeeper")["task"], 11);
     let options = ["--until-idle", "--check", "sh check.sh"];
     let agent = |number: usize| spawn(repository.command(&options, AGENT).env("NUMBER", number.to_string()));
     let mut agents: Vec<_> = (0..4).map(agent).collect();
 
     [2, 3].into_iter().for_each(|task| bench.wait_for(task, "done"));
+    bench.set_lease(sized("2s", "8s"));
+    bench.server.must("/v1/tasks/11/result", &json!({ "agent": "gatekeeper", "token": 1, "result": "" }));
     bench.await_mark("hanging");
     ["outage", "killed"].into_iter().for_each(|name| bench.mark(name));
     drop(agents.remove(bench.read("victim").trim().parse().expect("a number")));
+    bench.set_lease("1h");
     // That is more often than the task has attempts.
     until("the agents keep saying later", || bench.read("refusals").lines().count() > 3);
     fs::remove_file(bench.path("outage")).expect("it exists");
@@ -78,5 +92,5 @@ fn ten_tasks_are_merged_exactly_once_whatever_goes_wrong() {
     repository.assert_is_tidy();
     assert_eq!((repository.show("ledger").lines().count(), repository.show("own-4")), (8, "4".into()));
     repository.git(&["switch", "--quiet", "althing"]);
-    assert!(repository.enter(Command::new("sh").arg("check.sh")).status().expect("it runs").success());
+    assert!(repository.enter(Command::new("sh").arg("check.sh")).output().expect("it runs").status.success());
 }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::thread::scope;
 
+use althing_test_size::sized;
 use rustix::process::Signal;
 use serde_json::json;
 
@@ -30,19 +31,16 @@ fn is_running(bench: &Bench, name: &str) -> bool {
 
 #[test]
 fn a_program_can_clean_up_whatever_stops_it() {
-    // The name, the lease, the time limit, and the cause.
-    type Case = (&'static str, &'static str, u32, fn(&Bench, &Work));
-    let cases: [Case; 6] = [
-        ("Ctrl-C", "10m", 600, |_, work| work.signal(Signal::INT)),
-        ("cancelled", "10m", 600, |bench, _| assert!(bench.server.run(&["cancel", "1"]).status.success())),
-        ("work is killed", "10m", 600, |_, work| work.signal(Signal::KILL)),
-        ("the guard is killed", "10m", 600, |_, work| work.signal_guard(Signal::KILL)),
-        ("work is paused", "12s", 600, |_, work| work.signal(Signal::STOP)),
-        ("time limit", "10m", 12, |_, _| {}),
+    type Cause = fn(&Bench, &Work);
+    let causes: [(&str, Cause); 4] = [
+        ("Ctrl-C", |_, work| work.signal(Signal::INT)),
+        ("cancelled", |bench, _| assert!(bench.server.run(&["cancel", "1"]).status.success())),
+        ("work is killed", |_, work| work.signal(Signal::KILL)),
+        ("the guard is killed", |_, work| work.signal_guard(Signal::KILL)),
     ];
-    let check = |(name, lease, limit, cause): Case, has_groups_only| {
-        let bench = Bench::start(&["--lease", lease]);
-        bench.post(&json!({ "title": name, "time_limit": limit }));
+    let check = |name: &str, cause: Cause, has_groups_only| {
+        let bench = Bench::start(&[]);
+        bench.post(&json!({ "title": name, "time_limit": 600 }));
         let work = start(&bench, has_groups_only, &[], POLITE);
         ["begun", "trapped"].into_iter().for_each(|mark| bench.await_mark(mark));
         cause(&bench, &work);
@@ -53,16 +51,51 @@ fn a_program_can_clean_up_whatever_stops_it() {
         assert_ne!(bench.task(1)["state"], "done", "{name}: a stopped program has no result");
     };
     scope(|scope| {
-        for (case, has_groups_only) in cases.into_iter().flat_map(|case| [(case, false), (case, true)]) {
-            scope.spawn(move || check(case, has_groups_only));
+        for ((name, cause), has_groups_only) in causes.into_iter().flat_map(|it| [(it, false), (it, true)]) {
+            scope.spawn(move || check(name, cause, has_groups_only));
         }
     });
 }
 
 #[test]
+fn a_program_can_clean_up_before_its_lease_or_its_time_limit_ends() {
+    let check = |is_paused, has_groups_only| {
+        // A program gets a tenth of the time to clean up. If the machine is too slow for that, the time doubles.
+        let times: &[u32] = sized(&[2, 4, 8, 16, 32][..], &[12]);
+        assert!(
+            times.iter().any(|seconds| cleans_up_within(*seconds, is_paused, has_groups_only)),
+            "paused: {is_paused}, only groups: {has_groups_only}"
+        );
+    };
+    scope(|scope| {
+        for (is_paused, has_groups_only) in [(false, false), (false, true), (true, false), (true, true)] {
+            scope.spawn(move || check(is_paused, has_groups_only));
+        }
+    });
+}
+
+/// Whether a program cleans up before the lease of its paused worker ends, or else before its time limit.
+fn cleans_up_within(seconds: u32, is_paused: bool, has_groups_only: bool) -> bool {
+    let (lease, limit) = if is_paused { (seconds, 600) } else { (600, seconds) };
+    let bench = Bench::start(&["--lease", &format!("{lease}s")]);
+    bench.post(&json!({ "title": "a", "time_limit": limit }));
+    let work = start(&bench, has_groups_only, &[], POLITE);
+    let has_ended = || bench.task(1)["history"][0]["ended"].is_string();
+    until("the program runs", || {
+        ["begun", "trapped"].iter().all(|it| bench.path(it).exists()) || has_ended()
+    });
+    if is_paused {
+        work.signal(Signal::STOP);
+    }
+    until("the attempt ends", has_ended);
+    assert_ne!(bench.task(1)["state"], "done", "a stopped program has no result");
+    bench.path("cleaned").exists()
+}
+
+#[test]
 fn a_group_that_ignores_sigterm_is_dead_before_the_next_attempt() {
-    let bench = Bench::start(&["--lease", "4s"]);
-    bench.post(&json!({ "title": "a" }));
+    let bench = Bench::start(&["--lease", sized("2s", "4s")]);
+    bench.post(&json!({ "title": "a", "attempts": 100 }));
     let script = r#"trap '' TERM; await never & echo $! >"$SHARED/child"; mark begun; wait"#;
     let work = start(&bench, true, &[], script);
     bench.await_mark("begun");

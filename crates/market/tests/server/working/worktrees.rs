@@ -71,7 +71,7 @@ fn a_check_is_stopped_like_the_agent() {
     let repository = Repository::start(&[]);
     let bench = &repository.bench;
     bench.post(&json!({ "title": "a" }));
-    let check = r#"trap 'touch "$SHARED/stopped"; exit 0' TERM; touch "$SHARED/checking"; sleep 60"#;
+    let check = r#"trap 'touch "$SHARED/stopped"; exit 0' TERM; touch "$SHARED/checking"; sleep 600"#;
     let work = spawn(&mut repository.command(&["--until-idle", "--check", check], WRITE));
     bench.await_mark("checking");
     assert!(bench.server.run(&["cancel", "1"]).status.success());

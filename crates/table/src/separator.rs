@@ -60,7 +60,10 @@ impl Separator {
     }
 
     fn score(self, sample: &str, schema: &Schema) -> Score {
-        let (rows, are_blanks) = (records::sample(sample, self), matches!(self, Self::Blanks(_)));
+        let are_blanks = matches!(self, Self::Blanks(_));
+        let mut rows = records::sample(sample, self);
+        // The pieces of a quoted field can look like data, or like a header, and would outvote the right separator.
+        rows.retain(|row| !row.cells().any(is_torn));
         let is_unsplit = |cell: &str| !is_number(cell) && cell.contains([',', ';', '|']);
         let is_data = |row: &&Row| {
             let is_wrong = are_blanks && row.cells().any(is_unsplit);
@@ -93,6 +96,15 @@ struct Score {
     pairs: Reverse<usize>,
     /// If there is no data, the number of rows with several cells.
     split: usize,
+}
+
+/// Whether a cell has only one end of a quoted field, next to the separator that really delimits that field.
+fn is_torn(cell: &str) -> bool {
+    const SEPARATORS: [char; 4] = ['\t', ';', '|', ','];
+    let is_at_separator = |(at, _): (usize, &str)| {
+        cell[..at].trim_end_matches(' ').ends_with(SEPARATORS) || cell[at + 1..].starts_with(SEPARATORS)
+    };
+    !cell.matches('"').count().is_multiple_of(2) && cell.match_indices('"').any(is_at_separator)
 }
 
 /// Whether a line with bars has a rule below it. Within quotation marks, both need outer bars too.

@@ -2,6 +2,7 @@
 
 use althing_table::measurements::{Meaning, Measurements, Options};
 use althing_table::{DecimalMark, Error, Schema, Table};
+use althing_test_size::sized;
 use proptest::prelude::*;
 use proptest::sample::select;
 
@@ -102,8 +103,24 @@ fn rows() -> impl Strategy<Value = Vec<(u64, u64, &'static str)>> {
     prop::collection::vec((1..2_000_u64, values, select(remarks)), 4..10)
 }
 
+/// At its commas, one row of this table looks like a header, and both lines of the last row look like data.
+#[test]
+fn pieces_of_quoted_fields_do_not_choose_the_separator() {
+    let text = "Run time;Remarks;Threads\n2,000 ms;;1\n1,000 ms;\"a, b; c | d\";2\n4,000 ms;\"two\nlines\";1,000\n";
+    let mut options = Options::default();
+    options.decimal_mark = Some(DecimalMark::Point);
+    let found = Measurements::read(text.as_bytes(), &options).map(|it| it.points);
+    assert_eq!(found, Ok(vec![(1.0, 1.0 / 2000.0), (2.0, 1.0 / 1000.0), (1000.0, 1.0 / 4000.0)]));
+}
+
+#[test]
+fn a_lone_quotation_mark_within_a_field_is_text() {
+    let found = read("threads;seconds;disk\n1;4;3.5\"\n2;2;2.5\", used\n").map(|it| it.points);
+    assert_eq!(found, Ok(vec![(1.0, 0.25), (2.0, 0.5)]));
+}
+
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 1_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(250, 100_000), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn any_layout_gives_the_same_numbers_or_asks_for_the_decimal_mark(layout in layouts(), rows in rows()) {
@@ -113,7 +130,9 @@ proptest! {
         let chosen = Measurements::read(&bytes, &options).map(|it| (it.meaning, it.points));
         prop_assert_eq!(chosen, Ok((Meaning::Time, expected.clone())));
         // Without any decimal comma, a point before three digits may be taken for a decimal point.
-        prop_assume!(layout.marks.1 != "." || rows.iter().any(|(_, value, _)| value % 1000 > 0));
+        if layout.marks.1 == "." && rows.iter().all(|(_, value, _)| value % 1000 == 0) {
+            return Ok(());
+        }
         match read(&bytes) {
             Ok(found) => prop_assert_eq!(found.points, expected),
             Err(error) => {

@@ -8,7 +8,7 @@ use std::hash::{BuildHasher, Hash};
 use std::sync::OnceLock;
 
 use hashbrown::{HashMap, HashTable};
-use parking_lot::RwLock;
+use parking_lot::{RwLock, RwLockWriteGuard};
 use rustc_hash::FxBuildHasher;
 
 const SHARDS: usize = 64;
@@ -16,12 +16,12 @@ const SHARDS: usize = 64;
 /// Distinct values. Each has a permanent number, and room for what is derived from it.
 pub(crate) struct Interner<T, D = ()> {
     values: boxcar::Vec<(T, D)>,
-    index: Vec<RwLock<HashTable<u32>>>,
+    index: Index,
 }
 
 impl<T: Hash + Eq, D: Default> Interner<T, D> {
     pub(crate) fn new() -> Self {
-        Self { values: boxcar::Vec::new(), index: (0..SHARDS).map(|_| RwLock::default()).collect() }
+        Self { values: boxcar::Vec::new(), index: Index::new() }
     }
 
     /// The value's number.
@@ -29,19 +29,13 @@ impl<T: Hash + Eq, D: Default> Interner<T, D> {
     /// # Panics
     /// After 2^32 distinct values, long after memory is exhausted.
     pub(crate) fn intern(&self, value: T) -> u32 {
-        let hash = FxBuildHasher.hash_one(&value);
-        let shard = &self.index[shard(hash)];
-        let same = |id: &u32| *self.get(*id) == value;
-        if let Some(id) = shard.read().find(hash, same) {
-            return *id;
+        match self.index.find(FxBuildHasher.hash_one(&value), &|id| *self.get(id) == value) {
+            Ok(id) => id,
+            Err(vacancy) => {
+                let place = self.values.push((value, D::default()));
+                vacancy.fill(place, &|id| FxBuildHasher.hash_one(self.get(id)))
+            }
         }
-        let mut table = shard.write();
-        if let Some(id) = table.find(hash, same) {
-            return *id;
-        }
-        let id = u32::try_from(self.values.push((value, D::default()))).expect("fewer than 2^32 values");
-        table.insert_unique(hash, id, |id| FxBuildHasher.hash_one(self.get(*id)));
-        id
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -69,6 +63,38 @@ impl<T: Hash + Eq, D: Default> Interner<T, D> {
     /// What was derived from the value with this number.
     pub(crate) fn derived(&self, id: u32) -> &D {
         &self.values[id as usize].1
+    }
+}
+
+/// The numbers of an [`Interner`], by the hash of their values. It is not generic, so it is compiled only once.
+struct Index(Vec<RwLock<HashTable<u32>>>);
+
+/// The place for a new number. Its lock keeps other threads from adding the same value.
+struct Vacancy<'a> {
+    table: RwLockWriteGuard<'a, HashTable<u32>>,
+    hash: u64,
+}
+
+impl Index {
+    fn new() -> Self {
+        Self((0..SHARDS).map(|_| RwLock::default()).collect())
+    }
+
+    fn find(&self, hash: u64, is_same: &dyn Fn(u32) -> bool) -> Result<u32, Vacancy<'_>> {
+        let shard = &self.0[shard(hash)];
+        if let Some(id) = shard.read().find(hash, |id| is_same(*id)) {
+            return Ok(*id);
+        }
+        let table = shard.write();
+        table.find(hash, |id| is_same(*id)).copied().ok_or(Vacancy { table, hash })
+    }
+}
+
+impl Vacancy<'_> {
+    fn fill(mut self, place: usize, hash_of: &dyn Fn(u32) -> u64) -> u32 {
+        let id = u32::try_from(place).expect("fewer than 2^32 values");
+        self.table.insert_unique(self.hash, id, |id| hash_of(*id));
+        id
     }
 }
 

@@ -69,10 +69,15 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 }
 
-/// A specification with numbers for its states, requests and answers. State 0 is the first.
-pub(crate) trait Sequential<M: Machine>: Send + Sync {
+/// A specification, and the inputs and outputs of a machine that are its requests and answers.
+pub(crate) trait Sequential<M: Machine>: Automaton {
     fn request(&self, input: &M::Input) -> Option<u32>;
     fn answer(&self, output: &M::Output) -> Option<u32>;
+}
+
+/// A specification with numbers for its states, requests and answers. State 0 is the first. It knows no machine, so
+/// [`Calls`] is compiled only once.
+pub(crate) trait Automaton: Send + Sync {
     /// The next state, and the answer.
     fn step(&self, state: u32, request: u32) -> (u32, u32);
     fn describe_request(&self, request: u32) -> String;
@@ -97,7 +102,9 @@ impl<M: Machine, S: Specification<Request: Value, Answer: Value> + Send + Sync> 
     fn answer(&self, output: &M::Output) -> Option<u32> {
         (self.answer)(output.clone()).map(|answer| self.answers.intern(answer))
     }
+}
 
+impl<M: Machine, S: Specification<Request: Value, Answer: Value> + Send + Sync> Automaton for Numbered<M, S> {
     fn step(&self, state: u32, request: u32) -> (u32, u32) {
         let mut state = self.states.get(state).clone();
         let answer = state.step(self.requests.get(request));
@@ -150,10 +157,10 @@ impl Monitor {
         match step.cause {
             Cause::Event(Event::Input(input)) => {
                 if let Some(request) = specification.request(input) {
-                    self.update(|calls| calls.start(specification, step.node, request));
+                    self.update(&|calls| calls.start(specification, step.node, request));
                 }
             }
-            Cause::Restart if self.0.is_some() => self.update(|calls| {
+            Cause::Restart if self.0.is_some() => self.update(&|calls| {
                 calls.abandon(step.node);
                 Ok(())
             }),
@@ -163,13 +170,13 @@ impl Monitor {
             if let Op::Output(output) = op
                 && let Some(answer) = specification.answer(output)
             {
-                self.update(|calls| calls.end(specification, step.node, answer));
+                self.update(&|calls| calls.end(specification, step.node, answer));
             }
         }
     }
 
     /// The first violation stays.
-    fn update(&mut self, change: impl FnOnce(&mut Calls) -> Result<(), String>) {
+    fn update(&mut self, change: &dyn Fn(&mut Calls) -> Result<(), String>) {
         let possible = || BTreeSet::from([Possibility::default()]);
         let initial =
             || Box::new(Ok(Calls { open: BTreeMap::new(), possible: possible(), has_answered: false }));
@@ -193,12 +200,7 @@ impl Relabel for Monitor {
 }
 
 impl Calls {
-    fn start<M: Machine>(
-        &mut self,
-        spec: &dyn Sequential<M>,
-        node: NodeId,
-        request: u32,
-    ) -> Result<(), String> {
+    fn start(&mut self, spec: &dyn Automaton, node: NodeId, request: u32) -> Result<(), String> {
         if let Some(open) = self.open.insert(node, request) {
             let [new, open] = [request, open].map(|request| spec.describe_request(request));
             return Err(format!(
@@ -218,7 +220,7 @@ impl Calls {
     }
 
     /// The possibilities after one more call takes effect.
-    fn successors<M: Machine>(&self, spec: &dyn Sequential<M>, before: &Possibility) -> Vec<Possibility> {
+    fn successors(&self, spec: &dyn Automaton, before: &Possibility) -> Vec<Possibility> {
         let open = self.open.iter().filter(|(node, _)| !before.answers.contains_key(node));
         let open = open.map(|(node, request)| {
             let (mut after, (state, answer)) = (before.clone(), spec.step(before.state, *request));
@@ -233,7 +235,7 @@ impl Calls {
         open.chain(abandoned).collect()
     }
 
-    fn end<M: Machine>(&mut self, spec: &dyn Sequential<M>, node: NodeId, answer: u32) -> Result<(), String> {
+    fn end(&mut self, spec: &dyn Automaton, node: NodeId, answer: u32) -> Result<(), String> {
         let Some(request) = self.open.remove(&node) else {
             return Err(format!(
                 "the node answers {}, but it has no open call",

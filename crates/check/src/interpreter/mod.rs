@@ -31,7 +31,7 @@ use crate::settings::{MAX_NODES, Settings};
 use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome, Sends, Started};
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
-use crate::trace::{self, Effect, Happening, Line};
+use crate::trace::{self, Effect, Line};
 use crate::values::Values;
 
 pub(crate) struct Interpreter<M: Machine, H: History<M>> {
@@ -421,18 +421,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn read(&self, line: Line) -> Result<Line, String> {
         let codecs = &self.cluster.codecs;
-        let event = |event: trace::Event| Ok::<_, String>(codecs.event(&codecs.read_event(&event)?));
-        let input = match line.input {
-            Happening::Event(it) => Happening::Event(event(it)?),
-            Happening::Duplicate(it) => Happening::Duplicate(event(it)?),
-            Happening::Crash(it) => Happening::Crash(event(it)?),
-            Happening::Lose(it) => Happening::Lose(event(it)?),
-            Happening::Restart => Happening::Restart,
-            Happening::Cut(side) => Happening::Cut(side),
-            Happening::Heal => Happening::Heal,
-            Happening::Tick => Happening::Tick,
-        };
-        let effects = line.effects.iter().map(|effect| Ok(codecs.effect(&codecs.read_effect(effect)?)));
-        Ok(Line { input, effects: effects.collect::<Result<_, String>>()?, ..line })
+        let event = |event: trace::Event| Ok(codecs.event(&codecs.read_event(&event)?));
+        line.try_map(&event, &|effect| Ok(codecs.effect(&codecs.read_effect(effect)?)))
     }
 }

@@ -101,12 +101,14 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// counts losses, every crash does. So it does if the node cannot crash after the step instead.
     fn crash_points(&self, made: &Made<M>) -> Vec<(usize, usize)> {
         let counted = self.settings.network == Network::InFlight || !self.can_crash(&made.cell);
-        let points = (1..made.ops.len()).filter(|k| counted || matches!(made.ops[*k], Op::Write(_)));
-        let survivors = |k| {
-            let survivors = self.cluster.host.survivors(&made.cell, &made.ops[..k]);
-            survivors.into_iter().map(move |kept| (k, kept))
-        };
-        let points: Vec<_> = points.flat_map(survivors).collect();
+        let mut points = Vec::new();
+        for k in 1..made.ops.len() {
+            if counted || matches!(made.ops[k], Op::Write(_)) {
+                for kept in self.cluster.host.survivors(&made.cell, &made.ops[..k]) {
+                    points.push((k, kept));
+                }
+            }
+        }
         assert!(
             points.len() <= 256,
             "a step has {} points where it can crash; the limit is 256",

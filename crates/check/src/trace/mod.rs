@@ -114,6 +114,24 @@ pub struct Line {
     pub state: String,
 }
 
+impl Line {
+    /// Converts its event and its effects.
+    pub(crate) fn try_map(
+        self,
+        event: &dyn Fn(Event) -> Result<Event, String>,
+        effect: &dyn Fn(&Effect) -> Result<Effect, String>,
+    ) -> Result<Self, String> {
+        let input = match self.input {
+            Happening::Event(it) => Happening::Event(event(it)?),
+            Happening::Duplicate(it) => Happening::Duplicate(event(it)?),
+            Happening::Crash(it) => Happening::Crash(event(it)?),
+            Happening::Lose(it) => Happening::Lose(event(it)?),
+            other @ (Happening::Restart | Happening::Cut(_) | Happening::Heal | Happening::Tick) => other,
+        };
+        Ok(Self { input, effects: self.effects.iter().map(effect).collect::<Result<_, _>>()?, ..self })
+    }
+}
+
 /// A run that violates a property.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Trace {

@@ -4,11 +4,17 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-# What is built once is not built in increments.
+# What is built once is not built in increments, also outside the workspace.
 export CARGO_INCREMENTAL=0
 
 step() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 fail() { echo "$*" >&2; exit 1; }
+
+# Lets proptest draw new cases, unless the caller has chosen a seed. Otherwise .cargo/config.toml fixes them.
+new_seed() {
+    export PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-$SRANDOM}
+    echo "To draw the same cases again, set PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED"
+}
 
 # Installs a Debian package unless its command exists: need redis-cli redis-tools
 need() { command -v "$1" >/dev/null || { apt-get update -q && apt-get install -y -q --no-install-recommends "$2"; }; }

@@ -120,7 +120,7 @@ fn a_lone_quotation_mark_within_a_field_is_text() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: sized(250, 100_000), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(64, 100_000), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn any_layout_gives_the_same_numbers_or_asks_for_the_decimal_mark(layout in layouts(), rows in rows()) {

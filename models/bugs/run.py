@@ -5,6 +5,7 @@
 repository to target/bugs, adds all bugs to the copy, each behind a switch, and builds it once. Then it runs
 `althing check` and `althing liveness` with one bug at a time. It exits with 1 unless the missed bugs are exactly
 those in the table "Bugs that the checker misses" of docs/verification.md, and with 2 if something else went wrong.
+With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
 
 The bugs are in the text files in this folder, separated by blank lines:
 
@@ -34,16 +35,14 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 DOCUMENTED = "docs/verification.md"
-# The switch is a number in the library, which the command reads from the environment.
+# The switch is a number that the library reads from the environment.
 SWITCH = """
-/// The number of the bug that is switched on.
-pub static BUG: core::sync::atomic::AtomicUsize = core::sync::atomic::AtomicUsize::new(0);
+extern crate std as bug_std;
+static BUG: bug_std::sync::LazyLock<usize> =
+    bug_std::sync::LazyLock::new(|| bug_std::env::var("BUG").map_or(0, |bug| bug.parse().expect("a number")));
 """
-IS_ON = "(crate::BUG.load(core::sync::atomic::Ordering::Relaxed) == {})"
-MAIN = "fn main() -> std::process::ExitCode {"
-SWITCH_ON = """
-    let bug = std::env::var("BUG").ok().and_then(|bug| bug.parse().ok()).unwrap_or(0);
-    althing::BUG.store(bug, std::sync::atomic::Ordering::Relaxed);"""
+IS_ON = "(*crate::BUG == {})"
+TESTS = ["--test=raft", "--test=replicated", "--test=contract_net"]
 
 
 def main():
@@ -51,6 +50,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", metavar="NAME", nargs="+", help="check only these bugs")
     parser.add_argument("--list", action="store_true", help="only list the bugs, and see that each still fits the code")
+    parser.add_argument("--tests", action="store_true", help="see that the tests catch the bugs that the checker misses")
     parser.add_argument("--json", action="store_true", help="print one JSON object per bug")
     parser.add_argument("--time-limit", type=float, default=60, help="seconds for each bug [default: 60]")
     parser.add_argument("--folder", type=Path, default=ROOT / "target" / "bugs", help="where to put the copy")
@@ -68,8 +68,11 @@ def main():
         for bug in chosen:
             print(f"{bug['name']:34} {bug.get('breaks') or 'harmless: ' + bug['harmless']}")
         return
-    copy(folder / "original", {})
     copy(folder / "buggy", texts)
+    if args.tests:
+        hunt_with_tests(folder, {bug["name"]: bug["number"] for bug in chosen if args.only or bug["name"] in documented})
+        return
+    copy(folder / "original", {})
     original, buggy = build(folder, "original"), build(folder, "buggy")
     models = sorted({model for bug in chosen for model in bug["check"].split()})
     if figures(original, models) != figures(buggy, models):
@@ -89,6 +92,26 @@ def main():
         problem = "missed, but is not listed" if name in missed else "noticed, but is listed as missed"
         print(f"{name} was {problem} in {DOCUMENTED}", file=sys.stderr)
     sys.exit(1 if surprises else 0)
+
+
+def hunt_with_tests(folder: Path, bugs: dict[str, int]) -> None:
+    """Runs the tests with one bug at a time, and exits with 1 if they pass with any."""
+
+    def test(bug: int) -> subprocess.CompletedProcess[str]:
+        env = {**os.environ, "BUG": str(bug), "CARGO_TARGET_DIR": str(folder / "buggy-target")}
+        env["RUSTFLAGS"] = "--cap-lints=allow"
+        command = ["cargo", "test", *TESTS]
+        return subprocess.run(command, cwd=folder / "buggy", env=env, capture_output=True, text=True)
+
+    print("building and running the tests without a bug", file=sys.stderr)
+    if (clean := test(0)).returncode:
+        stop(f"the tests fail even without a bug:\n{clean.stdout}{clean.stderr}")
+    missed = 0
+    for name, number in bugs.items():
+        failed = re.findall(r"^test (\S+) .*FAILED$", test(number).stdout, re.MULTILINE)
+        missed += not failed
+        print(f"{name:34} {min(failed, default='MISSED')}", flush=True)
+    sys.exit(1 if missed else 0)
 
 
 def documented_misses() -> set[str]:
@@ -127,7 +150,6 @@ def with_bugs(bugs):
             changes[file].append((bug["name"], [line.replace("bug!()", IS_ON.format(number)) for line in lines]))
     texts = {file: changed(file, of_file) for file, of_file in changes.items()}
     texts["src/lib.rs"] = (ROOT / "src/lib.rs").read_text() + SWITCH
-    texts["crates/cli/src/main.rs"] = (ROOT / "crates/cli/src/main.rs").read_text().replace(MAIN, MAIN + SWITCH_ON)
     return texts
 
 

@@ -106,7 +106,8 @@ fn rows() -> impl Strategy<Value = Vec<(u64, u64, &'static str)>> {
 /// At its commas, one row of this table looks like a header, and both lines of the last row look like data.
 #[test]
 fn pieces_of_quoted_fields_do_not_choose_the_separator() {
-    let text = "Run time;Remarks;Threads\n2,000 ms;;1\n1,000 ms;\"a, b; c | d\";2\n4,000 ms;\"two\nlines\";1,000\n";
+    let text =
+        "Run time;Remarks;Threads\n2,000 ms;;1\n1,000 ms;\"a, b; c | d\";2\n4,000 ms;\"two\nlines\";1,000\n";
     let mut options = Options::default();
     options.decimal_mark = Some(DecimalMark::Point);
     let found = Measurements::read(text.as_bytes(), &options).map(|it| it.points);

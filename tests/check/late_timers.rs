@@ -118,5 +118,6 @@ fn a_stopped_timer_expires_late_only_once() {
     };
     assert_eq!(expiries(&[Input::Open]), (1, 2), "a running timer expires on time");
     assert_eq!(expiries(&[Input::Open, Input::Hold]), (1, 1), "a stopped one expires late");
-    assert_eq!(expiries(&[Input::Open, Input::Hold, Input::LetGo]), (1, 2), "one that runs again is on time");
+    assert_eq!(expiries(&[Input::Open, Input::Hold, Input::LetGo]), (2, 1), "one that runs again does both");
+    assert_eq!(expiries(&[Input::Open; 3]), (2, 1), "so does one that is restarted, however often");
 }

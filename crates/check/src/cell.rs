@@ -27,8 +27,8 @@ pub struct Cell<M: Machine> {
     pub synced: usize,
     /// Its armed timers, in ascending order.
     pub timers: Vec<M::Timer>,
-    /// The timers that were stopped since the last start, in ascending order. They may still expire
-    /// late. Empty unless the cluster has [late timers](crate::Faults::late_timers).
+    /// The timers that were stopped or restarted since the last start, in ascending order. Their old expiry may still
+    /// come. Empty unless the cluster has [late timers](crate::Faults::late_timers).
     pub stopped: Vec<M::Timer>,
     /// For each armed timer, the ticks until its deadline or, without one, until it can expire. Empty
     /// in a cluster without [time](crate::time).
@@ -58,13 +58,27 @@ impl<M: Machine> Default for Tamper<M> {
 }
 
 impl<M: Machine> Cell<M> {
+    /// A node without timers or writes behind.
+    pub(crate) fn new(node: NodeId, config: M::Config, machine: M, disk: M::Durable) -> Self {
+        Self {
+            node,
+            config,
+            machine,
+            disk,
+            behind: Vec::new(),
+            synced: 0,
+            timers: Vec::new(),
+            stopped: Vec::new(),
+            clocks: Vec::new(),
+        }
+    }
+
     /// Starts a timer. `clock` is what its clock shows, in a cluster with time.
     pub(crate) fn arm(&mut self, timer: M::Timer, clock: Option<u16>) {
         let found = self.timers.binary_search(&timer);
         let place = found.unwrap_or_else(|place| place);
         if found.is_err() {
             self.timers.insert(place, timer);
-            self.stopped.retain(|stopped| *stopped != timer);
         }
         match clock {
             Some(clock) if found.is_err() => self.clocks.insert(place, clock),

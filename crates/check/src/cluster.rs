@@ -20,7 +20,7 @@
 //! - Any armed timer expires, or the application gives any of the [inputs](Cluster::inputs). The
 //!   [environment](Cluster::environment) and [budgets](Cluster::budgets) limit both.
 //! - Any message in the [network](Network) arrives.
-//! - A node [crashes](Cluster::crashes) and restarts from its disk. A crash can also interrupt a step.
+//! - A node [crashes](Cluster::crashes) and restarts from its disk. A crash can also interrupt a step or a start.
 //! - With [`Network::InFlight`], a message is lost or duplicated, or the network is cut in two, as
 //!   often as [`Faults`] allows. With the default network all of this happens anyway.
 //! - In a cluster with [time](Cluster::timed), a tick passes.
@@ -35,10 +35,12 @@ use althing::relabel::Relabel;
 use crate::budget::{Budgets, MOST_BUDGETS};
 use crate::calls::Calls;
 use crate::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
+use crate::claim::{COMES_TO_REST, NO_DEADLOCK};
+use crate::constraint::Constraint;
 use crate::foreign::Digests;
 use crate::goal::{Goal, Liveness};
 use crate::host::Host;
-use crate::linearizable::Sequential;
+use crate::linearizable::{Outcomes, Sequential};
 use crate::property::{Condition, Property, Scene, View};
 use crate::recover::Recovery;
 use crate::search::MAX_PROPERTIES;
@@ -63,14 +65,15 @@ const SHORTEST_WITHIN: usize = 10_000_000;
 ///
 /// | to | use |
 /// |---|---|
-/// | say what can happen | [`inputs`](Self::inputs), [`choices`](Self::choices), [`environment`](Self::environment), [`budgets`](Self::budgets), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
+/// | say what can happen | [`inputs`](Self::inputs), [`choices`](Self::choices), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
 /// | say what can go wrong | [`crashes`](Self::crashes), [`can_crash`](Self::can_crash), [`network`](Self::network), [`ordered_links`](Self::ordered_links), [`breaks`](Self::breaks), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
 /// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`linearizable`](Self::linearizable), [`deadlock_free`](Self::deadlock_free), [`recoverable`](Self::recoverable), [`eventually`](Self::eventually), [`live`](Self::live) |
+/// | keep the search finite | [`environment`](Self::environment), [`budgets`](Self::budgets), [`bound_states`](Self::bound_states), [`bound_messages`](Self::bound_messages) |
 /// | have fewer states | [`symmetric`](Self::symmetric), [`dead`](Self::dead), [`notes`](Self::notes) |
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
 /// | explore it | [`verify`](Self::verify), [`world`](Self::world), [`into_space`](Self::into_space) |
 ///
-/// The order of the calls does not matter, and each call that adds a property adds one more. Otherwise a second call of
+/// The order of the calls does not matter, and each call that adds a property or a bound adds one more. Otherwise a second call of
 /// a method replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
@@ -112,6 +115,10 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     /// The goals that were declared one by one. They join `liveness` when the cluster is explored.
     pub(crate) goals: Vec<Goal<M>>,
     pub(crate) specification: Option<Box<dyn Sequential<M>>>,
+    pub(crate) outcomes: Outcomes<M>,
+    pub(crate) constraints: Vec<Constraint<M>>,
+    /// Whether the machines are stateright's actors.
+    pub(crate) has_actors: bool,
     /// How to rename nodes everywhere. `None` if the cluster is not symmetric.
     pub(crate) renamer: Option<Renamer<M, H>>,
     pub(crate) codecs: Codecs<M>,
@@ -184,6 +191,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             liveness: None,
             goals: Vec::new(),
             specification: None,
+            outcomes: Outcomes::default(),
+            constraints: Vec::new(),
+            has_actors: false,
             renamer: None,
             codecs: Codecs::words(),
             digests: None,
@@ -222,13 +232,14 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self
     }
 
-    /// How many crashes may happen in a run. A node can crash at any moment, also between two effects
-    /// of a step. It restarts from its disk at once.
+    /// How many crashes may happen in a run. A node can crash between any two operations of a step, of its first start or of
+    /// a restart. It restarts from its disk at once. Interrupting a restart takes two crashes.
     ///
-    /// With [`Network::Monotone`], a crash interrupts a step only before one of its writes. Crashes
-    /// between two messages need no test of their own: a message that was never sent looks like one
-    /// that never arrives. This matters to a [`History`]: of the effects after a step's last write it
-    /// sees either all or none. A restart itself is never interrupted.
+    /// A [`History`] and the properties of steps see what was performed until then, with [`Step::crashed`] set. They may not
+    /// see a step that has written, sent and output nothing.
+    ///
+    /// With [`Network::Monotone`], a crash before a send or an output is explored wherever they can tell it from a later
+    /// one. The exception is the middle of a broadcast in a [symmetric](Self::symmetric) cluster, which gets a caveat.
     ///
     /// A check fails if a step has more than 256 points where it can crash.
     #[must_use]
@@ -238,7 +249,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// Which nodes can [crash](Self::crashes). The default is all. With several [roles](althing::roles), for example,
-    /// `|node| node.as_replica().is_some()` spares the clients. It is asked about the machine before the step.
+    /// `|node| node.as_replica().is_some()` spares the clients. It is asked about the machine before a step, and
+    /// about the one that a start returns.
     #[must_use]
     pub fn can_crash(self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
         Self { can_crash: Some(Box::new(can_crash)), ..self.called("can_crash") }
@@ -265,6 +277,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Inputs that nodes receive before anything else can happen, one after another. Messages that they
     /// send in response are in the network of the initial state. The environment and the budgets do not
     /// apply. These steps are judged, but invariants of states apply only after the last of them.
+    ///
+    /// A [crash](Self::crashes) can come between them, or interrupt one. That input is given again only if it has not
+    /// written, sent or output anything yet. For inputs without faults, use a [`prologue`](Self::prologue).
     #[must_use]
     pub fn first(self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
         Self { first: inputs.into_iter().collect(), ..self.called("first") }
@@ -462,9 +477,22 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The default network may lose every message, so there a protocol must resend on a timer. If yours relies on delivery,
     /// use [`Network::InFlight`] or [`ordered_links`](Self::ordered_links). Nodes that stay busy without progress are not
     /// at rest: [`eventually`](Self::eventually) finds those.
+    ///
+    /// A cluster with a heartbeat never comes to rest, so this invariant would examine nothing. The report then has a missing
+    /// witness, and is not ok.
     #[must_use]
     pub fn deadlock_free(self, is_done: impl Fn(&View<'_, M, H>) -> bool + Send + Sync + 'static) -> Self {
-        self.property("NoDeadlock", Condition::DoneAtRest(Box::new(is_done)))
+        self.property(NO_DEADLOCK, Condition::DoneAtRest(Box::new(is_done)))
+    }
+
+    /// Adds the witness of `NoDeadlock`, after all other properties.
+    pub(crate) fn with_witness_of_rest(self) -> Self {
+        let needs_it = self.properties.iter().any(|it| matches!(it.condition, Condition::DoneAtRest(_)));
+        if needs_it && self.properties.len() < MAX_PROPERTIES {
+            self.property(COMES_TO_REST, Condition::AtRest)
+        } else {
+            self
+        }
     }
 
     /// Liveness as an invariant: from every reachable state, the cluster must recover soon after faults
@@ -526,7 +554,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [budgets](Self::budgets) forbid it. Otherwise time would stop there, and hide everything that
     /// happens later.
     ///
-    /// Do not combine this with [`live`](Self::live), which has a notion of time of its own.
+    /// [Liveness goals](Self::eventually) are checked with the same windows.
     #[must_use]
     pub fn timed(mut self, window: impl Fn(NodeId, &M::Timer) -> Window + Send + Sync + 'static) -> Self {
         self.host.windows = Some(Box::new(window));
@@ -555,6 +583,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             copies: if network == Network::InFlight { self.copies } else { 1 },
             link_capacity: self.link_capacity,
             has_breaks: self.breaks.is_some(),
+            has_actors: self.has_actors,
+            bounds: self.constraints.iter().map(|constraint| constraint.name).collect(),
+            has_expires: self.calls.has("live"),
             conflict: self.conflict(),
             spares_nodes: self.can_crash.is_some(),
             has_choices: self.choices.is_some(),
@@ -590,6 +621,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         let is_unordered = self.copies > 1 || self.calls.has("network") && self.network == Network::Monotone;
         if self.link_capacity.is_some() && is_unordered {
             return Some("ordered_links() cannot be combined with copies() or Network::Monotone");
+        }
+        if self.specification.is_none() && self.outcomes.is_declared() {
+            return Some("unknown_outcome(), failed_outcome() and resumes_call() need linearizable()");
         }
         let loses = self.breaks.is_some() && self.faults.losses > 0;
         loses.then_some("breaks() cannot be combined with Faults::losses: only a break loses messages")

@@ -97,7 +97,15 @@ impl Space {
             }
         }
         match catch(|| self.beginning()) {
-            Ok(Ok(_)) => Ok(()),
+            Ok(Ok(_)) => match self.cells(&self.initial())[..settings.nodes]
+                .iter()
+                .find_map(|it| self.exceeded_bound(*it))
+            {
+                Some(bound) => {
+                    wrong(format!("the initial state exceeds the bound `{bound}`, so nothing was checked"))
+                }
+                None => Ok(()),
+            },
             Ok(Err(cause)) => Err(Flaw::new(self.claims()[CONTRACT].name, cause.clone())),
             Err(panic) => wrong(format!("before the initial state, the cluster {panic}")),
         }
@@ -123,6 +131,10 @@ impl Space {
     pub(crate) fn flaw_in(&self, state: &State) -> Result<(), Flaw> {
         self.misnamed()?;
         self.audit_new_digests()?;
+        if self.phase(state).is_transient() {
+            return Ok(());
+        }
+        self.time_lock_in(state).map_or(Ok(()), Err)?;
         self.overspent_by(self.cells(state)[..self.settings.nodes].iter().map(|cell| self.offers(*cell)))
     }
 
@@ -158,11 +170,11 @@ impl Space {
         let is_news = |message| !initial.network.contains(message);
         let mut crashes = self.tables.crashes().map(|(_, crash)| crash);
         if self.tables.steps().next().is_some()
-            || crashes.any(|crash| crash.after != crash.before || crash.sends.iter().any(is_news))
+            || crashes.any(|crash| self.changes_node(crash) || crash.sends.iter().any(is_news))
         {
             return Ok(());
         }
-        let is_armed = |cell: &u32| self.behaviour.has_timers(*cell);
+        let is_armed = |cell: &u32| !self.behaviour.timers_of(*cell).is_empty();
         let why = match self.settings.inputs > 0
             || self.cells(&initial)[..self.settings.nodes].iter().any(is_armed)
         {
@@ -172,20 +184,6 @@ impl Space {
             }
         };
         Err(Flaw::of_declaration(format!("no step is possible, so nothing was checked: {why}")))
-    }
-
-    /// Caveats for a complete search in which less has happened than the declaration suggests.
-    pub(crate) fn inactivity(&self) -> impl Iterator<Item = String> {
-        let mut outcomes = self.tables.outcomes();
-        let is_still = outcomes.all(|outcome| outcome.after == outcome.before);
-        let never_crashes = self.settings.faults.crashes > 0 && self.tables.crashes().next().is_none();
-        let still =
-            "no step has changed any node; does the environment forbid the timers and inputs that would?";
-        let caveats = [
-            (is_still, still),
-            (never_crashes, "no crash was possible, because its budget is empty or can_crash() forbids it"),
-        ];
-        caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
     }
 
     /// Finds the shortest run to a state where the user's code panics, after a search has died of it. `None` if the

@@ -11,8 +11,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A liveness goal: wherever faults end, every fair run makes `reached` true, and does so again whenever it has become
     /// false. [`Space::verify_liveness`](crate::Space::verify_liveness) checks it.
     ///
-    /// Unless [`live`](Self::live) says otherwise, no node is down, and all timers run equally long. So a protocol that
-    /// breaks ties with random timeouts needs `live`.
+    /// Timers expire anywhere within their [windows](Self::timed). Without windows, all run equally long. No node is down.
+    /// [`live`](Self::live) changes both, so a protocol that breaks ties with random timeouts needs `live`.
     #[must_use]
     pub fn eventually(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
         self.goals.push(Goal { name, how: How::Eventually, reached });
@@ -71,6 +71,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 pub struct Liveness<M: Machine> {
     /// How many ticks a timer runs, at the node that is first and at the others. At least 1: with 0, a
     /// node that keeps arming the timer would stop time.
+    ///
+    /// With [`Cluster::timed`], the windows decide. This then applies only to timers that have no deadline, or for which
+    /// `is_first` makes a difference, and they still expire within their windows.
     pub expires: fn(timer: M::Timer, is_first: bool) -> u8,
     /// Whether this node may be first, given the machines that run. Where no node may, the goals are not
     /// checked.

@@ -45,21 +45,28 @@ impl<M: Machine> Host<M> {
     /// Starts a node with this disk. Returns it with the operations of the start, as an observer sees
     /// them.
     pub fn start(&self, node: NodeId, config: M::Config, disk: M::Durable) -> (Cell<M>, Vec<Op<M>>) {
+        let (mut cell, ops) = self.boot(node, config, disk);
+        let seen = self.perform(&mut cell, &ops);
+        (cell, seen.unwrap_or(ops))
+    }
+
+    /// Like [`Self::start`], but returns the operations that the machine asks for, without performing them.
+    pub(crate) fn boot(&self, node: NodeId, config: M::Config, disk: M::Durable) -> (Cell<M>, Vec<Op<M>>) {
         let mut out = Outbox::new();
         let machine = M::restart(config.clone(), (self.tamper.reads)(disk.clone()), &mut out);
         let ops = (self.tamper.performs)(out.drain().collect());
-        let (behind, timers, stopped, clocks) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        let mut cell = Cell { node, config, machine, disk, behind, synced: 0, timers, stopped, clocks };
-        let seen = self.perform(&mut cell, &ops);
-        (cell, seen.unwrap_or(ops))
+        (Cell::new(node, config, machine, disk), ops)
     }
 
     /// Lets the machine handle an event. Returns the operations that it asks for, without performing
     /// them.
     pub fn step(&self, cell: &mut Cell<M>, event: Event<M>) -> Vec<Op<M>> {
         if let Event::Timer(timer) = &event {
-            cell.disarm(timer);
-            cell.stopped.retain(|stopped| stopped != timer);
+            if self.late(cell).any(|late| late == *timer) {
+                cell.stopped.retain(|stopped| stopped != timer);
+            } else {
+                cell.disarm(timer);
+            }
         }
         if (self.tamper.ignores)(&cell.machine, &event) {
             return Vec::new();
@@ -106,7 +113,12 @@ impl<M: Machine> Host<M> {
     fn perform_one(&self, cell: &mut Cell<M>, op: &Op<M>) {
         match op {
             Op::Write(write) => cell.disk.apply(write),
-            Op::Arm(timer) => cell.arm(*timer, self.clock(cell.node, timer)),
+            Op::Arm(timer) => {
+                if self.is_late && cell.timers.contains(timer) {
+                    cell.stop(*timer);
+                }
+                cell.arm(*timer, self.clock(cell.node, timer));
+            }
             Op::Disarm(timer) => {
                 if cell.disarm(timer) && self.is_late {
                     cell.stop(*timer);
@@ -134,20 +146,6 @@ impl<M: Machine> Host<M> {
             }
             Some(_) | None => Vec::new(),
         }
-    }
-
-    /// How many writes behind can survive a crash at this point of a step. Numbers that make no
-    /// difference are left out: if the node has sent and output nothing since a write, losing that
-    /// write is the same as crashing before it.
-    pub(crate) fn survivors(&self, cell: &Cell<M>, performed: &[Op<M>]) -> Vec<usize> {
-        let synced = performed.iter().rposition(|op| matches!(op, Op::Sync));
-        let earlier = if synced.is_some() { 0 } else { cell.unsynced() };
-        let since = synced.map_or(0, |place| place + 1);
-        let own = (since..performed.len()).filter(|place| matches!(performed[*place], Op::Write(_)));
-        let places: Vec<_> = std::iter::repeat_n(since, earlier).chain(own).collect();
-        let says = |op: &Op<M>| matches!(op, Op::Send { .. } | Op::Output(_));
-        let differs = |lost: &usize| places.get(*lost).is_none_or(|from| performed[*from..].iter().any(says));
-        (0..=places.len()).filter(differs).collect()
     }
 
     fn first_due(&self, cell: &Cell<M>) -> Option<(usize, M::Input)> {
@@ -180,7 +178,7 @@ fn syncs_every_write<M: Machine>(ops: &[Op<M>]) -> bool {
 }
 
 impl<M: Machine> Host<M> {
-    fn window(&self, node: NodeId, timer: &M::Timer) -> Option<Window> {
+    pub(crate) fn window(&self, node: NodeId, timer: &M::Timer) -> Option<Window> {
         let window = self.windows.as_ref()?(node, timer);
         Some(window.later((self.tamper.tardy)(timer)))
     }
@@ -196,6 +194,12 @@ impl<M: Machine> Host<M> {
             let Some(window) = self.window(cell.node, timer) else { return Some((*timer, false)) };
             window.is_open(cell.clocks[place]).then_some((*timer, window.has_deadline()))
         })
+    }
+
+    /// The timers whose next expiry would be an old one. If the running timer may expire too, the machine cannot tell the
+    /// two apart. Then the running one goes first, which loses no run, because the old expiry can follow at any time.
+    pub(crate) fn late<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = M::Timer> + 'a {
+        cell.stopped.iter().copied().filter(|timer| self.open(cell).all(|(open, _)| open != *timer))
     }
 
     /// The timers of a cell that must expire now.

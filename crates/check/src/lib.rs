@@ -124,6 +124,8 @@ mod claim;
 #[cfg(feature = "cli")]
 pub mod cli;
 pub mod cluster;
+mod constraint;
+mod crash_point;
 mod findings;
 mod flaw;
 pub mod foreign;
@@ -147,12 +149,14 @@ pub mod search;
 mod settings;
 mod shrink;
 mod space;
+mod standstill;
 #[cfg(feature = "stateright")]
 pub mod stateright;
 pub mod surroundings;
 pub mod testing;
 pub mod time;
 pub mod trace;
+mod vacuity;
 mod values;
 mod verify;
 pub mod walk;

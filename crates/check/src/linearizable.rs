@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::machine::{Event, Machine, Value};
-use althing::node::NodeId;
+use althing::node::{NodeId, NodeSet};
 use althing::observe::{Cause, History, Step};
 use althing::outbox::Op;
 use althing::relabel::{Relabel, Renaming};
@@ -47,6 +47,12 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// ends with that node's next output for which `answer` does. If all inputs and outputs count, pass `Some` for both.
     /// A call that a crash has cut off may take effect at any later time, or never.
     ///
+    /// | if a call | add |
+    /// |---|---|
+    /// | can time out | [`unknown_outcome`](Self::unknown_outcome) |
+    /// | can be refused | [`failed_outcome`](Self::failed_outcome) |
+    /// | is kept on the disk, and answered after a restart | [`resumes_call`](Self::resumes_call) |
+    ///
     /// A node can have only one open call. A second call, or an answer without a call, violates the invariant.
     #[must_use]
     pub fn linearizable<S>(
@@ -67,6 +73,74 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         }
         self.called("linearizable")
     }
+
+    /// The outputs with which a node gives up its [call](Self::linearizable), such as a timeout. The call may have taken
+    /// effect, may do so at any later time, or never, like Jepsen's `:info`. The node can then make another call. Such an
+    /// output does not count as an answer.
+    #[must_use]
+    pub fn unknown_outcome(mut self, is_unknown: fn(&M::Output) -> bool) -> Self {
+        self.outcomes.is_unknown = Some(is_unknown);
+        self.called("unknown_outcome")
+    }
+
+    /// The outputs which say that a [call](Self::linearizable) has not taken effect and never will, like Jepsen's `:fail`.
+    /// If another call sees its effect, before or afterwards, `Linearizable` is violated. Such an output counts neither as
+    /// an answer nor as an unknown outcome.
+    #[must_use]
+    pub fn failed_outcome(mut self, is_failed: fn(&M::Output) -> bool) -> Self {
+        self.outcomes.is_failed = Some(is_failed);
+        self.called("failed_outcome")
+    }
+
+    /// Lets [calls](Self::linearizable) survive a restart. `has_call` gets the node's disk after the crash, and says whether
+    /// the node will resume a call from it. That call then stays open, and must still take effect at most once.
+    ///
+    /// A node can crash after it has ended a call, but before its disk says so. It then ends the call a second time. Only
+    /// the first outcome is judged, because the application has had it already.
+    #[must_use]
+    pub fn resumes_call(mut self, has_call: fn(&M::Durable) -> bool) -> Self {
+        self.outcomes.has_call = Some(has_call);
+        self.called("resumes_call")
+    }
+
+    /// How this output ends a call, if it does.
+    pub(crate) fn ending(&self, output: &M::Output) -> Option<Ending> {
+        let specification = self.specification.as_ref()?;
+        if self.outcomes.is_failed.is_some_and(|is_failed| is_failed(output)) {
+            Some(Ending::Failed)
+        } else if self.outcomes.is_unknown.is_some_and(|is_unknown| is_unknown(output)) {
+            Some(Ending::Unknown)
+        } else {
+            specification.answer(output).map(Ending::Answer)
+        }
+    }
+}
+
+/// What can become of a call, other than an answer.
+pub(crate) struct Outcomes<M: Machine> {
+    is_unknown: Option<fn(&M::Output) -> bool>,
+    is_failed: Option<fn(&M::Output) -> bool>,
+    has_call: Option<fn(&M::Durable) -> bool>,
+}
+
+impl<M: Machine> Default for Outcomes<M> {
+    fn default() -> Self {
+        Self { is_unknown: None, is_failed: None, has_call: None }
+    }
+}
+
+impl<M: Machine> Outcomes<M> {
+    pub(crate) fn is_declared(&self) -> bool {
+        self.is_unknown.is_some() || self.is_failed.is_some() || self.has_call.is_some()
+    }
+}
+
+/// How a node ends its call.
+#[derive(Clone, Copy)]
+pub(crate) enum Ending {
+    Answer(u32),
+    Unknown,
+    Failed,
 }
 
 /// A specification, and the inputs and outputs of a machine that are its requests and answers.
@@ -128,6 +202,8 @@ pub(crate) struct Monitor(Option<Box<Result<Calls, String>>>);
 struct Calls {
     /// The request of each node that waits for an answer.
     open: BTreeMap<NodeId, u32>,
+    /// The nodes that have resumed a call which had ended. None of them is in `open`.
+    repeating: NodeSet,
     /// Never empty. It also has everything that follows if more calls take effect now.
     possible: BTreeSet<Possibility>,
     has_answered: bool,
@@ -139,7 +215,7 @@ struct Possibility {
     state: u32,
     /// The answers to the open calls that have taken effect.
     answers: BTreeMap<NodeId, u32>,
-    /// The requests of calls that a crash has cut off before they took effect, in ascending order.
+    /// The requests of calls that were given up or cut off before they took effect, in ascending order.
     abandoned: Vec<u32>,
 }
 
@@ -150,10 +226,26 @@ impl Monitor {
     }
 
     pub(crate) fn has_answered(&self) -> bool {
-        self.0.as_deref().is_some_and(|calls| calls.as_ref().is_ok_and(|calls| calls.has_answered))
+        self.calls().is_some_and(|calls| calls.has_answered)
     }
 
-    pub(crate) fn observe<M: Machine>(&mut self, specification: &dyn Sequential<M>, step: &Step<'_, M>) {
+    /// Whether several calls may still take effect.
+    pub(crate) fn has_overlap(&self) -> bool {
+        self.calls()
+            .is_some_and(|calls| calls.possible.iter().any(|it| calls.open.len() + it.abandoned.len() > 1))
+    }
+
+    fn calls(&self) -> Option<&Calls> {
+        self.0.as_deref()?.as_ref().ok()
+    }
+
+    pub(crate) fn observe<M: Machine, H: History<M>>(
+        &mut self,
+        cluster: &Cluster<M, H>,
+        step: &Step<'_, M>,
+        note: &dyn Fn(&str),
+    ) {
+        let Some(specification) = cluster.specification.as_deref() else { return };
         match step.cause {
             Cause::Event(Event::Input(input)) => {
                 if let Some(request) = specification.request(input) {
@@ -161,25 +253,44 @@ impl Monitor {
                 }
             }
             Cause::Restart if self.0.is_some() => self.update(&|calls| {
-                calls.abandon(step.node);
+                calls.restart(
+                    step.node,
+                    cluster.outcomes.has_call.is_some_and(|has_call| has_call(step.disk)),
+                );
                 Ok(())
             }),
             Cause::Event(_) | Cause::Restart => {}
         }
+        let mut has_other_output = false;
         for op in step.performed {
-            if let Op::Output(output) = op
-                && let Some(answer) = specification.answer(output)
-            {
-                self.update(&|calls| calls.end(specification, step.node, answer));
+            let Op::Output(output) = op else { continue };
+            match cluster.ending(output) {
+                Some(ending) => self.update(&|calls| calls.end(specification, step.node, ending)),
+                None => has_other_output |= !(cluster.is_note)(output),
             }
+        }
+        if has_other_output
+            && !step.crashed
+            && self.calls().is_some_and(|calls| calls.open.contains_key(&step.node))
+        {
+            note(
+                "a call stayed open after an output of its node, so it may still take effect; if that output is a refusal, \
+                 declare it with failed_outcome(), and otherwise with unknown_outcome() or notes()",
+            );
         }
     }
 
     /// The first violation stays.
     fn update(&mut self, change: &dyn Fn(&mut Calls) -> Result<(), String>) {
         let possible = || BTreeSet::from([Possibility::default()]);
-        let initial =
-            || Box::new(Ok(Calls { open: BTreeMap::new(), possible: possible(), has_answered: false }));
+        let initial = || {
+            Box::new(Ok(Calls {
+                open: BTreeMap::new(),
+                repeating: NodeSet::EMPTY,
+                possible: possible(),
+                has_answered: false,
+            }))
+        };
         let judged = &mut **self.0.get_or_insert_with(initial);
         if let Ok(calls) = judged
             && let Err(violation) = change(calls)
@@ -192,7 +303,8 @@ impl Monitor {
 impl Relabel for Monitor {
     fn relabel(&self, renaming: &Renaming) -> Self {
         let mut renamed = self.clone();
-        if let Some(Ok(Calls { open, possible, .. })) = renamed.0.as_deref_mut() {
+        if let Some(Ok(Calls { open, repeating, possible, .. })) = renamed.0.as_deref_mut() {
+            *repeating = repeating.relabel(renaming);
             (*open, *possible) = (open.relabel(renaming), possible.relabel(renaming));
         }
         renamed
@@ -201,11 +313,13 @@ impl Relabel for Monitor {
 
 impl Calls {
     fn start(&mut self, spec: &dyn Automaton, node: NodeId, request: u32) -> Result<(), String> {
+        self.repeating = self.repeating.without(node);
         if let Some(open) = self.open.insert(node, request) {
             let [new, open] = [request, open].map(|request| spec.describe_request(request));
             return Err(format!(
                 "the node takes the call {new} before it has answered {open}, so its answers cannot be matched to its \
-                 calls; let the environment forbid that"
+                 calls; let the environment forbid that, or say how the first call has ended with unknown_outcome() or \
+                 failed_outcome()"
             ));
         }
         let mut unexpanded: Vec<_> = self.possible.iter().cloned().collect();
@@ -235,13 +349,52 @@ impl Calls {
         open.chain(abandoned).collect()
     }
 
-    fn end(&mut self, spec: &dyn Automaton, node: NodeId, answer: u32) -> Result<(), String> {
-        let Some(request) = self.open.remove(&node) else {
-            return Err(format!(
-                "the node answers {}, but it has no open call",
-                spec.describe_answer(answer)
-            ));
-        };
+    fn restart(&mut self, node: NodeId, resumes: bool) {
+        if !resumes {
+            self.repeating = self.repeating.without(node);
+            if let Some(request) = self.open.remove(&node) {
+                self.abandon(node, request);
+            }
+        } else if !self.open.contains_key(&node) {
+            self.repeating = self.repeating.with(node);
+        }
+    }
+
+    fn end(&mut self, spec: &dyn Automaton, node: NodeId, ending: Ending) -> Result<(), String> {
+        match (self.open.remove(&node), ending) {
+            (Some(request), Ending::Answer(answer)) => self.answer(spec, node, request, answer)?,
+            (Some(request), Ending::Unknown) => self.abandon(node, request),
+            (Some(request), Ending::Failed) => {
+                self.possible.retain(|it| !it.answers.contains_key(&node));
+                if self.possible.is_empty() {
+                    let request = spec.describe_request(request);
+                    return Err(format!(
+                        "the call {request} fails, but the earlier answers show that it has taken effect"
+                    ));
+                }
+            }
+            (None, _) if self.repeating.contains(node) => self.repeating = self.repeating.without(node),
+            (None, ending) => {
+                let says = match ending {
+                    Ending::Answer(answer) => format!("answers {}", spec.describe_answer(answer)),
+                    Ending::Unknown => "gives up".into(),
+                    Ending::Failed => "reports a failure".into(),
+                };
+                return Err(format!(
+                    "the node {says}, but it has no open call; a restart ends a call, except with resumes_call()"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn answer(
+        &mut self,
+        spec: &dyn Automaton,
+        node: NodeId,
+        request: u32,
+        answer: u32,
+    ) -> Result<(), String> {
         let expected: BTreeSet<_> = self.possible.iter().filter_map(|it| it.answers.get(&node)).collect();
         if !expected.contains(&answer) {
             let expected: BTreeSet<_> = expected.into_iter().map(|it| spec.describe_answer(*it)).collect();
@@ -258,8 +411,7 @@ impl Calls {
         Ok(())
     }
 
-    fn abandon(&mut self, node: NodeId) {
-        let Some(request) = self.open.remove(&node) else { return };
+    fn abandon(&mut self, node: NodeId, request: u32) {
         let forget = |mut it: Possibility| {
             if it.answers.remove(&node).is_none() {
                 it.abandoned.insert(it.abandoned.partition_point(|other| *other < request), request);

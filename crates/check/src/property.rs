@@ -29,6 +29,8 @@ pub(crate) enum Condition<M: Machine, H: History<M>> {
     Always(Box<dyn Fn(&View<'_, M, H>) -> bool + Send + Sync>),
     /// It must be true of a cluster that has come to rest.
     DoneAtRest(Box<dyn Fn(&View<'_, M, H>) -> bool + Send + Sync>),
+    /// The witness of `DoneAtRest`.
+    AtRest,
     Linearizable,
     /// The witness of `Linearizable`.
     Answered,
@@ -43,7 +45,7 @@ impl<M: Machine, H: History<M>> Property<M, H> {
             Condition::Step(_) | Condition::Node(_) => About::Steps,
             Condition::Always(_) | Condition::DoneAtRest(_) | Condition::Linearizable => About::States,
             Condition::Recoverable(_) => About::Recovery,
-            Condition::Sometimes(_) | Condition::Answered => About::Witness,
+            Condition::Sometimes(_) | Condition::AtRest | Condition::Answered => About::Witness,
         };
         Claim { name: self.name, about }
     }

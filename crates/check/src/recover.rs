@@ -66,6 +66,8 @@ impl<M: Machine> Run<'_, M> {
     fn expire(&mut self, timer: M::Timer, at: NodeSet) -> bool {
         for node in at {
             if self.cells[node.index()].timers.contains(&timer) {
+                // The schedule ignores windows, so the host must not take this for a late expiry.
+                self.cells[node.index()].stopped.clear();
                 self.handle(node, Event::Timer(timer));
             }
         }

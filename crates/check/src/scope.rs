@@ -36,6 +36,8 @@ pub struct Scope {
     pub environment: bool,
     /// The size of each [budget](crate::Cluster::budgets).
     pub budgets: Vec<u8>,
+    /// The names of the bounds on [states](crate::Cluster::bound_states) and messages.
+    pub bounds: Vec<&'static str>,
     /// Whether timers expire only within their [windows](crate::Cluster::timed).
     pub timed: bool,
     /// Whether states that differ only in the names of the nodes count as one.
@@ -77,6 +79,7 @@ impl Space {
             scripted: settings.first.len() + settings.prologue.len(),
             environment: settings.has_environment,
             budgets: (0..settings.budget_count).map(|budget| settings.budgets.left(budget)).collect(),
+            bounds: settings.bounds.clone(),
             timed: settings.is_timed,
             symmetry: settings.is_symmetric,
             dead: settings.dead_is_dead.is_some(),
@@ -131,6 +134,9 @@ impl fmt::Display for Scope {
         )?;
         writeln!(f, "  events      {}", list(chosen(events), ""))?;
         writeln!(f, "  budgets     {}", list(self.budgets.iter().copied().map(how_many), "none"))?;
+        if !self.bounds.is_empty() {
+            writeln!(f, "  bounds      {}", self.bounds.join("; "))?;
+        }
         write!(f, "  reductions  {}", list(chosen(reductions), "none"))?;
         if !self.left_to_full_search.is_empty() {
             write!(f, "\n  full search {}", self.left_to_full_search.join("; "))?;

@@ -27,7 +27,8 @@ pub enum Network {
     Monotone,
     /// A message is in flight until it arrives or is lost. [`Faults`] limits how many messages are
     /// lost or duplicated, and how often the network is cut. A message is not added if an equal one
-    /// is in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more.
+    /// is in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more. A crash can lose the message
+    /// that its node is handling, but no other.
     ///
     /// This has far more states than `Monotone`, and fewer behaviours. Its use is to check that
     /// the reductions of `Monotone` hide nothing.
@@ -43,13 +44,15 @@ pub struct Faults {
     pub crashes: u8,
     /// Messages lost. Ignored with [`Network::Monotone`], which loses any number.
     pub losses: u8,
-    /// Messages that arrive and stay in flight. Ignored with [`Network::Monotone`], where all do.
+    /// Messages that arrive and stay in flight. Ignored with [`Network::Monotone`], where all do. With
+    /// [ordered links](crate::Cluster::ordered_links), how often a sender resends everything from an earlier message on.
     pub duplicates: u8,
     /// How often the network is cut in two. With [`Network::Monotone`] cuts are not needed: a cut
     /// message is one that never arrives.
     pub cuts: u8,
-    /// Timers that expire although the machine has stopped them, because the host noticed too late. An
-    /// expiry can be late by any number of steps, but not over a restart.
+    /// Timers that expire although the machine has stopped or restarted them, because the host noticed too late. The old
+    /// expiry can come at any moment until the node crashes, whatever its [window](crate::time) was. Each timer has at
+    /// most one old expiry pending.
     pub late_timers: u8,
 }
 
@@ -107,7 +110,13 @@ pub(crate) struct Settings {
     pub(crate) link_capacity: Option<u8>,
     /// Whether nodes are told of broken connections. [`Faults::losses`] then counts the breaks.
     pub(crate) has_breaks: bool,
-    /// Calls about the network that contradict each other.
+    /// Whether the machines are stateright's actors, whose messages stay in the network when they crash.
+    pub(crate) has_actors: bool,
+    /// The names of the bounds on states and messages.
+    pub(crate) bounds: Vec<&'static str>,
+    /// Whether the user has declared [`Liveness::expires`](crate::Liveness::expires).
+    pub(crate) has_expires: bool,
+    /// Calls that contradict each other.
     pub(crate) conflict: Option<&'static str>,
     /// Whether some nodes may be unable to crash.
     pub(crate) spares_nodes: bool,

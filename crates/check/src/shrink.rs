@@ -33,14 +33,17 @@ impl Space {
     /// differ in their contents, and crashes in how many writes behind survive. `a` must be possible in
     /// the state.
     fn are_alike(&self, state: &State, a: Action, b: Action) -> bool {
-        if let (Action::Restart(a, _), Action::Restart(b, _)) = (a, b) {
-            return a == b;
+        if let (Action::Restart(own, _), Action::Restart(other, _)) = (a, b) {
+            return own == other && self.caption(state, a).is_none();
         }
         let is_acknowledgement = self.acknowledges_in(state, a);
         let points = match (a, b) {
             (Action::StepThenCrash(_, p), Action::StepThenCrash(_, q)) => p == q,
             _ => discriminant(&a) == discriminant(&b),
         };
+        if a.fate() != b.fate() {
+            return false;
+        }
         let (Some(a), Some(b)) = (a.stimulus(), b.stimulus()) else { return false };
         points && self.behaviour.is_alike(a, b, is_acknowledgement)
     }

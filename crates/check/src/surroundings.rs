@@ -35,7 +35,7 @@ pub const CUTS: Key =
 
 /// Timers that expire although they were stopped.
 pub const LATE_TIMERS: Key =
-    Key::new("timers that expire although they were stopped; 255: any number", 0, ENDLESS, 0);
+    Key::new("timers that expire although they were stopped or restarted; 255: any number", 0, ENDLESS, 0);
 
 /// What can go wrong around the machines.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -26,8 +26,11 @@
 //! lengths of two leases, because those are whole ticks. Otherwise, try finer ticks: multiply all
 //! windows by the same number.
 //!
-//! The ticks in [`liveness`](crate::liveness) are different. There, time does not pass until all
-//! messages have arrived, and no node is late.
+//! A timer of zero ticks that is armed again whenever it expires stops time. A check reports that as a wrong
+//! declaration.
+//!
+//! [Liveness](crate::liveness) uses the same clocks and windows. Once faults have ended, messages arrive within the tick
+//! in which they were sent, and a timer without a deadline expires some time.
 
 use althing::machine::Machine;
 use althing::node::NodeId;
@@ -73,6 +76,17 @@ impl Window {
 
     pub(crate) fn has_deadline(self) -> bool {
         self.latest.is_some()
+    }
+
+    /// When the timer expires, in words.
+    pub(crate) fn describe(self) -> String {
+        let ticks = |count| if count == 1 { "1 tick".to_owned() } else { format!("{count} ticks") };
+        match self.latest {
+            None if self.earliest == 0 => "for any time".into(),
+            None => format!("for at least {}", ticks(self.earliest)),
+            Some(latest) if latest == self.earliest => format!("for {}", ticks(latest)),
+            Some(latest) => format!("for {} to {latest} ticks", self.earliest),
+        }
     }
 
     /// Whether the timer must expire now.

@@ -2,6 +2,7 @@
 
 use std::array::from_fn;
 use std::hash::BuildHasher;
+use std::sync::OnceLock;
 
 use althing::machine::Machine;
 use althing::observe::{Cause, History, Step};
@@ -9,14 +10,16 @@ use althing::outbox::Op;
 use foldhash::quality::FixedState;
 
 use crate::cell::{Cell, Stimulus};
+use crate::crash_point::CrashPoints;
 use crate::intern::Interner;
 use crate::linearizable::Monitor;
 use crate::settings::MAX_NODES;
+use crate::space::behaviour::Life;
 use crate::space::messages::BITS;
 
 /// Every distinct value so far. Equal values have equal numbers.
 pub(crate) struct Values<M: Machine, H> {
-    pub(crate) cells: Interner<Cell<M>>,
+    pub(crate) cells: Cells<M>,
     pub(crate) stimuli: Stimuli<M>,
     pub(crate) histories: Interner<(H, Monitor)>,
     deeds: boxcar::Vec<Deed<M>>,
@@ -26,7 +29,7 @@ pub(crate) struct Values<M: Machine, H> {
 pub(crate) struct Deed<M: Machine> {
     /// The node's cell before.
     pub(crate) before: u32,
-    /// What happened to it; `None` is a restart.
+    /// What happened to it. `None` is a start if the node was not running, and otherwise the moment between two steps.
     pub(crate) stimulus: Option<u32>,
     /// The node's cell afterwards.
     pub(crate) after: u32,
@@ -37,13 +40,30 @@ pub(crate) struct Deed<M: Machine> {
     /// disk.
     pub(crate) seen: Option<Vec<Op<M>>>,
     /// If the node crashed, the machine that was lost, and the operations of the restart.
-    pub(crate) crashed: Option<(M, Vec<Op<M>>)>,
+    pub(crate) crashed: Option<Box<(M, Vec<Op<M>>)>>,
+    /// Where a crash can interrupt it.
+    pub(crate) points: OnceLock<CrashPoints>,
+}
+
+impl<M: Machine> Deed<M> {
+    /// A deed without any effect.
+    pub(crate) fn empty(before: u32, stimulus: Option<u32>) -> Self {
+        Self {
+            before,
+            stimulus,
+            after: before,
+            performed: Vec::new(),
+            seen: None,
+            crashed: None,
+            points: OnceLock::new(),
+        }
+    }
 }
 
 impl<M: Machine, H: History<M>> Values<M, H> {
     pub(crate) fn new(nodes: usize) -> Self {
         Self {
-            cells: Interner::new(),
+            cells: Cells(Interner::new()),
             stimuli: Stimuli::new(nodes),
             histories: Interner::new(),
             deeds: boxcar::Vec::new(),
@@ -74,25 +94,61 @@ impl<M: Machine, H: History<M>> Values<M, H> {
         u32::try_from(self.deeds.push(deed)).expect("fewer than 2^32 deeds")
     }
 
-    /// Shows a deed to an observer: the step, and the restart if the node crashed.
-    pub(crate) fn each_step(&self, deed: &Deed<M>, mut see: impl FnMut(&Step<'_, M>)) {
-        let (before, after) = (self.cells.get(deed.before), self.cells.get(deed.after));
-        let step = Step {
+    /// A deed up to its crash, as an observer sees it.
+    pub(crate) fn step<'a>(&'a self, deed: &'a Deed<M>) -> Step<'a, M> {
+        let before = self.cells.get(deed.before);
+        Step {
             node: before.node,
-            cause: Cause::Restart,
+            cause: deed.stimulus.map_or(Cause::Restart, |it| Cause::Event(&self.stimuli.get(it).event)),
             before: &before.machine,
             disk: &before.disk,
             performed: deed.seen.as_ref().unwrap_or(&deed.performed),
-            after: deed.crashed.as_ref().map_or(&after.machine, |(memory, _)| memory),
+            after: deed.crashed.as_deref().map_or(&self.cells.get(deed.after).machine, |(memory, _)| memory),
             crashed: deed.crashed.is_some(),
-        };
-        if let Some(stimulus) = deed.stimulus {
-            see(&Step { cause: Cause::Event(&self.stimuli.get(stimulus).event), ..step });
         }
-        if let Some((memory, restart)) = &deed.crashed {
-            let (before, disk, performed) = (memory, step.disk_after(), restart);
-            see(&Step { before, disk: &disk, performed, after: &after.machine, crashed: false, ..step });
+    }
+
+    /// Shows the restart that ends a deed, if there is one.
+    pub(crate) fn show_restart(&self, deed: &Deed<M>, see: &mut dyn FnMut(&Step<'_, M>)) {
+        let Some((memory, performed)) = deed.crashed.as_deref() else { return };
+        if self.cells.life(deed.after).is_running() {
+            let Cell { node, machine: after, .. } = self.cells.get(deed.after);
+            let disk = &self.step(deed).disk_after();
+            see(&Step {
+                node: *node,
+                cause: Cause::Restart,
+                before: memory,
+                disk,
+                performed,
+                after,
+                crashed: false,
+            });
         }
+    }
+}
+
+/// The states of nodes, by number. [`Cell`] is released and cannot gain a field, so its [`Life`] is kept next to it.
+pub(crate) struct Cells<M: Machine>(Interner<(Cell<M>, Life)>);
+
+impl<M: Machine> Cells<M> {
+    pub(crate) fn intern(&self, cell: Cell<M>, life: Life) -> u32 {
+        self.0.intern((cell, life))
+    }
+
+    pub(crate) fn get(&self, number: u32) -> &Cell<M> {
+        &self.0.get(number).0
+    }
+
+    pub(crate) fn try_get(&self, number: u32) -> Option<&Cell<M>> {
+        self.0.try_get(number).map(|(cell, _)| cell)
+    }
+
+    pub(crate) fn life(&self, number: u32) -> Life {
+        self.0.get(number).1
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
     }
 }
 
@@ -100,7 +156,7 @@ impl<M: Machine, H: History<M>> Values<M, H> {
 /// word of bits only has messages to one node.
 pub(crate) struct Stimuli<M: Machine> {
     /// For each node, what can happen to it, and which [copy](crate::space::copies) of a message that is.
-    of_node: Vec<Interner<(Stimulus<M>, u8)>>,
+    of_node: Vec<Interner<(Stimulus<M>, u16)>>,
 }
 
 impl<M: Machine> Stimuli<M> {
@@ -117,7 +173,7 @@ impl<M: Machine> Stimuli<M> {
     }
 
     /// The number of a copy of a message. Copy 0 is the message itself.
-    pub(crate) fn intern_copy(&self, stimulus: Stimulus<M>, nth: u8) -> u32 {
+    pub(crate) fn intern_copy(&self, stimulus: Stimulus<M>, nth: u16) -> u32 {
         let (node, nodes) = (stimulus.node.get(), self.of_node.len() as u32);
         let local = self.of_node[stimulus.node.index()].intern((stimulus, nth));
         (local / BITS * nodes + node) * BITS + local % BITS
@@ -129,7 +185,7 @@ impl<M: Machine> Stimuli<M> {
     }
 
     /// The stimulus with this number, and which copy it is.
-    pub(crate) fn get_copy(&self, number: u32) -> &(Stimulus<M>, u8) {
+    pub(crate) fn get_copy(&self, number: u32) -> &(Stimulus<M>, u16) {
         let (word, nodes) = (number / BITS, self.of_node.len() as u32);
         self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS)
     }

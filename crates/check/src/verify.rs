@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use crate::check::{PropertyReport, Report, Status, collision_caveat};
-use crate::claim::{About, CONTRACT};
+use crate::claim::{About, COMES_TO_REST, CONTRACT, NO_DEADLOCK};
 use crate::findings::Findings;
 use crate::flaw::Flaw;
 use crate::foreign::Audited;
@@ -19,6 +19,9 @@ use crate::space::commutes::Tester;
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
 use crate::watch::Watcher;
+
+/// How the caveat of a safety check about unchecked goals begins.
+pub(crate) const GOALS_UNCHECKED: &str = "the liveness goals were not checked";
 
 /// What kind of search an exploration comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -50,7 +53,7 @@ impl Space {
     ///
     /// | property | is violated if |
     /// |---|---|
-    /// | `Declaration` | no step is possible; [`only`](Self::only), a budget or a node does not exist; or a function such as the environment panics |
+    /// | `Declaration` | no step is possible; time stops, or a step never fits into its link; [`only`](Self::only), a budget or a node does not exist; or a function such as the environment panics |
     /// | `Symmetry` | a [symmetric](crate::Cluster::symmetric) cluster does not treat all nodes alike |
     /// | `Digest` | the digest of a [foreign](crate::foreign) node omits something that matters |
     ///
@@ -72,7 +75,7 @@ impl Space {
         let explore = || Ok::<_, Infallible>(explore(self, &self.watcher(limits)));
         let Ok(findings) = self.guarded(limits, explore);
         let is_counted = findings.is_complete() && !findings.is_violated();
-        Findings { combinations: is_counted.then(|| self.combinations()), ..findings }
+        Findings { combinations: is_counted.then(|| self.combinations().count()), ..findings }
     }
 
     fn explore_in_full(&self, watcher: &Watcher) -> Findings {
@@ -113,6 +116,7 @@ impl Space {
             let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
             let mut report = self.report(&nothing);
             self.blame(&mut report, &flaw);
+            settle_deadlock(&mut report);
             Ok(Findings::new(report, self.scope(), self.settings.replaced.clone()))
         })
     }
@@ -158,8 +162,15 @@ impl Space {
             }
         }
         let mut trusted = self.overspent().and_then(|()| self.audit_for(&mut report, &mut caveats, watcher));
+        if trusted.is_ok() && (report.is_complete() || !report.is_violated()) {
+            trusted = self.standstill(report.is_complete(), watcher);
+        }
         if trusted.is_ok() && report.is_complete() {
             trusted = self.idle();
+        }
+        // The tests of symmetry add to the tables, in an order that depends on the threads.
+        if trusted.is_ok() && report.is_complete() {
+            caveats.extend(self.unused_events().into_iter().chain(self.weak_properties()));
         }
         if trusted.is_ok() && scope.symmetry {
             // If a run is not real, some test must fail.
@@ -171,13 +182,14 @@ impl Space {
             report.progress.elapsed = report.progress.elapsed.max(watcher.elapsed());
         }
         if trusted.is_ok() && report.is_complete() {
-            caveats.extend(self.inactivity().chain(self.revival()).chain(self.ignored_resets()));
+            caveats.extend(self.revival().into_iter().chain(self.ignored_resets()));
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
             self.blame(&mut report, &flaw);
         } else if exploration.found[CONTRACT].is_some() {
             doubt(&mut report);
         }
+        settle_deadlock(&mut report);
         Findings::new(report, scope, caveats)
     }
 
@@ -307,6 +319,7 @@ impl Space {
             ));
         }
         caveats.extend(self.overflow());
+        caveats.extend(self.limits_met());
         if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
             caveats.extend(watcher.hint());
         }
@@ -317,11 +330,20 @@ impl Space {
     /// What the user has declared, but a check of safety does not look at.
     fn unchecked(&self, limits: &Limits) -> impl Iterator<Item = String> {
         let goals: Vec<_> = self.settings.goals.iter().map(|(name, _)| *name).collect();
-        let goals = (!goals.is_empty() && self.settings.only.is_none()).then(|| {
-            format!("the liveness goals were not checked ({}); verify_liveness() does that", goals.join(", "))
-        });
+        let goals = (!goals.is_empty() && self.settings.only.is_none())
+            .then(|| format!("{GOALS_UNCHECKED} ({}); verify_liveness() does that", goals.join(", ")));
         let until = limits.until.and_then(|name| self.unknown_property(name));
         goals.into_iter().chain(until.map(|cause| format!("Limits::until never ends the search: {cause}")))
+    }
+}
+
+/// Hides the witness of `NoDeadlock`, unless it is missing. Then the invariant has examined nothing, and does not hold.
+fn settle_deadlock(report: &mut Report) {
+    report.properties.retain(|it| it.name != COMES_TO_REST || it.status == Status::Unwitnessed);
+    if report.properties.iter().any(|it| it.name == COMES_TO_REST) {
+        let vacuous =
+            report.properties.iter_mut().filter(|it| (it.name, it.status) == (NO_DEADLOCK, Status::Holds));
+        vacuous.for_each(|property| property.status = Status::Unknown);
     }
 }
 

@@ -45,7 +45,8 @@ pub struct World<M: Machine, H: History<M> = ()> {
 
 impl<M: Machine, H: History<M>> World<M, H> {
     pub(crate) fn new(cluster: Cluster<M, H>) -> Self {
-        let interpreter = Arc::new(Interpreter::new(Arc::new(cluster.with_goals_gathered())));
+        let interpreter =
+            Arc::new(Interpreter::new(Arc::new(cluster.with_goals_gathered().with_witness_of_rest())));
         let space = Space::new(interpreter.settings().clone(), interpreter.clone());
         Self { interpreter, space }
     }

@@ -24,7 +24,7 @@ export function readRun(lines, size) {
     const [{ node }, step, [kind, event]] = [line, steps.length, variant(line.input)];
     const [time, before] = [line.time ?? (step - 0.5) * PACE, servers[node]];
     servers = servers.map((it, at) => ({ ...it, ...line.faults?.[at] }));
-    if (line.state) Object.assign(servers[node], server(line.state));
+    if (line.state) Object.assign(servers[node], server(line.state.split('\n-- ')[0]));
 
     // In a recording, messages have no numbers, and may arrive more than once or never.
     let flight = event?.message && sent.get(line.id ?? JSON.stringify([event.message.from, node, event.message.message]));

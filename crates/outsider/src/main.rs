@@ -25,6 +25,7 @@ fn main() -> ExitCode {
         "typo" => vec![plain().with_mutant("deaf", "it comits", || live(Bug::Deaf, commit::is_decided))],
         "careless" => vec![Model::of("commit", || commit::unchecked(3, Bug::None))],
         "vacuous" => vec![Model::of("commit", || live(Bug::None, |_| true))],
+        "hopeless" => ["one", "two"].map(|name| Model::of(name, || live(Bug::None, |_| false))).into(),
         "broken" => vec![
             Model::of("nine", || cluster(9, Bug::Forgetful).traceable()),
             Model::of("stillborn", || cluster(2, Bug::None).always("Impossible", |_| false)),

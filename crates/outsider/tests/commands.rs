@@ -49,6 +49,23 @@ fn one_cluster_is_checked_and_walked() {
 }
 
 #[test]
+fn a_check_of_several_models_prints_their_notes_and_unchecked_goals() {
+    let program = Outsider::with("hopeless");
+    let text = program.exits(0, &[]);
+    for model in ["one", "two"] {
+        assert!(
+            text.contains(&format!("{model}:\n  note: the liveness goals were not checked (it commits)")),
+            "{text}"
+        );
+    }
+    assert!(
+        text.contains("Not checked: the liveness goals of one, two.") && !text.contains("every property"),
+        "{text}"
+    );
+    program.says(1, "liveness", "it commits is violated");
+}
+
+#[test]
 fn the_summary_claims_only_what_was_shown() {
     let text = Outsider::with("guarantees").exits(1, &[]);
     let (_, summary) = text.split_once("main guarantee").expect("a summary");

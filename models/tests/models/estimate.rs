@@ -7,7 +7,7 @@ use crate::common::quiet;
 
 /// How many states each profile of `raft-election` has.
 const STATES: [(&str, usize); 20] = [
-    ("one-server", 12),
+    ("one-server", 22),
     ("two-servers", 33_866),
     ("three-terms", 179_836),
     ("three-terms-check-quorum", 597_526),
@@ -15,17 +15,17 @@ const STATES: [(&str, usize); 20] = [
     ("faults-pre-vote", 211_372),
     ("faults-check-quorum", 16_214),
     ("faults-both", 818_069),
-    ("late-timers", 32_748),
-    ("counted-faults", 104_250),
+    ("late-timers", 89_417),
+    ("counted-faults", 108_720),
     ("outdated", 34_573),
-    ("outdated-pre-vote", 69_504),
+    ("outdated-pre-vote", 236_601),
     ("four-servers", 472),
     ("four-servers-both", 51_686),
     ("four-servers-two-terms", 171_994),
     ("five-servers", 215_414),
     ("five-servers-check-quorum", 1_847),
     ("four-terms", 19_304_752),
-    ("counted-faults-two-terms", 6_711_040),
+    ("counted-faults-two-terms", 7_082_361),
     ("five-servers-crash", 931_619),
 ];
 

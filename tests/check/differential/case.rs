@@ -1,6 +1,9 @@
 //! A machine and a declaration as plain data, drawn at random.
 
-use althing::Event;
+use std::collections::BTreeMap;
+
+use althing::relabel::Relabel;
+use althing::{Event, NodeId, NodeSet, Op};
 use proptest::array::{uniform2, uniform4};
 use proptest::collection::vec;
 use proptest::option::weighted;
@@ -61,6 +64,8 @@ pub(super) struct Events {
     pub(super) choice_phase: Option<u8>,
     /// The phase in which a node cannot crash.
     pub(super) safe_phase: Option<u8>,
+    /// The phase that exceeds the bound on states.
+    pub(super) beyond_phase: Option<u8>,
     /// Inputs spend the first budget, and timers the second.
     pub(super) budgets: Option<[u8; 2]>,
     /// Whether crashes spend the first budget too.
@@ -79,7 +84,37 @@ pub(super) struct Search {
     pub(super) threads: usize,
 }
 
+/// The history of a random machine.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Relabel)]
+pub(super) struct Past {
+    /// The nodes whose disk has ever had a 1.
+    pub(super) writers: NodeSet,
+    /// For each node, the [code](Table::code) of the latest operation that has one.
+    pub(super) latest: BTreeMap<NodeId, u8>,
+}
+
+impl Past {
+    /// A write counts when it reaches the disk.
+    pub(super) fn see(&mut self, table: &Table, id: NodeId, op: &Op<Node>) {
+        if *op == Op::Write(1) {
+            self.writers = self.writers.with(id);
+        }
+        self.latest.extend(table.code(op).map(|code| (id, code)));
+    }
+}
+
 impl Case {
+    pub(super) fn with_two_nodes_at_most(mut self) -> Self {
+        self.table.nodes = self.table.nodes.min(2);
+        self.events.first.retain(|(id, _)| *id < 2);
+        self.events.prologue.retain(|(id, _)| *id < 2);
+        self
+    }
+
+    pub(super) fn is_within(&self, machine: &Node) -> bool {
+        Some(machine.phase) != self.events.beyond_phase
+    }
+
     pub(super) fn is_symmetric(&self) -> bool {
         self.search.symmetry && self.faults.copies.is_none()
     }
@@ -101,8 +136,8 @@ impl Case {
         self.watched.is_none_or(|watched| node(watched) == machine.config.id)
     }
 
-    /// The invariants of states. `writers` counts the nodes whose disk has ever had a 1.
-    pub(super) fn invariants(&self, machines: &[&Node], writers: u8) -> [bool; 5] {
+    /// The invariants of states.
+    pub(super) fn invariants(&self, machines: &[&Node], past: &Past) -> [bool; 6] {
         let count = |phase| machines.iter().filter(|machine| machine.phase == phase).count();
         let [a, b, c, _] = self.phases;
         [
@@ -112,7 +147,10 @@ impl Case {
                 .iter()
                 .all(|machine| !self.watches(machine) || (machine.phase, machine.disk.0) != (b, 1)),
             machines.iter().all(|machine| machine.disk.0 != RETIRED) || count(a) == 0,
-            writers < 2,
+            past.writers.len() < 2,
+            machines
+                .iter()
+                .all(|it| it.phase != 0 || !matches!(past.latest.get(&it.config.id), Some(1 | 10))),
         ]
     }
 
@@ -145,10 +183,12 @@ pub(super) fn budget_of(event: &Event<Node>) -> Option<usize> {
 pub(super) fn case() -> impl Strategy<Value = Case> {
     prop_oneof![1 => Just(1_u8), 6 => Just(2), 4 => Just(3), 1 => Just(4)].prop_flat_map(|nodes| {
         let parts =
-            (table(nodes), faults(), events(nodes), search(), uniform4(1..PHASES), weighted(0.1, 0..nodes));
+            (table(nodes), faults(), events(nodes), search(), uniform4(1..PHASES), weighted(0.2, 0..nodes));
         let links = (1..=3_u8, any::<bool>()).prop_map(|(capacity, breaks)| Links { capacity, breaks });
         (parts, weighted(0.25, links), weighted(0.3, 0..PHASES)).prop_map(|(parts, links, waiting_phase)| {
-            let (table, mut faults, mut events, mut search, phases, watched) = parts;
+            let (mut table, mut faults, mut events, mut search, phases, watched) = parts;
+            // With symmetry, the kit interrupts no broadcast, and says so.
+            table.observed[2] &= !search.symmetry || table.nodes <= 2;
             if links.is_some() {
                 (faults.copies, events.repeats_prologue) = (Some(1), false);
             } else if faults.copies.is_some() && waiting_phase.is_some() {
@@ -162,15 +202,12 @@ pub(super) fn case() -> impl Strategy<Value = Case> {
 
 fn table(nodes: u8) -> impl Strategy<Value = Table> {
     let count = usize::from(PHASES) * EVENTS;
-    let start = (prop_oneof![8 => Just(0), 1 => 0..PHASES], vec(effect(), 0..3));
+    let start = (prop_oneof![8 => Just(0), 1 => 0..PHASES], vec(effect(), 0..4));
     let starts = uniform2(start.prop_map(|(phase, effects)| Rule { phase, effects }));
     let rules = vec(weighted(0.6, rule()), count);
     let exception = weighted(0.2, (0..nodes, 0..count, rule()));
-    (starts, rules, exception).prop_map(move |(starts, rules, exception)| Table {
-        nodes,
-        starts,
-        rules,
-        exception,
+    (starts, rules, exception, any::<[bool; 3]>()).prop_map(move |(starts, rules, exception, observed)| {
+        Table { observed, nodes, starts, rules, exception }
     })
 }
 
@@ -180,7 +217,7 @@ fn rule() -> impl Strategy<Value = Rule> {
 
 fn effect() -> impl Strategy<Value = Effect> {
     let bugs = [Effect::Panic, Effect::SendToItself, Effect::SendToNobody, Effect::ChangeWithoutWrite];
-    (0..200_u8, 0..2_u8, 0..4_u8).prop_map(move |(kind, bit, number)| match kind {
+    (0..230_u8, 0..2_u8, 0..4_u8).prop_map(move |(kind, bit, number)| match kind {
         0..10 => Effect::Note,
         10..45 => Effect::Write(bit),
         45..52 => Effect::Write(RETIRED),
@@ -190,6 +227,7 @@ fn effect() -> impl Strategy<Value = Effect> {
         135..170 => Effect::Arm(bit),
         170..194 => Effect::Disarm(bit),
         194..198 => Effect::SendTo(number, bit),
+        200.. => Effect::Output(bit),
         _ => bugs[usize::from(number)],
     })
 }
@@ -212,7 +250,8 @@ fn faults() -> impl Strategy<Value = Faults> {
 fn events(nodes: u8) -> impl Strategy<Value = Events> {
     let script = || weighted(0.15, vec((0..nodes, 0..2_u8), 1..3)).prop_map(Option::unwrap_or_default);
     let phase = || weighted(0.2, 0..PHASES);
-    let closed = (weighted(0.5, 1..PHASES), weighted(0.1, 0..nodes), phase(), phase());
+    let closed =
+        (weighted(0.5, 1..PHASES), weighted(0.1, 0..nodes), phase(), phase(), weighted(0.1, 1..PHASES));
     let budgets = (
         weighted(0.7, uniform2(prop_oneof![1 => Just(0), 12 => 1..5_u8, 1 => Just(ENDLESS)])),
         proptest::bool::weighted(0.2),
@@ -225,7 +264,7 @@ fn events(nodes: u8) -> impl Strategy<Value = Events> {
                 first,
                 prologue,
                 repeats_prologue,
-                (closed_phase, closed_node, choice_phase, safe_phase),
+                (closed_phase, closed_node, choice_phase, safe_phase, beyond_phase),
                 (budgets, spend),
                 windows,
             )| {
@@ -239,6 +278,7 @@ fn events(nodes: u8) -> impl Strategy<Value = Events> {
                     closed_node,
                     choice_phase,
                     safe_phase,
+                    beyond_phase,
                     budgets,
                     crashes_spend,
                     windows,

@@ -1,4 +1,4 @@
-//! `Cluster::linearizable` must judge random calls, answers and crashes as `history::judge` does.
+//! `Cluster::linearizable` must judge random calls, answers, timeouts, failures and crashes as `history::judge` does.
 
 use althing::relabel::Relabel;
 use althing::{Event, Machine, Outbox};
@@ -47,6 +47,9 @@ impl Machine for Puppet {
     }
 }
 
+const UNKNOWN: u8 = 3;
+const FAILED: u8 = 4;
+
 const CALLS: [Option<u8>; 3] = [None, Some(1), Some(2)];
 
 fn puppets(nodes: usize, answers: u8) -> Cluster<Puppet> {
@@ -58,17 +61,28 @@ fn puppets(nodes: usize, answers: u8) -> Cluster<Puppet> {
 
 #[test]
 fn the_monitor_agrees_with_the_judge_of_histories() {
-    let world = puppets(3, 3).crashes(Faults::ENDLESS).world();
-    let scripts = prop::collection::vec((0..3_u8, 0..3_u8, 0..8_u8), 0..24);
+    let world = puppets(3, 5)
+        .unknown_outcome(|it| *it == UNKNOWN)
+        .failed_outcome(|it| *it == FAILED)
+        .crashes(Faults::ENDLESS)
+        .world();
+    let scripts = prop::collection::vec((0..3_u8, 0..3_u8, 0..11_u8), 0..24);
     let verdicts = std::cell::RefCell::new([0, 0]);
     let cases = super::cases(100);
     let mut runner = super::runner(cases);
     let result = runner.run(&scripts, |script| {
-        let (mut state, mut calls, mut open) = (world.initial(), Vec::<Call<_, _>>::new(), [None; 3]);
+        let (mut state, mut calls, mut open) =
+            (world.initial(), Vec::<Call<_, _>>::new(), [None::<usize>; 3]);
         for (now, (node, value, luck)) in (0..).zip(script) {
             let (before, index) = ((state.clone(), calls.clone(), open), usize::from(node));
             let order = match open[index].take() {
                 Some(_) if luck == 0 => None,
+                Some(_) if luck == 8 => Some(Order::Answer(UNKNOWN)),
+                Some(call) if luck > 8 => {
+                    // For the judge, it has never happened: a read without an answer says nothing.
+                    calls[call] = Call { start: now, request: None, answer: None };
+                    Some(Order::Answer(FAILED))
+                }
                 Some(call) => {
                     let call: &mut Call<Option<u8>, u8> = &mut calls[call];
                     call.answer = Some((now, call.request.filter(|_| luck > 1).unwrap_or(value)));

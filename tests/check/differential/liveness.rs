@@ -18,11 +18,11 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         let mut case = case.clone();
         case.search.symmetry &= !case.names_a_node();
         if case.links.is_some() {
-            (case.events.budgets, case.events.windows, case.events.closed_phase) = (None, None, None);
+            (case.events.budgets, case.events.closed_phase) = (None, None);
             case.events.crashes_spend = false;
         }
         if case.table.nodes > 2
-            || !matches!(explore(&case, false), Explored::Complete(it, true) if it[CONTRACT].is_none())
+            || !matches!(explore(&case), Explored::Complete(it) if it.is_sound() && it.shortest[CONTRACT].is_none())
         {
             return Err(TestCaseError::reject("too large, or broken"));
         }
@@ -68,7 +68,7 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
 /// Once faults have ended, timers expire even if the declaration forbids it. Such a run cannot be replayed.
 fn limits_timers(Case { events, .. }: &Case) -> bool {
     events.budgets.is_some()
-        || events.windows.is_some()
+        || events.beyond_phase.is_some()
         || events.closed_phase.or(events.closed_node).is_some()
 }
 

@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use althing::relabel::Relabel;
-use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
+use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox, Persistent};
 
 /// How many values `Node::phase` has.
 pub(super) const PHASES: u8 = 4;
@@ -22,12 +22,27 @@ pub(super) const EVENTS: usize = 6;
 #[derive(Clone, Debug)]
 pub(super) struct Table {
     pub(super) nodes: u8,
+    /// Whether the history looks at writes, at outputs and at sends.
+    pub(super) observed: [bool; 3],
     /// What a start does, if the disk has 0 or 1.
     pub(super) starts: [Rule; 2],
     /// For each phase and event. `None` ignores it.
     pub(super) rules: Vec<Option<Rule>>,
     /// A node with a rule of its own, and the index of the rule that it replaces.
     pub(super) exception: Option<(u8, usize, Rule)>,
+}
+
+impl Table {
+    /// What the history remembers of an operation, if anything.
+    pub(super) fn code(&self, op: &Op<Node>) -> Option<u8> {
+        let (kind, value) = match *op {
+            Op::Write(value) => (0, value),
+            Op::Output(Some(value)) => (1, value),
+            Op::Send { message, .. } => (2, message),
+            _ => return None,
+        };
+        self.observed[usize::from(kind)].then_some(10 * kind + value)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -49,6 +64,7 @@ pub(super) enum Effect {
     Arm(u8),
     Disarm(u8),
     Note,
+    Output(u8),
     Panic,
     SendToItself,
     SendToNobody,
@@ -118,7 +134,8 @@ impl Machine for Node {
     type Input = u8;
     type Message = u8;
     type Timer = u8;
-    type Output = ();
+    /// `None` is a note.
+    type Output = Option<u8>;
 
     fn restart(config: Config, disk: Disk, out: &mut Outbox<Self>) -> Self {
         let table = config.program.0.clone();
@@ -149,7 +166,7 @@ impl Machine for Node {
                 self.peer = sender.or(self.peer);
                 self.follow(rule, out);
             }
-            None => out.output(()),
+            None => out.output(None),
         }
     }
 }
@@ -169,7 +186,8 @@ impl Node {
                 Effect::SendTo(to, message) if node(to % nodes) != id => out.send(node(to % nodes), message),
                 Effect::Arm(timer) => out.arm(timer),
                 Effect::Disarm(timer) => out.disarm(timer),
-                Effect::Note => out.output(()),
+                Effect::Note => out.output(None),
+                Effect::Output(value) => out.output(Some(value)),
                 // This does not call the panic hook, so it prints nothing.
                 Effect::Panic => std::panic::resume_unwind(Box::new("the table says so")),
                 Effect::SendToItself => out.send(id, 0),

@@ -1,10 +1,12 @@
 //! Checks the checker. Random machines with random declarations must get the same verdicts, and counterexamples of the
-//! same length, from the kit and from a naive explorer that shares no code with it.
+//! same length, from the kit and from a naive explorer that shares no code with it. The kit may take one more step for each
+//! crash, because it tells some crashes within a step as a crash after it.
 //!
 //! `PROPTEST_CASES` sets the number of cases, and `PROPTEST_RNG_SEED` fixes them. A quick run without
 //! `PROPTEST_CASES` always has the same few, small cases.
 
 mod case;
+mod fault_model;
 mod linearizable;
 mod liveness;
 mod machine;
@@ -14,12 +16,13 @@ mod roles;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use althing::observe::{History, Step};
 use althing::relabel::Relabel;
-use althing::{Event, NodeSet, Op};
+use althing::{Event, NodeSet};
 use althing_check::limits::{Cut, Progress};
 use althing_check::time::Window;
 use althing_check::{Cluster, Faults, Findings, Limits, Network, Report, Space, Status};
@@ -28,32 +31,41 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestCaseResult, TestRunner};
 
 use crate::{NEVER, quiet};
-use case::{Case, budget_of, may_send};
+use case::{Case, Past, budget_of, may_send};
 use machine::{CHOICES, Config, Node, Program, RETIRED, node, reset};
-use naive::{CONTRACT, Explored, NAMES, WITNESS, explore};
+use naive::{CONTRACT, Explored, Found, NAMES, NO_DEADLOCK, WITNESS, explore};
 
 #[test]
 fn the_kit_agrees_with_a_naive_explorer() {
     let kinds =
         ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"];
-    let features = ["ordered", "broken connections", "full link", "drawn", "spared", "deadlock"];
-    for_random_cases(60, &[&kinds[..], &features].concat(), |case, count| {
-        let explored = explore(case, false);
-        if explored == Explored::TooLarge {
-            count("too large, and replaced");
-            return Err(TestCaseError::reject("too large"));
-        }
-        compare(case, &explored, Space::verify_in_full, count)?;
-        if case.faults.copies.is_none() {
-            compare(case, &explored, Space::verify, &|_| ())?;
-        }
-        match explored {
-            Explored::Complete(shortest, _) if shortest[CONTRACT].is_none() => {
-                needs_no_other_crashes(case, &shortest)
-            }
-            _ => Ok(()),
-        }
+    let features = ["ordered", "drawn", "spared", "deadlock", "restless"];
+    for_random_cases(120, &[&kinds[..], &features].concat(), agrees);
+}
+
+/// Few of the other cases with busy links are small enough.
+#[test]
+fn the_kit_agrees_with_a_naive_explorer_on_short_links() {
+    for_random_cases(60, &["broken connections", "full link", "standstill"], |case, count| {
+        let mut case = case.clone().with_two_nodes_at_most();
+        case.links = case.links.or(Some(case::Links { capacity: 1, breaks: case.search.notes }));
+        case.faults.copies = Some(1);
+        case.events.repeats_prologue = false;
+        agrees(&case, count)
     });
+}
+
+fn agrees(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
+    let explored = explore(case);
+    if matches!(explored, Explored::TooLarge) {
+        count("too large, and replaced");
+        return Err(TestCaseError::reject("too large"));
+    }
+    compare(case, &explored, Space::verify_in_full, count)?;
+    if case.faults.copies.is_none() {
+        compare(case, &explored, Space::verify, &|_| ())?;
+    }
+    Ok(())
 }
 
 /// Runs a test that counts the kinds of its cases. Each of these `kinds` must be common enough. A quick run has `quick`
@@ -109,13 +121,14 @@ fn compare(
     verify: fn(&Space, &Limits) -> Findings,
     count: &dyn Fn(&'static str),
 ) -> TestCaseResult {
-    let space = with_properties(cluster::<Writers>(case), case, |writers| writers.0.len()).into_space();
+    let space = with_properties(cluster::<Past>(case), case, Past::clone).into_space();
     let limits = limits(case);
-    let Explored::Complete(shortest, is_active) = *explored else {
+    let Explored::Complete(found) = explored else {
         let report = verify(&space, &limits);
         prop_assert!(is_violated(&report, "Contract") || is_violated(&report, "Declaration"), "{report}");
         return Ok(());
     };
+    let shortest = found.shortest;
     if let Some(steps) = shortest[CONTRACT] {
         // The naive explorer does not follow a broken machine any further.
         let report = verify(&space, &Limits { until: Some("Contract"), ..limits });
@@ -124,7 +137,9 @@ fn compare(
         let is_endless =
             steps == 0 && !case.events.prologue.is_empty() && is_violated(&report, "Declaration");
         prop_assert!(
-            is_asymmetric || is_endless || length(&report, "Contract") == Some(steps),
+            is_asymmetric
+                || is_endless
+                || length(&report, "Contract").is_some_and(|it| lengths(case, steps).contains(&it)),
             "{steps}: {report}"
         );
         return Ok(());
@@ -136,36 +151,69 @@ fn compare(
         return is_sound(&report, &shortest);
     }
     let first = shortest[..WITNESS].iter().flatten().min().copied().filter(|_| !case.search.is_exhaustive);
-    if !is_active && first.is_none() {
-        count("idle");
+    if !found.is_sound() && first.is_none() {
+        count(if found.is_active { "standstill" } else { "idle" });
         prop_assert!(is_violated(&report, "Declaration"), "{report}");
         return is_sound(&report, &shortest);
     }
-    prop_assert_eq!(report.properties.len(), NAMES.len() + usize::from(case.search.dead), "{}", report);
+    let is_restless = !found.has_rested && first.is_none();
+    is_restless.then(|| count("restless"));
+    prop_assert_eq!(
+        report.properties.len(),
+        NAMES.len() + usize::from(case.search.dead) + usize::from(is_restless),
+        "{}",
+        report
+    );
     let doubts_dead = report.caveats().iter().any(|caveat| caveat.starts_with("dead()"));
     prop_assert!(!is_violated(&report, "DeadIsDead") && !doubts_dead, "{report}");
-    for (index, property) in report.properties.iter().take(NAMES.len()).enumerate() {
-        let steps = shortest[index].filter(|steps| first.is_none_or(|first| *steps <= first));
-        let expected = match (steps, first, index == WITNESS) {
-            (Some(_), _, true) => (Status::Witnessed, None),
-            (Some(_), _, false) => (Status::Violated, steps),
-            (None, Some(_), _) => (Status::Unknown, None),
-            (None, None, true) => (Status::Unwitnessed, None),
-            (None, None, false) => (Status::Holds, None),
-        };
-        prop_assert_eq!(
-            (property.status, length(&report, property.name)),
-            expected,
-            "{}: {}",
-            property.name,
-            report
-        );
-        count(expected.0.name());
-        expected.1.filter(|steps| *steps >= 5).inspect(|_| count("deep"));
-        expected.1.filter(|steps| *steps == 0).inspect(|_| count("at the start"));
-    }
+    compare_verdicts(case, found, &report, first, count)?;
     count_features(case, &report, count);
     is_sound(&space.verify_at_random(3, 20, &limits), &shortest)
+}
+
+/// `first` is the length of the run at which the search must stop, if it does.
+fn compare_verdicts(
+    case: &Case,
+    found: &Found,
+    report: &Report,
+    first: Option<usize>,
+    count: &dyn Fn(&'static str),
+) -> TestCaseResult {
+    let stop = first.and(NAMES.iter().filter_map(|name| length(report, name)).min());
+    prop_assert!(
+        first.is_none_or(|first| stop.is_some_and(|it| lengths(case, first).contains(&it))),
+        "{first:?}: {report}"
+    );
+    for (index, property) in report.properties.iter().take(NAMES.len()).enumerate() {
+        let is_in_time = |steps: &usize| {
+            let needed =
+                if property.status == Status::Unknown { *lengths(case, *steps).end() } else { *steps };
+            stop.is_none_or(|stop| needed <= stop)
+        };
+        let steps = found.shortest[index].filter(is_in_time);
+        let expected = match (steps, stop, index) {
+            (Some(_), _, WITNESS) => Status::Witnessed,
+            (Some(_), _, _) => Status::Violated,
+            (None, Some(_), _) => Status::Unknown,
+            (None, None, WITNESS) => Status::Unwitnessed,
+            (None, None, NO_DEADLOCK) if !found.has_rested => Status::Unknown,
+            (None, None, _) => Status::Holds,
+        };
+        prop_assert_eq!(property.status, expected, "{} {:?}: {}", property.name, steps, report);
+        count(expected.name());
+        if let Some(steps) = steps.filter(|_| index != WITNESS) {
+            let is_short = length(report, property.name).is_some_and(|it| lengths(case, steps).contains(&it));
+            prop_assert!(is_short, "{} {steps}: {report}", property.name);
+            (steps >= 5).then(|| count("deep"));
+            (steps == 0).then(|| count("at the start"));
+        }
+    }
+    Ok(())
+}
+
+/// How long the kit's run may be if that of the naive explorer has this many steps.
+fn lengths(case: &Case, steps: usize) -> RangeInclusive<usize> {
+    steps..=steps + steps.min(case.faults.crashes.into())
 }
 
 fn count_features(case: &Case, report: &Findings, count: &dyn Fn(&'static str)) {
@@ -180,15 +228,6 @@ fn count_features(case: &Case, report: &Findings, count: &dyn Fn(&'static str)) 
     ];
     let is_large = report.progress.unique_states > 10;
     features.into_iter().filter(|(is_used, _)| *is_used && is_large).for_each(|(_, feature)| count(feature));
-}
-
-/// The monotone network leaves out crashes between two messages. That may lengthen a run, but changes no verdict.
-fn needs_no_other_crashes(case: &Case, shortest: &[Option<usize>; NAMES.len()]) -> TestCaseResult {
-    let skips_crashes = case.faults.copies.is_none() && case.faults.crashes > 0;
-    if let Some(Explored::Complete(all, _)) = skips_crashes.then(|| explore(case, true)) {
-        prop_assert_eq!(all.map(|it| it.is_some()), shortest.map(|it| it.is_some()));
-    }
-    Ok(())
 }
 
 fn limits(case: &Case) -> Limits {
@@ -234,29 +273,23 @@ fn length(report: &Report, name: &str) -> Option<usize> {
     Some(report.properties.iter().find(|property| property.name == name)?.trace.as_ref()?.lines.len())
 }
 
-/// The nodes whose disk has ever had a 1.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Relabel)]
-struct Writers(NodeSet);
-
-impl History<Node> for Writers {
+impl History<Node> for Past {
     fn observe(&mut self, step: &Step<'_, Node>) {
-        if step.performed.contains(&Op::Write(1)) {
-            self.0 = self.0.with(step.node);
-        }
+        step.performed.iter().for_each(|op| self.see(&step.after.config.program.0, step.node, op));
     }
 }
 
-/// Adds the properties of `NAMES`. `writers` counts the nodes in a history.
+/// Adds the properties of `NAMES`.
 fn with_properties<H: History<Node>>(
     mut cluster: Cluster<Node, H>,
     case: &Case,
-    writers: fn(&H) -> u8,
+    past: fn(&H) -> Past,
 ) -> Cluster<Node, H> {
     let shared = Arc::new(case.clone());
-    for (index, name) in NAMES[1..6].iter().enumerate() {
+    for (index, name) in NAMES[1..7].iter().enumerate() {
         let case = shared.clone();
         cluster = cluster.always(name, move |view: &althing_check::property::View<'_, Node, H>| {
-            case.invariants(&view.machines().collect::<Vec<_>>(), writers(view.history()))[index]
+            case.invariants(&view.machines().collect::<Vec<_>>(), &past(view.history()))[index]
         });
     }
     let [a, b, c] = [(); 3].map(|()| shared.clone());
@@ -305,6 +338,9 @@ fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
     if let Some(phase) = events.safe_phase {
         cluster = cluster.can_crash(move |machine| machine.phase != phase);
     }
+    if let Some(phase) = events.beyond_phase {
+        cluster = cluster.bound_states("phase", move |machine| machine.phase != phase);
+    }
     if let Some(copies) = copies {
         cluster = cluster.network(Network::InFlight).copies(copies);
     }
@@ -320,7 +356,7 @@ fn cluster<H: History<Node> + Relabel>(case: &Case) -> Cluster<Node, H> {
     let options: [(bool, fn(Cluster<Node, H>) -> Cluster<Node, H>); 4] = [
         (events.repeats_prologue, Cluster::repeat_prologue),
         (events.crashes_spend, |cluster| cluster.crashes_spend(|_| Some(0))),
-        (case.search.notes, |cluster| cluster.notes(|()| true)),
+        (case.search.notes, |cluster| cluster.notes(Option::is_none)),
         (case.is_symmetric(), Cluster::symmetric),
     ];
     options

@@ -81,11 +81,14 @@ fn same_verdicts(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
     let [a, b, ..] = case.phases;
     let has = |scene: &Scene<'_, Node, Senders>, phase| scene.machines().any(|it| it.phase == phase);
     let space = || {
-        with_properties(cluster::<Senders>(case), case, |senders| senders.0.len())
-            .sometimes("a 1 was sent", move |scene| has(scene, a) && scene.messages().any(|it| *it == 1))
-            .sometimes("no 0 was sent", move |scene| has(scene, b) && scene.messages().all(|it| *it != 0))
-            .into_space()
-            .shortest_within(0)
+        with_properties(cluster::<Senders>(case), case, |senders| Past {
+            writers: senders.0,
+            ..Past::default()
+        })
+        .sometimes("a 1 was sent", move |scene| has(scene, a) && scene.messages().any(|it| *it == 1))
+        .sometimes("no 0 was sent", move |scene| has(scene, b) && scene.messages().all(|it| *it != 0))
+        .into_space()
+        .shortest_within(0)
     };
     let [full, reduced] =
         [Space::verify_in_full, Space::verify].map(|verify| verify(&space(), &limits(case)));

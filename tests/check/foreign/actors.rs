@@ -115,6 +115,17 @@ fn each_kind_of_network_delivers_as_in_stateright_also_to_the_sender() {
 }
 
 #[test]
+fn the_crash_of_an_actor_loses_no_message() {
+    for delivery in [Delivery::NonDuplicating(9), Delivery::Ordered(9)] {
+        let cluster = Conditions::calm(delivery).cluster(vec![Logger { receiver: 1 }; 2]).crashes(1);
+        let cluster = cluster.can_crash(|actor| actor.id() == Id::from(1) && actor.state().is_empty());
+        let findings =
+            cluster.deadlock_free(|view| view.machines().any(|it| it.state().len() == 3)).verify(&quiet());
+        assert!(findings.is_ok(), "{findings}");
+    }
+}
+
+#[test]
 fn a_message_to_nobody_is_reported() {
     for receiver in [2, usize::MAX] {
         let cluster = Conditions::calm(Delivery::Duplicating).cluster(vec![Logger { receiver }; 2]);

@@ -24,8 +24,29 @@ fn a_test_passes_if_all_is_well_and_panics_with_the_story_if_not() {
     let below = |limit| small().always("Small", move |view| view.machines().all(|node| node.sum < limit));
     below(4).test();
     let message = panic_of(|| below(3).test());
-    assert!(message.contains("Small is violated after 3 steps") && message.contains("sum: 3"), "{message}");
+    assert!(
+        message.contains("Small is violated after 3 steps") && message.contains("sum: 1 -> 3"),
+        "{message}"
+    );
     assert_eq!(failure(below(3)).1.as_deref(), Some("Small"));
+}
+
+/// The test runs itself in another process, where the harness captures its output.
+#[test]
+fn the_notes_of_a_passing_test_reach_the_terminal() {
+    const NAME: &str = "testing::exhaustive::the_notes_of_a_passing_test_reach_the_terminal";
+    if std::env::var_os("IS_INNER_TEST").is_some() {
+        return small().test();
+    }
+    let mut command = std::process::Command::new(std::env::current_exe().expect("a path"));
+    command.args(["--exact", NAME]).env("IS_INNER_TEST", "1").env_remove("RUST_TEST_NOCAPTURE");
+    let output = command.output().expect("the test starts");
+    let notes = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.success()
+            && notes.contains(&format!("note in {NAME}: the cluster declares no invariant")),
+        "{output:?}"
+    );
 }
 
 #[test]

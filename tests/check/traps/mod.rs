@@ -1,6 +1,9 @@
 //! Mistakes that a user can make, none of which may pass in silence.
 
+mod bounds;
+mod calls;
 mod contract;
+mod crashes;
 mod declaration;
 mod liveness;
 mod network;
@@ -8,6 +11,8 @@ mod protocols;
 mod reduced;
 mod searches;
 mod symmetry;
+mod timers;
+mod vacuity;
 
 use std::fmt;
 use std::hash::{Hash, Hasher};

@@ -13,7 +13,7 @@ fn twice<const AT_START: bool>() -> Cluster<Toy> {
         }
         _ => {}
     });
-    cluster.network(Network::InFlight).inputs([()]).budgets([1], |_| Some(0))
+    cluster.network(Network::InFlight).inputs((!AT_START).then_some(())).budgets([1], |_| Some(0))
 }
 
 #[test]

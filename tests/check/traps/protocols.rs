@@ -40,7 +40,7 @@ fn ordered_links_deliver_in_order_whatever_else_goes_wrong() {
     assert_eq!(endings(ordered().faults(Faults { losses: 1, ..Faults::default() })), [12, 13, 23, 123]);
     assert_eq!(
         endings(ordered().faults(Faults { duplicates: 1, ..Faults::default() })),
-        [123, 1123, 1223, 1233]
+        [123, 1123, 1223, 1233, 12123, 12323, 123_123]
     );
 }
 
@@ -50,6 +50,84 @@ fn a_broken_connection_loses_the_newest_messages_and_is_reported_before_the_next
     let sender_crashes =
         digits().ordered_links(6).breaks(0, |_, _| ()).crashes(1).can_crash(|toy| toy.id == n(0));
     assert_eq!(endings(sender_crashes), [123, 9123, 19123, 129_123, 1_239_123]);
+}
+
+#[test]
+fn a_sender_can_resend_what_was_lost_after_later_messages_have_arrived() {
+    let endings =
+        endings(digits().ordered_links(4).faults(Faults { losses: 1, duplicates: 1, ..Faults::default() }));
+    assert!(
+        [2123, 1323, 13123].iter().all(|it| endings.contains(it)) && !endings.contains(&321),
+        "{endings:?}"
+    );
+}
+
+/// At its first input, node 0 sends 1, 2 and 3, and at the second a 4. Node 1 keeps the digits that it gets on its disk.
+fn digits_once(crashing: u8) -> Cluster<Toy> {
+    let cluster = toys(2, |toy, event, out| match event {
+        Some(Event::Input(())) => {
+            (if toy.disk.0 == 0 { 1..=3 } else { 4..=4 }).for_each(|digit| out.send(n(1), digit));
+            toy.disk.record(toy.disk.0 + 1, out);
+            toy.x = 1;
+        }
+        Some(Event::Message { message, .. }) => {
+            toy.x = toy.x * 10 + message;
+            toy.disk.record(toy.x, out);
+        }
+        _ if toy.id == n(1) => toy.x = toy.disk.0,
+        _ => {}
+    });
+    // The sender crashes only after it has sent the three, and sends the 4 only after its restart.
+    let cluster = cluster
+        .first([(n(0), ())])
+        .inputs([()])
+        .environment(|toy, _| (toy.id, toy.x, toy.disk.0) == (n(0), 0, 1));
+    cluster.crashes(1).can_crash(move |toy| toy.id == n(crashing) && (crashing == 1 || toy.x == 1))
+}
+
+#[test]
+fn a_crash_loses_the_newest_messages_from_its_node_but_no_later_ones() {
+    assert_eq!(endings(digits_once(0).ordered_links(4)), [0, 1, 4, 12, 14, 123, 124, 1234]);
+}
+
+#[test]
+fn a_crash_loses_the_oldest_messages_to_its_node() {
+    assert_eq!(endings(digits_once(1).ordered_links(4)), [0, 1, 3, 12, 13, 23, 123]);
+    let arrives = digits_once(1).ordered_links(4).eventually("arrives", |toys| toys[1].x > 0);
+    let findings = arrives.into_space().verify_liveness(&quiet());
+    assert!(
+        !findings.is_ok() && findings.to_string().contains("in the socket of its receiver"),
+        "{findings}"
+    );
+}
+
+#[test]
+fn without_order_a_crash_loses_only_the_message_that_is_being_handled() {
+    let lengths = |crashing| {
+        let endings = endings(digits_once(crashing).network(Network::InFlight));
+        endings.iter().map(|it| it.to_string().len()).min()
+    };
+    assert_eq!([0, 1].map(lengths), [Some(3), Some(2)]);
+}
+
+#[test]
+fn a_step_that_never_fits_into_its_link_fails() {
+    let burst = toys(2, |toy, event, out| match event {
+        Some(Event::Input(())) => (1..=3).for_each(|digit| out.send(n(1 - toy.id.get() as u8), digit)),
+        Some(_) => toy.x = 1,
+        None => {}
+    });
+    let words = ["never fits into its link", "send 3 to", "which is 2"];
+    fails(&verify(below(1, burst).inputs([()]).ordered_links(2)), "Declaration", &words);
+    // Each reply waits for the other link to drain.
+    let gridlock = || {
+        toys(2, |toy, event, out| {
+            toy.x = u32::from(event.is_some());
+            out.send(n(1 - toy.id.get() as u8), 0);
+        })
+    };
+    fails(&verify(below(1, gridlock()).ordered_links(1)), "Declaration", &["never fits into its link"]);
+    violation(&verify(below(1, gridlock()).ordered_links(2)), "Small");
 }
 
 #[test]
@@ -262,7 +340,11 @@ fn each_role_gets_its_own_input_after_a_break() {
         let roles =
             configs(2, |toy, event, _| toy.x = u32::from(event.is_some())).zip([Player::Left, Player::Right]);
         let cluster = Cluster::<Player>::new(roles.map(|(config, role)| role(config)));
-        cluster.ordered_links(1).breaks(1, reset).verify(&quiet())
+        cluster
+            .ordered_links(1)
+            .breaks(1, reset)
+            .each_node("NoTimers", |it| it.timers.is_empty())
+            .verify(&quiet())
     };
     assert!(notes(&check(|_, _| Player::Left(())), "n1 ignores every input from breaks()"));
     let own =

@@ -101,7 +101,7 @@ fn a_history_that_names_a_node_does_not_pass() {
 fn a_sample_of_the_tests_is_admitted() {
     let findings = verify(alike(4).symmetry_tests(5));
     assert!(findings.is_ok() && notes(&findings, "tests, and the others did not run"), "{findings}");
-    let all = alike(4).symmetry_tests(5).into_space().symmetry_tests(u64::MAX).verify(&quiet());
+    let all = below(9, alike(4)).symmetry_tests(5).into_space().symmetry_tests(u64::MAX).verify(&quiet());
     assert!(all.is_ok() && all.caveats().is_empty(), "{all}");
 }
 

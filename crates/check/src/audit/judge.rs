@@ -111,8 +111,7 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
             Ok(place) => (place, std::mem::replace(&mut self.shadows[place], shadow()), None),
             Err(place) => (place, shadow(), Some(shadow())),
         };
-        let (timers, stopped, clocks, behind) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        let cell = Cell { node, config, machine, disk, behind, synced: 0, timers, stopped, clocks };
+        let cell = Cell::new(node, config, machine, disk);
         match shadow {
             Some(shadow) => {
                 self.cells.insert(place, cell);
@@ -197,7 +196,7 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
             Condition::Always(holds) => holds(&View::of_running(&self.cells, &self.history)),
             Condition::Contract | Condition::DeadIsDead | Condition::Step(_) => true,
             Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => true,
-            Condition::Linearizable | Condition::Answered => true,
+            Condition::Linearizable | Condition::Answered | Condition::AtRest => true,
         };
         let broken = |condition| !catch_unwind(AssertUnwindSafe(|| holds(condition))).unwrap_or(false);
         self.cluster
@@ -219,7 +218,7 @@ fn see<M: Machine, H: History<M>>(
         Condition::Step(holds) => !catch_unwind(AssertUnwindSafe(|| holds(step))).unwrap_or(false),
         Condition::Contract | Condition::DeadIsDead | Condition::Node(_) | Condition::Always(_) => false,
         Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => false,
-        Condition::Linearizable | Condition::Answered => false,
+        Condition::Linearizable | Condition::Answered | Condition::AtRest => false,
     };
     cluster.properties.iter().find(|property| broken(&property.condition)).map(|property| property.name)
 }

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::Value;
 
-use crate::Findings;
 use crate::cli::error::CommandError;
 use crate::cli::output::{file_name, stdout};
 use crate::trace::{Header, Trace};
@@ -81,19 +80,6 @@ impl OutputArgs {
         }
         Ok(())
     }
-}
-
-/// Prints what a check has explored, and its caveats.
-pub(crate) fn tell_scope<R>(title: &str, findings: &Findings<R>) -> std::io::Result<()> {
-    let out = stdout();
-    writeln!(out, "{title} explored:\n{}", findings.scope())?;
-    // Caveats name the methods of the library.
-    let reworded = |caveat: &String| {
-        caveat
-            .replace("verify_liveness()", "the command `liveness`")
-            .replace("verify()", "the command `check`")
-    };
-    findings.caveats().iter().try_for_each(|caveat| writeln!(out, "  note: {}", reworded(caveat)))
 }
 
 /// The lines of the trace file as a JSON list.

@@ -8,6 +8,7 @@ use crate::check::Status;
 use crate::cli::Program;
 use crate::cli::counterexample::{self, OutputArgs};
 use crate::cli::error::CommandError;
+use crate::cli::notes::{Noted, tell_notes, tell_scope};
 use crate::cli::output::{grouped, stdout};
 use crate::cli::selection;
 use crate::cli::session::{LimitArgs, Session};
@@ -66,6 +67,7 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
     let header = ["model", "profile or mutant", "starts", "states", "steps", "seconds", "goals", "verdict"];
     let mut table = table(header);
     let (mut worst, mut stories) = (Verdict::Good, Vec::new());
+    let mut passed = Vec::new();
     for case in &cases {
         let Case { model, name, bounds, mutant } = case;
         let space = mutant.map_or_else(|| model.space(bounds), Mutant::space);
@@ -84,6 +86,8 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
         }
         if verdict != Verdict::Good || cases.len() == 1 {
             stories.push((case, report));
+        } else if mutant.is_none() {
+            passed.push((case, report.caveats));
         }
         if session.is_interrupted() {
             worst = worst.max(Verdict::Incomplete);
@@ -99,8 +103,14 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
                 let Some(trace) = &goal.trace else { continue };
                 args.output.tell(&title, &case.file(goal), trace)?;
             }
-            counterexample::tell_scope(&title, report)?;
+            tell_scope(&title, report)?;
         }
+        let noted = passed.iter().map(|(case, caveats)| Noted {
+            model: case.model.name,
+            profile: case.name,
+            caveats,
+        });
+        tell_notes(&noted.collect::<Vec<_>>())?;
     }
     Ok(worst)
 }

@@ -36,6 +36,7 @@ mod explore;
 mod help;
 mod liveness;
 mod mutants;
+mod notes;
 mod output;
 mod parallel;
 mod replay;

@@ -16,7 +16,7 @@ use crate::trace::describe_effects;
 const MAX_RUNS: usize = 40;
 
 /// The `n`th distinct step of a search runs `RUN_BUDGET / n` times, but at least twice.
-pub(super) const RUN_BUDGET: usize = 4096;
+const RUN_BUDGET: usize = 4096;
 
 /// A node after a step or a start, and the operations that it asks for.
 pub(super) type Ran<M> = (Cell<M>, Vec<Op<M>>);

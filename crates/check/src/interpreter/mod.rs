@@ -4,15 +4,18 @@
 //! of machine. Each question is asked only once, so this code need not be fast.
 
 mod contract;
-mod restarts;
+mod crashes;
+mod observe;
 mod start;
+mod states;
 mod step;
+mod timers;
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::mem::discriminant;
-use std::sync::Arc;
 use std::sync::atomic::{self, AtomicBool};
+use std::sync::{Arc, OnceLock};
 
 use althing::machine::{Event, Machine};
 use althing::node::{NodeId, NodeSet};
@@ -23,14 +26,15 @@ use parking_lot::Mutex;
 
 use crate::cell::{Cell, Renamer, Stimulus};
 use crate::cluster::Cluster;
+use crate::crash_point::CrashPoints;
 use crate::intern::Memo;
 use crate::linearizable::Monitor;
 use crate::panics::catch;
-use crate::property::{Condition, Scene, View};
 use crate::settings::{MAX_NODES, Settings};
-use crate::space::behaviour::{Behaviour, CalmCell, Offers, Outcome, Sends, Started};
+use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Sends, Started};
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
+use crate::time::Window;
 use crate::trace::{self, Effect, Line};
 use crate::values::Values;
 
@@ -45,6 +49,8 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     /// See [`Behaviour::be_thorough`].
     is_thorough: AtomicBool,
     caveats: Mutex<BTreeSet<String>>,
+    /// Something that can happen in this cluster, to find out how properties treat a first start.
+    any_event: OnceLock<Event<M>>,
 }
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
@@ -60,6 +66,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             has_looked,
             is_thorough,
             caveats: Mutex::default(),
+            any_event: OnceLock::new(),
         }
     }
 
@@ -71,9 +78,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(crate) fn intern(&self, cells: Vec<Cell<M>>, history: (H, Monitor)) -> Nodes {
         let mut numbers = [0; MAX_NODES];
         for (number, cell) in numbers.iter_mut().zip(cells) {
-            *number = self.values.cells.intern(cell);
+            *number = self.intern_running(cell, &[]);
         }
-        Nodes { cells: numbers, history: self.values.histories.intern(history) }
+        Nodes { cells: numbers, history: self.values.histories.intern(history), opening: 0 }
     }
 
     fn running(&self, cells: &[u32], up: NodeSet) -> Vec<&M> {
@@ -87,18 +94,6 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     fn choices(&self, cell: &Cell<M>) -> Vec<M::Input> {
         self.cluster.choices.as_ref().map_or_else(Vec::new, |choices| choices(&cell.machine))
-    }
-
-    /// Whether nothing will happen without an input or a fault.
-    fn is_at_rest(&self, view: &View<'_, M, H>, network: &Messages) -> bool {
-        let rests = |cell: &Cell<M>| {
-            cell.timers.is_empty() && self.cluster.host.due(cell).is_none() && self.choices(cell).is_empty()
-        };
-        (network.is_empty() || !self.settings.keeps_messages()) && view.cells().all(rests)
-    }
-
-    fn monitor(&self, nodes: &Nodes) -> &Monitor {
-        &self.values.histories.get(nodes.history).1
     }
 
     fn renamer(&self) -> &Renamer<M, H> {
@@ -148,20 +143,50 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         first.map(|first| self.values.stimuli.intern(stimulus(first))).collect()
     }
 
-    fn step(&self, cell: u32, stimulus: u32) -> Outcome {
+    fn unstarted(&self, cell: u32) -> u32 {
+        self.intern_unstarted(cell)
+    }
+
+    fn inputs(&self) -> Vec<trace::Event> {
+        self.cluster
+            .inputs
+            .iter()
+            .map(|input| self.cluster.codecs.event(&Event::Input(input.clone())))
+            .collect()
+    }
+
+    fn step(&self, cell: u32, stimulus: Option<u32>) -> Outcome {
         self.compute_step(cell, stimulus)
     }
 
-    fn crashes(&self, cell: u32, stimulus: u32) -> Box<[Outcome]> {
-        self.compute_crashes(cell, stimulus)
+    fn crash_points(&self, deed: u32) -> &CrashPoints {
+        self.points(self.values.deed(deed))
     }
 
-    fn restarts(&self, cell: u32) -> Box<[Outcome]> {
-        self.compute_restarts(cell)
+    fn observable_points(&self, history: u32, deed: u32, after: u32) -> Vec<usize> {
+        self.find_observable_points(history, self.values.deed(deed), after)
     }
 
-    fn has_timers(&self, cell: u32) -> bool {
-        !self.values.cells.get(cell).timers.is_empty()
+    fn crash(&self, deed: u32, point: usize, stays_down: bool) -> Outcome {
+        self.compute_crash(self.values.deed(deed), point, stays_down)
+    }
+
+    fn life(&self, cell: u32) -> Life {
+        self.values.cells.life(cell)
+    }
+
+    fn timers_of(&self, cell: u32) -> Vec<u32> {
+        let cell = self.values.cells.get(cell);
+        self.timers(cell.node, cell.timers.iter().copied())
+    }
+
+    fn has_writes_behind(&self, cell: u32) -> bool {
+        self.values.cells.get(cell).unsynced() > 0
+    }
+
+    fn has_instant_timer(&self, cell: u32) -> bool {
+        let (cell, host) = (self.values.cells.get(cell), &self.cluster.host);
+        host.overdue(cell).any(|timer| host.clock(cell.node, &timer) == Some(0))
     }
 
     fn offers(&self, cell: u32) -> Offers {
@@ -175,7 +200,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         let expires = |timer: &M::Timer| (self.cluster.environment)(&cell.machine, &Event::Timer(*timer));
         Offers {
             events: allowed.map(stimulus).collect(),
-            late: self.timers(cell.node, cell.stopped.iter().copied().filter(expires)),
+            late: self.timers(cell.node, host.late(cell).filter(expires)),
             choices: self.choices(cell).into_iter().map(Event::Input).map(stimulus).collect(),
             due: host.due(cell).map(Event::Input).map(stimulus),
             overdue: self.timers(cell.node, host.overdue(cell)),
@@ -185,22 +210,11 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn tick(&self, cell: u32) -> u32 {
         let mut ticked = self.values.cells.get(cell).clone();
         ticked.clocks.iter_mut().for_each(|clock| *clock = clock.saturating_sub(1));
-        self.values.cells.intern(ticked)
+        self.values.cells.intern(ticked, self.life(cell))
     }
 
     fn observe(&self, history: u32, deed: u32) -> u32 {
-        let before = self.values.histories.get(history);
-        let mut after = before.clone();
-        self.observe_survival(self.values.deed(deed), &mut after.0);
-        let specification =
-            self.cluster.specification.as_ref().filter(|_| !self.is_quiet(self.values.deed(deed)));
-        self.values.each_step(self.values.deed(deed), |step| {
-            after.0.observe(step);
-            if let Some(specification) = specification {
-                after.1.observe(&**specification, step);
-            }
-        });
-        if after == *before { history } else { self.values.histories.intern(after) }
+        self.observe_deed(history, self.values.deed(deed))
     }
 
     fn counts(&self) -> (usize, usize) {
@@ -211,11 +225,11 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         self.values.cells.try_get(cell).map(|cell| cell.node)
     }
 
-    fn copy(&self, message: u32, nth: u8) -> u32 {
+    fn copy(&self, message: u32, nth: u16) -> u32 {
         self.values.stimuli.intern_copy(self.values.stimuli.get(message).clone(), nth)
     }
 
-    fn nth(&self, copy: u32) -> u8 {
+    fn nth(&self, copy: u32) -> u16 {
         self.values.stimuli.get_copy(copy).1
     }
 
@@ -228,7 +242,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         let sent = |ops| self.sent_by(self.values.cells.get(deed.before).node, ops);
         Sends {
             before_crash: sent(&deed.performed),
-            at_restart: deed.crashed.as_ref().map(|(_, ops)| sent(ops)),
+            at_restart: deed.crashed.as_deref().map(|(_, ops)| sent(ops)),
         }
     }
 
@@ -252,7 +266,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn is_dead(&self, message: u32, cell: u32) -> bool {
         match (&self.values.stimuli.get(message).event, &self.cluster.dead) {
-            (Event::Message { from, message }, Some(dead)) => {
+            (Event::Message { from, message }, Some(dead)) if self.life(cell) == Life::Up => {
                 dead(message, *from, &self.values.cells.get(cell).machine)
             }
             (Event::Message { .. } | Event::Timer(_) | Event::Input(_), _) => false,
@@ -260,42 +274,15 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
-        match &self.cluster.properties[property].condition {
-            // These are checked when a step is computed.
-            Condition::Contract | Condition::DeadIsDead => true,
-            Condition::Step(_) | Condition::Node(_) => true,
-            Condition::Always(holds) => holds(&View::new(&self.values, *nodes)),
-            Condition::DoneAtRest(is_done) => {
-                let view = View::new(&self.values, *nodes);
-                !self.is_at_rest(&view, network) || is_done(&view)
-            }
-            Condition::Linearizable => self.monitor(nodes).violation().is_none(),
-            Condition::Answered => self.monitor(nodes).has_answered(),
-            Condition::Sometimes(happens) => {
-                happens(&Scene::new(&self.values, *nodes, network).watched(&self.has_looked[property]))
-            }
-            Condition::Recoverable(recovery) => self.recovers.answer((property, nodes.cells), || {
-                let cells = View::new(&self.values, *nodes).cells().cloned().collect();
-                recovery.succeeds(cells, &self.cluster.host)
-            }),
-        }
+        self.evaluate(property, nodes, network)
     }
 
     fn why_false(&self, property: usize, nodes: &Nodes) -> Option<String> {
-        let cause = match &self.cluster.properties[property].condition {
-            Condition::Linearizable => self.monitor(nodes).violation()?,
-            Condition::DoneAtRest(_) if self.settings.keeps_messages() => {
-                "no message is in flight and no timer is armed, but the nodes are not done"
-            }
-            Condition::DoneAtRest(_) => {
-                "the nodes are not done, no timer is armed, and this network may lose every message in flight"
-            }
-            Condition::Recoverable(_) => {
-                "faults end here and all messages are lost, but the recovery does not reach its goal in its rounds"
-            }
-            _ => return None,
-        };
-        Some(cause.into())
+        self.explain(property, nodes).map(str::to_owned)
+    }
+
+    fn triviality(&self, property: usize, nodes: &Nodes) -> Option<&'static str> {
+        self.find_triviality(property, nodes)
     }
 
     fn has_read_network(&self, property: usize) -> bool {
@@ -304,7 +291,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn rename_cell(&self, cell: u32, renaming: &Renaming) -> u32 {
         let cells = &self.values.cells;
-        cells.intern((self.renamer().cell)(cells.get(cell), renaming))
+        cells.intern((self.renamer().cell)(cells.get(cell), renaming), cells.life(cell))
     }
 
     fn rename_stimulus(&self, stimulus: u32, renaming: &Renaming) -> u32 {
@@ -319,16 +306,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn calm(&self, cell: u32) -> CalmCell {
-        let cell = self.values.cells.get(cell);
-        let Some(liveness) = &self.cluster.liveness else {
-            return CalmCell { timers: Vec::new(), is_within: true };
-        };
-        let durations = cell.timers.iter().map(|t| [true, false].map(|first| (liveness.expires)(*t, first)));
-        let timers = self.timers(cell.node, cell.timers.iter().copied());
-        CalmCell {
-            timers: timers.into_iter().zip(durations).collect(),
-            is_within: (liveness.within)(&cell.machine),
-        }
+        self.compute_calm(cell)
     }
 
     fn armed(&self, deed: u32) -> Vec<u32> {
@@ -375,7 +353,11 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn describe(&self, cell: u32) -> String {
-        self.describe_machine(&self.values.cells.get(cell).machine)
+        match self.life(cell) {
+            Life::Unstarted => trace::NOT_STARTED.into(),
+            Life::Down => trace::DOWN.into(),
+            Life::Up | Life::Beyond(_) => self.describe_machine(&self.values.cells.get(cell).machine),
+        }
     }
 
     fn describe_fully(&self, cell: u32) -> String {
@@ -411,6 +393,15 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn effects(&self, deed: u32) -> Vec<Effect> {
         self.values.deed(deed).performed.iter().map(|op| self.cluster.codecs.effect(op)).collect()
+    }
+
+    fn restart_effects(&self, deed: u32) -> Vec<Effect> {
+        let ops = self.values.deed(deed).crashed.as_ref().map_or(&[][..], |crashed| &crashed.1);
+        ops.iter().map(|op| self.cluster.codecs.effect(op)).collect()
+    }
+
+    fn windows(&self, deed: u32) -> Vec<(String, Window)> {
+        self.windows_in(self.values.deed(deed))
     }
 
     fn stimulus(&self, node: NodeId, event: &trace::Event) -> Option<u32> {

@@ -2,14 +2,15 @@
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
-use althing::observe::History;
+use althing::observe::{Cause, History, Step};
 
-use crate::cell::Stimulus;
+use crate::cell::{Cell, Stimulus};
 use crate::claim::CONTRACT;
 use crate::interpreter::Interpreter;
+use crate::interpreter::observe::Shown;
 use crate::linearizable::Monitor;
 use crate::panics::catch;
-use crate::space::behaviour::{Causes, Started};
+use crate::space::behaviour::{Causes, Life, Started};
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// # Errors
@@ -32,14 +33,34 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         // Symmetry relies on history 0 being the one that names no node.
         self.values.histories.intern((H::default(), Monitor::default()));
         let timer = starts.iter().find_map(|(cell, ..)| cell.timers.first().copied());
-        let event = self.any_event(timer, &started.sends);
-        let (mut history, mut cells) = (H::default(), Vec::new());
-        for (cell, ops, mut causes) in starts {
-            self.show_start(&cell, &ops, event.as_ref(), &mut history, &mut causes);
-            started.causes.add_all(&causes, || self.at_first_start(cell.node, &cell.machine));
-            cells.push(cell);
+        if let Some(event) = self.find_any_event(timer, &started.sends) {
+            self.any_event.get_or_init(|| event);
         }
-        Ok(Started { nodes: self.intern(cells, (history, Monitor::default())), ..started })
+        let mut observers = (H::default(), Monitor::default());
+        for (cell, ops, mut causes) in starts {
+            let Cell { node, ref machine, .. } = cell;
+            let step = Step {
+                node,
+                cause: Cause::Restart,
+                before: machine,
+                disk: &M::Durable::default(),
+                performed: &ops,
+                after: machine,
+                crashed: false,
+            };
+            self.judge_step(Shown::FirstStart, &step, &mut causes);
+            self.observe_step(Shown::FirstStart, &step, &mut observers);
+            started.causes.add_all(&causes, || self.at_first_start(node, machine));
+            started.nodes.cells[node.index()] = self.intern_running(cell, &ops);
+        }
+        started.nodes.history = self.values.histories.intern(observers);
+        Ok(started)
+    }
+
+    /// See [`Behaviour::unstarted`](crate::space::behaviour::Behaviour::unstarted).
+    pub(super) fn intern_unstarted(&self, started: u32) -> u32 {
+        let Cell { node, config, machine, .. } = self.values.cells.get(started).clone();
+        self.values.cells.intern(Cell::new(node, config, machine, M::Durable::default()), Life::Unstarted)
     }
 
     /// See [`Behaviour::resets`](crate::space::behaviour::Behaviour::resets).
@@ -64,7 +85,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     }
 
     /// Something that can happen in this cluster.
-    fn any_event(&self, timer: Option<M::Timer>, sends: &[u32]) -> Option<Event<M>> {
+    fn find_any_event(&self, timer: Option<M::Timer>, sends: &[u32]) -> Option<Event<M>> {
         let cluster = &self.cluster;
         let input = cluster.inputs.first().or(cluster.first.first().map(|(_, input)| input));
         let message = sends.first().map(|message| &self.values.stimuli.get(*message).event);

@@ -5,17 +5,16 @@ use std::sync::OnceLock;
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
-use althing::observe::{Cause, History, Step};
+use althing::observe::History;
 use althing::outbox::Op;
 
 use crate::cell::{Cell, Stimulus};
 use crate::claim::CONTRACT;
 use crate::interpreter::Interpreter;
-use crate::interpreter::contract::RUN_BUDGET;
+use crate::interpreter::observe::Shown;
 use crate::panics::catch;
 use crate::property::Condition;
-use crate::settings::Network;
-use crate::space::behaviour::{Causes, Outcome};
+use crate::space::behaviour::{Causes, Crashes, Life, Outcome};
 use crate::space::copies::repeats;
 use crate::values::Deed;
 
@@ -23,7 +22,7 @@ use crate::values::Deed;
 struct Made<M: Machine> {
     /// The node's cell before.
     before: u32,
-    /// What happened to it. `None` if it crashes between two steps.
+    /// What happened to it. `None` if it starts.
     stimulus: Option<u32>,
     /// The node, with the machine as the step left it.
     cell: Cell<M>,
@@ -34,24 +33,36 @@ struct Made<M: Machine> {
 }
 
 /// A step that has not been judged yet.
-struct Performed<M: Machine> {
-    deed: Deed<M>,
+pub(super) struct Performed<M: Machine> {
+    pub(super) deed: Deed<M>,
     /// The messages that were sent, as stimuli.
-    sends: Vec<u32>,
+    pub(super) sends: Vec<u32>,
     /// How it violates `Contract`, if it does.
-    breach: Option<String>,
+    pub(super) breach: Option<String>,
 }
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
-    pub(super) fn compute_step(&self, before: u32, stimulus: u32) -> Outcome {
-        match self.make(before, stimulus) {
-            Ok(made) => {
-                let breach =
-                    |panic| self.breach(before, Some(stimulus), format!("performing the step {panic}"));
-                catch(|| self.perform(made)).map_or_else(breach, |performed| self.outcome(performed))
+    pub(super) fn compute_step(&self, before: u32, stimulus: Option<u32>) -> Outcome {
+        let made = match stimulus {
+            Some(stimulus) => self.make(before, stimulus),
+            None if self.values.cells.life(before).is_running() => {
+                return self.store(Deed::empty(before, None), &[], Causes::default(), 0);
             }
-            Err(cause) => self.breach(before, Some(stimulus), cause),
+            None => self.make_start(before),
+        };
+        let perform =
+            |made| catch(|| self.perform(made)).map_err(|panic| format!("performing the step {panic}"));
+        match made.and_then(perform) {
+            Ok(performed) => self.outcome(performed),
+            Err(cause) => self.breach(before, stimulus, cause),
         }
+    }
+
+    fn make_start(&self, before: u32) -> Result<Made<M>, String> {
+        let Cell { node, config, disk, .. } = self.values.cells.get(before);
+        let boot = || self.cluster.host.boot(*node, config.clone(), disk.clone());
+        let (cell, ops) = self.repeated(&boot).map_err(|cause| format!("the start {cause}"))?;
+        Ok(Made { before, stimulus: None, cell, durable: Vec::new(), ops })
     }
 
     fn make(&self, before: u32, stimulus: u32) -> Result<Made<M>, String> {
@@ -59,6 +70,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let (mut cell, mut durable) = (Cow::Borrowed(self.values.cells.get(before)), Vec::new());
         if !cell.behind.is_empty() {
             durable.extend(host.acknowledge(cell.to_mut(), event).into_iter().map(Op::Write));
+        }
+        if catch(|| (host.tamper.ignores)(&cell.machine, event)) == Ok(true) {
+            self.note("the host of tamper() has hidden events from the machines");
         }
         let step = || {
             let mut cell = Cell::clone(&cell);
@@ -78,122 +92,44 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         };
         let breach = self.broken_contract(&cell, &ops);
         let sends = self.sent_by(cell.node, &ops);
-        let after = self.values.cells.intern(cell);
-        let deed = Deed { before, stimulus, after, performed: ops, seen, crashed: None };
+        let after = self.intern_running(cell, &ops);
+        let deed = Deed { after, performed: ops, seen, ..Deed::empty(before, stimulus) };
         Performed { deed, sends, breach }
     }
 
-    /// The outcomes if the node crashes in the middle of a step.
-    pub(super) fn compute_crashes(&self, before: u32, stimulus: u32) -> Box<[Outcome]> {
-        if !self.can_crash(self.values.cells.get(before)) {
-            return Box::default();
-        }
-        let made = match self.make(before, stimulus) {
-            Ok(made) => made,
-            Err(cause) => return Box::new([self.breach(before, Some(stimulus), cause)]),
-        };
-        self.crash_points(&made).into_iter().map(|(k, kept)| self.crash(&made, k, kept)).collect()
-    }
-
-    /// The operations before which a crash makes a difference, each with a number of writes behind that
-    /// survive it. A crash before the first operation is one before the step. Only crashes before a
-    /// write count, because a message that was not sent is like one that was lost. If the network
-    /// counts losses, every crash does. So it does if the node cannot crash after the step instead.
-    fn crash_points(&self, made: &Made<M>) -> Vec<(usize, usize)> {
-        let counted = self.settings.network == Network::InFlight || !self.can_crash(&made.cell);
-        let mut points = Vec::new();
-        for k in 1..made.ops.len() {
-            if counted || matches!(made.ops[k], Op::Write(_)) {
-                for kept in self.cluster.host.survivors(&made.cell, &made.ops[..k]) {
-                    points.push((k, kept));
-                }
-            }
-        }
-        assert!(
-            points.len() <= 256,
-            "a step has {} points where it can crash; the limit is 256",
-            points.len()
-        );
-        points
-    }
-
-    /// The outcomes of a crash between two steps, one for each number of writes behind that can
-    /// survive.
-    pub(super) fn compute_restarts(&self, before: u32) -> Box<[Outcome]> {
-        if !self.can_crash(self.values.cells.get(before)) {
-            return Box::default();
-        }
-        let cell = self.values.cells.get(before).clone();
-        let most = cell.unsynced();
-        let made = Made { before, stimulus: None, cell, durable: Vec::new(), ops: Vec::new() };
-        (0..=most).map(|kept| self.crash(&made, 0, kept)).collect()
-    }
-
-    fn can_crash(&self, cell: &Cell<M>) -> bool {
-        self.cluster.can_crash.as_ref().is_none_or(|can_crash| can_crash(&cell.machine))
-    }
-
-    /// The node performs the first `count` operations and crashes. `kept` of its writes behind reach
-    /// the disk, and it restarts.
-    fn crash(&self, made: &Made<M>, count: usize, kept: usize) -> Outcome {
-        let crashed = catch(|| self.compute_crash(made, &made.ops[..count], kept));
-        match crashed.and_then(|restarted| restarted) {
-            Ok(performed) => self.outcome(performed),
-            Err(cause) => self.breach(made.before, made.stimulus, format!("the restart {cause}")),
-        }
-    }
-
-    fn compute_crash(&self, made: &Made<M>, ops: &[Op<M>], kept: usize) -> Result<Performed<M>, String> {
-        let host = &self.cluster.host;
-        let mut cell = made.cell.clone();
-        let mut performed = made.durable.clone();
-        performed.extend(host.perform(&mut cell, ops).unwrap_or_else(|| ops.to_vec()));
-        performed.extend(cell.keep(kept).into_iter().map(Op::Write));
-        let (after, restart) =
-            self.repeated(&|| host.start(cell.node, cell.config.clone(), cell.disk.clone()))?;
-        let breach = self.misdirected(cell.node, ops).or_else(|| self.broken_contract(&after, &restart));
-        let mut sends = self.sent_by(cell.node, &performed);
-        sends.extend(self.sent_by(cell.node, &restart));
-        let after = self.values.cells.intern(after);
-        let crashed = Some((cell.machine, restart));
-        let (before, stimulus) = (made.before, made.stimulus);
-        Ok(Performed {
-            deed: Deed { before, stimulus, after, performed, seen: None, crashed },
-            sends,
-            breach,
-        })
+    /// The number of a node that has just performed these operations.
+    pub(super) fn intern_running(&self, cell: Cell<M>, ops: &[Op<M>]) -> u32 {
+        let exceeded = self.cluster.constraints.iter().position(|it| !(it.allows)(&cell.machine, ops));
+        self.values.cells.intern(cell, exceeded.map_or(Life::Up, |bound| Life::Beyond(bound as u32)))
     }
 
     /// The step panicked, or did something else when it was repeated. Nothing happens except that the
     /// contract is violated. The other properties don't see it, because it is not a step of the machine.
-    fn breach(&self, before: u32, stimulus: Option<u32>, cause: String) -> Outcome {
-        let deed = Deed { before, stimulus, after: before, performed: Vec::new(), seen: None, crashed: None };
+    pub(super) fn breach(&self, before: u32, stimulus: Option<u32>, cause: String) -> Outcome {
+        let deed = Deed::empty(before, stimulus);
         let mut causes = Causes::default();
         causes.add(CONTRACT, Some(cause));
         causes.has_no_outcome = true;
         // Its operations are unknown, so it can't be interrupted.
-        Outcome { crashes: OnceLock::from(Box::default()), ..self.store(deed, &[], causes, 0) }
+        Outcome { crashes: OnceLock::from(Crashes::default()), ..self.store(deed, &[], causes, 0) }
     }
 
     /// Checks the properties of single steps.
-    fn outcome(&self, Performed { deed, sends, breach }: Performed<M>) -> Outcome {
+    pub(super) fn outcome(&self, Performed { deed, sends, breach }: Performed<M>) -> Outcome {
         let (mut causes, mut transitions) = (Causes::default(), 0);
         if breach.is_some() {
             causes.add(CONTRACT, breach);
         }
-        self.judge_survival(&deed, &mut causes);
-        self.values.each_step(&deed, |step| {
-            for (index, property) in self.cluster.properties.iter().enumerate() {
-                if let Condition::Step(holds) = &property.condition {
-                    causes.judge(index, catch(|| holds(step)));
-                }
+        self.show(&deed, &mut |shown, step| {
+            self.judge_step(shown, step, &mut causes);
+            if shown == Shown::Step {
+                let taken = (self.cluster.label)(step);
+                let place = self.cluster.transitions.iter().position(|name| *name == taken);
+                transitions |= place.map_or(0, |place| 1 << place);
             }
-            let taken = (self.cluster.label)(step);
-            let place = self.cluster.transitions.iter().position(|name| *name == taken);
-            transitions |= place.map_or(0, |place| 1 << place);
         });
         // A node that has not changed was judged when it became like this.
-        if deed.after != deed.before {
+        if deed.after != deed.before && self.values.cells.life(deed.after).is_running() {
             self.judge_node(self.values.cells.get(deed.after), &mut causes);
         }
         self.store(deed, &sends, causes, transitions)
@@ -210,7 +146,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// Whether a step has changed nothing, and has emitted only notes.
     pub(super) fn is_quiet(&self, deed: &Deed<M>) -> bool {
         let is_silent = deed.performed.iter().all(|op| match op {
-            Op::Output(output) => (self.cluster.is_note)(output),
+            Op::Output(output) => (self.cluster.is_note)(output) && self.cluster.ending(output).is_none(),
             Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
         });
         deed.before == deed.after && is_silent && deed.crashed.is_none()
@@ -218,15 +154,13 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     fn store(&self, deed: Deed<M>, sends: &[u32], causes: Causes, transitions: u64) -> Outcome {
         let is_quiet = self.is_quiet(&deed);
-        if is_quiet && !deed.performed.is_empty() && self.values.deeds() < RUN_BUDGET {
-            self.note_if_observed(&deed);
-        }
         Outcome {
             node: self.values.cells.get(deed.before).node,
             before: deed.before,
             stimulus: deed.stimulus,
             after: deed.after,
             is_quiet,
+            has_long_restart: false,
             sends: sends.iter().copied().collect(),
             repeats: repeats(sends),
             causes,
@@ -234,21 +168,6 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             deed: self.values.add(deed),
             crashes: OnceLock::new(),
         }
-    }
-
-    /// A step that only emits notes is skipped, which is wrong if the history looks at them. Only early steps are tested.
-    fn note_if_observed(&self, deed: &Deed<M>) {
-        self.values.each_step(deed, |step| {
-            let observed = |performed| {
-                let mut history = H::default();
-                let cause =
-                    if let Cause::Event(event) = step.cause { Cause::Event(event) } else { Cause::Restart };
-                catch(|| history.observe(&Step { performed, cause, ..*step })).map(|()| history)
-            };
-            if observed(step.performed) != observed(&[]) {
-                self.note("the history depends on notes, but it does not see steps that emit nothing else");
-            }
-        });
     }
 
     /// The messages among these operations of a node, as stimuli of their receivers.

@@ -5,11 +5,14 @@
 //! Stockmeyer, 1988). Time passes in ticks. It waits until every message has arrived, every write has
 //! been acknowledged and every timer that is due has expired, in any order.
 //!
+//! With [`Cluster::timed`](crate::Cluster::timed), the clocks run on from where they were, and a timer expires anywhere in its
+//! window. Fairness makes one without a deadline expire some time.
+//!
 //! # What this leaves out
 //!
 //! | assumption | what is missed |
 //! |---|---|
-//! | when faults end, every timer has just been armed | a timer that was armed long before |
+//! | without windows: when faults end, every timer has just been armed | a timer that was armed long before |
 //! | durations are whole ticks | two timers that are due at nearly the same time; if they are due at the same tick, either can be first |
 //! | one node is first from then on, and all others are equally slow | another node that becomes first later |
 //! | equal messages in flight to a node are one message, unless [`copies`](crate::Cluster::copies) allows more | a message that arrives twice |
@@ -26,7 +29,7 @@ use smallvec::SmallVec;
 
 use crate::settings::MAX_NODES;
 use crate::space::Space;
-use crate::space::behaviour::{CalmCell, Outcome};
+use crate::space::behaviour::{CalmCell, CalmTimer, Outcome};
 use crate::space::links::Flight;
 use crate::space::state::State;
 
@@ -76,11 +79,14 @@ impl Calm {
     }
 }
 
-/// The number of a stimulus, or [`TICK`].
+/// The number of a stimulus, [`TICK`] or [`SILENT`].
 pub(super) type Happens = u32;
 
-/// A transition in which no node takes a step: a clock tick, the choice of the first node, or a message to a node that is down.
+/// A tick of time passes.
 pub(super) const TICK: Happens = u32::MAX;
+
+/// The choice of the first node, or a message to a node that is down. Neither can be part of a cycle.
+pub(super) const SILENT: Happens = u32::MAX - 1;
 
 impl Space {
     /// How faults can end in this state. A cut may have delayed the messages across it or, unless links are ordered,
@@ -98,7 +104,12 @@ impl Space {
             }
             end
         };
-        [false, true].into_iter().take(1 + usize::from(state.cut != 0 && !self.is_ordered())).map(end)
+        let count = if self.phase(state).is_transient() {
+            0
+        } else {
+            1 + usize::from(state.cut != 0 && !self.is_ordered())
+        };
+        [false, true].into_iter().take(count).map(end)
     }
 
     /// A symmetric cluster keeps no messages, so only the cells are renamed.
@@ -138,14 +149,14 @@ impl Space {
     }
 
     /// The timers of a node that are armed. None if it is down.
-    fn timers(&self, cells: &[u32; MAX_NODES], up: NodeSet, node: NodeId) -> &[(u32, [u8; 2])] {
+    fn timers(&self, cells: &[u32; MAX_NODES], up: NodeSet, node: NodeId) -> &[CalmTimer] {
         if up.contains(node) { &self.calm_cell(cells[node.index()]).timers } else { &[] }
     }
 
     /// Whether the duration of an armed timer depends on which node is first.
     pub(super) fn favours_first(&self, cells: &[u32; MAX_NODES]) -> bool {
         let mut timers = cells[..self.settings.nodes].iter().flat_map(|cell| &self.calm_cell(*cell).timers);
-        timers.any(|(_, [if_first, if_not])| if_first != if_not)
+        timers.any(|timer| timer.ticks[0] != timer.ticks[1])
     }
 
     /// Whether runs that reach this state are not followed further.
@@ -154,9 +165,16 @@ impl Space {
             || self.is_ordered() && self.overflows(&state.flight)
     }
 
+    /// The timers that have reached their deadline. As with faults, they expire before anything else happens.
+    pub(super) fn deadlines<'a>(&'a self, state: &'a Calm) -> impl Iterator<Item = u32> + 'a {
+        let running = if self.settings.is_timed { state.up } else { NodeSet::EMPTY };
+        running.iter().flat_map(|node| &self.offers(state.cells[node.index()]).overdue).copied()
+    }
+
     /// The options of the pending random choice, which is made before anything else happens. Empty if there is none.
     pub(super) fn draws(&self, state: &Calm) -> &[u32] {
-        let running = state.up.iter().filter(|_| self.settings.has_choices);
+        let running =
+            state.up.iter().filter(|_| self.settings.has_choices && self.deadlines(state).next().is_none());
         let mut choices = running.map(|node| &self.offers(state.cells[node.index()]).choices);
         choices.find(|choices| !choices.is_empty()).map_or(&[], Vec::as_slice)
     }
@@ -169,31 +187,40 @@ impl Space {
         if state.first.is_none() && state.flight.is_empty() {
             let may =
                 state.up.iter().filter(|first| self.behaviour.may_be_first(&state.cells, state.up, *first));
-            return may.for_each(|first| add(TICK, Calm { first: Some(first), ..state.clone() }));
+            return may.for_each(|first| add(SILENT, Calm { first: Some(first), ..state.clone() }));
+        }
+        if self.deadlines(state).next().is_some() {
+            return self.deadlines(state).for_each(|timer| add(timer, self.after(state.clone(), timer)));
         }
         if let draws @ [_, ..] = self.draws(state) {
             return draws.iter().for_each(|choice| add(*choice, self.after(state.clone(), *choice)));
         }
         self.deliver_any(state, add);
         let mut is_idle = state.flight.is_empty();
-        let mut take = |stimulus| {
-            add(stimulus, self.after(state.clone(), stimulus));
+        for due in state.up.iter().filter_map(|node| self.offers(state.cells[node.index()]).due) {
+            add(due, self.after(state.clone(), due));
             is_idle = false;
-        };
-        state.up.iter().filter_map(|node| self.offers(state.cells[node.index()]).due).for_each(&mut take);
+        }
         let Some(first) = state.first else { return };
-        let mut ages = state.ages.iter();
-        for node in state.up {
-            let timers = self.timers(&state.cells, state.up, node);
-            for ((timer, [if_first, if_not]), age) in timers.iter().zip(&mut ages) {
-                if age >= if node == first { if_first } else { if_not } {
-                    take(*timer);
-                }
+        let mut ages = state.ages.clone();
+        let timers = state
+            .up
+            .iter()
+            .flat_map(|node| self.timers(&state.cells, state.up, node).iter().map(move |it| (node, it)));
+        for ((node, timer), age) in timers.zip(&mut ages) {
+            if *age < timer.ticks[usize::from(node != first)] {
+                *age += 1;
+            } else if timer.is_open {
+                add(timer.stimulus, self.after(state.clone(), timer.stimulus));
+                is_idle &= !timer.is_punctual;
             }
         }
-        if is_idle && !state.ages.is_empty() {
-            let ages = state.ages.iter().map(|age| age.saturating_add(1)).collect();
-            add(TICK, Calm { ages, ..state.clone() });
+        if is_idle && !ages.is_empty() {
+            let mut later = Calm { ages, ..state.clone() };
+            for node in state.up.iter().filter(|_| self.settings.is_timed) {
+                later.cells[node.index()] = self.ticked(state.cells[node.index()]);
+            }
+            add(TICK, later);
         }
     }
 
@@ -201,7 +228,7 @@ impl Space {
     fn deliver_any(&self, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
         let mut arrive = |message, rest: Calm| match state.up.contains(self.node_of(message)) {
             true => add(message, self.after(rest, message)),
-            false => add(TICK, rest),
+            false => add(SILENT, rest),
         };
         if self.is_ordered() {
             for message in self.arrivals(&state.flight) {
@@ -228,8 +255,8 @@ impl Space {
         let [old, new] = [before, outcome.after].map(|cell| &self.calm_cell(cell).timers);
         let ages: SmallVec<[u8; 4]> = new
             .iter()
-            .map(|(timer, _)| match old.iter().position(|(other, _)| other == timer) {
-                Some(place) if !armed.contains(timer) => state.ages[start + place],
+            .map(|timer| match old.iter().position(|other| other.stimulus == timer.stimulus) {
+                Some(place) if !armed.contains(&timer.stimulus) => state.ages[start + place],
                 Some(_) | None => 0,
             })
             .collect();

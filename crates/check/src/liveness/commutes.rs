@@ -5,6 +5,7 @@ use althing::node::NodeSet;
 use super::calm::{Calm, Happens};
 use super::runs::Runs;
 use crate::space::Space;
+use crate::space::behaviour::CalmTimer;
 use crate::space::commutes::Tester;
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
@@ -24,8 +25,10 @@ impl Space {
         tester.test_space(0)?;
         tester.each(cells.len(), cells.iter(), |cell, r| {
             let (own, other) = (self.calm_cell(*cell), self.calm_cell(self.renamed_cell(*cell, r)));
-            let is_there = |(timer, ticks): &(u32, _)| {
-                other.timers.contains(&(self.renamed_stimulus(*timer, r), *ticks))
+            let is_there = |timer: &CalmTimer| {
+                other
+                    .timers
+                    .contains(&CalmTimer { stimulus: self.renamed_stimulus(timer.stimulus, r), ..*timer })
             };
             if own.is_within == other.is_within && own.timers.iter().all(is_there) {
                 return Ok(());
@@ -57,7 +60,7 @@ impl Space {
             }
         })?;
         tester.each(graph.len(), graph.states(), |state, r| {
-            let own = Nodes { cells: state.cells, history: 0 };
+            let own = Nodes::without_history(state.cells);
             let (other, up) = (self.renamed_nodes(&own, r), self.renamed_set(state.up, r));
             let reached = |goal, nodes: &Nodes, up| self.behaviour.has_reached(goal, &nodes.cells, up);
             let mut goals = self.settings.goals.iter().enumerate();

@@ -54,7 +54,11 @@ impl Space {
         let starts = ends.iter().flat_map(|end| self.calm(end)).map(merged);
         let successors = |state: &Calm, next: &mut Vec<_>| {
             self.go_on(state, &mut |happens, mut state| {
-                if reductions.drops_stale && !self.is_beyond(&state) && self.draws(&state).is_empty() {
+                if reductions.drops_stale
+                    && !self.is_beyond(&state)
+                    && self.draws(&state).is_empty()
+                    && self.deadlines(&state).next().is_none()
+                {
                     stale.drop_from(&mut state);
                 }
                 next.push((happens, merged(state)));
@@ -64,6 +68,7 @@ impl Space {
             _ if first_matters.get() => Reductions { merges_firsts: false, ..reductions },
             None => return Err(cut.unwrap_or(Cut::Interrupt)),
             Some(graph) if stale.were_all_stale() => {
+                let graph = graph.with_urgency(|state| self.deadlines(state).next().is_some());
                 return Ok(graph.with_chance(|state| !self.draws(state).is_empty()));
             }
             Some(_) => Reductions { drops_stale: false, ..reductions },

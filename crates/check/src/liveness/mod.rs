@@ -11,8 +11,8 @@
 //! If the network can lose any number of messages, those in flight are lost when faults end. That is no restriction: if
 //! an old message arrives later, then faults end later. It is only assumed that one day the last old message is gone.
 //! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`],
-//! the messages in flight arrive, except that a cut may drop those across it. A crash drops none: if it can in your
-//! system, allow losses.
+//! the messages in flight arrive, except that a cut may drop those across it. What a crash loses is lost before
+//! faults end.
 //!
 //! Three reductions change no verdict:
 //!
@@ -52,6 +52,9 @@ use calm::{Calm, End, Happens, TICK};
 use graph::Reductions;
 pub use report::{GoalReport, LivenessReport};
 use runs::{Lasso, Runs};
+
+pub(crate) const INVARIANTS_UNCHECKED: &str =
+    "the invariants and witnesses were not checked; verify() does that";
 
 /// A run that misses a goal, or one to a state where the goal panics, with that panic.
 type Miss = (Lasso<Happens>, Option<String>);
@@ -117,17 +120,10 @@ impl Space {
                 cut != Some(Cut::Found) && causes.any(|causes| causes.of(CONTRACT).is_some()),
                 "a step violates Contract; verify() shows how",
             ),
-            (
-                (0..self.claims().len()).any(|index| !self.asks(index)),
-                "the invariants and witnesses were not checked; verify() does that",
-            ),
-            (
-                self.settings.is_timed,
-                "once faults have ended, timers follow Liveness::expires, not the windows of timed()",
-            ),
+            ((0..self.claims().len()).any(|index| !self.asks(index)), INVARIANTS_UNCHECKED),
             (
                 cut == Some(Cut::Restless),
-                "no time passes: either nodes answer each other for ever, or Liveness::expires returns 0",
+                "no time passes: either nodes answer each other for ever, or Liveness::expires returns 0, or a timer's deadline is 0",
             ),
         ];
         caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
@@ -150,6 +146,8 @@ impl Space {
         if report.cut.is_some() {
             return self.breach(watcher);
         }
+        self.standstill(true, watcher)?;
+        caveats.extend(self.unused_events());
         let after_faults =
             |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
         let reductions =
@@ -162,6 +160,8 @@ impl Space {
                 return self.breach(watcher);
             }
         };
+        let more = self.calm_caveats(&graph, &ends, caveats);
+        caveats.extend(more);
         (report.states, report.steps) = (graph.len(), graph.edge_count());
         if graph.states().any(|state| self.is_beyond(state)) {
             report.cut = Some(Cut::Bounds);
@@ -190,12 +190,31 @@ impl Space {
             let is_over = || watcher.is_over(&report.explored);
             let limit = if is_unconfirmed { u64::MAX } else { self.settings.symmetry_tests };
             let mut tester = Tester::new(self, limit, &is_over);
-            let ends: Vec<_> = ends.iter().map(|end| Nodes { cells: end.cells, history: 0 }).collect();
+            let ends: Vec<_> = ends.iter().map(|end| Nodes::without_history(end.cells)).collect();
             self.test_calm(&graph, &ends, &mut tester).map_err(Flaw::of_symmetry)?;
             caveats.extend(tester.caveat());
         }
         caveats.extend(self.revival());
         Ok(())
+    }
+
+    /// The caveats that only the graph shows, without those that are known.
+    fn calm_caveats(&self, graph: &Runs<Calm, Happens>, ends: &[End], known: &[String]) -> Vec<String> {
+        let mut caveats = self.behaviour.caveats();
+        caveats.retain(|caveat| !known.contains(caveat));
+        let undecided = graph.states().filter(|state| !state.has_first()).map(Calm::end);
+        if ends
+            .iter()
+            .cloned()
+            .chain(undecided)
+            .any(|end| end.flight.is_empty() && self.up(end.cells).is_empty())
+        {
+            caveats.push(
+                "the goals were not checked from some states, because may_be_first allows no node there"
+                    .into(),
+            );
+        }
+        caveats
     }
 
     /// Explores the cluster with its faults. Returns where they can end, in order. Under symmetry, one for all that are

@@ -32,6 +32,8 @@ pub(super) struct Runs<S, E> {
     from: Vec<u32>,
     /// The chance states, in ascending order.
     chance: Vec<u32>,
+    /// The states in which all other events wait for a deadline, in ascending order.
+    urgent: Vec<u32>,
 }
 
 /// An endless run: the events in `before` happen once, and then those in `cycle` for ever.
@@ -76,13 +78,26 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
                 first.push(edges.len());
             }
         }
-        Some(Self { states, first, edges, from, chance: Vec::new() })
+        Some(Self { states, first, edges, from, chance: Vec::new(), urgent: Vec::new() })
     }
 
     /// Marks the states in which the edge is drawn at random.
     pub(super) fn with_chance(self, is_chance: impl Fn(&S) -> bool) -> Self {
-        let chance = (0..).zip(self.states()).filter(|(_, state)| is_chance(state));
-        Self { chance: chance.map(|(number, _)| number).collect(), ..self }
+        Self { chance: self.numbers_of(is_chance), ..self }
+    }
+
+    /// Marks the states in which all other events wait for a deadline.
+    pub(super) fn with_urgency(self, is_urgent: impl Fn(&S) -> bool) -> Self {
+        Self { urgent: self.numbers_of(is_urgent), ..self }
+    }
+
+    fn numbers_of(&self, is_wanted: impl Fn(&S) -> bool) -> Vec<u32> {
+        (0..).zip(self.states()).filter(|(_, state)| is_wanted(state)).map(|(number, _)| number).collect()
+    }
+
+    /// A draw or a deadline takes no time, so an event that only has to wait for it stays possible.
+    fn is_instant(&self, state: u32) -> bool {
+        self.is_chance(state) || self.urgent.binary_search(&state).is_ok()
     }
 
     fn is_chance(&self, state: u32) -> bool {
@@ -233,8 +248,7 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
             return self.edges(*only).is_empty() && is_end(*only);
         }
         // The events that are possible in every state so far and always lead outside.
-        // A draw takes no time, so an event that only has to wait for it stays possible.
-        let mut states = component.iter().filter(|state| !self.is_chance(**state)).peekable();
+        let mut states = component.iter().filter(|state| !self.is_instant(**state)).peekable();
         let Some(first) = states.peek() else { return true };
         let mut everywhere: Vec<E> = self.edges(**first).iter().map(|edge| edge.event).collect();
         for state in states {
@@ -276,8 +290,11 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
         if !through(entry) {
             self.go(&mut walk, &inside, |edge| through(edge.to));
         }
-        for Edge { event, .. } in self.edges(entry) {
-            let lacks = |state: u32| self.edges(state).iter().all(|edge| edge.event != *event);
+        let lasting = component.iter().copied().find(|state| !self.is_instant(*state));
+        for Edge { event, .. } in self.edges(entry).iter().chain(self.edges(lasting.unwrap_or(entry))) {
+            let lacks = |state: u32| {
+                !self.is_instant(state) && self.edges(state).iter().all(|edge| edge.event != *event)
+            };
             let is_given = walk.taken.contains(event) || walk.visited.iter().any(|state| lacks(*state));
             if !is_given {
                 self.go(&mut walk, &inside, |edge| edge.event == *event || lacks(edge.to));

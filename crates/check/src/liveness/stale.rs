@@ -69,11 +69,14 @@ impl<'a> Stale<'a> {
         for step in self.space.calm_steps() {
             successors.entry(step.before).or_default().push(step.after);
         }
+        for (cell, of) in self.space.tables.cells.iter() {
+            of.ticked.get().inspect(|ticked| successors.entry(cell).or_default().push(**ticked));
+        }
         let mut known = self.assumed.take();
         let mut untested: Vec<_> = known.iter().copied().collect();
         while let Some((message, cell, sender)) = untested.pop() {
             // This step may be unreachable. Bypass the cache, so that a panic in it is not reported as a violation.
-            let step = self.space.behaviour.step(cell, message);
+            let step = self.space.behaviour.step(cell, Some(message));
             if !self.only_replies(&step) || sender.is_none() && !step.sends.is_empty() {
                 return false;
             }

@@ -1,6 +1,8 @@
 //! Reconstructs the run behind a missed goal, with the nodes' own names.
 
-use super::calm::{Calm, End, Happens, TICK};
+use althing::node::NodeSet;
+
+use super::calm::{Calm, End, Happens, SILENT, TICK};
 use super::graph::Reductions;
 use super::runs::{Lasso, Runs};
 use crate::limits::Limits;
@@ -12,6 +14,9 @@ use crate::watch::Watcher;
 /// How many rounds of a cycle it may take until the state repeats. Some things grow at first, such as
 /// the set of messages ever sent.
 const ROUNDS: usize = 8;
+
+/// How many timers of a node that is down may expire in one tick of a story.
+const MAX_DEADLINES: usize = 64;
 
 /// How many lost messages a story names.
 const NAMED_LOSSES: usize = 6;
@@ -44,7 +49,8 @@ impl Space {
             state = self.apply(&state, Action::Lose(oldest))?;
             before.push(Action::Lose(oldest));
         }
-        before.extend(self.told_from(&mut state, &lasso.before));
+        let up = graph.state(lasso.start).up;
+        before.extend(self.told_from(&mut state, up, &lasso.before));
         self.rehearse(&before).ok()?;
         cause.extend(self.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
         if let Some(panic) = panic {
@@ -54,7 +60,7 @@ impl Space {
         // The budgets that timers spend must run out, too.
         for _ in 0..ROUNDS + self.settings.budgets.finite() {
             let start = state.clone();
-            let cycle = self.told_from(&mut state, &lasso.cycle);
+            let cycle = self.told_from(&mut state, up, &lasso.cycle);
             if state == start && !cycle.is_empty() {
                 self.rehearse(&[&before[..], &cycle.repeat(ROUNDS)].concat()).ok()?;
                 return Some(self.lasso(&before, &cycle, name).because(&cause));
@@ -99,10 +105,18 @@ impl Space {
     }
 
     /// Turns what happens into actions, and moves on to the state after them. Leaves out what changes
-    /// nothing: ticks, and messages that may have been dropped because they are dead.
-    fn told_from(&self, state: &mut State, happens: &[Happens]) -> Vec<Action> {
+    /// nothing: ticks in a cluster without windows, and messages that may have been dropped because they are dead.
+    fn told_from(&self, state: &mut State, up: NodeSet, happens: &[Happens]) -> Vec<Action> {
         let mut actions = Vec::new();
-        for stimulus in happens.iter().filter(|happens| **happens != TICK) {
+        for stimulus in happens.iter().filter(|happens| **happens != SILENT) {
+            self.expire_while_down(state, up, &mut actions);
+            if *stimulus == TICK {
+                if let Some(next) = self.apply(state, Action::Tick) {
+                    *state = next;
+                    actions.push(Action::Tick);
+                }
+                continue;
+            }
             let action = Action::Step(*stimulus);
             // With ordered links, even a message that changes nothing must make way for the next.
             if (self.is_ordered() || !self.step(state, *stimulus).is_quiet)
@@ -113,5 +127,17 @@ impl Space {
             }
         }
         actions
+    }
+
+    /// A trace cannot stop the clock of a node that is down. So its deadlines still come, and nobody hears from it.
+    fn expire_while_down(&self, state: &mut State, up: NodeSet, actions: &mut Vec<Action>) {
+        for _ in 0..MAX_DEADLINES {
+            let Some(timer) = self.overdue(state).find(|timer| !up.contains(self.node_of(*timer))) else {
+                return;
+            };
+            let Some(next) = self.apply(state, Action::Step(timer)) else { return };
+            *state = next;
+            actions.push(Action::Step(timer));
+        }
     }
 }

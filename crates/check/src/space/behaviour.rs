@@ -6,8 +6,10 @@ use std::sync::{Arc, OnceLock};
 use althing::node::{NodeId, NodeSet};
 use althing::relabel::Renaming;
 
+use crate::crash_point::CrashPoints;
 use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
+use crate::time::Window;
 use crate::trace::{Effect, Event, Line};
 
 /// What the nodes of a cluster do, with numbers for all values.
@@ -37,15 +39,25 @@ pub(crate) trait Behaviour: Send + Sync {
     fn prologue(&self) -> Vec<u32>;
     /// The stimuli that come next, before anything else can happen.
     fn first(&self) -> Vec<u32>;
-    /// The step of a cell after a stimulus.
-    fn step(&self, cell: u32, stimulus: u32) -> Outcome;
-    /// The outcomes if the cell crashes in the middle of that step.
-    fn crashes(&self, cell: u32, stimulus: u32) -> Box<[Outcome]>;
-    /// The outcomes of a crash between two steps, one for each number of writes behind that can
-    /// survive.
-    fn restarts(&self, cell: u32) -> Box<[Outcome]>;
-    /// Whether a timer of the cell is armed.
-    fn has_timers(&self, cell: u32) -> bool;
+    /// A cell that has just had its first start, as it was before that.
+    fn unstarted(&self, cell: u32) -> u32;
+    /// The inputs that the application may give.
+    fn inputs(&self) -> Vec<Event>;
+    /// The step of a cell after a stimulus. Without one, a node that is not running starts, and any other does nothing.
+    fn step(&self, cell: u32, stimulus: Option<u32>) -> Outcome;
+    /// Where a crash can interrupt that step.
+    fn crash_points(&self, deed: u32) -> &CrashPoints;
+    /// The indices of the optional points that make a difference with this history. `after` is the history after the deed.
+    fn observable_points(&self, history: u32, deed: u32, after: u32) -> Vec<usize>;
+    /// The outcome of a crash at the point with this index. The node restarts unless it stays down.
+    fn crash(&self, deed: u32, point: usize, stays_down: bool) -> Outcome;
+    fn life(&self, cell: u32) -> Life;
+    /// The armed timers of a cell, as stimuli.
+    fn timers_of(&self, cell: u32) -> Vec<u32>;
+    /// Whether some writes of the cell are not durable yet.
+    fn has_writes_behind(&self, cell: u32) -> bool;
+    /// Whether the cell has an armed timer whose deadline is zero ticks.
+    fn has_instant_timer(&self, cell: u32) -> bool;
     /// What can happen to a cell besides messages.
     fn offers(&self, cell: u32) -> Offers;
     /// The cell one tick later.
@@ -58,9 +70,9 @@ pub(crate) trait Behaviour: Send + Sync {
     /// The node that a cell belongs to. `None` while another thread is still interning the cell.
     fn owner(&self, cell: u32) -> Option<NodeId>;
     /// The number of a [copy](super::copies) of a message. Copy 0 is the message itself.
-    fn copy(&self, message: u32, nth: u8) -> u32;
+    fn copy(&self, message: u32, nth: u16) -> u32;
     /// Which copy of its message this is.
-    fn nth(&self, copy: u32) -> u8;
+    fn nth(&self, copy: u32) -> u16;
     /// The inputs that tell a node of a broken connection, each with the peer.
     ///
     /// # Panics
@@ -81,6 +93,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool;
     /// Why an invariant of states is false, if there is more to say than that.
     fn why_false(&self, property: usize, nodes: &Nodes) -> Option<String>;
+    /// Why a property would show little if all states were like this one. `None` if this state puts it to the test.
+    fn triviality(&self, property: usize, nodes: &Nodes) -> Option<&'static str>;
     /// Whether a witness has looked at the network so far.
     fn has_read_network(&self, property: usize) -> bool;
 
@@ -118,6 +132,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn event(&self, stimulus: u32) -> Event;
     /// The operations of a deed, for a trace.
     fn effects(&self, deed: u32) -> Vec<Effect>;
+    /// The operations of the restart that ends a deed.
+    fn restart_effects(&self, deed: u32) -> Vec<Effect>;
+    /// The names and windows of the timers in a deed. Empty in a cluster without time.
+    fn windows(&self, deed: u32) -> Vec<(String, Window)>;
     /// The stimulus for an event in a trace. `None` if the machine has no such event.
     fn stimulus(&self, node: NodeId, event: &Event) -> Option<u32>;
     /// Converts a line that was read from a file to what this machine would have written.
@@ -125,6 +143,24 @@ pub(crate) trait Behaviour: Send + Sync {
     /// # Errors
     /// What is wrong with the line, if this machine cannot have written it.
     fn read(&self, line: Line) -> Result<Line, String>;
+}
+
+/// Whether a node runs.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Life {
+    /// It waits for its first start, in the [opening](super::opening). Its machine is the one that this start will return.
+    Unstarted,
+    Up,
+    /// It has crashed, and another crash is about to interrupt its restart. Its machine is the one that was lost.
+    Down,
+    /// Its last step has exceeded the bound with this index, which ends the run.
+    Beyond(u32),
+}
+
+impl Life {
+    pub(crate) fn is_running(self) -> bool {
+        matches!(self, Self::Up | Self::Beyond(_))
+    }
 }
 
 /// What a step of a node does. The rest of the cluster does not matter to it.
@@ -140,6 +176,8 @@ pub(crate) struct Outcome {
     /// Whether nothing comes of the step: the cell has not changed, and nothing was sent, written or
     /// output, except notes. After [`Self::asked`], it also violates nothing.
     pub(crate) is_quiet: bool,
+    /// Whether it ends with a restart that has several lasting effects, so that a crash between them may matter.
+    pub(crate) has_long_restart: bool,
     /// The messages that were sent, as stimuli for their receivers.
     pub(crate) sends: Messages,
     /// The duplicates among the sent messages, which `sends` cannot hold because it is a set.
@@ -152,7 +190,29 @@ pub(crate) struct Outcome {
     pub(crate) deed: u32,
     /// The outcomes if the node crashes before it has performed all operations. They are computed when they are needed:
     /// see `Space::crashes`.
-    pub(crate) crashes: OnceLock<Box<[Outcome]>>,
+    pub(crate) crashes: OnceLock<Crashes>,
+}
+
+/// The crashes in one step. Actions number them: first the required points, then the optional ones, and then all of them
+/// again, with a node that stays down.
+#[derive(Default)]
+pub(crate) struct Crashes {
+    pub(crate) required: Box<[Outcome]>,
+    /// The others, which are computed only if a run takes them.
+    pub(crate) further: Box<[OnceLock<Box<Outcome>>]>,
+    /// The number of required and optional points.
+    pub(crate) points: usize,
+}
+
+impl Crashes {
+    /// Those that have been computed, with their numbers.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &Outcome)> {
+        let further = (self.required.len()..).zip(&self.further);
+        self.required
+            .iter()
+            .enumerate()
+            .chain(further.filter_map(|(number, it)| Some((number, &**it.get()?))))
+    }
 }
 
 impl Outcome {
@@ -239,9 +299,20 @@ pub(crate) struct Offers {
 
 /// What a cell can do once faults have ended.
 pub(crate) struct CalmCell {
-    /// Its armed timers as stimuli, in order. With each, how many ticks it runs if the node is first,
-    /// and if it is not.
-    pub(crate) timers: Vec<(u32, [u8; 2])>,
+    /// Its armed timers, in order.
+    pub(crate) timers: Vec<CalmTimer>,
     /// Whether runs that reach this cell are followed further.
     pub(crate) is_within: bool,
+}
+
+/// An armed timer, once faults have ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct CalmTimer {
+    pub(crate) stimulus: u32,
+    /// How many ticks it runs at least if its node is first, and if it is not. A deadline can come earlier.
+    pub(crate) ticks: [u8; 2],
+    /// Whether its window allows it to expire now.
+    pub(crate) is_open: bool,
+    /// Whether it expires in the first tick in which it may.
+    pub(crate) is_punctual: bool,
 }

@@ -47,9 +47,9 @@ impl<'a> Tester<'a> {
     pub(crate) fn test_space(&mut self, properties: u64) -> Result<(), String> {
         let (space, tables) = (self.space, &self.space.tables);
         // The tests add to the tables, so take a snapshot of them first.
-        let steps = tables.steps().filter(|step| space.is_explored(step)).map(|step| (None, step));
-        let sources: Vec<_> =
-            steps.chain(tables.crashes().map(|(point, crash)| (Some(point), crash))).collect();
+        let crashes = tables.crashes().map(|(point, crash)| (Some(point), crash));
+        let sources = tables.steps().map(|step| (None, step)).chain(crashes);
+        let sources: Vec<_> = sources.filter(|(_, outcome)| space.is_explored(outcome)).collect();
         let cells: Vec<_> = tables.cells.iter().filter(|(_, of)| of.offers.get().is_some()).collect();
         let rows =
             tables.histories.iter().flat_map(|(history, row)| row.iter().map(move |word| (history, word)));
@@ -135,15 +135,13 @@ impl Space {
     /// The outcome of the same step or crash after renaming. `None` if it has no such point to crash.
     pub(crate) fn renamed_outcome(&self, (point, outcome): Source<'_>, r: u16) -> Option<&Outcome> {
         let cell = self.renamed_cell(outcome.before, r);
-        match (outcome.stimulus.map(|stimulus| self.renamed_stimulus(stimulus, r)), point) {
-            (Some(stimulus), None) => Some(self.step_of(cell, stimulus)),
-            (Some(stimulus), Some(point)) => self.crashes_of(cell, stimulus).get(point),
-            (None, kept) => self.restarts(cell).get(kept?),
-        }
+        let step =
+            self.uninterrupted(cell, outcome.stimulus.map(|stimulus| self.renamed_stimulus(stimulus, r)));
+        point.map_or(Some(step), |point| self.crash(step, point as u8))
     }
 
     fn step_commutes(&self, source: Source<'_>, r: u16) -> Result<(), String> {
-        let (point, own) = source;
+        let (_, own) = source;
         let differs = |what: &str, other: Option<&Outcome>| {
             let other =
                 other.map_or_else(|| "it has no such point to crash".into(), |other| self.told_step(other));
@@ -170,10 +168,11 @@ impl Space {
             let name = self.claims()[index as usize].name;
             return Err(differs(&format!("{name} judges a step differently"), Some(other)));
         }
-        let more = own.crashes.get().filter(|_| point.is_none()).map(|crashes| (Some(crashes.len()), own));
-        match more.and_then(|more| self.renamed_outcome(more, r)) {
-            Some(_) => Err(differs("a step writes more", Some(other))),
-            None => Ok(()),
+        match own.crashes.get() {
+            Some(crashes) if self.crashes(other).required.len() > crashes.required.len() => {
+                Err(differs("a step writes more", Some(other)))
+            }
+            Some(_) | None => Ok(()),
         }
     }
 
@@ -197,7 +196,7 @@ impl Space {
                 ));
             }
         }
-        if self.settings.spares_nodes && self.restarts(cell).is_empty() != self.restarts(renamed).is_empty() {
+        if self.is_spared(cell) != self.is_spared(renamed) {
             let (state, renaming) = (self.behaviour.describe(cell), self.told(r));
             return Err(format!(
                 "can_crash() judges the state {state} differently after renaming {renaming}"
@@ -218,13 +217,28 @@ impl Space {
         let expected = self.renamed_history(self.observed(history, source.1.deed), r);
         let found = self.observed(self.renamed_history(history, r), other.deed);
         if found == expected {
-            return Ok(());
+            return self.points_commute(history, source.1, other, r);
         }
         self.step_commutes(source, r)?;
         let [expected, found] = [expected, found].map(|history| self.behaviour.describe_history(history));
         let (renaming, step) = (self.told(r), self.told_step(source.1));
         Err(format!(
             "the history records a step differently after renaming {renaming}\n{step}\nexpected: {expected}\nfound:    {found}"
+        ))
+    }
+
+    /// Tests that the renamed step has no crash that only its history can observe.
+    fn points_commute(&self, history: u32, own: &Outcome, other: &Outcome, r: u16) -> Result<(), String> {
+        if own.crashes.get().is_none()
+            || self.points(history, own).count()
+                == self.points(self.renamed_history(history, r), other).count()
+        {
+            return Ok(());
+        }
+        let [own, other] = [own, other].map(|step| self.told_step(step));
+        Err(format!(
+            "a step can crash at other points after renaming {}\n{own}\nrenamed, {other}",
+            self.told(r)
         ))
     }
 

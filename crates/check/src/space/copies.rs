@@ -17,7 +17,7 @@ pub(crate) fn repeats(sends: &[u32]) -> Box<[u32]> {
 
 impl Space {
     /// The number of a copy of a message. Copy 0 is the message itself.
-    pub(crate) fn copy(&self, message: u32, nth: u8) -> u32 {
+    pub(crate) fn copy(&self, message: u32, nth: u16) -> u32 {
         if self.settings.copies == 1 && !self.is_ordered() {
             return message;
         }
@@ -27,7 +27,14 @@ impl Space {
 
     /// The messages in the network, without their extra copies. With ordered links, the oldest of each link.
     pub(super) fn distinct<'a>(&'a self, state: &'a State) -> impl Iterator<Item = u32> + 'a {
-        state.network.iter().filter(|message| self.copy(*message, 0) == *message && !self.is_reset(*message))
+        let is_first =
+            |copy: &u32| self.copy(*copy, 0) == *copy || self.is_ordered() && self.place(*copy) == 0;
+        state
+            .network
+            .iter()
+            .filter(is_first)
+            .map(|copy| self.copy(copy, 0))
+            .filter(|message| !self.is_reset(*message))
     }
 
     /// The copy that leaves the network if this message arrives or is lost.
@@ -35,8 +42,9 @@ impl Space {
         self.copy(message, self.count(&state.network, message).saturating_sub(1))
     }
 
-    fn count(&self, network: &Messages, message: u32) -> u8 {
-        (0..self.settings.copies).take_while(|nth| network.contains(self.copy(message, *nth))).count() as u8
+    fn count(&self, network: &Messages, message: u32) -> u16 {
+        (0..self.settings.copies.into()).take_while(|nth| network.contains(self.copy(message, *nth))).count()
+            as u16
     }
 
     /// Adds an extra copy for each sent message that is already in flight or was sent twice. `sent` is one word of bits.
@@ -56,7 +64,7 @@ impl Space {
             if kept < wanted && !self.tables.has_merged.load(Ordering::Relaxed) {
                 self.tables.has_merged.store(true, Ordering::Relaxed);
             }
-            for nth in present..kept as u8 {
+            for nth in present..kept as u16 {
                 let (word, bit) = split(self.copy(message, nth));
                 change.add(word, bit);
             }

@@ -5,7 +5,8 @@ use crate::space::Space;
 use crate::space::behaviour::{Causes, Started};
 use crate::space::copies::repeats;
 use crate::space::messages::{Change, Messages};
-use crate::space::state::State;
+use crate::space::opening::Opening;
+use crate::space::state::{Fate, State};
 use crate::space::transition::Effect;
 
 /// The most messages that may follow from one event of a prologue.
@@ -13,7 +14,11 @@ const LONGEST_PROLOGUE: usize = 10_000;
 
 /// The initial state, and what has happened on the way there.
 pub(crate) struct Beginning {
-    state: State,
+    pub(super) state: State,
+    /// `None` unless a crash can come before the initial state.
+    pub(super) opening: Option<Opening>,
+    /// The nodes before each step of the prologue and each first input. Invariants of states don't apply to them.
+    pub(crate) unjudged: Vec<u32>,
     /// Why the initial state violates invariants of single steps.
     pub(crate) causes: Causes,
     /// Whether messages of the prologue have arrived and are gone.
@@ -46,9 +51,13 @@ impl Space {
                 budgets: self.settings.budgets,
                 cut: 0,
             };
-            let mut beginning = Beginning { state, causes, has_used_messages: false };
+            let mut beginning =
+                Beginning { state, opening: None, unjudged: Vec::new(), causes, has_used_messages: false };
             self.play_prologue(&mut beginning);
-            self.behaviour.first().into_iter().for_each(|input| self.play(&mut beginning, input, false));
+            let inputs = self.behaviour.first();
+            let before_inputs = beginning.state.clone();
+            inputs.iter().for_each(|input| self.play(&mut beginning, *input, false));
+            beginning.opening = self.find_opening(before_inputs, &inputs);
             Ok(beginning)
         })
     }
@@ -90,9 +99,10 @@ impl Space {
     }
 
     /// Takes a step whatever the environment and the budgets say. `used` removes the message from the network.
-    fn play(&self, Beginning { state, causes, .. }: &mut Beginning, stimulus: u32, used: bool) {
+    fn play(&self, Beginning { state, causes, unjudged, .. }: &mut Beginning, stimulus: u32, used: bool) {
         let (outcome, mut effect) = (self.step(state, stimulus), Effect::none(state));
-        self.advance(state, outcome, used, &mut effect);
+        self.advance(state, outcome, used.then_some((stimulus, Fate::Used)), &mut effect);
+        unjudged.push(state.nodes);
         causes.add_all(&outcome.causes, || {
             format!("before the initial state, in the step {}", self.told_step(outcome))
         });

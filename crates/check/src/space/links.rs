@@ -2,7 +2,7 @@
 //! [`Cluster::breaks`](crate::Cluster::breaks).
 //!
 //! A network is a set. So the message in place `n` of its link is in the network as its [copy](super::copies) `n`, and
-//! actions name copy 0, which is the next to arrive.
+//! actions name copy 0, which is the next to arrive. The second byte of a copy's index has the marks of `link_faults.rs`.
 //!
 //! The input that tells a node of a broken connection is a *reset*. It waits in the link from the peer, between the messages
 //! of the old connection and those of the new one.
@@ -14,8 +14,10 @@ use smallvec::SmallVec;
 
 use crate::space::Space;
 use crate::space::behaviour::{Outcome, Sends};
-use crate::space::messages::{Messages, split};
-use crate::space::state::{Action, State};
+use crate::space::link_faults::{MARK_SHIFT, unmarked};
+use crate::space::messages::Messages;
+use crate::space::numbering::Question;
+use crate::space::state::{Action, Fate, State};
 use crate::space::transition::Effect;
 use crate::trace::describe_event;
 
@@ -45,7 +47,8 @@ impl Space {
     }
 
     /// The link of a message or a reset. `None` for other stimuli.
-    fn link(&self, stimulus: u32) -> Option<Link> {
+    pub(super) fn link(&self, entry: u32) -> Option<Link> {
+        let stimulus = unmarked(entry);
         let of_reset = || self.resets().iter().find(|(reset, _)| *reset == stimulus).map(|(_, link)| *link);
         self.behaviour.sender(stimulus).map(|from| (self.node_of(stimulus), from)).or_else(of_reset)
     }
@@ -55,13 +58,26 @@ impl Space {
     }
 
     /// The places of a link's entries.
-    fn queue(&self, flight: &Flight, link: Link) -> std::ops::Range<usize> {
+    pub(super) fn queue(&self, flight: &Flight, link: Link) -> std::ops::Range<usize> {
         let start = flight.partition_point(|it| self.link(*it) < Some(link));
         start..start + flight[start..].partition_point(|it| self.link(*it) == Some(link))
     }
 
     pub(crate) fn flight(&self, network: &Messages) -> Flight {
-        let entry = |copy| (self.link(self.copy(copy, 0)), self.behaviour.nth(copy), self.copy(copy, 0));
+        self.marked_flight(network).into_iter().map(unmarked).collect()
+    }
+
+    /// The place of a copy in its link.
+    pub(super) fn place(&self, copy: u32) -> u8 {
+        self.behaviour.nth(copy).to_le_bytes()[0]
+    }
+
+    pub(super) fn marked_flight(&self, network: &Messages) -> Flight {
+        let entry = |copy| {
+            let message = self.copy(copy, 0);
+            let [place, marks] = self.behaviour.nth(copy).to_le_bytes();
+            (self.link(message), place, message | u32::from(marks) << MARK_SHIFT)
+        };
         let mut entries: SmallVec<[_; 8]> = network.iter().map(entry).collect();
         entries.sort_unstable();
         entries.into_iter().map(|(.., message)| message).collect()
@@ -69,7 +85,10 @@ impl Space {
 
     fn network(&self, flight: &Flight) -> Messages {
         let queues = flight.chunk_by(|a, b| self.link(*a) == self.link(*b));
-        queues.flat_map(|queue| queue.iter().zip(0..=u8::MAX)).map(|(it, nth)| self.copy(*it, nth)).collect()
+        let copy = |(entry, place): (&u32, u8)| {
+            self.copy(unmarked(*entry), u16::from_le_bytes([place, (entry >> MARK_SHIFT) as u8]))
+        };
+        queues.flat_map(|queue| queue.iter().zip(0..=u8::MAX)).map(copy).collect()
     }
 
     /// The network after the first start, in which these messages were sent.
@@ -104,7 +123,7 @@ impl Space {
     pub(crate) fn take(&self, flight: &mut Flight, stimulus: u32) {
         let Some(link) = self.link(stimulus) else { return };
         let queue = self.queue(flight, link);
-        match flight[queue.clone()].iter().position(|it| *it == stimulus) {
+        match flight[queue.clone()].iter().position(|it| unmarked(*it) == stimulus) {
             Some(place) => drop(flight.drain(queue.start..=queue.start + place)),
             None if self.is_reset(stimulus) => self.disconnect(flight, link),
             None => {}
@@ -129,7 +148,11 @@ impl Space {
         let had_room = self.send(flight, before_crash);
         let Some(at_restart) = at_restart else { return had_room };
         for peer in self.nodes().without(outcome.node) {
-            self.disconnect(flight, (outcome.node, peer));
+            if self.settings.has_breaks {
+                self.disconnect(flight, (outcome.node, peer));
+            } else if !self.settings.has_actors {
+                self.mark_sockets(flight, outcome.node, peer);
+            }
         }
         self.send(flight, at_restart) && had_room
     }
@@ -158,18 +181,24 @@ impl Space {
         queues.any(|queue| self.is_overfull(queue))
     }
 
-    /// Notes for the caveats if a link had no room. Returns its argument.
-    pub(super) fn note_room(&self, had_room: bool) -> bool {
-        if !had_room {
-            self.tables.has_overflowed.store(true, Ordering::Relaxed);
+    /// Notes whether the links had room for the messages of a deed.
+    pub(super) fn note_room(&self, deed: u32, had_room: bool) {
+        let noted = &self.tables.room.at(deed as usize)[usize::from(had_room)];
+        if !noted.load(Ordering::Relaxed) && !noted.swap(true, Ordering::Relaxed) {
+            self.remember(Question::Room { deed, had_room });
         }
-        had_room
+    }
+
+    /// Whether a full link has stopped this deed every time that it was due.
+    pub(crate) fn never_fits(&self, deed: u32) -> bool {
+        self.tables.room.at(deed as usize).each_ref().map(|it| it.load(Ordering::Relaxed)) == [true, false]
     }
 
     /// The caveat of a search that has met the capacity of a link.
     pub(crate) fn overflow(&self) -> Option<String> {
-        let capacity =
-            self.settings.link_capacity.filter(|_| self.tables.has_overflowed.load(Ordering::Relaxed))?;
+        let has_overflowed =
+            self.tables.room.iter().any(|(_, [was_full, _])| was_full.load(Ordering::Relaxed));
+        let capacity = self.settings.link_capacity.filter(|_| has_overflowed)?;
         Some(format!(
             "runs in which a link exceeds its capacity of {capacity} were left out; ordered_links() sets it"
         ))
@@ -205,7 +234,7 @@ impl Space {
                         format!("step {step}: the connection of {node} and {peer} breaks")
                     }),
                 );
-                let arrived = outcome.stimulus.filter(|_| !matches!(action, Action::Duplicate(_)));
+                let arrived = outcome.stimulus.filter(|_| action.fate() == Fate::Used);
                 lines.extend(self.lost(&state, outcome, arrived, &next).into_iter().map(|message| {
                     let event = describe_event(&self.behaviour.event(message));
                     format!("step {step}: lost with its connection: {event} to {}", self.node_of(message))
@@ -234,12 +263,12 @@ impl Space {
         &self,
         state: &State,
         outcome: &Outcome,
-        used: bool,
+        taken: Option<(u32, Fate)>,
         effect: &mut Effect,
     ) -> bool {
-        let mut flight = self.flight(&state.network);
-        if let Some(stimulus) = outcome.stimulus.filter(|_| used) {
-            self.take(&mut flight, stimulus);
+        let mut flight = self.marked_flight(&state.network);
+        if let Some((stimulus, fate)) = taken {
+            self.receive(&mut flight, stimulus, fate);
         }
         let had_room = self.send_all(&mut flight, outcome);
         if self.drop_dead(self.cells(&effect.after), &mut flight) {
@@ -249,26 +278,7 @@ impl Space {
         had_room
     }
 
-    /// Returns whether a message was declared dead although it would still change something.
-    fn drop_dead(&self, cells: &[u32], flight: &mut Flight) -> bool {
-        let mut has_undead = false;
-        flight.retain(|message| {
-            let (word, bit) = split(*message);
-            let (dead, undead) = self.deaths(cells, word, bit);
-            has_undead |= undead != 0;
-            dead == 0
-        });
-        has_undead
-    }
-
-    /// Sets the network of an effect in which the oldest message of a link is lost.
-    pub(super) fn lose_oldest(&self, state: &State, message: u32, effect: &mut Effect) {
-        let mut flight = self.flight(&state.network);
-        self.take(&mut flight, message);
-        self.replace_network(state, &flight, effect);
-    }
-
-    fn replace_network(&self, state: &State, flight: &Flight, effect: &mut Effect) {
+    pub(super) fn replace_network(&self, state: &State, flight: &Flight, effect: &mut Effect) {
         let network = self.network(flight);
         state.network.compare(&network, |word, changed| {
             effect.network.remove(word, changed & state.network.word(word));

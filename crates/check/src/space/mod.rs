@@ -7,12 +7,16 @@
 pub(crate) mod behaviour;
 pub(crate) mod commutes;
 pub(crate) mod copies;
+mod crashes;
 mod expand;
 mod fingerprints;
 pub(crate) mod initial;
+mod link_faults;
 pub(crate) mod links;
 pub(crate) mod messages;
 pub(crate) mod numbering;
+pub(crate) mod opening;
+pub(crate) mod phase;
 mod revival;
 mod saturation;
 pub(crate) mod state;
@@ -26,7 +30,7 @@ use std::sync::Arc;
 use althing::node::NodeSet;
 use parking_lot::Mutex;
 
-use crate::claim::{About, CONTRACT, Claim};
+use crate::claim::{About, COMES_TO_REST, CONTRACT, Claim, NO_DEADLOCK};
 use crate::panics::catch;
 use crate::settings::Settings;
 use behaviour::Behaviour;
@@ -84,7 +88,7 @@ impl Space {
     #[must_use]
     pub fn only(mut self, name: &str) -> Self {
         self.settings.only = Some(name.to_owned());
-        self.asking(|claim| claim.name == name)
+        self.asking(|claim| claim.name == name || (claim.name, name) == (COMES_TO_REST, NO_DEADLOCK))
     }
 
     /// The same space with nothing computed yet, which checks these properties, `Contract` and `DeadIsDead`.
@@ -111,11 +115,12 @@ impl Space {
         self
     }
 
-    /// In how many representative combinations of nodes and history the invariants have been judged so far.
-    pub(crate) fn combinations(&self) -> usize {
+    /// The representative combinations of nodes and history in which the invariants have been judged so far.
+    pub(crate) fn combinations(&self) -> impl Iterator<Item = &Nodes> {
         let nodes = &self.tables.nodes;
         let judged = (0..nodes.len() as u32).filter(|number| nodes.derived(*number).violated.get().is_some());
-        judged.filter(|number| self.nodes_represented(*number).0 == *number).count()
+        let representatives = judged.filter(|number| self.nodes_represented(*number).0 == *number);
+        representatives.map(|number| nodes.get(number)).filter(|nodes| !self.phase_of(nodes).is_transient())
     }
 
     /// Whether it checks the property with this index.
@@ -150,13 +155,21 @@ impl Space {
         match self.settings.claims[index].about {
             About::Steps => state.violated & (1 << index) == 0,
             About::States | About::Recovery => self.evaluate(index, nodes(), &state.network) == Ok(true),
-            About::Witness => self.behaviour.is_true(index, nodes(), &state.network),
+            About::Witness => self.is_true_of(index, nodes(), &state.network),
         }
     }
 
     /// Whether a property of states is true, or how it panics.
     pub(crate) fn evaluate(&self, index: usize, nodes: &Nodes, network: &Messages) -> Result<bool, String> {
-        catch(|| self.behaviour.is_true(index, nodes, network))
+        catch(|| self.is_true_of(index, nodes, network))
+    }
+
+    /// A transient state decides no property.
+    fn is_true_of(&self, index: usize, nodes: &Nodes, network: &Messages) -> bool {
+        match self.phase_of(nodes).is_transient() {
+            true => !self.settings.claims[index].is_witness(),
+            false => self.behaviour.is_true(index, nodes, network),
+        }
     }
 
     /// The properties of states in `asked` that are false of these nodes, or panic. Both are bits.

@@ -16,16 +16,18 @@ use crate::space::state::Nodes;
 /// The most entries in a record.
 const RECORD: usize = 4096;
 
-/// A call of a method of the behaviour that may number new values.
+/// A call of a method of the behaviour that may number new values. `Room` numbers nothing, but the verdict needs it.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) enum Question {
     Step { cell: u32, stimulus: u32 },
-    Crashes { cell: u32, stimulus: u32 },
-    Restarts { cell: u32 },
+    Unprompted { cell: u32 },
+    Crashes { cell: u32, stimulus: Option<u32> },
+    Crash { cell: u32, stimulus: Option<u32>, number: u8 },
+    Room { deed: u32, had_room: bool },
     Offers { cell: u32 },
     Tick { cell: u32 },
     Observe { history: u32, deed: u32 },
-    Copy { message: u32, nth: u8 },
+    Copy { message: u32, nth: u16 },
     RenameCell { cell: u32, renaming: u16 },
     RenameStimulus { stimulus: u32, renaming: u16 },
     RenameHistory { history: u32, renaming: u16 },
@@ -68,6 +70,13 @@ impl Space {
         answer
     }
 
+    /// Records a question although it numbers nothing.
+    pub(crate) fn remember(&self, question: Question) {
+        if let Some(mut unsaved) = self.unsaved.as_ref().map(Mutex::lock) {
+            unsaved.questions.push((question, self.behaviour.census()));
+        }
+    }
+
     /// Passes everything that has not been saved yet to `save`. No other thread may use the space meanwhile.
     pub(crate) fn take_records<E>(&self, mut save: impl FnMut(&Record) -> Result<(), E>) -> Result<(), E> {
         let Some(mut unsaved) = self.unsaved.as_ref().map(Mutex::lock) else { return Ok(()) };
@@ -104,8 +113,12 @@ impl Space {
     fn repeat_question(&self, question: Question) {
         match question {
             Question::Step { cell, stimulus } => _ = self.step_of(cell, stimulus),
-            Question::Crashes { cell, stimulus } => _ = self.crashes_of(cell, stimulus),
-            Question::Restarts { cell } => _ = self.restarts(cell),
+            Question::Unprompted { cell } => _ = self.uninterrupted(cell, None),
+            Question::Crashes { cell, stimulus } => _ = self.crashes(self.uninterrupted(cell, stimulus)),
+            Question::Crash { cell, stimulus, number } => {
+                _ = self.crash(self.uninterrupted(cell, stimulus), number)
+            }
+            Question::Room { deed, had_room } => self.note_room(deed, had_room),
             Question::Offers { cell } => _ = self.offers(cell),
             Question::Tick { cell } => _ = self.ticked(cell),
             Question::Observe { history, deed } => _ = self.observed(history, deed),

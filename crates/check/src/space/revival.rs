@@ -6,6 +6,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::panics::catch;
 use crate::space::Space;
+use crate::space::behaviour::Life;
 use crate::space::messages::numbers;
 
 /// The maximum number of (cell, message) pairs to visit.
@@ -27,8 +28,10 @@ impl Space {
             if !seen.insert((cell, message)) {
                 continue;
             }
+            let is_up = self.behaviour.life(cell) == Life::Up;
             // The cluster may never show this message to this cell, so a panic means nothing.
-            let step = || (!self.behaviour.is_dead(message, cell)).then(|| self.step_of(cell, message));
+            let step =
+                || (is_up && !self.behaviour.is_dead(message, cell)).then(|| self.step_of(cell, message));
             if let Ok(Some(step)) = catch(step)
                 && !step.is_quiet
             {

@@ -15,7 +15,7 @@ impl Space {
     ///
     /// It works in rounds, so that the result does not depend on how messages are numbered or nodes are named.
     pub(crate) fn saturate(&self, state: &mut State, mut taken: impl FnMut(u32)) -> bool {
-        if self.is_pressed(state) {
+        if !self.is_free_running(state) {
             return true;
         }
         let nodes = self.tables.nodes.get(state.nodes);

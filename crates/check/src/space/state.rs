@@ -12,6 +12,15 @@ pub(crate) struct Nodes {
     /// The cells, in the order of the nodes. Unused places are 0.
     pub(crate) cells: [u32; MAX_NODES],
     pub(crate) history: u32,
+    /// How many steps of the [opening](super::opening) are left.
+    pub(crate) opening: u32,
+}
+
+impl Nodes {
+    /// These cells with history 0, which names no node.
+    pub(crate) fn without_history(cells: [u32; MAX_NODES]) -> Self {
+        Self { cells, ..Self::default() }
+    }
 }
 
 /// A state of a cluster: one number for all its nodes, and bits for its messages.
@@ -67,10 +76,12 @@ pub enum Action {
     /// A message arrives, and a copy stays in flight.
     Duplicate(u32),
     /// A node begins a step and crashes before it has performed all of it. The second number says
-    /// where: 0 is the earliest point.
+    /// where, and whether the node stays down because the next action interrupts its restart.
     StepThenCrash(u32, u8),
     /// A node crashes between two steps and restarts. The second number says how many of its writes
-    /// behind survive.
+    /// behind survive. Higher numbers, and all those of a node that is not running, stand for the parts of a run in
+    /// which a crash interrupts a start or a [first](crate::Cluster::first) input.
+    /// [`Space::trace`](crate::Space::trace) describes them.
     Restart(u8, u8),
     /// A message in flight is lost.
     Lose(u32),
@@ -82,9 +93,44 @@ pub enum Action {
     Tick,
 }
 
+/// What becomes of the message of an action. [`Action`] cannot grow, so this is in the highest bits of its number.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fate {
+    /// It leaves the network, if that counts messages.
+    Used,
+    /// It will come again, which counts as a duplicate.
+    Duplicated,
+    /// It will come again, because its ordered link resends from an earlier message.
+    Resent,
+    /// A crash loses it: that of its receiver before the step leaves a trace, or an earlier one of its sender.
+    Dropped,
+}
+
+impl Fate {
+    const SHIFT: u32 = 30;
+
+    /// The number for an action in which this message has this fate.
+    pub(crate) fn of(self, message: u32) -> u32 {
+        message | (self as u32) << Self::SHIFT
+    }
+}
+
 impl Action {
+    pub(crate) fn fate(self) -> Fate {
+        match self.number().unwrap_or(0) >> Fate::SHIFT {
+            0 if !matches!(self, Self::Duplicate(_)) => Fate::Used,
+            0 | 1 => Fate::Duplicated,
+            2 => Fate::Resent,
+            _ => Fate::Dropped,
+        }
+    }
+
     /// The number of the message, timer or input, if there is one. A lost message counts too.
     pub(crate) fn stimulus(self) -> Option<u32> {
+        self.number().map(|number| number & ((1 << Fate::SHIFT) - 1))
+    }
+
+    fn number(self) -> Option<u32> {
         match self {
             Self::Step(id) | Self::Duplicate(id) | Self::StepThenCrash(id, _) | Self::Lose(id) => Some(id),
             Self::Restart(..) | Self::Cut(_) | Self::Heal | Self::Tick => None,

@@ -14,6 +14,7 @@ use crate::settings::MAX_NODES;
 use crate::space::Space;
 use crate::space::messages::Messages;
 use crate::space::numbering::Question;
+use crate::space::opening::REWIND;
 use crate::space::state::{Action, Nodes, State};
 
 /// The number of the renaming that changes nothing.
@@ -102,8 +103,7 @@ impl Space {
     /// The cells that represent these.
     pub(crate) fn cells_represented(&self, cells: [u32; MAX_NODES]) -> [u32; MAX_NODES] {
         let Some(symmetry) = &self.symmetry else { return cells };
-        // History 0 is the initial one, which names no node.
-        let nodes = self.tables.nodes.intern(Nodes { cells, history: 0 });
+        let nodes = self.tables.nodes.intern(Nodes::without_history(cells));
         self.tables.nodes.get(self.represented(symmetry, nodes).0).cells
     }
 
@@ -111,6 +111,10 @@ impl Space {
     /// nodes differ only in their names.
     fn represented(&self, symmetry: &Symmetry, nodes: u32) -> &(u32, Box<[u16]>) {
         self.tables.nodes.derived(nodes).representative.get_or_init(|| {
+            // The steps of the opening go by name.
+            if self.tables.nodes.get(nodes).opening > 0 {
+                return (nodes, Box::new([IDENTITY]));
+            }
             let nodes = self.tables.nodes.get(nodes);
             let mut keys = [0; MAX_NODES];
             for ((key, cell), node) in keys.iter_mut().zip(&nodes.cells).zip(self.nodes()) {
@@ -129,6 +133,7 @@ impl Space {
         let stimulus = |id: u32| self.behaviour.rename_stimulus(id, renaming);
         let node = |number: u8| renaming.apply(NodeId::outside(number.into())).get() as u8;
         match action {
+            REWIND => action,
             Action::Step(id) => Action::Step(stimulus(id)),
             Action::Duplicate(id) => Action::Duplicate(stimulus(id)),
             Action::StepThenCrash(id, point) => Action::StepThenCrash(stimulus(id), point),
@@ -162,7 +167,7 @@ impl Space {
         for (node, cell) in self.nodes().iter().zip(nodes.cells) {
             cells[self.renamed_node(node, renaming).index()] = self.renamed_cell(cell, renaming);
         }
-        Nodes { cells, history: self.renamed_history(nodes.history, renaming) }
+        Nodes { cells, history: self.renamed_history(nodes.history, renaming), ..*nodes }
     }
 
     pub(crate) fn renamed_cell(&self, cell: u32, renaming: u16) -> u32 {

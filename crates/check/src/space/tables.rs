@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use althing::node::NodeId;
 
 use crate::intern::{Boxes, Interner, Memo, Numbers, Places, Row};
-use crate::space::behaviour::{CalmCell, Offers, Outcome, Sends};
+use crate::space::behaviour::{CalmCell, Crashes, Offers, Outcome, Sends};
 use crate::space::initial::Beginning;
 use crate::space::messages::Answers;
 use crate::space::state::Nodes;
@@ -15,9 +15,8 @@ use crate::space::state::Nodes;
 #[derive(Default)]
 pub(crate) struct OfCell {
     pub(crate) offers: OnceLock<Offers>,
-    /// The outcomes of a crash between two steps, one for each number of writes behind that can
-    /// survive.
-    pub(crate) restarts: OnceLock<Box<[Outcome]>>,
+    /// Its step without a stimulus, whose crashes are those between two steps or within a start.
+    pub(crate) unprompted: OnceLock<Outcome>,
     /// What it can do once faults have ended.
     pub(crate) calm: OnceLock<CalmCell>,
     /// The cell one tick later.
@@ -71,6 +70,14 @@ pub(crate) struct Tables {
     pub(crate) cells: Boxes<OfCell>,
     /// For each history, the deeds that do not change it.
     pub(crate) histories: Boxes<Places<Answers>>,
+    /// For each history, the deeds in which it can observe an optional crash point.
+    pub(crate) has_observable: Boxes<Places<Answers>>,
+    /// These points as bits, by history and deed.
+    pub(crate) observable: Memo<(u32, u32), [u64; 4]>,
+    /// Whether a crash was left out because no action can name it.
+    pub(crate) has_unnamed_crash: AtomicBool,
+    /// The number of required crash points in a step that has too many, and their limit.
+    pub(crate) excess_points: OnceLock<(usize, usize)>,
     /// For each stimulus, the budget that it spends.
     pub(crate) spends: Numbers,
     outcomes: boxcar::Vec<Outcome>,
@@ -79,15 +86,15 @@ pub(crate) struct Tables {
     /// The timers that a deed armed, as stimuli.
     pub(crate) armed: Boxes<OnceLock<Vec<u32>>>,
     /// The numbers of the [copies](super::copies) of messages.
-    pub(crate) copies: Memo<(u32, u8), u32>,
+    pub(crate) copies: Memo<(u32, u16), u32>,
     /// Whether a message was not added because enough equal ones were in flight.
     pub(crate) has_merged: AtomicBool,
     /// With ordered links, the messages of each deed.
     pub(crate) sends: Boxes<OnceLock<Sends>>,
     /// See [`Space::resets`](super::Space::resets).
     pub(crate) resets: OnceLock<Vec<(u32, (NodeId, NodeId))>>,
-    /// Whether a run was left out because a link was full.
-    pub(crate) has_overflowed: AtomicBool,
+    /// For each deed, whether its messages have ever found a link full, and whether they have ever found room.
+    pub(crate) room: Places<[AtomicBool; 2], 32>,
     /// Bit `i`: transition `i` was taken.
     covered: AtomicU64,
 }
@@ -99,6 +106,10 @@ impl Tables {
             nodes: Interner::new(),
             cells: Boxes::default(),
             histories: Boxes::default(),
+            has_observable: Boxes::default(),
+            observable: Memo::new(),
+            has_unnamed_crash: AtomicBool::new(false),
+            excess_points: OnceLock::new(),
             spends: Numbers::default(),
             outcomes: boxcar::Vec::new(),
             observed: Memo::new(),
@@ -107,7 +118,7 @@ impl Tables {
             has_merged: AtomicBool::new(false),
             sends: Boxes::default(),
             resets: OnceLock::new(),
-            has_overflowed: AtomicBool::new(false),
+            room: Places::default(),
             covered: AtomicU64::new(0),
         }
     }
@@ -123,9 +134,8 @@ impl Tables {
 
     /// The outcomes of all crashes so far. Each has its index among those of the same cell and stimulus.
     pub(crate) fn crashes(&self) -> impl Iterator<Item = (usize, &Outcome)> {
-        let restarts = self.cells.iter().map(|(_, cell)| &cell.restarts);
-        let crashes = self.steps().map(|step| &step.crashes).chain(restarts);
-        crashes.filter_map(OnceLock::get).flat_map(|outcomes| outcomes.iter().enumerate())
+        let unprompted = self.cells.iter().filter_map(|(_, cell)| cell.unprompted.get());
+        self.steps().chain(unprompted).filter_map(|step| step.crashes.get()).flat_map(Crashes::iter)
     }
 
     /// The outcomes of all steps and crashes so far.

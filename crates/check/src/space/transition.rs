@@ -4,12 +4,15 @@ use std::sync::atomic::Ordering;
 
 use althing::node::NodeId;
 
+use crate::crash_point::FIRST_START;
 use crate::settings::{Faults, MAX_NODES, Network};
 use crate::space::Space;
 use crate::space::behaviour::{Offers, Outcome};
 use crate::space::messages::{Change, numbers, split};
 use crate::space::numbering::Question;
-use crate::space::state::{Action, State};
+use crate::space::opening::REWIND;
+use crate::space::phase::Phase;
+use crate::space::state::{Action, Fate, State};
 use crate::space::tables::Known;
 
 /// What an action changes. It does not depend on the other messages in the network.
@@ -55,7 +58,16 @@ impl Space {
     }
 
     /// Like [`Self::enabled`], but it ignores the capacity of links.
-    fn enabled_with_room(&self, state: &State, actions: &mut Vec<Action>) {
+    pub(crate) fn enabled_with_room(&self, state: &State, actions: &mut Vec<Action>) {
+        match self.phase(state) {
+            Phase::Running => self.enabled_running(state, actions),
+            Phase::Opening => self.enabled_in_opening(state, actions),
+            Phase::Down(node) => self.restarts(state, node, actions),
+            Phase::Beyond => {}
+        }
+    }
+
+    fn enabled_running(&self, state: &State, actions: &mut Vec<Action>) {
         let start = actions.len();
         if self.is_pressed(state) {
             actions.extend(self.overdue(state).map(Action::Step));
@@ -86,7 +98,11 @@ impl Space {
             self.enabled_crashes(state, start, actions);
         }
         if self.settings.network == Network::InFlight {
+            let start = actions.len();
             self.enabled_network_faults(state, actions);
+            if state.left.crashes > 0 {
+                (start..actions.len()).for_each(|i| self.interruptions(state, actions[i], actions));
+            }
         }
         if self.settings.is_timed {
             actions.push(Action::Tick);
@@ -94,21 +110,10 @@ impl Space {
     }
 
     fn enabled_crashes(&self, state: &State, start: usize, actions: &mut Vec<Action>) {
-        for i in start..actions.len() {
-            if let Action::Step(stimulus) = actions[i] {
-                if !self.can_interrupt(state, stimulus) {
-                    continue;
-                }
-                let points = (0..=u8::MAX).take(self.crashes(state, stimulus).len());
-                actions.extend(points.map(|k| Action::StepThenCrash(stimulus, k)));
-            }
-        }
-        for (node, &cell) in self.nodes().iter().zip(self.cells(state)) {
-            if !self.is_crash_paid_for(state, node) {
-                continue;
-            }
-            let kept = (0..=u8::MAX).take(self.restarts(cell).len());
-            actions.extend(kept.map(|kept| Action::Restart(node.get() as u8, kept)));
+        (start..actions.len()).for_each(|i| self.interruptions(state, actions[i], actions));
+        self.nodes().iter().for_each(|node| self.restarts(state, node, actions));
+        if self.can_rewind(state) {
+            actions.push(REWIND);
         }
     }
 
@@ -119,6 +124,9 @@ impl Space {
         if state.left.duplicates > 0 {
             let arriving = self.distinct(state).filter(|m| self.passes(state, *m));
             actions.extend(arriving.map(Action::Duplicate));
+        }
+        if self.is_ordered() {
+            self.enabled_link_faults(state, actions);
         }
         if state.cut != 0 {
             actions.push(Action::Heal);
@@ -131,7 +139,7 @@ impl Space {
 
     /// Whether a message is in the network and can arrive.
     pub(crate) fn arrives(&self, state: &State, message: u32) -> bool {
-        state.network.contains(message) && self.passes(state, message) && !self.is_pressed(state)
+        state.network.contains(message) && self.passes(state, message) && self.is_free_running(state)
     }
 
     /// Whether no cut separates the sender of a message from its receiver.
@@ -157,47 +165,56 @@ impl Space {
 
     /// Turns [`Effect::none`] into the [effect](Self::effect) of an action. In place, so that the search need not copy it.
     pub(super) fn work_out(&self, state: &State, action: Action, effect: &mut Effect) -> Option<()> {
-        let (after, used) = (&mut effect.after, self.settings.network == Network::InFlight);
+        let after = &mut effect.after;
         after.violated = 0;
-        if let Action::Step(stimulus) | Action::StepThenCrash(stimulus, _) = action
-            && self.breaks(state, stimulus)
-        {
-            after.left.losses = Faults::spend(after.left.losses)?;
+        if action.fate() == Fate::Duplicated {
+            after.left.duplicates = Faults::spend(after.left.duplicates)?;
         }
-        let advance = |outcome, used, effect: &mut Effect| {
-            self.note_room(self.advance(state, outcome, used, effect)).then_some(())
-        };
         match action {
-            Action::Step(stimulus) => {
-                self.pay_for(stimulus, after)?;
-                advance(self.step(state, stimulus), used, effect)?;
+            REWIND => self.rewind(state, effect)?,
+            Action::Step(_) | Action::Duplicate(_) | Action::StepThenCrash(..) | Action::Restart(..) => {
+                self.work_out_step(state, action, effect)?;
             }
-            Action::Duplicate(message) => {
-                after.left.duplicates = Faults::spend(after.left.duplicates)?;
-                advance(self.step(state, message), false, effect)?;
-            }
-            Action::StepThenCrash(stimulus, point) => {
-                self.pay_for(stimulus, after)?;
-                self.pay_for_crash(self.node_of(stimulus), after)?;
-                advance(self.crashes(state, stimulus).get(usize::from(point))?, used, effect)?;
-            }
-            Action::Restart(node, kept) => {
-                self.pay_for_crash(NodeId::new(node).ok()?, after)?;
-                let restarts = self.restarts(self.cells(state)[usize::from(node)]);
-                advance(restarts.get(usize::from(kept))?, false, effect)?;
-            }
+            Action::Lose(_) if self.is_ordered() => self.lose_in_link(state, action, effect)?,
             Action::Lose(message) => {
                 after.left.losses = Faults::spend(after.left.losses)?;
-                match self.is_ordered() {
-                    true => self.lose_oldest(state, message, effect),
-                    false => effect.remove(self.last_copy(state, message)),
-                }
+                effect.remove(self.last_copy(state, message));
             }
             Action::Cut(cut) => (after.cut, after.left.cuts) = (cut, Faults::spend(after.left.cuts)?),
             Action::Heal => after.cut = 0,
             Action::Tick => after.nodes = self.tick(state)?,
         }
         Some(())
+    }
+
+    /// The same for an action of one node.
+    #[inline]
+    fn work_out_step(&self, state: &State, action: Action, effect: &mut Effect) -> Option<()> {
+        let after = &mut effect.after;
+        let is_opening = self.opening_left(state) > 0;
+        let stimulus = action.stimulus().filter(|_| !is_opening);
+        if let Some(stimulus) = stimulus {
+            if self.breaks(state, stimulus) {
+                after.left.losses = Faults::spend(after.left.losses)?;
+            }
+            self.pay_for(stimulus, after)?;
+        }
+        let outcome = self.outcome(state, action)?;
+        let is_crash = matches!(action, Action::StepThenCrash(..) | Action::Restart(_, ..FIRST_START));
+        if is_crash {
+            self.pay_for_crash(outcome.node, after)?;
+        }
+        let taken = stimulus.filter(|_| self.settings.network == Network::InFlight);
+        let had_room = self.advance(state, outcome, taken.map(|it| (it, action.fate())), effect);
+        if is_opening {
+            self.advance_opening(outcome, &mut effect.after);
+        }
+        // The steps of the opening ignore the capacity, as they do without a crash.
+        if !self.is_ordered() || is_opening && !is_crash {
+            return Some(());
+        }
+        self.note_room(outcome.deed, had_room);
+        had_room.then_some(())
     }
 
     /// Whether the budgets still allow this timer or input.
@@ -207,7 +224,7 @@ impl Space {
     }
 
     /// Charges a stimulus to its budget. A late timer also counts as a fault. Returns `None` if those are used up.
-    fn pay_for(&self, stimulus: u32, state: &mut State) -> Option<()> {
+    pub(super) fn pay_for(&self, stimulus: u32, state: &mut State) -> Option<()> {
         let offers = |state: &State| self.offers(self.cell(state, self.node_of(stimulus)));
         if self.settings.faults.late_timers > 0 && offers(state).late.contains(&stimulus) {
             state.left.late_timers = Faults::spend(state.left.late_timers)?;
@@ -223,27 +240,6 @@ impl Space {
         Some(())
     }
 
-    /// Whether the budgets still allow this node to crash.
-    pub(crate) fn is_crash_paid_for(&self, state: &State, node: NodeId) -> bool {
-        (self.settings.crash_spends)(node).is_none_or(|budget| state.budgets.left(budget) > 0)
-    }
-
-    /// Whether the budgets still allow a crash in the middle of this step, which may spend the same budget.
-    pub(crate) fn can_interrupt(&self, state: &State, stimulus: u32) -> bool {
-        let Some(budget) = (self.settings.crash_spends)(self.node_of(stimulus)) else { return true };
-        let mut paid = state.but_network();
-        self.pay_for(stimulus, &mut paid).is_some() && paid.budgets.left(budget) > 0
-    }
-
-    /// Counts a crash as a fault, and charges it to the node's budget. Returns `None` if no crash is left.
-    fn pay_for_crash(&self, node: NodeId, state: &mut State) -> Option<()> {
-        state.left.crashes = Faults::spend(state.left.crashes)?;
-        if let Some(budget) = (self.settings.crash_spends)(node) {
-            state.budgets = state.budgets.less(budget);
-        }
-        Some(())
-    }
-
     /// The budget that a stimulus spends.
     pub(crate) fn spent_by(&self, stimulus: u32) -> Option<usize> {
         let ask =
@@ -252,12 +248,18 @@ impl Space {
         (budget != u32::MAX).then_some(budget as usize)
     }
 
-    /// Turns the outcome for one node into the effect on the state. `used` removes the message from the
+    /// Turns the outcome for one node into the effect on the state. `taken` is what the node has taken from the
     /// network. Returns whether the links had room for what was sent.
-    pub(super) fn advance(&self, state: &State, outcome: &Outcome, used: bool, effect: &mut Effect) -> bool {
+    pub(super) fn advance(
+        &self,
+        state: &State,
+        outcome: &Outcome,
+        taken: Option<(u32, Fate)>,
+        effect: &mut Effect,
+    ) -> bool {
         let Effect { after, network } = effect;
         after.violated = outcome.causes.violated;
-        if !used && outcome.is_quiet {
+        if taken.is_none() && outcome.is_quiet {
             return true;
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
@@ -268,7 +270,7 @@ impl Space {
             after.nodes = self.tables.nodes.intern(nodes);
         }
         if self.is_ordered() {
-            return self.advance_links(state, outcome, used, effect);
+            return self.advance_links(state, outcome, taken, effect);
         }
         for (word, sent) in outcome.sends.words() {
             let (dead, undead) = self.deaths(&nodes.cells, word, sent);
@@ -287,14 +289,14 @@ impl Space {
                 word += self.settings.nodes;
             }
         }
-        if used && let Some(message) = outcome.stimulus {
+        if let Some((message, Fate::Used | Fate::Dropped)) = taken {
             effect.remove(self.last_copy(state, message));
         }
         true
     }
 
     /// The history after a deed. Most deeds do not change most histories.
-    pub(super) fn observed(&self, history: u32, deed: u32) -> u32 {
+    pub(crate) fn observed(&self, history: u32, deed: u32) -> u32 {
         let observe =
             || self.ask(Question::Observe { history, deed }, || self.behaviour.observe(history, deed));
         let (word, bit) = split(deed);
@@ -315,7 +317,8 @@ impl Space {
     pub(crate) fn step_of(&self, cell: u32, stimulus: u32) -> &Outcome {
         let (word, _) = split(stimulus);
         let known = self.known(cell, word);
-        let step = || self.ask(Question::Step { cell, stimulus }, || self.behaviour.step(cell, stimulus));
+        let step =
+            || self.ask(Question::Step { cell, stimulus }, || self.behaviour.step(cell, Some(stimulus)));
         let compute = || self.tables.add_outcome(step().asked(self.asked));
         self.tables.outcome(known.steps.of(stimulus, compute))
     }
@@ -323,38 +326,21 @@ impl Space {
     /// What an action does to its node, if it is about one.
     pub(crate) fn outcome(&self, state: &State, action: Action) -> Option<&Outcome> {
         match action {
-            Action::Step(id) | Action::Duplicate(id) => Some(self.step(state, id)),
-            Action::StepThenCrash(id, point) => self.crashes(state, id).get(usize::from(point)),
-            Action::Restart(node, kept) => {
-                self.restarts(self.cells(state)[usize::from(node)]).get(usize::from(kept))
+            REWIND | Action::Lose(_) | Action::Cut(_) | Action::Heal | Action::Tick => None,
+            Action::Step(_) | Action::Duplicate(_) => Some(self.step(state, action.stimulus()?)),
+            Action::StepThenCrash(_, number) => {
+                let cell = self.cell(state, self.node_of(action.stimulus()?));
+                self.crash(
+                    self.uninterrupted(cell, action.stimulus().filter(|_| action.fate() != Fate::Dropped)),
+                    number,
+                )
             }
-            Action::Lose(_) | Action::Cut(_) | Action::Heal | Action::Tick => None,
+            Action::Restart(node, number) => {
+                let cell = *self.cells(state)[..self.settings.nodes].get(usize::from(node))?;
+                let step = self.uninterrupted(cell, None);
+                if number == FIRST_START { Some(step) } else { self.crash(step, number) }
+            }
         }
-    }
-
-    /// The outcomes if a node crashes in the middle of this step.
-    pub(crate) fn crashes(&self, state: &State, stimulus: u32) -> &[Outcome] {
-        self.crashes_of(self.cell(state, self.node_of(stimulus)), stimulus)
-    }
-
-    pub(super) fn crashes_of(&self, cell: u32, stimulus: u32) -> &[Outcome] {
-        let crashes =
-            || self.ask(Question::Crashes { cell, stimulus }, || self.behaviour.crashes(cell, stimulus));
-        self.step_of(cell, stimulus).crashes.get_or_init(|| self.covered(crashes()))
-    }
-
-    /// The outcomes of a crash between two steps, one for each number of writes behind that can
-    /// survive.
-    pub(crate) fn restarts(&self, cell: u32) -> &[Outcome] {
-        let restarts = || self.ask(Question::Restarts { cell }, || self.behaviour.restarts(cell));
-        self.tables.cells.at(cell).restarts.get_or_init(|| self.covered(restarts()))
-    }
-
-    /// Remembers which transitions these outcomes took.
-    fn covered(&self, outcomes: Box<[Outcome]>) -> Box<[Outcome]> {
-        let outcomes: Box<[_]> = outcomes.into_iter().map(|outcome| outcome.asked(self.asked)).collect();
-        outcomes.iter().for_each(|outcome| self.tables.cover(outcome));
-        outcomes
     }
 
     /// The node that a stimulus is for. The nodes take turns, one word of numbers each.
@@ -447,7 +433,7 @@ impl Space {
     }
 
     /// The timers that have reached their deadline.
-    fn overdue<'a>(&'a self, state: &'a State) -> impl Iterator<Item = u32> + 'a {
+    pub(crate) fn overdue<'a>(&'a self, state: &'a State) -> impl Iterator<Item = u32> + 'a {
         let cells = self.cells(state)[..self.settings.nodes].iter();
         cells.flat_map(|cell| &self.offers(*cell).overdue).copied()
     }
@@ -465,7 +451,7 @@ impl Space {
     }
 
     /// A cell one tick later.
-    pub(super) fn ticked(&self, cell: u32) -> u32 {
+    pub(crate) fn ticked(&self, cell: u32) -> u32 {
         let tick = || self.ask(Question::Tick { cell }, || self.behaviour.tick(cell));
         *self.tables.cells.at(cell).ticked.get_or_init(tick)
     }

@@ -56,7 +56,7 @@
 //! | `LossyNetwork::Yes` | part of [`Delivery::Duplicating`]; otherwise [`Faults::losses`](crate::Faults::losses) |
 //! | `max_crashes(n)` with `n` above 0 | [`crashes`](Cluster::crashes) with [`Faults::ENDLESS`](crate::Faults::ENDLESS), or with a number of crashes in all |
 //! | `record_msg_in`, `record_msg_out` | a [`History`] |
-//! | `within_boundary` | [`environment`](Cluster::environment) and [`budgets`](Cluster::budgets). They limit timers, never messages |
+//! | `within_boundary` | [`bound_states`](Cluster::bound_states) and [`bound_messages`](Cluster::bound_messages). The first state beyond them is still judged |
 //!
 //! Timers, `save`, `choose_random` and messages to the actor itself all work. Like stateright's checker, this one ignores the
 //! durations of timers, unless you declare them with [`timed`](Cluster::timed).
@@ -65,7 +65,8 @@
 //!
 //! - **A crash can interrupt a handler's commands.** An actor that sends before it saves may crash in between, which
 //!   stateright does not explore. Messages after that point are never sent, even if the network loses none.
-//! - A crashed actor restarts at once. For safety, that is like staying down while its messages are delayed.
+//! - A crashed actor restarts at once. For safety, that is like staying down while its messages are delayed. As in
+//!   stateright, its crash loses no message in flight, not even with ordered links.
 //! - With [`Delivery::NonDuplicating`], a message is used up even if the actor ignores it; stateright leaves it in the network.
 //!   The actors reach the same states, but the search can be many times larger.
 //! - A message to an actor that does not exist violates `Contract`. Stateright ignores it.
@@ -176,7 +177,8 @@ impl<A: Checkable, H: History<Running<A>>> Cluster<Running<A>, H> {
     /// If there is no actor, or more than [`MAX_NODES`](crate::MAX_NODES).
     pub fn actors(actors: impl IntoIterator<Item = A>, delivery: Delivery) -> Self {
         let setup = |(id, actor)| Setup { id: Id::from(id), delivery, actor: Arc::new(actor) };
-        let cluster = Self::new(actors.into_iter().enumerate().map(setup)).choices(Running::choices);
+        let mut cluster = Self::new(actors.into_iter().enumerate().map(setup)).choices(Running::choices);
+        cluster.has_actors = true;
         match delivery {
             Delivery::Duplicating => cluster.network(Network::Monotone),
             Delivery::NonDuplicating(copies) => cluster.network(Network::InFlight).copies(copies),

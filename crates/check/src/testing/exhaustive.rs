@@ -1,5 +1,7 @@
 //! A test that explores every state.
 
+use std::collections::BTreeSet;
+use std::io::{Write, stderr};
 use std::time::{Duration, Instant};
 
 use althing::machine::Machine;
@@ -7,14 +9,14 @@ use althing::observe::History;
 
 use crate::cluster::Cluster;
 use crate::limits::Limits;
+use crate::liveness::INVARIANTS_UNCHECKED;
 use crate::space::Space;
 use crate::testing::Failure;
+use crate::trace::printable;
+use crate::verify::GOALS_UNCHECKED;
 
 /// A test gives up after this time, so that a search without an end cannot hang it.
 const TIME_LIMIT: Duration = Duration::from_secs(300);
-
-/// How the caveat of a safety check about unchecked goals begins.
-const GOALS_UNCHECKED: &str = "the liveness goals were not checked";
 
 /// Tests the cluster.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
@@ -38,7 +40,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
 impl Space {
     /// Checks everything that the cluster declares: it [verifies](Self::verify) the properties, and then the
-    /// [liveness goals](Self::verify_liveness) if there are any. It prints the findings, with their caveats.
+    /// [liveness goals](Self::verify_liveness) if there are any. It prints the findings. The test harness hides
+    /// those if the test passes, so their caveats also go straight to standard error.
     ///
     /// An incomplete search never passes. After two seconds, the test writes its progress and what keeps growing to
     /// standard error, even while the test harness captures the output. After five minutes, it fails.
@@ -54,6 +57,7 @@ impl Space {
     }
 
     /// Like [`test`](Self::test), but with your own limits and without a panic. The time limit is for both checks together.
+    /// With [`Limits::watch`], you take care of the terminal: neither progress nor caveats get past the test harness.
     ///
     /// # Errors
     /// The findings, unless all is well.
@@ -61,6 +65,7 @@ impl Space {
         let (start, only) = (Instant::now(), self.settings.only.as_deref());
         let is_of_goal = only.is_some_and(|name| self.is_goal(name));
         let has_goals = is_of_goal || only.is_none() && !self.settings.goals.is_empty();
+        let mut caveats = BTreeSet::new();
         if !is_of_goal {
             let mut findings = self.verify(limits);
             if !findings.is_ok() {
@@ -69,15 +74,28 @@ impl Space {
             }
             findings.caveats.retain(|caveat| !caveat.starts_with(GOALS_UNCHECKED));
             println!("{findings}");
+            caveats.extend(findings.caveats);
         }
         if has_goals {
-            let findings = self.verify_liveness(&limits.after(start.elapsed()));
+            let mut findings = self.verify_liveness(&limits.after(start.elapsed()));
+            findings.caveats.retain(|caveat| is_of_goal || caveat != INVARIANTS_UNCHECKED);
             if !findings.is_ok() {
                 let trace = findings.goals.iter().find_map(|goal| goal.trace.clone());
                 return Err(Failure::new(findings.to_string(), trace));
             }
             println!("{findings}");
+            caveats.extend(findings.caveats);
+        }
+        if limits.watch.is_none() {
+            caveats.iter().for_each(|caveat| show(caveat));
         }
         Ok(())
     }
+}
+
+/// The test harness captures `eprintln!`, but not this. It names each thread after its test.
+fn show(caveat: &str) {
+    let test = std::thread::current().name().map_or_else(String::new, |name| format!(" in {name}"));
+    // A note that cannot be written is no reason to fail the test.
+    let _ = stderr().write_all(printable(&format!("althing-check: note{test}: {caveat}\n")).as_bytes());
 }

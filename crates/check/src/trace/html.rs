@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use althing::node::NodeId;
 use serde_json::{Value, json};
 
-use crate::trace::cause::without_cause;
+use crate::trace::annotation::unannotated;
 use crate::trace::{Effect, Event, Happening, Line, Trace, describe_effects, printable};
 
 /// The names and contents of the files that the page of `althing-market` uses too. They may change in any version.
@@ -93,8 +93,8 @@ impl Trace {
                 "kind": kind(&line.input),
                 "text": printable(&line.happening()),
                 "message": message,
-                "effects": line.effects.iter().map(effect).collect::<Vec<_>>(),
-                "state": printable(without_cause(&line.state)),
+                "effects": line.effects.iter().map(effect).chain(line.remarks().map(printable)).collect::<Vec<_>>(),
+                "state": printable(unannotated(&line.state)),
             })
         };
         json!({

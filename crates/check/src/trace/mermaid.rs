@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use crate::trace::changes::changed_fields;
 use crate::trace::{Happening, Line, Trace, printable};
 
 impl Trace {
@@ -25,7 +26,9 @@ impl Trace {
                 indent = "        ";
             }
             let _ = writeln!(text, "{indent}{}", picture(line, &all));
-            if let Some((_, after)) = line.change(&mut words) {
+            if let Some((before, after)) = line.change(&mut words) {
+                let after =
+                    &changed_fields(before, after).map_or_else(|| after.into(), |fields| fields.join(", "));
                 let _ = writeln!(text, "{indent}Note over {}: {}", line.node, escape(after));
             }
         }

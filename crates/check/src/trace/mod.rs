@@ -9,12 +9,14 @@
 //!
 //! Traces do not depend on the type of the machine. Its values are [`Datum`]s.
 
-mod cause;
+mod annotation;
+mod changes;
 mod datum;
 mod file;
 mod html;
 mod itf;
 mod mermaid;
+mod narrate;
 mod record;
 mod replay;
 mod role;
@@ -27,6 +29,7 @@ mod text;
 use althing::node::{NodeId, NodeSet};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use annotation::{DOWN, NOT_STARTED};
 pub(crate) use datum::Codec;
 pub use datum::Datum;
 pub use file::{Header, TraceError, VERSION, read_header, read_lines};
@@ -109,7 +112,8 @@ pub struct Line {
     pub input: Happening,
     /// The operations that the node performed.
     pub effects: Vec<Effect>,
-    /// A description of the node after the step. In the last step, the [cause](Trace::cause) may follow it.
+    /// A description of the node after the step. Lines that begin with `-- ` may follow it: they tell what the other
+    /// fields cannot, such as a crash within a restart or the [cause](Trace::cause). A replay needs them.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub state: String,
 }

@@ -1,29 +1,35 @@
 //! Turns the actions of a search into traces.
 
+use std::collections::BTreeSet;
+
 use althing::node::{NodeId, NodeSet};
 
 use crate::claim::About;
 use crate::space::Space;
-use crate::space::behaviour::Outcome;
+use crate::space::opening::REWIND;
 use crate::space::state::{Action, State};
-use crate::trace::{Happening, Line, Trace};
+use crate::trace::annotation::CAPTION;
+use crate::trace::{Event, Happening, Line, Trace};
 
 impl Space {
     /// The trace of these actions, from the initial state.
     pub fn trace(&self, actions: &[Action], property: &str) -> Trace {
         let mut state = self.initial();
-        let cells = &self.cells(&state)[..self.settings.nodes];
+        let rewound = actions.first().filter(|it| **it == REWIND).and_then(|it| self.apply(&state, *it));
+        let cells = &self.cells(rewound.as_ref().unwrap_or(&state))[..self.settings.nodes];
         let initial = cells.iter().map(|cell| self.behaviour.describe(*cell)).collect();
         let mut lines = Vec::new();
+        let mut windows = BTreeSet::new();
         for (step, action) in (1..).zip(actions) {
             let Some(next) = self.apply(&state, *action) else { break };
             let mut line = self.line(step, &state, *action);
-            line.state = match action {
+            let description = match action {
                 Action::Lose(_) | Action::Cut(_) | Action::Heal | Action::Tick => String::new(),
                 Action::Step(_) | Action::Duplicate(_) | Action::StepThenCrash(..) | Action::Restart(..) => {
                     self.behaviour.describe(self.cell(&next, line.node))
                 }
             };
+            line.state = description + &line.state + &self.remarks(&state, *action, &mut windows);
             lines.push(line);
             state = next;
         }
@@ -39,34 +45,27 @@ impl Space {
         Trace { cycle: Some(before.len()), ..self.trace(&[before, cycle].concat(), property) }
     }
 
-    /// The line for an action, without the description of the node after it.
+    /// The line for an action, with its caption but without the description of the node after it.
     pub(crate) fn line(&self, step: u64, state: &State, action: Action) -> Line {
-        let event = |id: u32| self.behaviour.event(id);
-        let performed = |outcome: &Outcome| self.behaviour.effects(outcome.deed);
-        let network = NodeId::default();
-        let (node, input, effects) = match action {
-            Action::Step(id) => {
-                (self.node_of(id), Happening::Event(event(id)), performed(self.step(state, id)))
-            }
-            Action::Duplicate(id) => {
-                (self.node_of(id), Happening::Duplicate(event(id)), performed(self.step(state, id)))
-            }
-            Action::StepThenCrash(id, point) => {
-                let crash = self.crashes(state, id).get(usize::from(point));
-                let effects = crash.map_or_else(Vec::new, performed);
-                (self.node_of(id), Happening::Crash(event(id)), effects)
-            }
-            Action::Restart(number, kept) => {
-                let node = NodeId::new(number).unwrap_or_default();
-                let crash = self.restarts(self.cell(state, node)).get(usize::from(kept));
-                (node, Happening::Restart, crash.map_or_else(Vec::new, performed))
-            }
-            Action::Lose(id) => (self.node_of(id), Happening::Lose(event(id)), Vec::new()),
-            Action::Cut(side) => (network, Happening::Cut(NodeSet::from_bits(side.into())), Vec::new()),
-            Action::Heal => (network, Happening::Heal, Vec::new()),
-            Action::Tick => (network, Happening::Tick, Vec::new()),
+        let of_event = |happening: fn(Event) -> Happening| {
+            let stimulus = action.stimulus().unwrap_or_default();
+            (self.node_of(stimulus), happening(self.behaviour.event(stimulus)))
         };
-        Line { step, node, input, effects, state: String::new() }
+        let network = NodeId::default();
+        let (node, input) = match action {
+            Action::Step(_) => of_event(Happening::Event),
+            Action::Duplicate(_) => of_event(Happening::Duplicate),
+            Action::StepThenCrash(..) => of_event(Happening::Crash),
+            Action::Restart(node, _) => (NodeId::new(node).unwrap_or_default(), Happening::Restart),
+            Action::Lose(_) => of_event(Happening::Lose),
+            Action::Cut(side) => (network, Happening::Cut(NodeSet::from_bits(side.into()))),
+            Action::Heal => (network, Happening::Heal),
+            Action::Tick => (network, Happening::Tick),
+        };
+        let effects = self.outcome(state, action).map_or_else(Vec::new, |it| self.behaviour.effects(it.deed));
+        let state =
+            self.caption(state, action).map_or_else(String::new, |caption| format!("{CAPTION}{caption}"));
+        Line { step, node, input, effects, state }
     }
 
     /// The trace of actions that end in a violation of the property with this index, with its cause.

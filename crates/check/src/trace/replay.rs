@@ -1,12 +1,13 @@
 //! Replays traces, and checks that the machines still do the same.
 
 use std::io::BufRead;
+use std::mem::discriminant;
 
 use althing::node::NodeId;
 
 use crate::space::Space;
 use crate::space::state::{Action, State};
-use crate::trace::story::{describe_effects, describe_happening};
+use crate::trace::story::describe_effects;
 use crate::trace::{Event, Happening, Header, Line, TraceError, read_lines};
 
 /// How a trace differs from what the machines do.
@@ -145,10 +146,10 @@ impl Space {
 
     /// The action that a line describes, and the state after it. Checks the effects.
     fn conform(&self, state: &State, line: &Line) -> Result<(Action, State), Nonconformance> {
-        let Line { step, node, input, effects, .. } = line;
+        let Line { step, node, effects, .. } = line;
         let (step, node) = (*step, *node);
         let Some((action, next)) = self.follow_line(state, line) else {
-            return Err(Nonconformance::Impossible { step, node, what: describe_happening(input) });
+            return Err(Nonconformance::Impossible { step, node, what: line.happening() });
         };
         let done = self.line(step, state, action);
         if done.effects != *effects {
@@ -200,22 +201,13 @@ impl Space {
         }
         let stimulus = |event: &Event| self.behaviour.stimulus(line.node, event);
         let action = match &line.input {
+            _ if line.caption().is_some() => self.described_by(state, line)?,
             Happening::Event(event) => Action::Step(stimulus(event)?),
             Happening::Duplicate(event) => Action::Duplicate(stimulus(event)?),
-            Happening::Crash(event) => {
-                // The effects say at which point it crashed.
-                let id = stimulus(event)?;
-                self.crash_in(
-                    state,
-                    line,
-                    |action| matches!(action, Action::StepThenCrash(it, _) if it == id),
-                )?
-            }
+            // The effects say at which point it crashed, and how many of the writes behind survived.
+            Happening::Crash(_) => self.described_by(state, line)?,
             Happening::Restart => {
-                // The effects say how many of the writes behind survived.
-                let node = line.node.get() as u8;
-                self.crash_in(state, line, |action| matches!(action, Action::Restart(it, _) if it == node))
-                    .unwrap_or(Action::Restart(node, 0))
+                self.described_by(state, line).unwrap_or(Action::Restart(line.node.get() as u8, 0))
             }
             Happening::Lose(event) => Action::Lose(stimulus(event)?),
             Happening::Cut(side) => Action::Cut(u16::try_from(side.bits()).ok()?),
@@ -225,12 +217,16 @@ impl Space {
         self.try_apply(state, action).map(|next| (action, next))
     }
 
-    /// The first of these crashes that is possible, and has the effects of the line.
-    fn crash_in(&self, state: &State, line: &Line, is_candidate: impl Fn(Action) -> bool) -> Option<Action> {
+    /// The first possible action that has the happening, the caption and the effects of the line.
+    fn described_by(&self, state: &State, line: &Line) -> Option<Action> {
         let mut possible = Vec::new();
         self.enabled(state, &mut possible);
-        let fits = |action: &Action| self.line(line.step, state, *action).effects == line.effects;
-        possible.into_iter().filter(|action| is_candidate(*action)).find(fits)
+        let stimulus = line.event().and_then(|event| self.behaviour.stimulus(line.node, event));
+        possible.into_iter().filter(|action| action.stimulus() == stimulus).find(|action| {
+            let own = self.line(line.step, state, *action);
+            discriminant(&own.input) == discriminant(&line.input)
+                && (own.node, own.caption(), &own.effects) == (line.node, line.caption(), &line.effects)
+        })
     }
 
     /// The state after an action. `None` if it is not possible in this state.

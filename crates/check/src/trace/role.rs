@@ -3,15 +3,15 @@
 use althing::node::NodeId;
 
 use crate::trace::Trace;
-use crate::trace::cause::without_cause;
+use crate::trace::annotation::{DOWN, NOT_STARTED, unannotated};
 
 impl Trace {
     /// The type name with which every description of this node begins, such as `Replica` in `Replica { value: 7 }`. A
     /// name that changes during the run is a state, not a role.
     pub(super) fn role(&self, node: NodeId) -> Option<&str> {
-        let later = self.lines.iter().filter(|line| line.node == node).map(|line| without_cause(&line.state));
+        let later = self.lines.iter().filter(|line| line.node == node).map(|line| unannotated(&line.state));
         let all = self.initial_words().get(&node).copied().into_iter().chain(later);
-        let mut names = all.filter(|words| !words.is_empty()).map(type_name);
+        let mut names = all.filter(|words| !["", DOWN, NOT_STARTED].contains(words)).map(type_name);
         let first = names.next()??;
         names.all(|name| name == Some(first)).then_some(first)
     }

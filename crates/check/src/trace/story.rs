@@ -5,17 +5,19 @@ use std::fmt::{self, Write as _};
 
 use althing::node::NodeId;
 
-use crate::trace::cause::without_cause;
+use crate::trace::annotation::{DOWN, NOT_STARTED, NOTE, REWOUND, WINDOW, unannotated};
+use crate::trace::changes::changed_fields;
 use crate::trace::{Datum, Effect, Event, Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a numbered story. Each step says what happens to which node, what the node does,
-    /// and how that changes it. Consecutive ticks of time are one step. Control characters are escaped, so
+    /// and which of its fields change. Timers are shown if they have windows. Consecutive ticks of time are one step. Control characters are escaped, so
     /// that it is safe to print.
     pub fn story(&self) -> String {
         let mut text = String::new();
         let mut words = self.initial_words();
         let mut ticks = Ticks::default();
+        let with_timers = self.lines.iter().any(|line| line.annotations(WINDOW).next().is_some());
         for (index, line) in self.lines.iter().enumerate() {
             if self.cycle == Some(index) {
                 text += "-- from here on, for ever --\n";
@@ -38,13 +40,13 @@ impl Trace {
             let is_unknown =
                 is_last && line.effects.is_empty() && self.property == "Contract" && self.cause().is_some();
             if line.actor().is_some() && !is_unknown {
-                let _ = writeln!(text, "       does: {}", describe_effects(&line.effects, false));
+                let _ = writeln!(text, "       does: {}", describe_effects(&line.effects, with_timers));
+            }
+            for remark in line.remarks() {
+                let _ = writeln!(text, "       note: {}", indented(remark));
             }
             if let Some((before, after)) = line.change(&mut words) {
-                if !before.is_empty() {
-                    let _ = writeln!(text, "       was:  {}", indented(before));
-                }
-                let _ = writeln!(text, "       now:  {}", indented(after));
+                text += &told_change(before, after);
             }
         }
         if let Some(first) = self.cycle.and_then(|cycle| self.lines.get(cycle)) {
@@ -58,7 +60,7 @@ impl Trace {
 
     /// A description of each node before the first step.
     pub(super) fn initial_words(&self) -> BTreeMap<NodeId, &str> {
-        self.nodes.iter().zip(self.initial.iter().map(|words| without_cause(words))).collect()
+        self.nodes.iter().zip(self.initial.iter().map(|words| unannotated(words))).collect()
     }
 }
 
@@ -74,6 +76,17 @@ impl fmt::Display for Trace {
             (_, Some(_)) => write!(f, " by a run that goes on for ever")?,
         }
         write!(f, ":\n\n{}", self.story().trim_end())
+    }
+}
+
+/// The fields that differ or, if the descriptions have none, both of them.
+fn told_change(before: &str, after: &str) -> String {
+    match changed_fields(before, after) {
+        Some(fields) => format!("       now:  {}\n", indented(&fields.join("\n"))),
+        None if before.is_empty() || after == DOWN || [DOWN, NOT_STARTED].contains(&before) => {
+            format!("       now:  {}\n", indented(after))
+        }
+        None => format!("       was:  {}\n       now:  {}\n", indented(before), indented(after)),
     }
 }
 
@@ -116,12 +129,13 @@ impl Line {
     /// What happened and what the node did, on one line.
     #[cfg(feature = "stateright")]
     pub(crate) fn summary(&self) -> String {
-        format!("{} -> {}", describe_happening(&self.input), describe_effects(&self.effects, false))
+        format!("{} -> {}", self.happening(), describe_effects(&self.effects, false))
     }
 
     /// The node that did something. `None` if something happened to the network.
     pub(super) fn actor(&self) -> Option<NodeId> {
         match self.input {
+            Happening::Restart if self.caption() == Some(REWOUND) => None,
             Happening::Event(_) | Happening::Duplicate(_) | Happening::Crash(_) | Happening::Restart => {
                 Some(self.node)
             }
@@ -131,33 +145,50 @@ impl Line {
 
     /// What happened, without the name of the actor.
     pub(super) fn happening(&self) -> String {
-        let words = describe_happening(&self.input);
-        if matches!(self.input, Happening::Lose(_)) { format!("{words} to {}", self.node) } else { words }
+        let receiver = if matches!(self.input, Happening::Lose(_)) {
+            format!(" to {}", self.node)
+        } else {
+            String::new()
+        };
+        match (self.event(), self.caption()) {
+            (Some(event), Some(caption)) => format!("{}{receiver}, {caption}", describe_event(event)),
+            (None, Some(caption)) => caption.into(),
+            (_, None) => describe_happening(&self.input) + &receiver,
+        }
     }
 
-    /// The message that arrived or was lost, with its sender.
-    pub(super) fn message(&self) -> Option<(NodeId, &Datum)> {
+    /// What else a reader needs to know about the step.
+    pub(super) fn remarks(&self) -> impl Iterator<Item = &str> {
+        self.annotations(NOTE).chain(self.annotations(WINDOW))
+    }
+
+    pub(super) fn event(&self) -> Option<&Event> {
         match &self.input {
             Happening::Event(event)
             | Happening::Duplicate(event)
             | Happening::Crash(event)
-            | Happening::Lose(event) => match event {
-                Event::Message { from, message } => Some((*from, message)),
-                Event::Timer(_) | Event::Input(_) => None,
-            },
+            | Happening::Lose(event) => Some(event),
             Happening::Restart | Happening::Cut(_) | Happening::Heal | Happening::Tick => None,
+        }
+    }
+
+    /// The message that arrived or was lost, with its sender.
+    pub(super) fn message(&self) -> Option<(NodeId, &Datum)> {
+        match self.event()? {
+            Event::Message { from, message } => Some((*from, message)),
+            Event::Timer(_) | Event::Input(_) => None,
         }
     }
 
     /// The descriptions of the node before and after the step, if they differ. Updates `words`.
     pub(super) fn change<'a>(&'a self, words: &mut BTreeMap<NodeId, &'a str>) -> Option<(&'a str, &'a str)> {
-        let after = Some(without_cause(&self.state)).filter(|after| !after.is_empty())?;
+        let after = Some(unannotated(&self.state)).filter(|after| !after.is_empty())?;
         let before = words.insert(self.node, after).unwrap_or_default();
         (before != after).then_some((before, after))
     }
 }
 
-pub(crate) fn describe_happening(input: &Happening) -> String {
+fn describe_happening(input: &Happening) -> String {
     match input {
         Happening::Event(event) => describe_event(event),
         Happening::Duplicate(event) => format!("{} (a copy stays in flight)", describe_event(event)),

@@ -17,6 +17,7 @@ use althing::node::NodeId;
 use rustc_hash::FxHashMap;
 
 use crate::space::Space;
+use crate::space::phase::Phase;
 use crate::space::state::{Action, State};
 use crate::trace::describe_event;
 use crate::walk::draw::Fraction;
@@ -81,6 +82,12 @@ impl<'a> CodedWalk<'a> {
 
     /// Takes the best step that is useful. Returns whether there is one.
     fn step(&mut self, code: u16) -> Result<bool, Violation> {
+        if self.walk.space.phase(self.state()) != Phase::Running {
+            let Some((kind, action)) = self.walk.forced(&mut decide(code, Decision::Crash)) else {
+                return Ok(false);
+            };
+            return self.walk.take(kind, action).map(|_| true);
+        }
         self.walk.list_possible();
         for (_, action) in &self.walk.possible {
             if let Some(message) = action.stimulus().filter(|id| self.is_message(*id)) {
@@ -148,7 +155,8 @@ impl<'a> CodedWalk<'a> {
     fn rank(&self, action: Action, code: u16) -> Rank {
         let space = self.walk.space;
         let place = match action {
-            Action::Step(id) | Action::Duplicate(id) | Action::StepThenCrash(id, _) | Action::Lose(id) => {
+            Action::Step(_) | Action::Duplicate(_) | Action::StepThenCrash(..) | Action::Lose(_) => {
+                let id = action.stimulus().unwrap_or_default();
                 let node = space.node_of(id);
                 node.get() << 8 | space.behaviour.sender(id).unwrap_or(node).get()
             }

@@ -32,9 +32,12 @@ pub use weights::{Kind, Weights};
 use althing::node::{NodeId, NodeSet};
 
 use crate::claim::Claim;
+use crate::crash_point::FIRST_START;
 use crate::settings::Faults;
 use crate::space::Space;
-use crate::space::state::{Action, State};
+use crate::space::opening::REWIND;
+use crate::space::phase::Phase;
+use crate::space::state::{Action, Fate, State};
 use crate::trace::Trace;
 use draw::Fraction;
 
@@ -141,11 +144,12 @@ impl<'a> Walk<'a> {
     fn is_over(&self) -> bool {
         let mut possible = Vec::new();
         self.space.enabled(&self.state, &mut possible);
+        possible.retain(|action| *action != REWIND || self.actions.is_empty());
         let changes = |action: &Action| {
             let next = self.space.apply(&self.state, *action);
             next.is_some_and(|next| next.nodes != self.state.nodes || next.network != self.state.network)
         };
-        self.state.cut == 0 && !possible.iter().any(changes)
+        possible.is_empty() || self.state.cut == 0 && !possible.iter().any(changes)
     }
 
     /// Takes one step and returns it, or `None` if there is none with a weight, or if it would change nothing.
@@ -209,6 +213,9 @@ impl<'a> Walk<'a> {
     /// Draws the kind of step first, and then one of the steps of that kind.
     fn choose(&mut self, choice: u32) -> Option<(Kind, Action)> {
         let mut fraction = Fraction(choice);
+        if self.space.phase(&self.state) != Phase::Running {
+            return self.forced(&mut fraction);
+        }
         self.list_possible();
         let mortal = self.mortal();
         let is_possible = |kind| match kind {
@@ -227,6 +234,18 @@ impl<'a> Walk<'a> {
         Some((kind, action?))
     }
 
+    /// One of the few actions of a cluster that does not run freely. The first is the likeliest: in the opening, it is the
+    /// one without a crash.
+    fn forced(&self, fraction: &mut Fraction) -> Option<(Kind, Action)> {
+        let mut possible = Vec::new();
+        self.space.enabled(&self.state, &mut possible);
+        let action = match fraction.pick(2) {
+            Some(0) => possible.first().copied(),
+            _ => fraction.one_of(possible.into_iter()),
+        }?;
+        Some((self.kind(action), action))
+    }
+
     /// Lists all steps that are possible now, except crashes. There are so many of these that it would take
     /// long to work them all out.
     fn list_possible(&mut self) {
@@ -243,15 +262,9 @@ impl<'a> Walk<'a> {
 
     /// The nodes that may crash now.
     fn mortal(&self) -> NodeSet {
-        // Asking for restarts gives numbers to their messages, which would change the walks of released seeds.
-        let is_spared = |node| {
-            self.space.settings.spares_nodes
-                && self.space.restarts(self.space.cell(&self.state, node)).is_empty()
-        };
         let may_crash = |node: &NodeId| {
-            self.state.left.crashes > 0
-                && self.space.is_crash_paid_for(&self.state, *node)
-                && !is_spared(*node)
+            self.space.can_pay_for_crash(&self.state, *node)
+                && !self.space.is_spared(self.space.cell(&self.state, *node))
         };
         self.space.nodes().iter().filter(may_crash).collect()
     }
@@ -266,20 +279,28 @@ impl<'a> Walk<'a> {
 
     /// A crash in the middle of a step or, if it has no middle, before it.
     fn crash(&self, step: u32, fraction: &mut Fraction) -> Option<Action> {
-        let points = if self.space.can_interrupt(&self.state, step) {
-            self.space.crashes(&self.state, step).len()
-        } else {
-            0
-        };
-        match fraction.pick(points as u32) {
-            Some(point) => Some(Action::StepThenCrash(step, point as u8)),
-            None => self.restart(self.space.node_of(step), fraction),
+        let mut crashes = Vec::new();
+        self.space.interruptions(&self.state, Action::Step(step), &mut crashes);
+        if crashes.is_empty() {
+            return self.restart(self.space.node_of(step), fraction);
         }
+        let crash = fraction.one_of(crashes.into_iter())?;
+        let can_return = self.weights.of(Kind::Duplicate) > 0
+            && self.possible.contains(&(Kind::Duplicate, Action::Duplicate(step)));
+        Some(match crash {
+            Action::StepThenCrash(id, point) if id == step && can_return && fraction.pick(8) == Some(0) => {
+                Action::StepThenCrash(Fate::Duplicated.of(step), point)
+            }
+            _ => crash,
+        })
     }
 
+    /// A crash between two steps. As the first action of a walk, it may move into the opening.
     fn restart(&self, node: NodeId, fraction: &mut Fraction) -> Option<Action> {
-        let survivals = self.space.restarts(self.space.cell(&self.state, node)).len();
-        Some(Action::Restart(node.get() as u8, fraction.pick(survivals as u32)? as u8))
+        let mut crashes = Vec::new();
+        self.space.restarts(&self.state, node, &mut crashes);
+        crashes.extend((self.actions.is_empty() && self.space.can_rewind(&self.state)).then_some(REWIND));
+        fraction.one_of(crashes.into_iter())
     }
 
     /// If time can pass, it does so every other time. Otherwise, draws the name of the timer first: a timer that runs on
@@ -310,7 +331,7 @@ impl<'a> Walk<'a> {
             Action::Step(_) if self.space.acknowledges_in(&self.state, action) => Kind::Message,
             Action::Step(id) if self.space.breaks(&self.state, id) => Kind::Lose,
             Action::Step(id) if self.space.is_reset(id) => Kind::Message,
-            Action::Step(_) => Kind::Input,
+            Action::Step(_) | Action::Restart(_, FIRST_START) => Kind::Input,
             Action::Duplicate(_) => Kind::Duplicate,
             Action::StepThenCrash(..) => Kind::Crash,
             Action::Restart(..) => Kind::Restart,

@@ -1,46 +1,70 @@
-//! Explores a case as the documentation of `Cluster` describes it: with whole values, no reductions and no code of the kit.
+//! Explores a case as the contract of `Machine` and the documentation of `Cluster` describe it: with whole values, no
+//! reductions and no code of the kit.
 
+mod crashes;
 mod links;
+mod time;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use althing::{Event, Machine, Op, Outbox};
 
-use super::case::{Case, ENDLESS, Faults, budget_of, may_send};
-use super::machine::{CHOICES, Config, Disk, Node, Program, node};
-use links::{Entry, Queues};
+use super::case::{Case, ENDLESS, Faults, Past, budget_of, may_send};
+use super::machine::{CHOICES, Node, Program, node};
+use links::{Entry, Queued, Queues};
 
 /// The properties, in the order in which the cluster declares them.
-pub(super) const NAMES: [&str; 10] = [
+pub(super) const NAMES: [&str; 11] = [
     "Contract",
     "Pair",
     "NotAll",
     "PhaseAndDisk",
     "Retired",
     "FewWriters",
+    "Reported",
     "EachNode",
     "EachSend",
     "NoDeadlock",
     "witness",
 ];
 pub(super) const CONTRACT: usize = 0;
-const EACH_NODE: usize = 6;
-const EACH_SEND: usize = 7;
-const NO_DEADLOCK: usize = 8;
-pub(super) const WITNESS: usize = 9;
+const EACH_NODE: usize = 7;
+const EACH_SEND: usize = 8;
+pub(super) const NO_DEADLOCK: usize = 9;
+pub(super) const WITNESS: usize = 10;
 
 /// Larger cases take too long.
 const MAX_STATES: usize = 1500;
 
-#[derive(PartialEq, Debug)]
 pub(super) enum Explored {
     TooLarge,
-    /// A first start panics, or the messages of the prologue never end.
+    /// A first start panics, the messages of the prologue never end, or the initial state exceeds the bound.
     NoInitialState,
-    /// For each property, the length of the shortest run that decides it. And whether any node ever does anything.
-    Complete([Option<usize>; NAMES.len()], bool),
+    Complete(Box<Found>),
+}
+
+/// Each machine with its disk, and the history.
+pub(super) type Combination = (Vec<(Node, u8)>, Past);
+
+#[derive(Default)]
+pub(super) struct Found {
+    /// For each property, the length of the shortest run that decides it.
+    pub(super) shortest: [Option<usize>; NAMES.len()],
+    pub(super) combinations: HashSet<Combination>,
+    /// Whether any node ever does anything.
+    pub(super) is_active: bool,
+    pub(super) has_rested: bool,
+    /// Whether time stops, or a step never fits into its link.
+    pub(super) stands_still: bool,
+}
+
+impl Found {
+    /// Whether the declaration lets a check mean something.
+    pub(super) fn is_sound(&self) -> bool {
+        self.is_active && !self.stands_still
+    }
 }
 
 /// Receiver, sender and content.
@@ -67,33 +91,33 @@ struct World {
     budgets: [u8; 2],
     /// The nodes on one side of the cut, as bits.
     cut: u8,
-    /// The nodes whose disk has ever had a 1, as bits.
-    writers: u8,
+    past: Past,
+    /// The first starts and first inputs that are left, last first. `None` is a start.
+    opening: Vec<(u8, Option<u8>)>,
+    /// The node whose restart the next crash interrupts.
+    down: Option<u8>,
     /// The properties of steps that the last step has violated, as bits.
     violated: u16,
 }
 
-/// `everywhere` lets a node crash between any two operations, also where the kit says that it makes no difference.
-pub(super) fn explore(case: &Case, everywhere: bool) -> Explored {
+pub(super) fn explore(case: &Case) -> Explored {
     let program = Program(Arc::new(case.table.clone()));
-    let mut explorer = Explorer { case, program, everywhere, sent: Vec::new(), is_active: false };
-    let Some(initial) = explorer.initial() else { return Explored::NoInitialState };
-    let (mut seen, mut level, mut found) =
-        (HashSet::from([initial.clone()]), vec![initial], [None; NAMES.len()]);
+    let mut explorer =
+        Explorer { case, program, sent: Vec::new(), fits: HashMap::new(), found: Found::default() };
+    let Some((initial, mut opening)) = explorer.initial() else { return Explored::NoInitialState };
+    let (mut seen, mut level) = (HashSet::from([initial.clone()]), vec![initial.clone()]);
     let max_states = super::max_states(MAX_STATES);
     for depth in 0.. {
-        let mut next = Vec::new();
+        // A run that crashes before the initial state takes one step to get to its beginning.
+        let mut next = Vec::from_iter(opening.take());
         for world in &level {
-            let machines: Vec<_> = world.servers.iter().map(|server| &server.machine).collect();
-            let invariants = case.invariants(&machines, world.writers.count_ones() as u8);
-            for (index, found) in found.iter_mut().enumerate() {
-                let is_false = index.checked_sub(1).and_then(|it| invariants.get(it)) == Some(&false)
-                    || index == NO_DEADLOCK && world.rests(case) && !case.is_done(&machines);
-                if is_false || world.violated >> index & 1 == 1 || index == WITNESS && case.witness(&machines)
-                {
-                    found.get_or_insert(depth);
-                }
-            }
+            explorer.judge(world, depth);
+            explorer.found.is_active |= !world.is_transient()
+                && world
+                    .servers
+                    .iter()
+                    .zip(&initial.servers)
+                    .any(|(a, b)| a.machine != b.machine || a.disk != b.disk);
             let successors = explorer.successors(world).into_iter().filter(|world| !world.is_overfull);
             next.extend(
                 successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone())),
@@ -107,16 +131,18 @@ pub(super) fn explore(case: &Case, everywhere: bool) -> Explored {
         }
         level = next;
     }
-    Explored::Complete(found, explorer.is_active)
+    explorer.found.stands_still |= explorer.fits.values().any(|has_fitted| !has_fitted);
+    Explored::Complete(Box::new(explorer.found))
 }
 
 struct Explorer<'a> {
     case: &'a Case,
     program: Program,
-    everywhere: bool,
     /// Every distinct message, in the order in which they were first sent.
     sent: Vec<Message>,
-    is_active: bool,
+    /// For each step, whether its links have ever had room for it.
+    fits: HashMap<(Server, Event<Node>), bool>,
+    found: Found,
 }
 
 /// Uses up one of a count. `false` if none is left.
@@ -127,6 +153,10 @@ fn spend(left: &mut u8) -> bool {
 }
 
 impl World {
+    fn is_transient(&self) -> bool {
+        !self.opening.is_empty() || self.down.is_some()
+    }
+
     fn rests(&self, case: &Case) -> bool {
         let breaks = case.links.is_some_and(|links| links.breaks);
         let may_lose_all = case.faults.copies.is_none() || case.faults.losses == ENDLESS && !breaks;
@@ -138,7 +168,7 @@ impl World {
 
     fn tidied(mut self, case: &Case) -> Self {
         if case.search.dead {
-            self.drop_dead();
+            self.drop_dead(case);
         }
         Self { is_overfull: false, ..self }
     }
@@ -152,19 +182,51 @@ impl World {
         let server = &mut self.servers[usize::from(id)];
         for value in server.unsynced.drain(..).take(count) {
             server.disk = value;
-            self.writers |= u8::from(value == 1) << id;
+            self.past.see(&server.machine.config.program.0, node(id), &Op::Write(value));
         }
     }
 }
 
 impl Explorer<'_> {
-    fn initial(&mut self) -> Option<World> {
+    fn judge(&mut self, world: &World, depth: usize) {
+        let mut decided = world.violated;
+        if !world.is_transient() {
+            let machines: Vec<_> = world.servers.iter().map(|server| &server.machine).collect();
+            for (index, holds) in (1..).zip(self.case.invariants(&machines, &world.past)) {
+                decided |= u16::from(!holds) << index;
+            }
+            decided |= u16::from(world.rests(self.case) && !self.case.is_done(&machines)) << NO_DEADLOCK;
+            decided |= u16::from(self.case.witness(&machines)) << WITNESS;
+            self.found.has_rested |= world.rests(self.case);
+            let servers = world.servers.iter().map(|server| (server.machine.clone(), server.disk));
+            self.found.combinations.insert((servers.collect(), world.past.clone()));
+        }
+        for index in (0..NAMES.len()).filter(|index| decided >> index & 1 == 1) {
+            self.found.shortest[index].get_or_insert(depth);
+        }
+    }
+
+    /// The initial state and, if nodes can crash before it, the beginning of the opening.
+    fn initial(&mut self) -> Option<(World, Option<World>)> {
         let Case { table, faults, events, .. } = self.case;
         let (servers, network, budgets) =
             (Vec::new(), BTreeMap::new(), events.budgets.unwrap_or([ENDLESS; 2]));
         let (queues, is_overfull, left) = (Queues::new(), false, *faults);
-        let mut world =
-            World { servers, network, queues, is_overfull, left, budgets, cut: 0, writers: 0, violated: 0 };
+        let mut world = World {
+            servers,
+            network,
+            queues,
+            is_overfull,
+            left,
+            budgets,
+            cut: 0,
+            past: Past::default(),
+            opening: Vec::new(),
+            down: None,
+            violated: 0,
+        };
+        let mut beginning =
+            World { opening: (0..table.nodes).map(|id| (id, None)).collect(), ..world.clone() };
         (0..table.nodes).try_for_each(|id| self.start(&mut world, id, 0))?;
         let mut delivered = BTreeSet::new();
         for (id, input) in &events.prologue {
@@ -179,16 +241,26 @@ impl Explorer<'_> {
         world
             .network
             .extend(delivered.into_iter().filter(|_| events.repeats_prologue).map(|message| (message, 1)));
+        if !events.prologue.is_empty() {
+            beginning = World { violated: 0, ..world.clone() }.tidied(self.case);
+        }
         for (id, input) in &events.first {
+            beginning.opening.push((*id, Some(*input)));
             self.handle(&mut world, *id, &Event::Input(*input));
         }
-        Some(world.tidied(self.case))
+        beginning.opening.reverse();
+        let beginning = (faults.crashes > 0 && beginning.is_transient()).then_some(beginning);
+        self.is_within(&world).then(|| (world.tidied(self.case), beginning))
+    }
+
+    fn is_within(&self, world: &World) -> bool {
+        world.servers.iter().all(|server| self.case.is_within(&server.machine))
     }
 
     /// The next message of the prologue.
     fn take_first(&self, world: &mut World) -> Option<Message> {
         if let Some(&(to, from)) = world.queues.keys().next()
-            && let Some(Entry::Message(content)) = world.dequeue((to, from))
+            && let Some(Entry::Message(Queued { content, .. })) = world.dequeue((to, from))
         {
             return Some((to, from, content));
         }
@@ -202,12 +274,20 @@ impl Explorer<'_> {
             return next;
         }
         let world = World { violated: 0, ..world.clone() };
+        if world.is_transient() {
+            self.continue_transient(world, &mut next);
+            return next;
+        }
+        if !self.is_within(&world) {
+            return next;
+        }
         let mut due = Vec::new();
-        for (id, server) in (0..).zip(&world.servers) {
-            self.crash(&world, id, &mut next);
-            self.is_active |= next.iter().any(|after| after.servers != world.servers);
-            let timers = server.timers.iter().filter(|(timer, age)| self.window(**timer).1 == Some(**age));
-            due.extend(timers.map(|(timer, _)| (id, *timer)));
+        for id in 0..self.case.table.nodes {
+            self.crash(&world, id, 0, &mut next);
+            self.found.is_active |=
+                next.iter().any(|after| after.down.is_none() && after.servers != world.servers);
+            self.found.stands_still |= self.stops_time(&world, id);
+            due.extend(self.due(&world, id).into_iter().map(|timer| (id, timer)));
         }
         for (id, timer) in &due {
             let mut world = world.clone();
@@ -228,13 +308,6 @@ impl Explorer<'_> {
         next
     }
 
-    /// The earliest tick of a timer, and its deadline.
-    fn window(&self, timer: u8) -> (u16, Option<u16>) {
-        let (earliest, slack) =
-            self.case.events.windows.map_or((0, None), |windows| windows[usize::from(timer)]);
-        (earliest, slack.map(|slack| earliest + slack))
-    }
-
     fn timers_and_inputs(&mut self, world: &World, next: &mut Vec<World>) {
         for (id, server) in (0..).zip(&world.servers) {
             let is_allowed = self.case.allows(&server.machine);
@@ -247,7 +320,13 @@ impl Explorer<'_> {
             }
             if is_allowed {
                 events.extend((0..self.case.events.inputs).map(|input| (Event::Input(input), false)));
-                events.extend(server.stopped.iter().map(|timer| (Event::Timer(*timer), true)));
+                events.extend(
+                    server
+                        .stopped
+                        .iter()
+                        .filter(|it| !self.is_open(server, **it))
+                        .map(|timer| (Event::Timer(*timer), true)),
+                );
             }
             for choice in
                 CHOICES.into_iter().filter(|_| Some(server.machine.phase) == self.case.events.choice_phase)
@@ -271,7 +350,11 @@ impl Explorer<'_> {
             if is_counted {
                 without.take(message);
             }
-            self.deliver(world, &without, message, next);
+            self.deliver(without.clone(), message, next);
+            let mut duplicated = world.clone();
+            if is_counted && spend(&mut duplicated.left.duplicates) {
+                self.deliver(duplicated, message, next);
+            }
             if is_counted && spend(&mut without.left.losses) {
                 next.push(without);
             }
@@ -284,44 +367,28 @@ impl Explorer<'_> {
         }
     }
 
-    /// A message arrives unless a cut is in its way, and perhaps a duplicate stays.
-    fn deliver(
-        &mut self,
-        world: &World,
-        without: &World,
-        (to, from, content): Message,
-        next: &mut Vec<World>,
-    ) {
+    /// A message arrives unless a cut is in its way.
+    fn deliver(&mut self, world: World, (to, from, content): Message, next: &mut Vec<World>) {
         if world.cut >> to & 1 == world.cut >> from & 1 {
-            let (event, mut duplicated) =
-                (Event::Message { from: node(from), message: content }, world.clone());
-            self.happen(without.clone(), to, &event, next);
-            if world.left.copies.is_some() && spend(&mut duplicated.left.duplicates) {
-                self.handle(&mut duplicated, to, &event);
-                next.push(duplicated);
-            }
+            self.happen(world, to, &Event::Message { from: node(from), message: content }, next);
         }
     }
 
     /// An event, with and without a crash in its middle.
-    fn happen(&mut self, mut world: World, id: u8, event: &Event<Node>, next: &mut Vec<World>) {
-        let mut interrupted = world.clone();
+    fn happen(&mut self, before: World, id: u8, event: &Event<Node>, next: &mut Vec<World>) {
+        let mut world = before.clone();
         let ops = self.handle(&mut world, id, event);
-        let is_last_chance =
-            Some(world.servers[usize::from(id)].machine.phase) == self.case.events.safe_phase;
-        let anywhere = self.everywhere || is_last_chance || world.left.copies.is_some();
-        next.push(world);
-        for (done, following) in ops.iter().zip(ops.iter().skip(1)) {
-            self.perform(&mut interrupted, id, done);
-            if anywhere || matches!(following, Op::Write(_)) {
-                self.crash(&interrupted, id, next);
-            }
+        if self.case.links.is_some() {
+            *self.fits.entry((before.servers[usize::from(id)].clone(), event.clone())).or_default() |=
+                !world.is_overfull;
         }
+        self.interrupt(before, id, &ops, &world, 0, next);
+        next.push(world);
     }
 
     /// Takes a whole step, and returns its operations.
     fn handle(&mut self, world: &mut World, id: u8, event: &Event<Node>) -> Vec<Op<Node>> {
-        self.is_active = true;
+        self.found.is_active = true;
         let (server, mut out) = (&mut world.servers[usize::from(id)], Outbox::new());
         let mut machine = server.machine.clone();
         if catch_unwind(AssertUnwindSafe(|| machine.step(event.clone(), &mut out))).is_err() {
@@ -330,50 +397,15 @@ impl Explorer<'_> {
         }
         server.machine = machine;
         if let Event::Timer(timer) = event {
-            server.timers.remove(timer);
-            server.stopped.remove(timer);
+            if self.is_open(server, *timer) {
+                server.timers.remove(timer);
+            } else {
+                server.stopped.remove(timer);
+            }
         }
         let ops: Vec<_> = out.drain().collect();
         self.finish(world, id, &ops);
         ops
-    }
-
-    fn crash(&mut self, world: &World, id: u8, next: &mut Vec<World>) {
-        for kept in 0..=world.servers[usize::from(id)].unsynced.len() {
-            let mut world = world.clone();
-            if Some(world.servers[usize::from(id)].machine.phase) == self.case.events.safe_phase
-                || !spend(&mut world.left.crashes)
-                || self.case.events.crashes_spend && !spend(&mut world.budgets[0])
-            {
-                return;
-            }
-            world.sync(id, kept);
-            if self.case.links.is_some_and(|links| links.breaks) {
-                (0..self.case.table.nodes)
-                    .filter(|peer| *peer != id)
-                    .for_each(|peer| world.hang_up(id, peer));
-            }
-            let disk = world.servers[usize::from(id)].disk;
-            if self.start(&mut world, id, disk).is_none() {
-                // Only the violation counts, so no other property may learn anything from this state.
-                world.violated = 1 << CONTRACT;
-            }
-            next.push(world);
-        }
-    }
-
-    /// `None` if it panics.
-    fn start(&mut self, world: &mut World, id: u8, disk: u8) -> Option<()> {
-        let (config, mut out) = (Config { id: node(id), program: self.program.clone() }, Outbox::new());
-        let machine = catch_unwind(AssertUnwindSafe(|| Node::restart(config, Disk(disk), &mut out))).ok()?;
-        let server =
-            Server { machine, disk, unsynced: Vec::new(), timers: BTreeMap::new(), stopped: BTreeSet::new() };
-        match world.servers.get_mut(usize::from(id)) {
-            Some(old) => *old = server,
-            None => world.servers.push(server),
-        }
-        self.finish(world, id, &out.drain().collect::<Vec<_>>());
-        Some(())
     }
 
     fn finish(&mut self, world: &mut World, id: u8, ops: &[Op<Node>]) {
@@ -384,6 +416,9 @@ impl Explorer<'_> {
     }
 
     fn perform(&mut self, world: &mut World, id: u8, op: &Op<Node>) {
+        if !matches!(op, Op::Write(_)) {
+            world.past.see(&self.case.table, node(id), op);
+        }
         let server = &mut world.servers[usize::from(id)];
         match *op {
             Op::Write(value) => server.unsynced.push(value),
@@ -404,15 +439,16 @@ impl Explorer<'_> {
                 }
             }
             Op::Arm(timer) => {
-                server.timers.insert(timer, 0);
-                server.stopped.remove(&timer);
+                if server.timers.insert(timer, 0).is_some() && self.case.faults.late_timers > 0 {
+                    server.stopped.insert(timer);
+                }
             }
             Op::Disarm(timer) => {
                 if server.timers.remove(&timer).is_some() && self.case.faults.late_timers > 0 {
                     server.stopped.insert(timer);
                 }
             }
-            Op::Output(()) => {}
+            Op::Output(_) => {}
         }
     }
 }

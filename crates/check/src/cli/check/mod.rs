@@ -32,7 +32,7 @@ Models and bounds:
 
 pub(crate) const HELP: &str = "\
 Verdicts:
-  COMPLETE     every state was explored and every property holds
+  COMPLETE     every state was explored and every invariant holds; `liveness` checks the goals
                (PROBABLY COMPLETE if the chance that two states shared a fingerprint is over 0.1 %)
   VIOLATED     a property is violated; the output shows a run that leads there
   UNWITNESSED  something that should be possible never happened, so the check proves too little

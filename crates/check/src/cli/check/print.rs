@@ -11,14 +11,16 @@ use serde_json::{Value, json};
 use super::agreement::{Agreement, Difference};
 use super::{Engine, Explored, verdict};
 use crate::check::{PropertyReport, Status};
-use crate::cli::counterexample::{OutputArgs, tell_scope, to_json};
+use crate::cli::counterexample::{OutputArgs, to_json};
 use crate::cli::error::CommandError;
+use crate::cli::notes::{Noted, tell_notes, tell_scope};
 use crate::cli::output::{grouped, stdout};
 use crate::cli::selection::{Selected, titled};
 use crate::cli::table::{right, table};
 use crate::cli::verdict::Verdict;
 use crate::limits::Cut;
 use crate::trace::printable;
+use crate::verify::GOALS_UNCHECKED;
 use crate::{Findings, Report};
 
 impl Explored<'_> {
@@ -112,6 +114,11 @@ pub(crate) fn report(
     for explored in all {
         explain(explored, planned == 1, output)?;
     }
+    let noted = all.iter().filter_map(|Explored { selected, runs, .. }| {
+        let (_, findings) = runs.first().filter(|(_, findings)| !is_told_in_full(findings, planned == 1))?;
+        Some(Noted { model: selected.model.name, profile: &selected.profile, caveats: findings.caveats() })
+    });
+    tell_notes(&noted.collect::<Vec<_>>())?;
     let seconds = time.as_secs_f64();
     let is_ok = |explored: &&Explored| explored.runs.iter().all(|(_, report)| report.is_ok());
     let complete = all.iter().filter(is_ok).count();
@@ -124,8 +131,21 @@ pub(crate) fn report(
     let out = stdout();
     writeln!(
         out,
-        "{complete} of {planned} explored completely{doubt}, with every property true, in {seconds:.1} s"
+        "{complete} of {planned} explored completely{doubt}, with every invariant true, in {seconds:.1} s"
     )?;
+    let with_goals = runs().filter(|(explored, (_, findings))| {
+        !explored.selected.model.liveness.is_empty()
+            || findings.caveats().iter().any(|it| it.starts_with(GOALS_UNCHECKED))
+    });
+    let mut unchecked: Vec<_> = with_goals.map(|(explored, _)| explored.selected.model.name).collect();
+    unchecked.dedup();
+    if !unchecked.is_empty() {
+        writeln!(
+            out,
+            "Not checked: the liveness goals of {}. The command `liveness` checks them.",
+            unchecked.join(", ")
+        )?;
+    }
     if is_compared {
         let agree = all.iter().filter_map(|explored| explored.agreement.as_ref()?.agrees);
         let agree = agree.filter(|agrees| *agrees).count();
@@ -204,6 +224,10 @@ fn print_coloured<'a>(table: &Table, reports: impl Iterator<Item = &'a Report>) 
     Ok(())
 }
 
+fn is_told_in_full(report: &Report, is_alone: bool) -> bool {
+    is_alone || !report.is_ok() || report.may_have_collided()
+}
+
 /// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if there
 /// is a problem, or no other profile.
 fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(), CommandError> {
@@ -223,9 +247,6 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
                 output.tell(&title, &explored.file(*engine, property), trace)?;
             }
         }
-        if report.properties.iter().all(|property| property.is_witness || property.name == "Contract") {
-            writeln!(out, "{title}: the cluster declares no invariant, so only Contract was checked")?;
-        }
         if report.is_complete() && !report.transitions_uncovered.is_empty() {
             writeln!(
                 out,
@@ -233,7 +254,7 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
                 report.transitions_uncovered.join("; ")
             )?;
         }
-        if is_alone || !report.is_ok() || report.may_have_collided() {
+        if is_told_in_full(report, is_alone) {
             tell_scope(&title, report)?;
         }
     }

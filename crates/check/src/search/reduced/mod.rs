@@ -10,7 +10,7 @@
 //!
 //! *If `t` subsumes `s`, every action of `s` is possible in `t` or changes nothing there, and `t`'s successor subsumes
 //! `s`'s.* An action needs at most one message, and something left of a fault or a budget. The environment, timers,
-//! deadlines, ticks and crash points depend only on the cells. The action's outcome depends only on one cell and the
+//! deadlines, ticks and crash points depend only on the cells and the history. The action's outcome depends only on one cell and the
 //! stimulus, and the next history only on the history and that outcome. Both states spend the same. Whether a message is in
 //! the next network depends only on whether it was there, whether it was sent, and whether it is dead for its receiver's
 //! cell, which is the same in both.

@@ -1,0 +1,122 @@
+//! Shows steps to properties and histories.
+//!
+//! A [`Step`] has no cause for the first start, or for the writes behind that survive a crash between two steps. So both
+//! look like restarts. That would mislead code that counts restarts, or expects them to change the machine. Such code is
+//! recognised by its answer to the same step without effects.
+
+use althing::machine::Machine;
+use althing::observe::{Cause, History, Step};
+
+use crate::interpreter::Interpreter;
+use crate::linearizable::Monitor;
+use crate::panics::catch;
+use crate::property::Condition;
+use crate::space::behaviour::{Causes, Life};
+use crate::values::Deed;
+
+/// Everything that remembers the past.
+pub(super) type Observers<H> = (H, Monitor);
+
+/// What a [`Step`] stands for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shown {
+    /// An event or a restart.
+    Step,
+    /// A first start, as a restart whose `before` is its `after`.
+    FirstStart,
+    /// The writes behind that survive a crash between two steps.
+    Survival,
+}
+
+impl<M: Machine, H: History<M>> Interpreter<M, H> {
+    /// Shows a deed, and the restart if the node crashed.
+    pub(super) fn show(&self, deed: &Deed<M>, see: &mut dyn FnMut(Shown, &Step<'_, M>)) {
+        let shown = self.shown_as(deed);
+        if shown != Shown::Survival || !deed.performed.is_empty() {
+            see(shown, &self.values.step(deed));
+        }
+        self.values.show_restart(deed, &mut |step| see(Shown::Step, step));
+    }
+
+    pub(super) fn shown_as(&self, deed: &Deed<M>) -> Shown {
+        match self.values.cells.life(deed.before) {
+            Life::Unstarted => Shown::FirstStart,
+            Life::Up | Life::Beyond(_) if deed.stimulus.is_none() => Shown::Survival,
+            Life::Up | Life::Beyond(_) | Life::Down => Shown::Step,
+        }
+    }
+
+    /// Adds the properties of steps that this one violates.
+    pub(super) fn judge_step(&self, shown: Shown, step: &Step<'_, M>, causes: &mut Causes) {
+        for (index, property) in self.cluster.properties.iter().enumerate() {
+            let Condition::Step(holds) = &property.condition else { continue };
+            let verdict = catch(|| holds(step));
+            if verdict == Ok(true) {
+                continue;
+            }
+            let disk = &idle_disk(shown, step);
+            let accepts_idle =
+                |cause| catch(|| holds(&Step { cause, disk, performed: &[], ..*step })) == Ok(true);
+            let name = property.name;
+            match shown {
+                Shown::FirstStart
+                    if !accepts_idle(Cause::Restart)
+                        && self.any_event.get().is_none_or(|event| accepts_idle(Cause::Event(event))) =>
+                {
+                    self.note(&format!(
+                        "{name} was not applied to the first start: it expects a crash before it"
+                    ));
+                }
+                Shown::Survival if !accepts_idle(Cause::Restart) => self.note(&format!(
+                    "{name} was not applied to writes behind that survive a crash: it expects a full restart"
+                )),
+                Shown::Step | Shown::FirstStart | Shown::Survival => causes.judge(index, verdict),
+            }
+        }
+    }
+
+    /// The history after a deed.
+    pub(super) fn observe_deed(&self, history: u32, deed: &Deed<M>) -> u32 {
+        let before = self.values.histories.get(history);
+        let mut after = before.clone();
+        self.show(deed, &mut |shown, step| self.observe_step(shown, step, &mut after));
+        // An input that the node ignores starts no call.
+        if after.1 != before.1 && self.is_quiet(deed) {
+            after.1.clone_from(&before.1);
+        }
+        if after == *before { history } else { self.values.histories.intern(after) }
+    }
+
+    pub(super) fn observe_step(
+        &self,
+        shown: Shown,
+        step: &Step<'_, M>,
+        (history, monitor): &mut Observers<H>,
+    ) {
+        let caveat = match shown {
+            Shown::Step => {
+                history.observe(step);
+                return monitor.observe(&self.cluster, step, &|caveat| self.note(caveat));
+            }
+            Shown::FirstStart => "the history has not seen the first start: it would count it as a restart",
+            Shown::Survival => {
+                "the history sees writes behind that survive a crash only in Step::disk of the restart"
+            }
+        };
+        let observed = |step: &Step<'_, M>| {
+            let mut after = history.clone();
+            catch(|| after.observe(step)).ok().map(|()| after)
+        };
+        let idle = Step { cause: Cause::Restart, disk: &idle_disk(shown, step), performed: &[], ..*step };
+        match (observed(step), observed(&idle)) {
+            (Some(after), Some(unmoved)) if unmoved == *history => *history = after,
+            (after, unmoved) if after != unmoved => self.note(caveat),
+            (_, _) => {}
+        }
+    }
+}
+
+/// The disk in the same step without effects. The machine of a first start has its writes already.
+fn idle_disk<M: Machine>(shown: Shown, step: &Step<'_, M>) -> M::Durable {
+    if shown == Shown::FirstStart { step.disk_after() } else { step.disk.clone() }
+}

@@ -1,0 +1,56 @@
+//! What a trace says beyond its fields. These are released and cannot grow, so it follows the description of a node.
+//!
+//! | after | comes |
+//! |---|---|
+//! | `-- step: ` | the caption of a step that no [`Happening`](crate::trace::Happening) names. A replay compares it |
+//! | `-- note: ` | a remark for the reader |
+//! | `-- window: ` | how long a timer runs, where it first appears |
+//! | `-- cause: ` | in the last description, the cause of the violation |
+
+use crate::trace::{Line, Trace};
+
+pub(super) const CAPTION: &str = "\n-- step: ";
+pub(super) const NOTE: &str = "\n-- note: ";
+pub(super) const WINDOW: &str = "\n-- window: ";
+const SEPARATOR: &str = "\n-- cause: ";
+
+/// The caption of the step that leads into the [opening](crate::space::opening). It concerns no single node.
+pub(super) const REWOUND: &str = "the run begins before the initial state";
+
+/// The descriptions of nodes that don't run.
+pub(crate) const DOWN: &str = "down";
+pub(crate) const NOT_STARTED: &str = "not started";
+
+impl Trace {
+    /// Why the property is violated, if the steps don't show it: the text and place of a panic, two outcomes of one step,
+    /// or what is wrong with the declaration. For a missed liveness goal, when faults end and which messages are lost.
+    pub fn cause(&self) -> Option<&str> {
+        let last = self.lines.last().map(|line| &line.state).or(self.initial.first())?;
+        last.split_once(SEPARATOR).map(|(_, cause)| cause)
+    }
+
+    pub(crate) fn because(mut self, cause: &str) -> Self {
+        self.initial.resize(self.initial.len().max(1), String::new());
+        let last = self.lines.last_mut().map_or(&mut self.initial[0], |line| &mut line.state);
+        *last += SEPARATOR;
+        *last += cause;
+        self
+    }
+}
+
+impl Line {
+    /// The texts that follow this marker.
+    pub(super) fn annotations(&self, marker: &'static str) -> impl Iterator<Item = &str> {
+        self.state.split(marker).skip(1).map(unannotated)
+    }
+
+    pub(super) fn caption(&self) -> Option<&str> {
+        self.annotations(CAPTION).next()
+    }
+}
+
+/// A text up to its first annotation.
+pub(super) fn unannotated(text: &str) -> &str {
+    let end = [CAPTION, NOTE, WINDOW, SEPARATOR].into_iter().filter_map(|marker| text.find(marker)).min();
+    &text[..end.unwrap_or(text.len())]
+}

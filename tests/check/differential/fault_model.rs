@@ -1,0 +1,117 @@
+//! Laws of the fault model. They compare everything that an invariant can be shown, so they need no luck with a property.
+
+use std::collections::HashSet;
+use std::sync::Mutex;
+
+use althing_check::trace::read_header;
+
+use super::naive::Combination;
+use super::*;
+
+/// A small case with crashes. Symmetry would show the invariant only one of all states that are alike.
+fn crashing(case: &Case) -> Case {
+    let mut case = case.clone().with_two_nodes_at_most();
+    case.events.budgets = Some(case.events.budgets.map_or([1, 1], |budgets| budgets.map(|it| it.min(2))));
+    case.faults.crashes = case.faults.crashes.saturating_add(1);
+    case.search.symmetry = false;
+    case.search.is_exhaustive = true;
+    case
+}
+
+/// What the naive explorer reaches, unless the case is too large or its machine is broken.
+fn naively_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
+    match explore(case) {
+        Explored::Complete(found) if found.shortest[CONTRACT].is_none() => Ok(found.combinations),
+        _ => Err(TestCaseError::reject("too large, or broken")),
+    }
+}
+
+fn reached(case: &Case) -> HashSet<Combination> {
+    let shown = Arc::new(Mutex::new(HashSet::new()));
+    let record = shown.clone();
+    // A witness that is never true sees every state that is reached, and no other.
+    let cluster = with_dead(cluster::<Past>(case), case).sometimes("recorded", move |view| {
+        let nodes = view.cells().map(|cell| (cell.machine.clone(), cell.disk.0));
+        record.lock().expect("no panic").insert((nodes.collect(), view.history().clone()));
+        false
+    });
+    drop(cluster.into_space().shortest_within(0).verify(&limits(case)));
+    std::mem::take(&mut shown.lock().expect("no panic"))
+}
+
+#[test]
+fn the_kit_reaches_what_a_crash_between_any_two_operations_does() {
+    for_random_cases(40, &["outputs", "restart writes", "first inputs", "ordered"], |case, count| {
+        let case = &crashing(case);
+        let expected = naively_reached(case)?;
+        let found = reached(case);
+        prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
+        prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+        let mut starts = case.table.starts.iter().flat_map(|start| &start.effects);
+        let kinds = [
+            (found.iter().any(|(_, past)| past.latest.values().any(|code| code / 10 == 1)), "outputs"),
+            (
+                case.faults.crashes > 1 && starts.any(|it| matches!(it, machine::Effect::Write(_))),
+                "restart writes",
+            ),
+            (!case.events.first.is_empty(), "first inputs"),
+            (case.links.is_some(), "ordered"),
+        ];
+        kinds.into_iter().filter(|(applies, _)| *applies).for_each(|(_, kind)| count(kind));
+        Ok(())
+    });
+}
+
+#[test]
+fn the_default_network_has_every_behaviour_of_the_others() {
+    for_random_cases(30, &["in flight", "ordered", "fewer"], |case, count| {
+        let mut other = crashing(case);
+        other.faults.copies = other.faults.copies.or(Some(1));
+        // A break gives inputs, and a prologue delivers in an order that depends on the network.
+        other.links.iter_mut().for_each(|links| links.breaks = false);
+        other.events.prologue.clear();
+        naively_reached(&other)?;
+        let default = Case {
+            links: None,
+            faults: case::Faults { copies: None, cuts: 0, ..other.faults },
+            ..other.clone()
+        };
+        let [some, all] = [&other, &default].map(reached);
+        prop_assert_eq!(some.difference(&all).next(), None);
+        count(if other.links.is_some() { "ordered" } else { "in flight" });
+        (some.len() < all.len()).then(|| count("fewer"));
+        Ok(())
+    });
+}
+
+#[test]
+fn every_run_is_replayed_from_its_file() {
+    for_random_cases(40, &["captions"], |case, count| {
+        let case = &crashing(case);
+        naively_reached(case)?;
+        let space = cluster::<Past>(case).traceable().into_space();
+        for seed in 0..10 {
+            let mut state = space.initial();
+            let mut run = Vec::new();
+            for choice in althing_check::walk::choices(seed).take(12) {
+                let mut actions = Vec::new();
+                space.enabled(&state, &mut actions);
+                let Some(action) = actions.get(choice as usize % actions.len().max(1)) else { break };
+                state = space.apply(&state, *action).expect("it is enabled");
+                run.push(*action);
+            }
+            let header =
+                read_header(&mut &br#"{"althing_trace":1,"model":"","bounds":""}"#[..]).expect("a header");
+            let file = space.trace(&run, "").to_file(&header);
+            let (_, steps) = file.split_once('\n').expect("a header");
+            let lines = space.read_lines(&header, steps.as_bytes()).expect("lines");
+            let replayed =
+                space.actions_of(&lines).map_err(|error| TestCaseError::fail(format!("{error}: {file}")))?;
+            let end =
+                replayed.into_iter().try_fold(space.initial(), |state, action| space.apply(&state, action));
+            prop_assert_eq!(end, Some(state), "{}", file);
+            file.contains("-- step").then(|| count("captions"));
+        }
+        Ok(())
+    });
+}

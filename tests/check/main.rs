@@ -10,6 +10,7 @@ mod foreign;
 mod graphs;
 mod history;
 mod late_timers;
+mod lease;
 mod liveness;
 mod prologue;
 mod published;

@@ -36,7 +36,7 @@ fn prose(page: &Path) -> String {
 
 /// The targets of all links in Markdown, such as `docs/hosting.md#members`.
 fn links(prose: &str) -> impl Iterator<Item = &str> {
-    prose.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0))
+    prose.split("](").skip(1).filter_map(|rest| Some(rest.split_once([')', ' '])?.0))
 }
 
 /// The names under which GitHub makes the headings of a page available.
@@ -68,5 +68,5 @@ fn every_link_leads_to_a_file_and_a_heading() {
 fn headings_are_named_as_on_github() {
     let text = "# Check a protocol\n\n## The log: `raft`, `raft-membership`\n";
     assert_eq!(anchors(text), ["check-a-protocol", "the-log-raft-raft-membership"]);
-    assert_eq!(links("see [this](a.md#b) and [that](c)").collect::<Vec<_>>(), ["a.md#b", "c"]);
+    assert_eq!(links("see [this](a.md#b) and [that](c 'title')").collect::<Vec<_>>(), ["a.md#b", "c"]);
 }

@@ -269,10 +269,28 @@ fn the_guide_shows_the_template_as_it_is() {
     let files = ["src/lib.rs", "tests/abd.rs", "src/main.rs", "fuzz/fuzz_targets/abd.rs"];
     let (guide, files) = (read("docs/check-your-own.md"), files.map(|it| read(format!("examples/abd/{it}"))));
     let shown = blocks(&guide, "rust");
-    assert_eq!(shown.len(), files.len());
+    assert_eq!(shown.len(), files.len() + 2);
+    let lease = read("crates/check/examples/lease.rs");
+    for block in &shown[files.len()..] {
+        assert!(lease.contains(block), "the example of the lease differs from\n{block}");
+    }
     for (block, file) in shown.iter().zip(&files) {
         assert!(file.ends_with(block), "the template differs from\n{block}");
     }
     let lines = files.iter().flat_map(|file| file.lines()).filter(|line| !line.is_empty()).count();
     assert!(lines <= 40, "the template needs {lines} lines besides the protocol");
+}
+
+#[test]
+fn each_line_of_the_fault_model_names_a_test() {
+    let page = read("docs/fault-model.md");
+    let rows: Vec<_> =
+        page.lines().filter(|line| line.starts_with("| ") && !line.ends_with("| test |")).collect();
+    assert!(!rows.is_empty());
+    for row in rows {
+        let link =
+            row.rsplit_once("](../").and_then(|(_, link)| link.strip_suffix("\") |")?.split_once(" \""));
+        let (file, test) = link.unwrap_or_else(|| panic!("no test in {row}"));
+        assert!(read(file).contains(&format!("#[test]\nfn {test}()")), "{file} has no test {test}");
+    }
 }

@@ -1,0 +1,50 @@
+//! Checks the lease of the guide, and that each of its bugs is caught.
+
+#[allow(dead_code, reason = "its `main` is for the command line")]
+#[path = "../../crates/check/examples/lease.rs"]
+mod example;
+
+use althing_check::Cluster;
+use althing_check::time::Window;
+use althing_check::trace::Trace;
+
+use crate::quiet;
+use example::{Bug, Node, Tokens, cluster};
+
+fn violation(cluster: Cluster<Node, Tokens>) -> Trace {
+    let findings = cluster.verify(&quiet());
+    findings
+        .properties
+        .iter()
+        .find_map(|property| property.trace.clone())
+        .unwrap_or_else(|| panic!("{findings}"))
+}
+
+#[test]
+fn the_lease_holds_within_its_bound() {
+    let findings = cluster(None).verify(&quiet());
+    assert!(findings.is_ok(), "{findings}");
+    assert_eq!(findings.caveats(), ["runs were not followed beyond these bounds: three tokens"]);
+}
+
+#[test]
+fn each_bug_of_the_lease_is_caught() {
+    for (bug, property) in [
+        (Bug::ForgetsLease, "OneHolder"),
+        (Bug::GrantsFirst, "TokenIsDurable"),
+        (Bug::ReusesToken, "TokensGrow"),
+    ] {
+        assert_eq!(violation(cluster(Some(bug))).property, property);
+    }
+    let less_margin =
+        cluster(None).timed(|node, _| if node.get() == 0 { Window::from(3) } else { Window::between(2, 4) });
+    assert_eq!(violation(less_margin).property, "OneHolder");
+}
+
+#[test]
+fn the_guide_shows_the_story_of_a_lease_that_counts_from_its_grant() {
+    let story = violation(cluster(Some(Bug::CountsFromGrant))).to_string();
+    let guide = include_str!("../../docs/check-your-own.md");
+    let shown = guide.split("```text\n").nth(1).and_then(|it| it.split("```").next()).expect("a story");
+    assert!(shown.split("...\n").all(|part| story.contains(part.trim_end())), "{story}");
+}

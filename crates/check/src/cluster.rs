@@ -241,7 +241,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// With [`Network::Monotone`], a crash before a send or an output is explored wherever they can tell it from a later
     /// one. The exception is the middle of a broadcast in a [symmetric](Self::symmetric) cluster, which gets a caveat.
     ///
-    /// A check fails if a step has more than 256 points where it can crash.
+    /// A check fails if a step has more than 256 points where it can crash. With the default network, only those before a
+    /// write count; beyond about that many of the others, a caveat says that some were left out.
     #[must_use]
     pub fn crashes(mut self, crashes: u8) -> Self {
         self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);

@@ -122,7 +122,7 @@ impl CrashPoints {
                 });
             }
         }
-        points.thinned(if is_start { FIRST_START.into() } else { MAX_POINTS })
+        points.thinned(if is_start { usize::from(FIRST_START) - 1 } else { MAX_POINTS })
     }
 
     /// Keeps an even sample if there are too many required points. That is enough for a walk, but fails a search.

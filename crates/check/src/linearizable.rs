@@ -399,7 +399,7 @@ impl Calls {
         if !expected.contains(&answer) {
             let expected: BTreeSet<_> = expected.into_iter().map(|it| spec.describe_answer(*it)).collect();
             return Err(format!(
-                "the call {} gets the answer {}, but after the earlier answers it can only be {}",
+                "the call {} gets the answer {}, but after the outcomes of the earlier calls it can only be {}",
                 spec.describe_request(request),
                 spec.describe_answer(answer),
                 Vec::from_iter(expected).join(" or ")

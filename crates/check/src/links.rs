@@ -12,8 +12,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [`Network::InFlight`](crate::Network::InFlight), so the search is not reduced and cannot use symmetry.
     ///
     /// A link holds `capacity` messages, from 1 to 100. A step that would send more must wait, and the
-    /// [caveats](crate::Findings::caveats) of a check say if that has happened. A check fails if some step never fits. A
-    /// check of liveness is incomplete if a link overflows after faults have ended.
+    /// [caveats](crate::Findings::caveats) of a check say if that has happened. A check fails if some step never fits. With
+    /// [`timed`](Self::timed), a deadline waits too, so the capacity also limits how long a message can take. Once faults
+    /// have ended, a link holds `nodes + 1` times as much, and a check of liveness is incomplete if even that overflows.
     ///
     /// | if your transport | add |
     /// |---|---|
@@ -21,7 +22,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// | reconnects in silence, and drops or resends messages | [`faults`](Self::faults): `losses` or `duplicates` |
     ///
     /// A duplicate is a sender that resends everything from an earlier message on, so `a b` can arrive as `a b a b`. Messages
-    /// that will be resent still take room in their link.
+    /// that will be resent still take room in their link, so that run needs a capacity of 2.
     ///
     /// A [crash](Self::crashes) can lose what is in the node's sockets: the newest of its messages in each link, and the
     /// oldest of those to it, or all of them. Without `breaks`, nobody is told, and messages that are sent later arrive.

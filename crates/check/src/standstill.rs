@@ -52,7 +52,7 @@ impl Space {
 
     /// Deadlines come before everything but crashes. So time stops if they only ever lead to further deadlines.
     fn time_lock(&self, cell: u32) -> Option<Flaw> {
-        if !self.behaviour.has_instant_timer(cell) {
+        if !self.behaviour.has_instant_timer(cell) || self.exceeded_bound(cell).is_some() {
             return None;
         }
         let mut reached = vec![cell];
@@ -61,6 +61,10 @@ impl Space {
             let overdue = &self.offers(cell).overdue;
             if overdue.is_empty() {
                 return None;
+            }
+            // A bound ends the run before time has passed.
+            if self.exceeded_bound(cell).is_some() {
+                continue;
             }
             for step in overdue.iter().map(|timer| self.step_of(cell, *timer)) {
                 // `Contract` reports a step that panics.
@@ -85,7 +89,7 @@ impl Space {
         let capacity = self.settings.link_capacity.filter(|_| self.never_fits(outcome.deed))?;
         let overflows = |mut sent: Vec<u32>| {
             sent.sort_by_key(|message| self.node_of(*message));
-            self.overflows(&sent.into())
+            self.longest_queue(&sent.into()) > capacity.into()
         };
         self.behaviour.sends(outcome.deed).at_restart.is_none_or(overflows).then(|| {
             Flaw::of_declaration(format!(

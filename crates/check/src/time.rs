@@ -5,7 +5,7 @@
 //! [`Cluster::timed`](crate::Cluster::timed), time passes in *ticks*, and each timer expires within its
 //! [`Window`]: not before some tick and, if it has a deadline, not after another. To allow for clocks
 //! that run fast or slow, or for a host that is late, make the windows wider. Messages still take any
-//! amount of time.
+//! amount of time, unless an [ordered link](crate::Cluster::ordered_links) fills up.
 //!
 //! # Within one tick
 //!

@@ -166,8 +166,8 @@ impl Space {
         }
         let state = shortened(restless.into_iter().map(|cell| self.behaviour.describe(cell)).min()?);
         Some(format!(
-            "NoDeadlock examines nothing while a timer is armed, so use eventually() too: a node always has one from the \
-             state {state} on"
+            "NoDeadlock examines nothing while a timer is armed, so only eventually() can show progress after a node reaches \
+             this state: {state}"
         ))
     }
 

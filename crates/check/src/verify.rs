@@ -318,7 +318,7 @@ impl Space {
                  copies({more}) allows one more"
             ));
         }
-        caveats.extend(self.overflow());
+        caveats.extend(self.overflow().into_iter().chain(self.held_back_time()));
         caveats.extend(self.limits_met());
         if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
             caveats.extend(watcher.hint());

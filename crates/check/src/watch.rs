@@ -99,8 +99,7 @@ impl Growth {
             (from as u32..cells as u32).filter(move |cell| self.behaviour.owner(*cell) == Some(node))
         };
         let nodes = (0..crate::MAX_NODES as u8).rev().filter_map(|number| NodeId::new(number).ok());
-        let advice =
-            "If that has no end, bound it: see Cluster::environment, Cluster::budgets and Liveness::within";
+        let advice = "If that has no end, bound it: see Cluster::environment, budgets and bound_states or, for goals, Liveness::within";
         let node = nodes.max_by_key(|node| of(*node, old_cells).count())?;
         if let Some(latest) = of(node, old_cells).next_back() {
             let (count, latest) = (of(node, 0).count(), shortened(self.behaviour.describe(latest)));

@@ -51,3 +51,22 @@ fn a_bound_that_excludes_the_initial_state_or_panics_fails() {
     let findings = verify(counter(9).bound_states("fragile", |toy| [true][toy.x as usize]));
     assert!(!findings.is_ok() && findings.to_string().contains("out of bounds"), "{findings}");
 }
+
+#[test]
+fn no_crash_interrupts_the_step_that_exceeds_a_bound() {
+    let check = |limit| {
+        let cluster = toys(1, |toy, event, out| {
+            (1..=2).filter(|_| event.is_some()).for_each(|it| toy.disk.record(it, out))
+        });
+        let cluster = cluster.inputs([()]).crashes(1).bound_states("disk", move |toy| toy.disk.0 <= limit);
+        verify(cluster.each_node("Whole", |cell| cell.disk.0 != 1))
+    };
+    assert!(check(1).is_ok() && notes(&check(1), "beyond these bounds"));
+    violation(&check(2), "Whole");
+}
+
+#[test]
+fn a_bound_that_names_a_node_is_not_symmetric() {
+    let cluster = toys(2, COUNT).inputs([()]).bound_states("lopsided", |toy| toy.x < 2 + toy.id.get());
+    fails(&verify(cluster.symmetric()), "Symmetry", &["the bound `lopsided`"]);
+}

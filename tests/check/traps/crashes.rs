@@ -89,7 +89,7 @@ fn a_second_crash_interrupts_the_restart() {
             space.verify_at_random(50, 200, &quiet()),
         ] {
             let story = violation(&findings, "Kept").story();
-            assert!(story.contains("3. n0: crash during the restart\n       does: write 9\n"), "{story}");
+            assert!(story.contains("3. n0: crash during the restart\n       does: write 9\n       note: the crash prevents: write 7\n"), "{story}");
         }
     }
 }

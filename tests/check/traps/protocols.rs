@@ -203,8 +203,26 @@ fn liveness_follows_the_order_of_links() {
     };
     assert!(goal(digits().ordered_links(3)).is_ok());
     assert_eq!(goal(digits().network(Network::InFlight)).goals[0].status, Status::Violated);
-    let full = goal(digits().ordered_links(2));
+    let full = goal(digits().ordered_links(1).first([(n(0), ())]));
     assert!(!full.is_ok() && notes(&full, "a link overflows after faults have ended"), "{full}");
+}
+
+#[test]
+fn a_sender_that_resends_reaches_its_goal_although_its_link_was_full() {
+    for capacity in 1..=2 {
+        let cluster = toys(2, |toy, event, out| match event {
+            None | Some(Event::Timer(())) if toy.id == n(0) && toy.x == 0 => {
+                out.send(n(1), 0);
+                out.arm(());
+            }
+            Some(Event::Message { .. }) if toy.id == n(1) => out.send(n(0), 0),
+            Some(Event::Message { .. }) => toy.x = 1,
+            _ => {}
+        });
+        let cluster =
+            cluster.ordered_links(capacity).crashes(1).eventually("acknowledged", |toys| toys[0].x == 1);
+        assert_eq!(cluster.try_test(&quiet()), Ok(()));
+    }
 }
 
 /// Flips a coin until it shows one of the faces that it likes, which are bits.

@@ -59,6 +59,14 @@ fn a_timer_that_stops_time_fails() {
     assert_eq!(fails(&cluster(rule::<true>).verify(&quiet()), "Declaration", &words), 1);
     fails(&cluster(rule::<true>).verify_at_random(5, 20, &quiet()), "Declaration", &words);
     violation(&cluster(rule::<false>).verify(&quiet()), "Small");
+
+    // Beyond its bound, this machine would let time pass.
+    let counting = toys(1, |toy, _, out| {
+        toy.x += 1;
+        (toy.x < 9).then(|| out.arm(()));
+    });
+    let counting = counting.timed(|_, ()| Window::between(0, 0)).bound_states("few", |toy| toy.x < 5);
+    fails(&verify(counting), "Declaration", &words);
 }
 
 /// Node 0 sends heartbeats. Node 1 trusts it (`x` is 1) until its timeout.
@@ -84,6 +92,18 @@ fn live(cluster: Cluster<Toy>) -> Findings<LivenessReport> {
         assert!(space.actions_of(&trace.lines).is_ok(), "{trace}");
     }
     findings
+}
+
+#[test]
+fn a_full_link_that_holds_back_time_is_pointed_out() {
+    let check = |capacity| {
+        let cluster = detector(Window::between(1, 1), Window::between(5, 5)).ordered_links(capacity);
+        verify(cluster.each_step("KeepsTrust", |step| step.after.x >= step.before.x))
+    };
+    assert!(check(2).is_ok() && notes(&check(2), "held back time"), "{}", check(2));
+    violation(&check(5), "KeepsTrust");
+    let cluster = detector(Window::between(1, 1), Window::between(3, 3)).ordered_links(2);
+    assert!(live(cluster.eventually_always("trusts", trusts)).is_ok());
 }
 
 #[test]

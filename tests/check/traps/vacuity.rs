@@ -120,7 +120,7 @@ fn a_heartbeat_that_begins_later_is_pointed_out() {
     });
     all_note([(
         cluster.inputs([()]).deadlock_free(|view| view.machines().all(|toy| toy.x == 0)),
-        "always has one",
+        "after a node reaches this state",
     )]);
 }
 

@@ -67,6 +67,9 @@ fn violation(header: &Header, replay: &Replay) -> Option<String> {
     match (&replay.violation, &header.property) {
         (_, Some(property)) if replay.misses_goal => Some(format!("{property} is violated")),
         (Some((step, names)), _) => Some(format!("{} violated after step {step}", names.join(", "))),
+        (None, Some(property)) if ["Declaration", "Symmetry"].contains(&property.as_str()) => Some(format!(
+            "its header says that {property} is violated, which only the command `check` can confirm"
+        )),
         // A trace that claims a violation must have one.
         (None, Some(property)) => {
             Some(format!("its header says that {property} is violated, but no step violates it"))

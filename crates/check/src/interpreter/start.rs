@@ -3,6 +3,7 @@
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
 use althing::observe::{Cause, History, Step};
+use althing::outbox::Op;
 
 use crate::cell::{Cell, Stimulus};
 use crate::claim::CONTRACT;
@@ -11,6 +12,7 @@ use crate::interpreter::observe::Shown;
 use crate::linearizable::Monitor;
 use crate::panics::catch;
 use crate::space::behaviour::{Causes, Life, Started};
+use crate::trace::describe_effects;
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// # Errors
@@ -50,7 +52,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             };
             self.judge_step(Shown::FirstStart, &step, &mut causes);
             self.observe_step(Shown::FirstStart, &step, &mut observers);
-            started.causes.add_all(&causes, || self.at_first_start(node, machine));
+            started.causes.add_all(&causes, || self.at_first_start(node, machine, &ops));
             started.nodes.cells[node.index()] = self.intern_running(cell, &ops);
         }
         started.nodes.history = self.values.histories.intern(observers);
@@ -80,8 +82,13 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         resets
     }
 
-    fn at_first_start(&self, node: NodeId, machine: &M) -> String {
-        format!("at the first start of {node}, which leads to {}", self.describe_machine(machine))
+    fn at_first_start(&self, node: NodeId, machine: &M, ops: &[Op<M>]) -> String {
+        let effects: Vec<_> = ops.iter().map(|op| self.cluster.codecs.effect(op)).collect();
+        let effects = describe_effects(&effects, true);
+        format!(
+            "at the first start of {node}, which leads to {}\n  does: {effects}",
+            self.describe_machine(machine)
+        )
     }
 
     /// Something that can happen in this cluster.

@@ -162,7 +162,14 @@ impl Space {
     /// Whether runs that reach this state are not followed further.
     pub(super) fn is_beyond(&self, state: &Calm) -> bool {
         state.cells[..self.settings.nodes].iter().any(|cell| !self.calm_cell(*cell).is_within)
-            || self.is_ordered() && self.overflows(&state.flight)
+            || self.overflows(&state.flight)
+    }
+
+    /// Faults can end while every link is full, whatever the capacity is. So from then on, a link also has room for a reply
+    /// to each message from the other nodes, and as much again as its capacity for what timers send.
+    pub(super) fn overflows(&self, flight: &Flight) -> bool {
+        let room = |capacity| usize::from(capacity) * (self.settings.nodes + 1);
+        self.settings.link_capacity.is_some_and(|capacity| self.longest_queue(flight) > room(capacity))
     }
 
     /// The timers that have reached their deadline. As with faults, they expire before anything else happens.

@@ -50,7 +50,7 @@ impl Space {
             before.push(Action::Lose(oldest));
         }
         let up = graph.state(lasso.start).up;
-        before.extend(self.told_from(&mut state, up, &lasso.before));
+        let mut fits = self.tell_from(&mut state, up, &lasso.before, &mut before);
         self.rehearse(&before).ok()?;
         cause.extend(self.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
         if let Some(panic) = panic {
@@ -60,14 +60,17 @@ impl Space {
         // The budgets that timers spend must run out, too.
         for _ in 0..ROUNDS + self.settings.budgets.finite() {
             let start = state.clone();
-            let cycle = self.told_from(&mut state, up, &lasso.cycle);
-            if state == start && !cycle.is_empty() {
+            let mut cycle = Vec::new();
+            fits = fits && self.tell_from(&mut state, up, &lasso.cycle, &mut cycle);
+            if fits && state == start && !cycle.is_empty() {
                 self.rehearse(&[&before[..], &cycle.repeat(ROUNDS)].concat()).ok()?;
                 return Some(self.lasso(&before, &cycle, name).because(&cause));
             }
             before.extend(cycle);
         }
-        if lasso.cycle.is_empty() {
+        if !fits {
+            cause += "\nthe story ends early, because a link is full; a larger capacity in ordered_links() shows more";
+        } else if lasso.cycle.is_empty() {
             cause += "\nat the end, no message is in flight and no timer is armed";
         }
         self.rehearse(&before).ok()?;
@@ -106,10 +109,16 @@ impl Space {
 
     /// Turns what happens into actions, and moves on to the state after them. Leaves out what changes
     /// nothing: ticks in a cluster without windows, and messages that may have been dropped because they are dead.
-    fn told_from(&self, state: &mut State, up: NodeSet, happens: &[Happens]) -> Vec<Action> {
-        let mut actions = Vec::new();
+    /// Returns `false` if it stops at a step that does not fit into its link.
+    fn tell_from(
+        &self,
+        state: &mut State,
+        up: NodeSet,
+        happens: &[Happens],
+        actions: &mut Vec<Action>,
+    ) -> bool {
         for stimulus in happens.iter().filter(|happens| **happens != SILENT) {
-            self.expire_while_down(state, up, &mut actions);
+            self.expire_while_down(state, up, actions);
             if *stimulus == TICK {
                 if let Some(next) = self.apply(state, Action::Tick) {
                     *state = next;
@@ -119,14 +128,13 @@ impl Space {
             }
             let action = Action::Step(*stimulus);
             // With ordered links, even a message that changes nothing must make way for the next.
-            if (self.is_ordered() || !self.step(state, *stimulus).is_quiet)
-                && let Some(next) = self.apply(state, action)
-            {
+            if self.is_ordered() || !self.step(state, *stimulus).is_quiet {
+                let Some(next) = self.apply(state, action) else { return false };
                 *state = next;
                 actions.push(action);
             }
         }
-        actions
+        true
     }
 
     /// A trace cannot stop the clock of a node that is down. So its deadlines still come, and nobody hears from it.

@@ -153,6 +153,10 @@ impl Space {
         }
         let (expected, violated) =
             (self.renamed_cell(own.after, r), own.causes.violated ^ other.causes.violated);
+        let bounds = [own, other].map(|step| self.exceeded_bound(step.after));
+        if let Some(bound) = bounds[0].or(bounds[1]).filter(|_| bounds[0] != bounds[1]) {
+            return Err(differs(&format!("the bound `{bound}` judges a step differently"), Some(other)));
+        }
         if other.after != expected {
             let mut states = [expected, other.after].map(|cell| self.behaviour.describe_fully(cell));
             if states[0] == states[1] {
@@ -284,7 +288,10 @@ impl Space {
         let event = outcome.stimulus.map(|stimulus| describe_event(&self.behaviour.event(stimulus)));
         let (node, event) = (outcome.node, event.unwrap_or_else(|| "crash and restart".into()));
         let [before, after] = [outcome.before, outcome.after].map(|cell| self.behaviour.describe(cell));
-        let effects = describe_effects(&self.behaviour.effects(outcome.deed), true);
+        let mut effects = describe_effects(&self.behaviour.effects(outcome.deed), true);
+        if let restart @ [_, ..] = &self.behaviour.restart_effects(outcome.deed)[..] {
+            effects += &format!("\n  note: the restart then does: {}", describe_effects(restart, true));
+        }
         format!("{node}: {event}\n  does: {effects}\n  was:  {before}\n  now:  {after}")
     }
 }

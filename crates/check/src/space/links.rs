@@ -171,14 +171,20 @@ impl Space {
     }
 
     fn is_overfull(&self, queue: &[u32]) -> bool {
-        let messages = queue.iter().filter(|it| !self.is_reset(**it)).count();
-        self.settings.link_capacity.is_some_and(|capacity| messages > capacity.into())
+        self.settings.link_capacity.is_some_and(|capacity| self.length(queue) > capacity.into())
     }
 
-    /// Whether some link has more messages than its capacity.
-    pub(crate) fn overflows(&self, flight: &Flight) -> bool {
-        let mut queues = flight.chunk_by(|a, b| self.link(*a) == self.link(*b));
-        queues.any(|queue| self.is_overfull(queue))
+    fn length(&self, queue: &[u32]) -> usize {
+        queue.iter().filter(|it| !self.is_reset(**it)).count()
+    }
+
+    /// The most messages in any link.
+    pub(crate) fn longest_queue(&self, flight: &Flight) -> usize {
+        flight
+            .chunk_by(|a, b| self.link(*a) == self.link(*b))
+            .map(|queue| self.length(queue))
+            .max()
+            .unwrap_or(0)
     }
 
     /// Notes whether the links had room for the messages of a deed.
@@ -192,6 +198,19 @@ impl Space {
     /// Whether a full link has stopped this deed every time that it was due.
     pub(crate) fn never_fits(&self, deed: u32) -> bool {
         self.tables.room.at(deed as usize).each_ref().map(|it| it.load(Ordering::Relaxed)) == [true, false]
+    }
+
+    /// The caveat of a search in which a deadline, and so time itself, has waited for a full link.
+    pub(crate) fn held_back_time(&self) -> Option<String> {
+        let mut steps = self.tables.steps().take_while(|_| self.is_ordered() && self.settings.is_timed);
+        let has_waited = steps.any(|step| {
+            self.tables.room.at(step.deed as usize)[0].load(Ordering::Relaxed)
+                && step.stimulus.is_some_and(|timer| self.offers(step.before).overdue.contains(&timer))
+        });
+        has_waited.then(|| {
+            "a full link has held back time, so longer delays of messages were not explored; let the capacity of \
+             ordered_links() cover your longest timeout".into()
+        })
     }
 
     /// The caveat of a search that has met the capacity of a link.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::crash_point::FIRST_START;
 use crate::space::Space;
-use crate::space::behaviour::Life;
+use crate::space::behaviour::{Life, Outcome};
 use crate::space::opening::REWIND;
 use crate::space::state::{Action, Fate, State};
 use crate::trace::annotation::{NOTE, REWOUND, WINDOW};
@@ -56,6 +56,11 @@ impl Space {
         if expiry.is_some_and(|timer| self.offers(outcome.before).late.contains(&timer)) {
             text += &format!("{NOTE}this is a late expiry, from before the timer was stopped or restarted");
         }
+        let mut prevented = self.prevented(outcome, action);
+        prevented.retain(|effect| !matches!(effect, Effect::Sync | Effect::Arm(_) | Effect::Disarm(_)));
+        if !prevented.is_empty() {
+            text += &format!("{NOTE}the crash prevents: {}", describe_effects(&prevented, false));
+        }
         let mut restart = self.behaviour.restart_effects(outcome.deed);
         restart
             .retain(|effect| self.settings.is_timed || !matches!(effect, Effect::Arm(_) | Effect::Disarm(_)));
@@ -69,5 +74,16 @@ impl Space {
             }
         }
         text
+    }
+
+    /// The operations that the crash of this action cuts off.
+    fn prevented(&self, outcome: &Outcome, action: Action) -> Vec<Effect> {
+        let (Action::StepThenCrash(_, number) | Action::Restart(_, number @ ..FIRST_START)) = action else {
+            return Vec::new();
+        };
+        let step = self.uninterrupted(outcome.before, outcome.stimulus);
+        let point =
+            self.behaviour.crash_points(step.deed).get(usize::from(number) % self.crashes(step).points);
+        self.behaviour.effects(step.deed).split_off(point.performed)
     }
 }

@@ -21,7 +21,11 @@ impl Explorer<'_> {
             if self.due(&world, id).is_empty() {
                 return false;
             }
-            for timer in self.due(&world, id) {
+            for timer in self
+                .due(&world, id)
+                .into_iter()
+                .filter(|_| self.case.is_within(&world.servers[usize::from(id)].machine))
+            {
                 let mut world = world.clone();
                 self.handle(&mut world, id, &Event::Timer(timer));
                 open.extend(seen.insert(world.servers[usize::from(id)].clone()).then_some(world));

@@ -50,8 +50,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let ops: Vec<_> = deed.performed.iter().map(OpKind::of).collect();
         // If the network counts losses, a message that was not sent differs from one that was.
         let has_covers = self.settings.network == Network::Monotone && can_crash(deed.after);
-        // Peers learn of a crash by their broken connections, and no earlier step of this node could have had it.
-        let crashes_first = self.settings.has_breaks && cells.life(deed.before) == Life::Unstarted;
+        // Even a crash without a trace closes sockets. Before any other step, it is a crash between two steps.
+        let crashes_first =
+            self.settings.link_capacity.is_some() && cells.life(deed.before) == Life::Unstarted;
         let mut points = CrashPoints::within(&ops, unsynced, is_start, has_covers);
         if crashes_first && ops.iter().any(|op| op.leaves_trace()) {
             points.required.push(CrashPoint { performed: 0, kept: 0 });

@@ -11,8 +11,8 @@ use crate::trace::{Datum, Effect, Event, Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a numbered story. Each step says what happens to which node, what the node does,
-    /// and which of its fields change. Timers are shown if they have windows. Consecutive ticks of time are one step. Control characters are escaped, so
-    /// that it is safe to print.
+    /// and which of its fields change. Timers are shown if they have windows. Consecutive ticks of time are one step.
+    /// Control characters are escaped, so that it is safe to print.
     pub fn story(&self) -> String {
         let mut text = String::new();
         let mut words = self.initial_words();

@@ -425,6 +425,8 @@ impl Explorer<'_> {
             Op::Sync => world.sync(id, usize::MAX),
             Op::Send { to, message: content } => {
                 let message = (to.get() as u8, id, content);
+                // Even a message that is dropped as dead is shown to its receiver first.
+                self.found.is_active = true;
                 world.violated |= u16::from(!may_send(content, server.disk)) << EACH_SEND;
                 world.violated |=
                     u16::from(message.0 == id || message.0 >= self.case.table.nodes) << CONTRACT;

@@ -33,8 +33,8 @@ pub fn model() -> Model {
 /// Estimates the number of states, so that bounds that would not fit are refused before they start.
 ///
 /// The coefficients are a least-squares fit of the logarithm to some 110 explorations, with 2 to 5 servers,
-/// 1 to 4 terms, and every fault. That of late timers is scaled to the two profiles that have them. For the
-/// profiles, the estimate is off by at most a factor of 3.5.
+/// 1 to 4 terms, and every fault. Those of late timers, and of credentials with pre-vote, are scaled to the
+/// profiles that have them. For all profiles, the estimate is off by at most a factor of 3.5.
 fn states(bounds: &Bounds) -> f64 {
     let more = |count: u8| (1.0 + f64::from(count)).ln();
     let on = |is_on: bool| f64::from(u8::from(is_on));
@@ -52,6 +52,7 @@ fn states(bounds: &Bounds) -> f64 {
         + on(bounds.pre_vote) * (rounds * (0.73 * nodes - 1.3) + messages * 0.674 * (unreduced + in_flight))
         + messages * (0.143 * on(bounds.check_quorum) + 0.428 * unreduced + 0.247 * in_flight)
         + nodes * (0.68 * more(bounds.crashes) + 0.68 * f64::from(bounds.credentials).ln())
+        + nodes * 0.4 * on(bounds.pre_vote) * f64::from(bounds.credentials).ln()
         + nodes * 1.29 * more(bounds.late_timers)
         + nodes * (0.55 * more(bounds.losses) + 0.69 * more(bounds.duplicates) + 0.7 * more(bounds.cuts))
         - on(bounds.symmetry) * renamings;

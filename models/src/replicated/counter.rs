@@ -117,6 +117,8 @@ impl Machine for Counter {
                 self.total.record(before + 1, out);
             }
             Event::Input(Ask::Look) => {}
+            // A restarted timer can expire twice, which would look like the timer of another incarnation.
+            Event::Input(Ask::AddLater) if self.is_waiting => return,
             Event::Input(Ask::AddLater) => {
                 self.is_waiting = true;
                 return out.arm(());

@@ -7,6 +7,7 @@ mod contract_net;
 mod contract_net_timed;
 mod estimate;
 mod late_refusal;
+mod late_timers;
 mod liveness;
 mod liveness_limits;
 mod mutants;

@@ -194,7 +194,7 @@ impl<R: Rules> TaskServer<R> {
         }
     }
 
-    /// The attempt takes longer than the task allows. Its timer names the award, so a late expiry does no harm.
+    /// The attempt takes longer than the task allows. Its timer names the award, so that of an earlier one does no harm.
     pub(super) fn attempt_took_too_long(&mut self, task: TaskId, epoch: Epoch, out: &mut Out<R>) {
         if self.lessee(task).is_some_and(|current| current.epoch == epoch) {
             let started =

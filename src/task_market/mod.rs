@@ -162,6 +162,9 @@ impl Default for Config {
 }
 
 /// The timers. Where one has a number of seconds, that is how long it should run.
+///
+/// The list restarts `Lease` and `Attempt` under the same name. The host must drop the old expiry then, or the task can be
+/// taken away before its deadline. This is stricter than the contract of [`Machine`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Timer {

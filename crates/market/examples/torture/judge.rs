@@ -158,8 +158,11 @@ fn deadlines_are_kept(notes: &Notes) -> Option<String> {
 
 /// Every renewal of an award has the same length, whichever server answers.
 fn leases_keep_their_length(notes: &Notes) -> Option<String> {
-    let changed = notes.tenures.iter().find(|(_, tenure)| tenure.leases.len() > 1)?;
-    Some(format!("one award has leases of {:?} seconds:\n  {}", changed.1.leases, tell(changed)))
+    let changed = notes.tenures.iter().find(|(_, Tenure { leases, .. })| {
+        leases.iter().any(|(shortest, _)| leases.iter().any(|(_, longest)| longest < shortest))
+    })?;
+    let told: BTreeSet<_> = changed.1.leases.iter().map(|(shortest, _)| shortest).collect();
+    Some(format!("one award has leases of {told:?} seconds:\n  {}", tell(changed)))
 }
 
 /// Once a cancellation is confirmed, nobody gets the task or a new deadline for it.

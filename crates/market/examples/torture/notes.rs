@@ -34,8 +34,8 @@ pub(crate) struct Tenure {
     pub(crate) until: Time,
     /// When it asked for the latest deadline that it got.
     pub(crate) renewed: Time,
-    /// The lengths of the lease that it was told, in seconds.
-    pub(crate) leases: BTreeSet<u64>,
+    /// The shortest and the longest lease that each answer is consistent with, in seconds.
+    pub(crate) leases: BTreeSet<(u64, u64)>,
     /// When it began to deliver, or to give the task back. Then the task may belong to somebody else at once.
     pub(crate) let_go: Option<Time>,
     /// When it heard that the task is no longer its own.

@@ -148,7 +148,17 @@ fn broken_terms_are_noticed() {
 
 #[test]
 fn changed_leases_are_noticed() {
-    assert_wrong("has leases of {2, 6}", |notes, _| change(notes, 1, |tenure| tenure.leases = [2, 6].into()));
+    assert_wrong("has leases of {2, 6}", |notes, _| {
+        change(notes, 1, |tenure| tenure.leases = [(2, 5), (6, 6)].into())
+    });
+}
+
+#[test]
+fn a_slow_award_may_tell_less_than_the_lease() {
+    let mut notes = Notes::default();
+    let award = Award { task: 1, token: 1, agent: "ada".into() };
+    notes.tenures.insert(award, Tenure { leases: [(2, 4), (3, 3)].into(), ..Tenure::default() });
+    assert_eq!(super::leases_keep_their_length(&notes), None);
 }
 
 #[test]

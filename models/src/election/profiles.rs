@@ -34,7 +34,7 @@ pub fn model() -> Model {
 ///
 /// The coefficients are a least-squares fit of the logarithm to some 110 explorations, with 2 to 5 servers,
 /// 1 to 4 terms, and every fault. Those of late timers, and of credentials with pre-vote, are scaled to the
-/// profiles that have them. For all profiles, the estimate is off by at most a factor of 3.5.
+/// profiles that have them. For the tested profiles, the estimate is off by at most a factor of 3.5.
 fn states(bounds: &Bounds) -> f64 {
     let more = |count: u8| (1.0 + f64::from(count)).ln();
     let on = |is_on: bool| f64::from(u8::from(is_on));

@@ -85,6 +85,8 @@ pub struct Counter {
     /// Answers since the last restart.
     pub answers: u8,
     is_waiting: bool,
+    /// Whether the timer was restarted, so that it can expire more than once.
+    has_restarted: bool,
     /// Whether a message has arrived.
     has_heard: bool,
     /// Whether a timer has expired that was never started. No host may do this.
@@ -101,7 +103,14 @@ impl Machine for Counter {
 
     fn restart((): (), disk: Total, _: &mut Outbox<Self>) -> Self {
         let total = Persistent::restored(disk);
-        Self { total, answers: 0, is_waiting: false, has_heard: false, is_surprised: false }
+        Self {
+            total,
+            answers: 0,
+            is_waiting: false,
+            has_restarted: false,
+            has_heard: false,
+            is_surprised: false,
+        }
     }
 
     fn durable(&self) -> Total {
@@ -117,14 +126,13 @@ impl Machine for Counter {
                 self.total.record(before + 1, out);
             }
             Event::Input(Ask::Look) => {}
-            // A restarted timer can expire twice, which would look like the timer of another incarnation.
-            Event::Input(Ask::AddLater) if self.is_waiting => return,
             Event::Input(Ask::AddLater) => {
+                self.has_restarted |= self.is_waiting;
                 self.is_waiting = true;
                 return out.arm(());
             }
             Event::Timer(()) => {
-                self.is_surprised |= !self.is_waiting;
+                self.is_surprised |= !self.is_waiting && !self.has_restarted;
                 self.is_waiting = false;
                 return self.total.record(before, out);
             }

@@ -2,6 +2,7 @@
 
 use althing_check::liveness::LivenessReport;
 use althing_check::time::Window;
+use althing_check::trace::{Header, VERSION};
 use althing_check::{Faults, Liveness};
 
 use super::*;
@@ -184,4 +185,28 @@ fn states_in_which_no_node_may_be_first_are_pointed_out() {
     let check = |may_be_first| live(debouncer().live(Liveness { may_be_first, ..liveness(|_| false) }));
     assert!(notes(&check(|toys, _| toys[0].x == 0), "may_be_first allows no node"));
     assert!(!notes(&check(|_, _| true), "may_be_first"));
+}
+
+#[test]
+fn a_cycle_closes_although_it_leaves_a_late_expiry_behind() {
+    let space = |late_timers| {
+        // The second `arm` restarts the timer.
+        let cluster = toys(1, |_, event, out| (0..=u8::from(event.is_some())).for_each(|_| out.arm(())));
+        cluster
+            .traceable()
+            .faults(Faults { late_timers, ..Faults::default() })
+            .eventually("never", |_| false)
+            .into_space()
+    };
+    let trace = space(0).verify_liveness(&quiet()).goals[0].trace.clone().expect("the goal is missed");
+    let header = Header {
+        althing_trace: VERSION,
+        model: String::new(),
+        bounds: String::new(),
+        mutant: None,
+        property: Some(trace.property),
+        steps: None,
+        cycle: trace.cycle,
+    };
+    assert!(space(1).replay(&header, &trace.lines).expect("the trace conforms").misses_goal);
 }

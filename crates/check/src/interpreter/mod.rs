@@ -340,6 +340,13 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         timer(a).cmp(&timer(b))
     }
 
+    fn recurs(&self, earlier: u32, later: u32) -> bool {
+        let mut cell = self.values.cells.get(later).clone();
+        let before = self.values.cells.get(earlier);
+        cell.stopped.retain(|timer| before.stopped.contains(timer));
+        cell == *before && self.life(earlier) == self.life(later)
+    }
+
     fn is_alike(&self, a: u32, b: u32, if_input: bool) -> bool {
         let (a, b) = (self.values.stimuli.get(a), self.values.stimuli.get(b));
         let events = match (&a.event, &b.event) {

@@ -51,6 +51,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn observable_points(&self, history: u32, deed: u32, after: u32) -> Vec<usize>;
     /// The outcome of a crash at the point with this index. The node restarts unless it stays down.
     fn crash(&self, deed: u32, point: usize, stays_down: bool) -> Outcome;
+    /// Whether two cells are equal, except that more timers may expire late in the second.
+    fn recurs(&self, earlier: u32, later: u32) -> bool;
     fn life(&self, cell: u32) -> Life;
     /// The armed timers of a cell, as stimuli.
     fn timers_of(&self, cell: u32) -> Vec<u32>;

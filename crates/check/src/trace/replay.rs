@@ -98,7 +98,7 @@ impl Space {
 
     /// Replays a trace from the initial state, and checks that the machines do what it says. It stops
     /// at the first violation of an invariant, unless the header has a cycle or names a liveness goal.
-    /// A cycle must lead back to exactly the state where it began.
+    /// A cycle must lead back to the state where it began, apart from further late expiries.
     ///
     /// # Errors
     /// [`Nonconformance`] at the first step that is different in this cluster, or if the cycle does not
@@ -166,14 +166,21 @@ impl Space {
         let last = way.len() - 1;
         let does_not_close = |differing| Nonconformance::DoesNotClose { start, last, differing };
         match way.get(start) {
-            Some(first)
-                if start < last && *first == (State { violated: first.violated, ..way[last].clone() }) =>
-            {
-                Ok(())
-            }
+            Some(first) if start < last && self.recurs(first, &way[last]) => Ok(()),
             Some(first) if start < last => Err(does_not_close(self.differing(first, &way[last]))),
             Some(_) | None => Err(does_not_close("the cycle has no steps".into())),
         }
+    }
+
+    /// Whether the steps between these states can be repeated for ever. A timer that they restart may expire late afterwards,
+    /// which prevents none of them.
+    fn recurs(&self, first: &State, last: &State) -> bool {
+        *first == State { violated: first.violated, nodes: first.nodes, ..last.clone() }
+            && self.history(first) == self.history(last)
+            && self
+                .nodes()
+                .iter()
+                .all(|node| self.behaviour.recurs(self.cell(first, node), self.cell(last, node)))
     }
 
     /// Describes how two states differ.

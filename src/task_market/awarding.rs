@@ -34,15 +34,13 @@ impl<R: Rules> TaskServer<R> {
             if self.unheard.get(&task).copied() != ask.call {
                 self.unheard.remove(&task);
             }
-            if let (Some(Tenure { epoch, .. }), Some(lease)) = (self.holder(task), self.leases.get_mut(&task))
-            {
-                let claim = lease.claim;
-                lease.renewed = self.now;
+            if let Some(Tenure { epoch, .. }) = self.holder(task) {
+                let number = self.numbers_restarts().then_some(request);
                 // The agent hears of it only now, so its time begins again.
-                self.arm(Timer::Lease(task, epoch, claim), out);
-                if claim == Claim::default() {
-                    self.time_attempt(task, epoch, out);
-                }
+                self.restart_lease(task, epoch, out, |lease| {
+                    lease.repeats = lease.repeats.wrapping_add((lease.request != number).into());
+                    lease.request = number;
+                });
             }
             self.hand_over(request, task, out);
             // If the agent has gained capabilities or room, its other requests may now get a task.
@@ -285,6 +283,8 @@ impl<R: Rules> TaskServer<R> {
         basis.into_iter().for_each(|basis| self.record(Change::Basis(task, basis.into()), out));
         let Some(asking) = self.stop_asking(place, out) else { return false };
         self.begin_attempt(task, Tenure { epoch, agent }, out);
+        let number = self.numbers_restarts().then_some(asking.request);
+        self.leases.entry(task).and_modify(|lease| lease.request = number);
         self.workers.entry(agent).and_modify(|worker| worker.bids = Some(asking.bids));
         self.unheard.extend(asking.ask.call.map(|call| (task, call)));
         self.hand_over(asking.request, task, out);
@@ -301,10 +301,16 @@ impl<R: Rules> TaskServer<R> {
         self.queue.lock(task, self.state.list().ledger(), self.options.list.rules);
         self.leases.insert(
             task,
-            Lease { claim: Claim::default(), length: self.lease_length(task), renewed: self.now },
+            Lease {
+                claim: Claim::default(),
+                length: self.lease_length(task),
+                renewed: self.now,
+                request: None,
+                repeats: 0,
+            },
         );
         self.arm(Timer::Lease(task, epoch, Claim::default()), out);
-        self.time_attempt(task, epoch, out);
+        self.time_limit(task, epoch).into_iter().for_each(|timer| self.arm(timer, out));
     }
 
     /// The length of the lease that was promised with the task's award.
@@ -313,11 +319,9 @@ impl<R: Rules> TaskServer<R> {
         self.rules().lease_in_force(self.state.lease_of(task).unwrap_or(configured), configured)
     }
 
-    /// Limits the time of the attempt, if the task says so.
-    pub(super) fn time_attempt(&self, task: TaskId, epoch: Epoch, out: &mut Out<R>) {
-        if let Some(seconds) = self.list().entry(task).and_then(|entry| entry.seconds) {
-            self.arm(Timer::Attempt(task, epoch, seconds), out);
-        }
+    /// The timer that limits the attempt, if the task has a limit.
+    pub(super) fn time_limit(&self, task: TaskId, epoch: Epoch) -> Option<Timer> {
+        Some(Timer::Attempt(task, epoch, self.list().entry(task)?.seconds?))
     }
 
     /// Awards open tasks together, so that their costs are the least in total. Each request gets one at most.

@@ -79,7 +79,7 @@ impl<R: Rules> TaskServer<R> {
         let was_running = self.reminders.remove(&timer);
         match timer.purpose {
             Purpose::List(name) if timer == self.timer(name) => self.expire_in_list(name, out),
-            Purpose::List(_) => {} // The upgrade has made this lease longer.
+            Purpose::List(_) => {} // It was restarted since, or the upgrade has made this lease longer.
             Purpose::Announcement(node) => {
                 self.announced.remove(&node);
                 self.confirmed = NodeSet::EMPTY;

@@ -23,15 +23,40 @@ impl<R: Rules> TaskServer<R> {
         };
         self.unheard.remove(&task);
         if let Some(next) = running.next() {
-            self.disarm(Timer::Lease(task, said.epoch, running), out);
-            self.leases.insert(task, Lease { claim: next, length, renewed: self.now });
-            self.arm(Timer::Lease(task, said.epoch, next), out);
-        }
-        if running == Claim::default() {
-            // Now the agent has surely begun. It counts the time of the attempt from when it asked for this.
-            self.time_attempt(task, said.epoch, out);
+            self.restart_lease(task, said.epoch, out, |lease| {
+                lease.claim = next;
+                lease.repeats = 0;
+            });
         }
         Ok(length)
+    }
+
+    /// Changes an active lease, and lets it begin again. So does the time limit up to the first renewal: then the agent has
+    /// surely begun, and counts the time of the attempt from when it asked for that.
+    pub(super) fn restart_lease(
+        &mut self,
+        task: TaskId,
+        epoch: Epoch,
+        out: &mut Out<R>,
+        change: impl FnOnce(&mut Lease),
+    ) {
+        let Some(mut lease) = self.leases.get(&task).copied() else { return };
+        let limit = self.time_limit(task, epoch).filter(|_| lease.claim == Claim::default());
+        let timers = |server: &Self, claim| {
+            [Some(Timer::Lease(task, epoch, claim)), limit].map(|name| name.map(|name| server.timer(name)))
+        };
+        let before = timers(self, lease.claim);
+        change(&mut lease);
+        lease.renewed = self.now;
+        self.leases.insert(task, lease);
+        for (old, new) in
+            before.into_iter().zip(timers(self, lease.claim)).filter_map(|(old, new)| old.zip(new))
+        {
+            if old != new {
+                out.disarm(old);
+            }
+            out.arm(new);
+        }
     }
 
     /// Accepts a result. If it was accepted before, the answer is the same, but it is not paid again.
@@ -267,11 +292,9 @@ impl<R: Rules> TaskServer<R> {
         }
         if let Some(claim) = self.lease(task) {
             self.disarm(Timer::Lease(task, epoch, claim), out);
-            self.leases.remove(&task);
         }
-        if let Some(seconds) = self.list().entry(task).and_then(|entry| entry.seconds) {
-            self.disarm(Timer::Attempt(task, epoch, seconds), out);
-        }
+        self.time_limit(task, epoch).into_iter().for_each(|timer| self.disarm(timer, out));
+        self.leases.remove(&task);
     }
 
     /// The award that the agent speaks of. This is a sign of life, too.

@@ -163,8 +163,8 @@ impl Default for Config {
 
 /// The timers. Where one has a number of seconds, that is how long it should run.
 ///
-/// The list restarts `Lease` and `Attempt` under the same name. The host must drop the old expiry then, or the task can be
-/// taken away before its deadline. This is stricter than the contract of [`Machine`].
+/// A [`TaskMarket`] restarts `Lease` and `Attempt` under the same name. Its host must drop the old expiry then, or the task
+/// can be taken away before its deadline. A [`TaskServer`] tells the two expiries apart.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Timer {
@@ -183,6 +183,9 @@ pub enum Timer {
 }
 
 /// The list, and those who wait for work. Its types are in [`server`].
+///
+/// Give each request its own number. A request for work with the same number counts as a duplicate, whose deadline runs from
+/// when the original was sent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct TaskServer<R = Published> {
     options: Options<R>,
@@ -231,6 +234,10 @@ struct Lease {
     length: Duration,
     /// When it began or was renewed.
     renewed: u64,
+    /// The number of the latest request for work that got this award; `None` after a restart, and in a [`TaskMarket`].
+    request: Option<u64>,
+    /// How many other requests have restarted the lease since its latest renewal.
+    repeats: u32,
 }
 
 /// An agent that waits for work.
@@ -354,14 +361,30 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// Adds the duration to a timer. A lease gets its promised length, not this server's.
+    ///
+    /// The old expiry of a restarted timer may still arrive. So a restart adds nanoseconds, which makes it another timer
+    /// in the same serialised form.
     fn timer(&self, name: Timer) -> server::Timer {
         let duration = match name {
             Timer::Lease(task, ..) if let Some(lease) = self.leases.get(&task) => {
-                self.options.with_margin_added(lease.length)
+                self.options.with_margin_added(lease.length) + Duration::from_nanos(lease.repeats.into())
+            }
+            Timer::Attempt(task, ..)
+                if let Some(lease) = self.leases.get(&task)
+                    && self.numbers_restarts() =>
+            {
+                // Repeats restart the time limit until the first renewal does so for the last time.
+                let nanos = if lease.claim == Claim::default() { 2 * u64::from(lease.repeats) } else { 1 };
+                self.options.duration(name) + Duration::from_nanos(nanos)
             }
             _ => self.options.duration(name),
         };
         server::Timer { purpose: Purpose::List(name), duration }
+    }
+
+    /// The timers of a [`TaskMarket`] have no durations that could tell restarts apart.
+    fn numbers_restarts(&self) -> bool {
+        self.options.limits.is_some()
     }
 
     fn arm(&self, name: Timer, out: &mut Out<R>) {

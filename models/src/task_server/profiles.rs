@@ -53,6 +53,11 @@ const QUICK: Profiles = &[
     ("cancel-and-restart", Bounds { options: 1, lease: 2, crashes: 1, terms: 2, ..CANCELS }),
     ("cancel-and-tidy", Bounds { tidy: 1, options: 2, timed: true, ..CANCELS }),
     ("attempt-limits", Bounds { timed: true, renewals: 2, ..RESTART }),
+    ("late-time-limit", Bounds { begin: 1, renewals: 2, timed: true, late_timers: 1, ..ALONE }),
+    (
+        "late-lease",
+        Bounds { begin: 1, renewals: 2, repeats: 1, losses: 1, duplicates: 1, late_timers: 1, ..ALONE },
+    ),
     ("keep", Bounds { agents: 1, attempts: 1, tidy: 2, log: 1, ..RESTART }),
     ("full-list", Bounds { agents: 1, attempts: 1, tidy: 2, full: true, ..RESTART }),
     ("upgrade", Bounds { announcements: 1, renewals: 3, late_timers: 1, ..ALONE }),

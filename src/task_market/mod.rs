@@ -184,8 +184,7 @@ pub enum Timer {
 
 /// The list, and those who wait for work. Its types are in [`server`].
 ///
-/// Give each request its own number. A request for work with the same number counts as a duplicate, whose deadline runs from
-/// when the original was sent.
+/// Give each request its own number, also a repeated one. That tells a restarted lease from its old expiry.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct TaskServer<R = Published> {
     options: Options<R>,

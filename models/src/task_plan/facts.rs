@@ -325,7 +325,8 @@ impl<'a> Turn<'a> {
     /// Whether the lease of the task's latest award has expired.
     pub(super) fn is_expiry_of(&self, task: Task<'_>) -> bool {
         let Some(Purpose::List(Timer::Lease(id, epoch, _))) = self.timer else { return false };
-        (id, epoch) == (task.id, task.known.epoch)
+        // The old expiry of a restarted lease writes nothing. If a real one did the same, the task would be left without a timer.
+        (id, epoch) == (task.id, task.known.epoch) && !self.step.writes().is_empty()
     }
 
     /// Whether the request has a merge whose base is not the head of its branch.

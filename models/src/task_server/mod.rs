@@ -190,7 +190,11 @@ fn server_config<R: Rules>(bounds: &Bounds, clocks: &Clocks, node: NodeId, rules
         starts.push(replica(1, Pricing::SecondPrice, 0, bounds.windows));
         starts.rotate_left((node.index().min(1) + usize::from(bounds.options) - 1) % 2);
     }
-    server::Config { starts, posts: server::Posts::new(bounds) }
+    server::Config {
+        starts,
+        posts: server::Posts::new(bounds),
+        numbers_copies: bounds.duplicates > 0 && bounds.late_timers > 0,
+    }
 }
 
 fn prologue<R: Rules>(bounds: &Bounds) -> Vec<(NodeId, Event<Member<R>>)> {

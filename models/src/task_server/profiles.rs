@@ -54,10 +54,7 @@ const QUICK: Profiles = &[
     ("cancel-and-tidy", Bounds { tidy: 1, options: 2, timed: true, ..CANCELS }),
     ("attempt-limits", Bounds { timed: true, renewals: 2, ..RESTART }),
     ("late-time-limit", Bounds { begin: 1, renewals: 2, timed: true, late_timers: 1, ..ALONE }),
-    (
-        "late-lease",
-        Bounds { begin: 1, renewals: 2, repeats: 1, losses: 1, duplicates: 1, late_timers: 1, ..ALONE },
-    ),
+    ("late-lease", Bounds { begin: 1, repeats: 1, late_timers: 1, ..ALONE }),
     ("keep", Bounds { agents: 1, attempts: 1, tidy: 2, log: 1, ..RESTART }),
     ("full-list", Bounds { agents: 1, attempts: 1, tidy: 2, full: true, ..RESTART }),
     ("upgrade", Bounds { announcements: 1, renewals: 3, late_timers: 1, ..ALONE }),
@@ -76,6 +73,10 @@ const QUICK: Profiles = &[
 const FULL: Profiles = &[
     ("three-replicas", Bounds { replicas: 3, ..TAKEOVER }),
     ("duplicates", Bounds { renewals: 3, repeats: 1, losses: Faults::ENDLESS, duplicates: 1, ..WORKS }),
+    (
+        "late-copies",
+        Bounds { begin: 1, renewals: 2, repeats: 1, losses: 1, duplicates: 1, late_timers: 1, ..ALONE },
+    ),
     ("full-two-agents", Bounds { room: 3, tasks: 3, attempts: 1, ..Bounds::DEFAULT }),
 ];
 

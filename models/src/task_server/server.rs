@@ -28,6 +28,8 @@ pub(super) struct Config<R: Rules> {
     /// The configurations with which it starts, in turn.
     pub(super) starts: Vec<replicated::Config<TaskServer<R>>>,
     pub(super) posts: Posts,
+    /// Whether each copy of a request for work gets its own number, as from a real host. Only late expiries can tell.
+    pub(super) numbers_copies: bool,
 }
 
 /// The terms of the tasks that clients post.
@@ -47,6 +49,8 @@ pub(super) struct Server<R: Rules> {
     pub(super) next_start: u8,
     is_cut_off: bool,
     posts: Posts,
+    /// How many requests for work have arrived, if copies are numbered.
+    asks: Option<u16>,
 }
 
 impl Posts {
@@ -65,7 +69,14 @@ impl<R: Rules> Server<R> {
         let replica = Replica::restart(config.starts.swap_remove(disk.count.into()), disk.replica, &mut ops);
         pass_on(ops, out);
         let committed = replica.committed().unwrap_or_default().into();
-        Self { replica, committed, next_start, is_cut_off: false, posts: config.posts }
+        Self {
+            replica,
+            committed,
+            next_start,
+            is_cut_off: false,
+            posts: config.posts,
+            asks: config.numbers_copies.then_some(0),
+        }
     }
 
     pub(super) fn step(&mut self, event: Event<Member<R>>, out: &mut Out<R>) {
@@ -75,6 +86,13 @@ impl<R: Rules> Server<R> {
             Event::Input(Input::CutOff(is_cut_off)) => return self.is_cut_off = is_cut_off,
             Event::Message { .. } if self.is_cut_off => return,
             Event::Message { from, message: Message::Replica(message) } => Event::Message { from, message },
+            Event::Message { message: Message::Request(number, request), .. }
+                if let (Some(asks), Request::Ask(_)) = (&mut self.asks, &request.request) =>
+            {
+                *asks = asks.wrapping_add(1);
+                // A `Number` leaves the highest two bytes free.
+                Event::Input(replicated::Input::one((u64::from(*asks) << 48 | u64::from(number), request)))
+            }
             Event::Message { message: Message::Request(number, request), .. } => ask(number, request),
             Event::Timer(Timer::Replica(timer)) => Event::Timer(timer),
             Event::Input(Input::Post(task)) => ask(nobody, Request::Post(vec![self.posting(task)]).into()),

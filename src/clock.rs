@@ -2,6 +2,8 @@
 //!
 //! A lease is measured by the clocks of two nodes, so it is only as long as their [`Drift`] allows.
 
+use core::time::Duration;
+
 /// The most that any clock gains or loses: `parts` in every `of` units of time.
 ///
 /// It is always less than one. A clock that may stand still measures nothing.
@@ -72,12 +74,85 @@ impl Drift {
     }
 }
 
+/// The length of a lease, from which a protocol derives all its durations. No value is unsafe.
+///
+/// A holder counts its lease from before it asks for it. Its successor [waits](Self::wait) half as long again. That is
+/// enough under two assumptions:
+///
+/// - No clock is off by more than 9 %, which is one part in 11.
+/// - The holder stops within a quarter of the lease after its end.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(try_from = "Duration", into = "Duration")
+)]
+pub struct Timing(Duration);
+
+/// The error for a lease that is too short to renew, or longer than a day.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("a lease of {0:?} is out of range: choose 10 milliseconds to 24 hours")]
+pub struct LeaseOutOfRange(Duration);
+
+impl Timing {
+    /// Choose a lease of at least ten round trips, each with a write to the disk. A longer one rides out longer stalls, and a
+    /// shorter one replaces a dead holder sooner.
+    ///
+    /// # Errors
+    /// [`LeaseOutOfRange`] unless it lasts 10 milliseconds to 24 hours.
+    pub fn new(lease: Duration) -> Result<Self, LeaseOutOfRange> {
+        let allowed = Duration::from_millis(10)..=Duration::from_secs(24 * 60 * 60);
+        if allowed.contains(&lease) { Ok(Self(lease)) } else { Err(LeaseOutOfRange(lease)) }
+    }
+
+    /// How long a holder may act without a renewal.
+    pub const fn lease(self) -> Duration {
+        self.0
+    }
+
+    /// How long others wait until the holder has surely stopped: `(1 + 1/4) × 12/10` leases, rounded up.
+    pub fn wait(self) -> Duration {
+        self.0 * 2 - self.0 / 2
+    }
+}
+
+/// A lease of one second.
+impl Default for Timing {
+    fn default() -> Self {
+        Self(Duration::from_secs(1))
+    }
+}
+
+impl TryFrom<Duration> for Timing {
+    type Error = LeaseOutOfRange;
+
+    fn try_from(lease: Duration) -> Result<Self, LeaseOutOfRange> {
+        Self::new(lease)
+    }
+}
+
+impl From<Timing> for Duration {
+    fn from(timing: Timing) -> Self {
+        timing.lease()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn drift(parts: u32, of: u32) -> Drift {
         Drift::new(parts, of).expect("less than one")
+    }
+
+    #[test]
+    fn every_timing_waits_for_the_slowest_holder() {
+        for nanos in (7..14).flat_map(|digits| (0..9).map(move |more| 10_u64.pow(digits) + more)) {
+            let timing = Timing::new(Duration::from_nanos(nanos)).expect("it is in range");
+            assert!(4 * timing.wait().as_nanos() >= drift(1, 11).most(5 * u128::from(nanos)), "{timing:?}");
+        }
+        assert_eq!(Timing::default().wait(), Duration::from_millis(1_500));
+        assert!(Timing::new(Duration::ZERO).is_err() && Timing::new(Duration::MAX).is_err());
     }
 
     #[test]

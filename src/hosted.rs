@@ -47,6 +47,19 @@ pub trait Hosted: Machine {
         let _ = (change, reachable);
         Err(Obstacle::Alone)
     }
+
+    /// Whether all of the user's data in this message is also in the sender's writes, so that the host need not test its
+    /// encoding again.
+    #[doc(hidden)]
+    fn is_journalled(_: &Self::Message) -> bool {
+        false
+    }
+
+    /// A disk with the state that a later checkpoint would hold, so that the host can test its encoding early.
+    #[doc(hidden)]
+    fn compacted(&self) -> Self::Durable {
+        self.durable()
+    }
 }
 
 /// The state of a machine that runs on several nodes, as one of them sees it.

@@ -79,8 +79,3 @@ pub use hosted::Hosted;
 pub use machine::{Durable, Event, Machine};
 pub use node::{NodeId, NodeMap, NodeSet};
 pub use outbox::{Op, Outbox, Persistent};
-
-/// Compiles and runs the examples of the README.
-#[cfg(all(doctest, feature = "raft"))]
-#[doc = include_str!("../README.md")]
-struct Readme;

@@ -61,6 +61,14 @@ pub trait Durable: Value + Default {
     fn add_part(&mut self, part: Self) {
         *self = part;
     }
+
+    /// Whether the test passes for values that together hold all of the user's state. A host tests the encoding of a large
+    /// state like this, without the memory for a copy.
+    #[doc(hidden)]
+    fn all_parts_pass(&self, test: &dyn Fn(&Self) -> bool) -> bool {
+        core::iter::successors(self.part_after(None), |part| self.part_after(Some(part)))
+            .all(|part| test(&part))
+    }
 }
 
 /// No disk, for a machine that forgets everything in a crash.

@@ -29,6 +29,9 @@ pub mod contract_net_timed;
 mod deprecated;
 pub mod election;
 mod extended;
+mod jobs;
+mod leadership;
+mod lease_clocks;
 pub mod paxos;
 pub mod raft;
 pub mod replicated;
@@ -50,11 +53,13 @@ const SYMMETRY_TESTS: u64 = 4000;
 pub fn all() -> Vec<Model> {
     vec![
         election::model(),
+        leadership::model(),
         raft::model(),
         raft::membership_model(),
         replicated::model(),
         contract_net::model(),
         contract_net_timed::model(),
+        jobs::model(),
         task_market::model(),
         task_list::model(),
         task_plan::model(),

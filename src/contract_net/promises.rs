@@ -12,7 +12,7 @@ use crate::relabel::Relabel;
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(deny_unknown_fields))]
 #[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
 pub struct Promises {
-    /// Entries are never removed, because an old award may still arrive at any time.
+    /// A contractor never removes entries, because an old award may still arrive at any time.
     tasks: BTreeMap<TaskId, Promise>,
 }
 
@@ -106,6 +106,11 @@ impl Durable for Promises {
 }
 
 impl Promises {
+    /// Only for a caller that itself refuses the task's old messages from now on.
+    pub(super) fn forget(&mut self, task: TaskId) {
+        self.tasks.remove(&task);
+    }
+
     fn change(&mut self, task: TaskId, change: impl FnOnce(&mut Promise)) {
         if let Some(promise) = self.tasks.get_mut(&task) {
             change(promise);

@@ -30,6 +30,7 @@
 //! | source | topic | module |
 //! |---|---|---|
 //! | paper, Figure 2; 5.1, 5.2, 5.4.1; thesis 4.2.3, 6.2, 9.6 | leader election | [`election`] |
+//! | thesis 6.4.1 | an election whose leaders never overlap | [`leadership`] |
 //! | paper, Figure 2 | the server, with its election and its log | [`server`] |
 //! | paper 5.3, 5.4; thesis 10.2 | replication and commitment | [`replication`] |
 //! | paper 5.3, Figure 2 (volatile state on leaders) | what a leader remembers | [`progress`] |
@@ -53,6 +54,7 @@ pub mod disk;
 pub mod election;
 pub mod entry;
 pub mod invariants;
+pub mod leadership;
 pub mod lease;
 pub mod log;
 pub mod membership;

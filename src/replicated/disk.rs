@@ -121,6 +121,12 @@ impl<D: Durable<Write: Command>> Durable for Disk<D> {
             }
         }
     }
+
+    /// The log and the received parts were tested as writes.
+    fn all_parts_pass(&self, test: &dyn Fn(&Self) -> bool) -> bool {
+        let as_disk = |part: &D| Self::restored(part.clone(), NodeId::default());
+        self.saved.state.state().all_parts_pass(&|part| as_disk(part).is_some_and(|disk| test(&disk)))
+    }
 }
 
 /// The machine's state after the last entry that the log has dropped, and a state that is being received. A replica

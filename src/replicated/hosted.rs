@@ -5,7 +5,8 @@ use alloc::vec::Vec;
 use crate::hosted::{Change, Hosted, Obstacle, Report, Status};
 use crate::machine::{Machine, Value};
 use crate::node::{NodeId, NodeSet};
-use crate::replicated::message::{Input, Inputs, Output};
+use crate::replicated::disk::Disk;
+use crate::replicated::message::{Input, Inputs, Message, Output};
 use crate::replicated::replica::{Replicable, Replicated};
 use crate::replicated::rules::Rules;
 
@@ -47,6 +48,14 @@ where
 
     fn hand_over(&self) -> Option<Self::Input> {
         self.raft.successor().map(Input::Transfer)
+    }
+
+    fn is_journalled(message: &Self::Message) -> bool {
+        matches!(message, Message::Raft(_))
+    }
+
+    fn compacted(&self) -> Self::Durable {
+        self.latest().and_then(|state| Disk::restored(state, NodeId::default())).unwrap_or_default()
     }
 
     fn status(&self) -> Status {

@@ -2,8 +2,9 @@
 //!
 //! This is the election of the paper (Figure 2 and sections 5.1, 5.2, 5.4.1), with pre-vote (thesis 9.6),
 //! leader stickiness (4.2.3) and check-quorum (6.2). Every [`Raft`](crate::raft::Raft) server contains it.
-//! You can also use it on its own, to choose one of several peers, such as the orchestrator of a group of
-//! agents.
+//!
+//! Leaders of different terms can overlap, because one that is cut off learns late that it was replaced. To choose
+//! one process that may act, such as the orchestrator of a group of agents, use [`leadership`](crate::raft::leadership).
 //!
 //! A candidate's credential says how up-to-date it is. In a Raft server, this is the position of its last log
 //! entry. An election on its own needs no credential, so it can be `()`.

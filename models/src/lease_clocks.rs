@@ -1,0 +1,22 @@
+//! Turns the durations of a [`Timing`](althing::clock::Timing) into ticks, with the worst clocks that it allows.
+//!
+//! A second lasts 2 ticks on the fastest clock and 2.4 on the slowest. That is a drift of one part in 11.
+
+use std::time::Duration;
+
+use althing_check::time::Window;
+
+/// The holder's timer. Its deadline includes a quarter of the lease to stop.
+pub(crate) fn holder(lease: Duration) -> Window {
+    let slowest = (lease + lease / 4).as_millis() * 24;
+    Window::between(fastest(lease), slowest.div_ceil(10_000) as u16)
+}
+
+/// The timer of a node that waits for the holder to stop.
+pub(crate) fn successor(wait: Duration) -> Window {
+    Window::from(fastest(wait))
+}
+
+fn fastest(time: Duration) -> u16 {
+    (time.as_millis() * 2 / 1_000) as u16
+}

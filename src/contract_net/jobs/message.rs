@@ -1,0 +1,62 @@
+//! The messages and timers of both sides.
+
+use core::num::NonZeroU32;
+use core::time::Duration;
+
+use super::Text;
+use crate::clock::Timing;
+use crate::contract_net::{self, TaskId, contractor, manager};
+
+/// How often a contractor repeats a message that has no lease to depend on.
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// A backoff doubles this often at most.
+pub(super) const MAX_DOUBLINGS: u8 = 8;
+
+/// A message between a manager and a contractor.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Message {
+    /// From a contractor with room: it can work on this many jobs at once.
+    Hello(NonZeroU32),
+    /// An announcement, with the attempt's timing and the job's task.
+    Announce(contract_net::Message, Timing, Text),
+    /// A report of success, with the result.
+    Result(contract_net::Message, Text),
+    /// Any other message of the contract net.
+    Net(contract_net::Message),
+}
+
+/// The timers. Each runs for its [duration](Self::duration).
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Timer {
+    /// A timer of the inner manager.
+    Manager(manager::Timer, Timing),
+    /// The job at this place in the backlog is offered again. Its backoff has doubled this often.
+    Backoff(u64, u8, Timing),
+    /// A timer of the inner contractor.
+    Contractor(contractor::Timer, Timing),
+    /// The contractor repeats its report. After a restart, it no longer knows the timing.
+    Report(TaskId),
+    /// The contractor repeats [`Message::Hello`].
+    Hello,
+}
+
+impl Timer {
+    /// How long this timer runs.
+    pub fn duration(self) -> Duration {
+        use contractor::Timer::{Bid, Claim, Lease, Report};
+        match self {
+            Self::Manager(manager::Timer::Lease(..), timing) => timing.wait(),
+            Self::Contractor(Lease(..) | Bid(_), timing) => timing.lease(),
+            Self::Manager(manager::Timer::Bids(_), timing) => timing.lease() / 2,
+            Self::Manager(manager::Timer::Resend(_), timing) | Self::Contractor(Claim(_), timing) => {
+                timing.lease() / 4
+            }
+            Self::Backoff(_, doublings, timing) => timing.lease() / 4 * (1 << doublings.min(MAX_DOUBLINGS)),
+            Self::Contractor(Report(_), _) | Self::Report(_) | Self::Hello => RETRY_INTERVAL,
+        }
+    }
+}

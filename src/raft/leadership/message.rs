@@ -1,0 +1,95 @@
+//! Messages, timers, inputs and outputs.
+
+use core::ops::RangeInclusive;
+use core::time::Duration;
+
+use super::Settings;
+use crate::clock::Timing;
+use crate::node::NodeId;
+use crate::raft::{Term, election};
+
+/// Names one request for a lease.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub struct Renewal {
+    /// The leader's term.
+    pub term: Term,
+    /// Counts the requests of that term, from 1.
+    pub number: u64,
+}
+
+/// A message between voters.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Message {
+    /// The sender has stored these settings, and waits for the other voters.
+    Hello(Settings),
+    /// The answer to `Hello`, once all of the sender's voters have stored these settings.
+    Bootstrapped(Settings),
+    /// A message of the election. A heartbeat may ask for a renewal, which a reply in the same term grants.
+    Election(election::Message<()>, Option<Renewal>),
+}
+
+/// The timers. None may be shorter than its [duration](Self::duration), and `Lease` must not be longer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Timer {
+    /// Repeats [`Message::Hello`].
+    Hello,
+    /// A timer of the election.
+    Election(election::Timer),
+    /// The leases of all terms before this one have ended.
+    Wait(Term),
+    /// The lease of this request ends.
+    Lease(Renewal),
+}
+
+impl Timer {
+    /// How long this timer runs. The host chooses a random duration in the range each time.
+    pub fn duration(self, timing: Timing) -> RangeInclusive<Duration> {
+        let lease = timing.lease();
+        match self {
+            Self::Hello => lease / 10..=lease / 10,
+            Self::Election(timer) => timer.duration(lease),
+            Self::Wait(_) => timing.wait()..=timing.wait(),
+            Self::Lease(_) => lease..=lease,
+        }
+    }
+}
+
+/// Requests from the application.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Input {
+    /// Stands for election from now on. After each start, a server only votes.
+    Campaign,
+    /// Stops leading and standing for election.
+    Resign,
+}
+
+/// Reports to the application.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum Output {
+    /// The application may act as the leader. The term is its fencing token.
+    Elected(Term),
+    /// The application must stop acting as the leader of this term.
+    Deposed(Term),
+    /// This server can never take part.
+    Refused(Disagreement),
+}
+
+/// A voter, or the server's own disk, has other settings.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, thiserror::Error)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[error("this server is configured with {ours}, but server {} was first started with {theirs}", node.get())]
+pub struct Disagreement {
+    pub(super) node: NodeId,
+    pub(super) ours: Settings,
+    pub(super) theirs: Settings,
+}

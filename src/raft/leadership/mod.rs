@@ -1,0 +1,291 @@
+//! An election whose leaders never overlap: each one is deposed before its successor may act.
+//!
+//! [`Leadership`] contains an [`Election`], and adds three rules. `althing_host::election` runs it for you.
+//!
+//! 1. **A leader acts only under a lease** that a majority has granted in its term. It starts the lease's timer before it
+//!    asks, and renews the lease with its heartbeats.
+//! 2. **A winner first waits** until every earlier lease has ended. One of its voters was needed for each such lease, and
+//!    granted it before it voted. So the lease began before the win.
+//! 3. **A new cluster starts only when all voters have stored the same settings.** So two sets of voters that share a
+//!    server cannot both elect a leader. Afterwards, a majority is enough.
+//!
+//! ```text
+//! old leader   asks |------ lease ------| stops
+//! a voter           grants ... votes
+//! new leader                       wins |-------- wait --------| asks, acts
+//! ```
+//!
+//! This rests on the two assumptions of [`Timing`](crate::clock::Timing). Messages may take any time, and the election's own
+//! timers may expire at any moment. A paused process breaks the assumptions, so pass the term to whatever the leader
+//! changes, as a fencing token. The model `leadership` checks this type with drifting clocks.
+
+mod config;
+mod message;
+mod rules;
+
+use crate::machine::{Event, Machine};
+use crate::node::{NodeId, NodeSet};
+use crate::outbox::{Op, Outbox, Persistent};
+use crate::raft::{Election, Published, Term, election};
+
+pub use config::{Config, Disk, Settings};
+pub use message::{Disagreement, Input, Message, Output, Renewal, Timer};
+pub use rules::Rules;
+
+/// One voter. See the [module](self).
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Leadership<R = Published> {
+    config: Config<R>,
+    /// `disk.ballot` is the election's.
+    disk: Persistent<Disk>,
+    phase: Phase,
+    election: Election,
+    is_campaigning: bool,
+    /// After a resignation, the server lets one election timeout pass, so that another one takes over.
+    is_yielding: bool,
+    /// `Some` if and only if the election has made this server the leader.
+    tenure: Option<Tenure>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+enum Phase {
+    /// These voters have stored the same settings.
+    Bootstrapping(NodeSet),
+    Running,
+    /// The disk has other settings.
+    Refused,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Tenure {
+    /// The latest request. Its number is 0 during the wait.
+    latest: Renewal,
+    /// Who has granted `latest`, while its timer runs and it lacks a majority.
+    grants: Option<NodeSet>,
+    /// The latest request that a majority has granted. Its timer runs.
+    granted: Option<Renewal>,
+}
+
+impl<R: Rules> Machine for Leadership<R> {
+    type Config = Config<R>;
+    type Durable = Disk;
+    type Input = Input;
+    type Message = Message;
+    type Timer = Timer;
+    type Output = Output;
+
+    fn restart(config: Config<R>, disk: Disk, out: &mut Outbox<Self>) -> Self {
+        let mut disk = Persistent::restored(disk);
+        if disk.settings.is_none() {
+            disk.record(Disk::new(config.settings), out);
+        }
+        // The election's timer starts after the bootstrap.
+        let election = Election::restart(config.election, disk.ballot, &mut Outbox::new());
+        let phase = Phase::Bootstrapping(NodeSet::EMPTY);
+        let mut server =
+            Self { config, disk, phase, election, is_campaigning: false, is_yielding: false, tenure: None };
+        if server.compare_settings(
+            election.id(),
+            disk.settings.unwrap_or(config.settings),
+            disk.is_bootstrapped,
+            out,
+        ) {
+            server.say_hello(out);
+        } else {
+            server.phase = Phase::Refused;
+        }
+        server
+    }
+
+    fn durable(&self) -> Disk {
+        *self.disk
+    }
+
+    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        match event {
+            Event::Message { from, message } => self.receive(from, message, out),
+            Event::Timer(Timer::Hello) => self.say_hello(out),
+            Event::Timer(Timer::Election(timer)) => self.election_timeout(timer, out),
+            Event::Timer(Timer::Wait(term)) => self.end_wait(term, out),
+            Event::Timer(Timer::Lease(renewal)) => self.end_lease(renewal, out),
+            Event::Input(Input::Campaign) => self.is_campaigning = true,
+            Event::Input(Input::Resign) => {
+                self.is_campaigning = false;
+                self.is_yielding |= self.tenure.is_some();
+                // A candidate withdraws, too. A follower keeps its leader.
+                if !matches!(self.election.role(), election::Role::Follower { .. }) {
+                    self.drive(None, out, Election::resign);
+                }
+            }
+        }
+    }
+}
+
+impl<R: Rules> Leadership<R> {
+    /// The request under whose [`Timer::Lease`] the application may act.
+    pub fn lease(&self) -> Option<Renewal> {
+        self.tenure.as_ref()?.granted
+    }
+
+    /// The election within. Its leader may have no lease.
+    pub fn election(&self) -> &Election {
+        &self.election
+    }
+
+    fn receive(&mut self, from: NodeId, message: Message, out: &mut Outbox<Self>) {
+        let is_running = self.phase == Phase::Running;
+        match message {
+            _ if from == self.election.id() => {}
+            // A stranger gets an answer, too, so that it learns of its mistake.
+            Message::Hello(_) if is_running => out.send(from, Message::Bootstrapped(self.config.settings)),
+            _ if !self.config.settings.voters.contains(from) => {}
+            Message::Hello(theirs) => _ = self.compare_settings(from, theirs, false, out),
+            Message::Bootstrapped(theirs) => _ = self.compare_settings(from, theirs, true, out),
+            Message::Election(..) if !is_running => {}
+            Message::Election(message, renewal) => {
+                // A voter in a later term may have elected a successor. Its reply ends the tenure here, and so grants nothing.
+                self.drive(renewal, out, |election, ops| {
+                    election.step(Event::Message { from, message }, ops)
+                });
+                if let (election::Message::HeartbeatReply { .. }, Some(renewal)) = (message, renewal) {
+                    self.count_grant(from, renewal, out);
+                }
+            }
+        }
+    }
+
+    fn say_hello(&self, out: &mut Outbox<Self>) {
+        if let Phase::Bootstrapping(_) = self.phase {
+            for peer in self.config.settings.voters.without(self.election.id()) {
+                out.send(peer, Message::Hello(self.config.settings));
+            }
+            out.arm(Timer::Hello);
+        }
+    }
+
+    /// Rule 3. Returns whether the voter was counted.
+    fn compare_settings(
+        &mut self,
+        node: NodeId,
+        theirs: Settings,
+        is_bootstrapped: bool,
+        out: &mut Outbox<Self>,
+    ) -> bool {
+        let Phase::Bootstrapping(agreed) = &mut self.phase else { return false };
+        let Config { settings: ours, rules, .. } = self.config;
+        if !rules.agrees(ours, theirs) {
+            out.output(Output::Refused(Disagreement { node, ours, theirs }));
+            return false;
+        }
+        *agreed = agreed.with(node);
+        if is_bootstrapped || rules.is_bootstrapped(*agreed, ours.voters) {
+            if !self.disk.is_bootstrapped {
+                self.disk.record(Disk { is_bootstrapped: true, ..*self.disk }, out);
+            }
+            self.phase = Phase::Running;
+            out.disarm(Timer::Hello);
+            out.arm(Timer::Election(election::Timer::Election));
+        }
+        true
+    }
+
+    fn election_timeout(&mut self, timer: election::Timer, out: &mut Outbox<Self>) {
+        if self.phase != Phase::Running {
+            return;
+        }
+        if timer == election::Timer::Election
+            && (core::mem::take(&mut self.is_yielding) || !self.is_campaigning)
+        {
+            return out.arm(Timer::Election(timer));
+        }
+        let may_renew = self.tenure.as_ref().is_some_and(|it| it.latest.number > 0 && it.grants.is_none());
+        if timer == election::Timer::Heartbeat && may_renew {
+            return self.renew(out);
+        }
+        self.drive(None, out, |election, ops| election.step(Event::Timer(timer), ops));
+    }
+
+    /// Rule 2.
+    fn end_wait(&mut self, term: Term, out: &mut Outbox<Self>) {
+        if self.tenure.as_ref().is_some_and(|tenure| tenure.latest == Renewal { term, number: 0 }) {
+            self.renew(out);
+        }
+    }
+
+    /// Rule 1: starts the timer of a new lease, and then asks for it.
+    fn renew(&mut self, out: &mut Outbox<Self>) {
+        let Some(tenure) = &mut self.tenure else { return };
+        let Some(number) = tenure.latest.number.checked_add(1) else { return };
+        tenure.latest.number = number;
+        tenure.grants = Some(NodeSet::EMPTY);
+        let renewal = tenure.latest;
+        out.arm(Timer::Lease(renewal));
+        self.count_grant(self.election.id(), renewal, out);
+        let heartbeat = election::Timer::Heartbeat;
+        if self.config.settings.voters.len() == 1 {
+            out.arm(Timer::Election(heartbeat)); // The election has no heartbeats then.
+        }
+        self.drive(None, out, |election, ops| election.step(Event::Timer(heartbeat), ops));
+    }
+
+    fn count_grant(&mut self, voter: NodeId, renewal: Renewal, out: &mut Outbox<Self>) {
+        let Config { settings, rules, .. } = self.config;
+        let Some(tenure) = self.tenure.as_mut().filter(|it| rules.grant_counts(renewal, it.latest)) else {
+            return;
+        };
+        tenure.grants = tenure.grants.map(|grants| grants.with(voter));
+        if tenure.grants.take_if(|grants| rules.is_granted(*grants, settings.voters)).is_some() {
+            match tenure.granted.replace(tenure.latest) {
+                Some(earlier) => out.disarm(Timer::Lease(earlier)),
+                None => out.output(Output::Elected(tenure.latest.term)),
+            }
+        }
+    }
+
+    /// A leader whose lease ends also steps down, so that each token stands for one unbroken stretch of time.
+    fn end_lease(&mut self, renewal: Renewal, out: &mut Outbox<Self>) {
+        let Some(tenure) = &mut self.tenure else { return };
+        if tenure.granted == Some(renewal) {
+            self.drive(None, out, Election::resign);
+        } else if tenure.latest == renewal {
+            tenure.grants = None;
+        }
+    }
+
+    /// Lets the election act, and passes on its effects. `asked` is the renewal in the message that it handles.
+    fn drive(
+        &mut self,
+        asked: Option<Renewal>,
+        out: &mut Outbox<Self>,
+        act: impl FnOnce(&mut Election, &mut Outbox<Election>),
+    ) {
+        let mut ops = Outbox::new();
+        act(&mut self.election, &mut ops);
+        let term = self.election.term();
+        // This comes before any write, so that a slow disk cannot delay it.
+        if let Some(Tenure { latest, granted, .. }) = self.tenure.take_if(|_| !self.election.is_leader()) {
+            if let Some(granted) = granted {
+                out.output(Output::Deposed(granted.term));
+                out.disarm(Timer::Lease(granted));
+            }
+            out.disarm(if latest.number == 0 { Timer::Wait(latest.term) } else { Timer::Lease(latest) });
+        }
+        let pending = self.tenure.as_ref().and_then(|tenure| tenure.grants.map(|_| tenure.latest));
+        for op in ops.drain() {
+            match op {
+                Op::Write(ballot) => self.disk.record(Disk { ballot, ..*self.disk }, out),
+                Op::Send { to, message: message @ election::Message::Heartbeat { .. } } => {
+                    out.send(to, Message::Election(message, pending));
+                }
+                Op::Send { to, message } => out.send(to, Message::Election(message, asked)),
+                Op::Arm(timer) => out.arm(Timer::Election(timer)),
+                Op::Disarm(timer) => out.disarm(Timer::Election(timer)),
+                Op::Sync | Op::Output(_) => {}
+            }
+        }
+        if self.election.is_leader() && self.tenure.is_none() {
+            self.tenure = Some(Tenure { latest: Renewal { term, number: 0 }, grants: None, granted: None });
+            out.arm(Timer::Wait(term));
+        }
+    }
+}

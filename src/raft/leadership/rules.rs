@@ -1,0 +1,32 @@
+//! The decisions that keep leaders apart.
+
+use super::{Renewal, Settings};
+use crate::machine::Value;
+use crate::node::NodeSet;
+use crate::quorum;
+use crate::raft::Published;
+
+/// The rules of [`Leadership`](super::Leadership). Use [`Published`]; mutants replace one rule each.
+pub trait Rules: Value + Copy {
+    /// Gray and Cheriton 1989: a lease runs from when it was asked for, so a grant counts only for its own request.
+    fn grant_counts(&self, granted: Renewal, pending: Renewal) -> bool {
+        granted == pending
+    }
+
+    /// Thesis 6.4.1: a lease needs a majority, which shares a voter with that of every successor.
+    fn is_granted(&self, grants: NodeSet, voters: NodeSet) -> bool {
+        quorum::is_majority(grants, voters)
+    }
+
+    /// Paper 6: the majorities of different sets of voters need not overlap.
+    fn agrees(&self, ours: Settings, theirs: Settings) -> bool {
+        ours == theirs
+    }
+
+    /// A majority is not enough here, because the other voters could be a majority of another set.
+    fn is_bootstrapped(&self, agreed: NodeSet, voters: NodeSet) -> bool {
+        agreed == voters
+    }
+}
+
+impl Rules for Published {}

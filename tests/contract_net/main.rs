@@ -5,6 +5,7 @@ mod counts;
 mod declines;
 mod encoding;
 mod foreign;
+mod jobs;
 mod ledger;
 mod manager;
 mod many;

@@ -1,25 +1,44 @@
-//! Runs an althing [`Machine`](althing::Machine) that answers requests as a real process. [`Replicated`] makes one of any
-//! service.
+//! Runs an althing [`Machine`](althing::Machine) as a real process.
 //!
-//! Start a [`Node`](node::Node), and ask it something. It uses two parts that also work on their own: the [`journal`]
-//! keeps what a machine must not forget, and the [`network`] carries its messages. With the feature `operator`, the module
-//! of that name adds flags and commands: status, members, backup and restore.
+//! | to | use | feature |
+//! |---|---|---|
+//! | elect one leader among your processes | `election` | `election` |
+//! | give tasks to the processes that bid least | `jobs` | `jobs` |
+//! | run any machine, with its inputs and outputs | [`Runner`] | |
+//! | run a service that answers requests, such as a [`Replicated`] one | [`node`] | |
+//! | give that service commands for status, members, backup and restore | `operator` | `operator` |
+//!
+//! All share one event loop, and two parts that also work on their own: the [`journal`] keeps what a machine must not
+//! forget, and the [`network`] carries its messages.
 //!
 //! [`Replicated`]: althing::replicated::Replicated
 
 #[cfg(feature = "certificates")]
 pub mod certificates;
 pub mod clients;
+#[cfg(feature = "election")]
+pub mod election;
+#[cfg(feature = "jobs")]
+pub mod jobs;
 pub mod journal;
+#[cfg(any(feature = "election", feature = "jobs"))]
+mod lease;
 #[cfg(feature = "monitoring")]
 pub mod monitoring;
 pub mod network;
 pub mod node;
 #[cfg(feature = "operator")]
 pub mod operator;
+mod round_trip;
+mod runner;
+#[cfg(any(feature = "election", feature = "jobs"))]
+mod setup;
 mod signals;
 
+pub use runner::{Runner, Serializable};
 pub use signals::told_to_stop;
+#[cfg(any(feature = "election", feature = "jobs"))]
+pub use {althing::clock::Timing, lease::Lease, setup::Error, setup::Setup};
 
 use std::fs::DirBuilder;
 use std::io;

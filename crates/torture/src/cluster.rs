@@ -221,7 +221,7 @@ pub fn end_with_parent() {
 /// server is down. Processes that run at the same time begin their search at different ones.
 ///
 /// Each comes with the UDP socket of the same number, which keeps other clusters from choosing it.
-fn free_ports(count: usize) -> Result<(Vec<u16>, Vec<UdpSocket>)> {
+pub(crate) fn free_ports(count: usize) -> Result<(Vec<u16>, Vec<UdpSocket>)> {
     let first = 10_000 + (std::process::id() % 1_250) as u16 * 16;
     let reserve = |port: u16| {
         let lock = UdpSocket::bind((Ipv4Addr::LOCALHOST, port)).ok()?;

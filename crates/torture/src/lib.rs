@@ -4,6 +4,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | [`cluster`] | the servers as processes |
+//! | [`example`] | the processes of an example, which are judged by what they print |
 //! | [`links`] | the connections between them, which can be cut |
 //! | [`disk`] | a disk that loses what was not synced, as when the power is cut |
 //! | [`faults`] | what goes wrong |
@@ -14,6 +15,7 @@
 pub mod cluster;
 pub mod control;
 pub mod disk;
+pub mod example;
 pub mod faults;
 pub mod links;
 pub mod report;

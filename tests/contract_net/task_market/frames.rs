@@ -39,7 +39,11 @@ fn ask(agent: &str, can: BTreeSet<Text>) -> Request {
 fn transfer(state: &State) -> Vec<Vec<u8>> {
     let parts = std::iter::successors(state.part_after(None), |part| state.part_after(Some(part)));
     let (parts, mut received) = (parts.map(|part| bytes(&part)).collect::<Vec<_>>(), State::default());
-    parts.iter().for_each(|part| received.add_part(postcard::from_bytes(part).expect("it was just encoded")));
+    for (number, part) in parts.iter().enumerate() {
+        received.add_part(postcard::from_bytes(part).expect("it was just encoded"));
+        // A checkpoint may hold a state that is only partly received.
+        assert!(number > 1 || postcard::from_bytes(&bytes(&received)).as_ref() == Ok(&received));
+    }
     assert!(received == *state);
     assert!(parts.iter().all(|part| part.len() <= FRAME));
     parts

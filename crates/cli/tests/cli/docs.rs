@@ -229,14 +229,15 @@ fn the_readme_counts_profiles_and_mutants() {
     assert!(readme.lines().count() <= 150, "the README is short");
 }
 
-/// `.ci/template` runs the template.
+/// `.ci/template` runs the template, and `cargo test` the orchestrator.
 #[test]
 fn the_readme_quotes_the_template() {
     let readme = read("README.md");
     let files = ["src/lib.rs", "tests/abd.rs", "fuzz/fuzz_targets/abd.rs"];
-    let template = files.map(|it| read(format!("examples/abd/{it}"))).concat();
+    let template = files.map(|it| read(format!("examples/abd/{it}"))).concat()
+        + &read("examples/orchestrator/src/main.rs");
     let quoted = blocks(&readme, "rust,ignore");
-    assert_eq!(quoted.len(), 2, "one block checks a protocol, and one fuzzes it");
+    assert_eq!(quoted.len(), 3, "the blocks check a protocol, fuzz it, and elect a leader");
     for line in quoted.iter().flat_map(|block| block.lines()) {
         let code = line.split("//").next().unwrap_or_default().trim();
         assert!(template.lines().any(|it| it.trim() == code), "the template has no line {code}");

@@ -1,18 +1,23 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use althing::Durable;
 use postcard::ser_flavors::Flavor;
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::journal::error::Error;
 use crate::journal::files::{self, Files};
 use crate::journal::format::{Frame, Head};
 use crate::journal::output::Output;
+use crate::journal::recovery::join_parts;
 use crate::journal::shared::Shared;
 use crate::journal::storage::{Folder, Storage, StoredFile};
 
 /// The size of the parts that a state is written in. Larger ones would let groups wait longer for the disk.
 const PART: usize = 256 << 10;
+/// A larger checkpoint is tested part by part, because a server may lack the memory for the file and a copy of its state.
+const MAX_READ_WHOLE: u64 = 16 << 20;
 
 /// A checkpoint that is yet to be written. Pass it to another thread and call [`Checkpoint::write`] there.
 ///
@@ -25,7 +30,23 @@ pub struct Checkpoint<D, S: Storage = Folder> {
     /// The segment that continues the state, and its first group.
     pub(super) segment: u64,
     pub(super) first: u64,
+    pub(super) reads_back: ReadsBack<D>,
     pub(super) running: Running<S>,
+}
+
+/// Tests the encoding of a state. These are pointers because the released signatures lack the bounds for that.
+#[derive(Clone)]
+pub(super) struct ReadsBack<D> {
+    is_equal: fn(&[u8], &D) -> bool,
+    all_parts_pass: fn(&D, &Test<'_, D>) -> bool,
+}
+
+type Test<'a, D> = dyn Fn(&D) -> bool + 'a;
+
+impl<D: Durable + DeserializeOwned> ReadsBack<D> {
+    pub(super) fn new() -> Self {
+        Self { is_equal: crate::round_trip::reads_back, all_parts_pass: D::all_parts_pass }
+    }
 }
 
 /// Ends the checkpoint for the journal when it is dropped.
@@ -40,30 +61,51 @@ impl<S: Storage> Drop for Running<S> {
 impl<D: Serialize, S: Storage> Checkpoint<D, S> {
     /// Writes the state to the disk, and then removes the files that it replaces. This takes as long as the disk needs.
     ///
-    /// The state is written in small parts, so no copy of it is made in memory.
+    /// It first reads the file back and compares the states. Above 16 MiB, it encodes and reads back each
+    /// [part](Durable::part_after) instead, which needs memory for only one part at a time.
     ///
     /// # Errors
     /// What went wrong. The journal has stopped, too.
     pub fn write(self) -> Result<(), Error> {
-        let Self { state, identity, segment, first, running } = self;
+        let Self { state, identity, segment, first, reads_back, running } = self;
         let shared = &*running.0;
         shared.attempt(|| {
             let storage = &shared.storage;
-            let name = files::checkpoint(segment);
-            let head = Head::new(&identity, &name, first);
-            let mut parts =
-                Parts { output: Output::create(storage, &head, 0)?, frame: Frame::new(), error: None };
-            let encoded = postcard::serialize_with_flavor(&state, &mut parts);
-            if let Some(error) = parts.error {
-                return Err(error);
-            }
-            encoded.map_err(Error::Encode)?;
-            parts.end()?;
-            let bytes = parts.output.publish(storage, &name)?.next().offset;
+            let head = Head::new(&identity, &files::checkpoint(segment), first);
+            let bytes = write_file(storage, &head, &state, reads_back)?;
             shared.checkpoint_bytes.store(bytes, Ordering::Release);
             Files::list(storage)?.remove_before(storage, segment)
         })
     }
+}
+
+/// Writes a checkpoint and returns its size. It gets its name only if it reads back as the same state.
+pub(super) fn write_file<D: Serialize>(
+    storage: &impl Storage,
+    head: &Head,
+    state: &D,
+    reads_back: ReadsBack<D>,
+) -> Result<u64, Error> {
+    let mut parts = Parts { output: Output::create(storage, head, 0)?, frame: Frame::new(), error: None };
+    let start = parts.output.next().offset as usize;
+    let encoded = postcard::serialize_with_flavor(state, &mut parts);
+    if let Some(error) = parts.error {
+        return Err(error);
+    }
+    encoded.map_err(Error::Encode)?;
+    parts.end()?;
+    let ReadsBack { is_equal, all_parts_pass } = reads_back;
+    let is_reversible = if parts.output.next().offset <= MAX_READ_WHOLE {
+        let mut bytes = parts.output.read()?;
+        join_parts(&storage.describe(&head.name), &mut bytes, start, head.salt)?;
+        is_equal(&bytes, state)
+    } else {
+        all_parts_pass(state, &|part| postcard::to_stdvec(part).is_ok_and(|bytes| is_equal(&bytes, part)))
+    };
+    if !is_reversible {
+        return Err(Error::NotReversible);
+    }
+    Ok(parts.output.publish(storage, &head.name)?.next().offset)
 }
 
 /// Cuts a state into frames. The last one says that it has one write, and the others none.

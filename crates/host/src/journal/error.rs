@@ -1,5 +1,7 @@
 use std::io;
 
+use crate::round_trip::LIKELY_CAUSE;
+
 /// Why a journal cannot be opened, or cannot go on.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -62,6 +64,12 @@ pub enum Error {
         /// What is wrong.
         problem: &'static str,
     },
+    /// A restore into this folder was interrupted, so the data is incomplete.
+    #[error("the restore into {folder} was interrupted: run it again")]
+    InterruptedRestore {
+        /// The folder.
+        folder: String,
+    },
     /// A file that must be there is not.
     #[error("{file} is missing")]
     Missing {
@@ -80,11 +88,11 @@ pub enum Error {
         source: postcard::Error,
     },
     /// The value cannot be encoded, so nothing of it was stored.
-    #[error("the value cannot be stored: {0}")]
+    #[error("the value cannot be stored: {0}. {LIKELY_CAUSE}")]
     Encode(postcard::Error),
     /// The value would be read back as another one. Its type may use an attribute of serde that `postcard` does not
-    /// support, such as `skip_serializing_if`. Only debug builds check this.
-    #[error("the value would not be the same when it is read back")]
+    /// support, such as `skip_serializing_if`. Nothing was removed for it.
+    #[error("the value would not be the same when it is read back. {LIKELY_CAUSE}")]
     NotReversible,
     /// A group can have up to 4 GiB.
     #[error("the group would be larger than 4 GiB")]

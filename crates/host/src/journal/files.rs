@@ -10,6 +10,8 @@ const SEGMENT: &str = ".journal";
 const CHECKPOINT: &str = ".checkpoint";
 /// The name of the file with the disk ids.
 pub(super) const DISK_IDS: &str = "disk-ids";
+/// An empty file that is there for as long as a restore is incomplete.
+pub(super) const RESTORING: &str = "restoring";
 
 /// The name of the segment with this number.
 pub(super) fn segment(number: u64) -> String {
@@ -28,6 +30,7 @@ pub(super) struct Files {
     /// Files that were not completed.
     unfinished: Vec<String>,
     has_disk_ids: bool,
+    pub is_restoring: bool,
 }
 
 impl Files {
@@ -46,6 +49,7 @@ impl Files {
             segments,
             checkpoints,
             unfinished,
+            is_restoring: names.iter().any(|name| name == RESTORING),
             has_disk_ids: names.iter().any(|name| name == DISK_IDS),
         })
     }

@@ -6,11 +6,12 @@ use serde::de::DeserializeOwned;
 
 use crate::journal::error::Error;
 use crate::journal::format::Frame;
+use crate::round_trip::reads_back;
 
 /// Writes that become durable together. It holds them as bytes, so it can be filled by one thread and committed by
 /// another.
 ///
-/// Reuse it: once its buffer has grown, adding a write allocates nothing.
+/// Reuse it: once its buffer has grown, adding a write allocates only to read that write back.
 pub struct Group<W> {
     pub(super) frame: Frame,
     pub(super) writes: u32,
@@ -67,11 +68,17 @@ impl<W: Value + Serialize + DeserializeOwned> Group<W> {
         if self.writes == u32::MAX || u32::try_from(self.frame.len()).is_err() {
             return Err(Error::TooLarge);
         }
-        let is_reversible =
-            || postcard::from_bytes(&self.frame.content()[before..]).is_ok_and(|read: W| read == *write);
-        if cfg!(debug_assertions) && !is_reversible() {
+        if !reads_back(&self.frame.content()[before..], write) {
             return Err(Error::NotReversible);
         }
         Ok(())
     }
+}
+
+/// Encodes a value as the journal would, and checks that it reads back.
+pub(crate) fn encode_checked<T: Serialize + DeserializeOwned + PartialEq>(
+    value: &T,
+) -> Result<Vec<u8>, Error> {
+    let bytes = postcard::to_stdvec(value).map_err(Error::Encode)?;
+    if reads_back(&bytes, value) { Ok(bytes) } else { Err(Error::NotReversible) }
 }

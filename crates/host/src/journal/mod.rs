@@ -60,8 +60,8 @@
 //! # Files
 //!
 //! `00000007.checkpoint` is a state, and `00000007.journal` has the groups after it. A checkpoint begins a new segment,
-//! so that the journal can go on while the state is being written. Once the checkpoint is durable, all older files are
-//! removed. Files get their names only when they are complete. A segment of 64 MiB is continued by another one.
+//! so that the journal can go on while the state is being written. Once the checkpoint is durable and was read back, all
+//! older files are removed. Files get their names only when they are complete. A segment of 64 MiB is continued by another one.
 //! A node also keeps its [`disk-ids`](crate::node#lost-disks) in the folder.
 //!
 //! # Versions
@@ -77,6 +77,8 @@ mod group;
 mod migration;
 mod output;
 mod recovery;
+#[cfg(feature = "operator")]
+pub(crate) mod restore;
 mod shared;
 pub mod simulated;
 pub mod storage;
@@ -90,11 +92,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use checkpoint::Checkpoint;
-use checkpoint::Running;
+use checkpoint::{ReadsBack, Running};
 use disk_ids::DiskIdFile;
 pub use error::Error;
 use format::Place;
 pub use group::Group;
+pub(crate) use group::encode_checked;
 pub use migration::Migrations;
 use migration::{IsNew, Owner};
 use output::Output;
@@ -122,6 +125,7 @@ pub struct Journal<D: Durable, S: Storage = Folder> {
     deferred: Option<(String, IsNew<D>)>,
     /// Whether files of an earlier version wait for a checkpoint to replace them.
     has_old_files: bool,
+    reads_back: ReadsBack<D>,
 }
 
 /// A journal that was opened.
@@ -223,6 +227,7 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
                 .filter(|_| version < current)
                 .map(|(_, is_new)| (owner.identity(current), is_new)),
             has_old_files: first < version,
+            reads_back: ReadsBack::new(),
         };
         Ok((Opened { state: found.state, journal, dropped: found.dropped }, found.is_converted))
     }
@@ -291,7 +296,21 @@ impl<D: Durable, S: Storage> Journal<D, S> {
         let first = self.segment.next().number;
         self.begin_segment()?;
         (self.earlier_bytes, self.has_old_files) = (0, false);
-        Ok(Checkpoint { state, identity: self.identity.clone(), segment: self.number, first, running })
+        Ok(Checkpoint {
+            state,
+            identity: self.identity.clone(),
+            segment: self.number,
+            first,
+            reads_back: self.reads_back.clone(),
+            running,
+        })
+    }
+
+    /// The size of the latest checkpoint and the segments after it. Unknown while a checkpoint is being written.
+    pub(crate) fn bytes(&self) -> Option<u64> {
+        let is_known = !self.shared.is_checkpointing.load(Ordering::Acquire);
+        let checkpoint = self.shared.checkpoint_bytes.load(Ordering::Acquire);
+        is_known.then(|| checkpoint + self.earlier_bytes + self.segment.next().offset)
     }
 
     pub(crate) fn disk_id_file(&self) -> DiskIdFile<S> {

@@ -62,6 +62,11 @@ impl<F: StoredFile> Output<F> {
         Ok(())
     }
 
+    /// Reads the complete file.
+    pub(super) fn read(&mut self) -> Result<Vec<u8>, Error> {
+        self.file.read().map_err(|source| Error::Io { file: self.name.clone(), source })
+    }
+
     /// Where the next frame goes.
     pub(super) const fn next(&self) -> Place {
         self.next

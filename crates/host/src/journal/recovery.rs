@@ -38,6 +38,9 @@ where
     S: Storage,
 {
     let mut files = Files::list(storage)?;
+    if files.is_restoring {
+        return Err(Error::InterruptedRestore { folder: storage.describe("") });
+    }
     let newest = files.checkpoints.last().copied();
     match (newest, files.segments.first()) {
         (None, None) => {
@@ -136,24 +139,9 @@ impl<D> Reader<'_, D> {
     fn checkpoint<F>(&mut self, checkpoint: File<F>) -> Result<u64, Error> {
         let File { file, mut bytes, head, offset, version, .. } = checkpoint;
         self.check_version(&file, version)?;
-        let mut frames = Frames { bytes: &bytes, offset, salt: head.salt, number: 0 };
-        let parts: Vec<Found> = frames.by_ref().collect();
-        let end = frames.offset;
-        if end != bytes.len() || parts.last().is_none_or(|last| last.writes != 1) {
-            return Err(Error::Damaged {
-                file,
-                offset: end as u64,
-                problem: "the checkpoint is not complete",
-            });
-        }
-        // Joins the parts where they are, because the state may be large.
-        let mut length = 0;
-        for part in parts {
-            let start = length;
-            length += part.content.len();
-            bytes.copy_within(part.content, start);
-        }
-        let complete = self.data.replay.restore(&bytes[..length]).and_then(|rest| match rest {
+        let end = bytes.len();
+        join_parts(&file, &mut bytes, offset, head.salt)?;
+        let complete = self.data.replay.restore(&bytes).and_then(|rest| match rest {
             [] => Ok(()),
             _ => Err(postcard::Error::DeserializeBadEncoding),
         });
@@ -216,6 +204,28 @@ impl<D> Reader<'_, D> {
     fn check_version(&self, file: &str, version: u32) -> Result<(), Error> {
         if self.data.versions.contains(&version) { Ok(()) } else { Err(self.owner.refuse(file, version)) }
     }
+}
+
+/// Turns the bytes of a checkpoint into those of its state. This happens in place, because the state may be large.
+pub(super) fn join_parts(file: &str, bytes: &mut Vec<u8>, offset: usize, salt: u64) -> Result<(), Error> {
+    let mut frames = Frames { bytes, offset, salt, number: 0 };
+    let parts: Vec<Found> = frames.by_ref().collect();
+    let end = frames.offset;
+    if end != bytes.len() || parts.last().is_none_or(|last| last.writes != 1) {
+        return Err(Error::Damaged {
+            file: file.into(),
+            offset: end as u64,
+            problem: "the checkpoint is not complete",
+        });
+    }
+    let mut length = 0;
+    for part in parts {
+        let start = length;
+        length += part.content.len();
+        bytes.copy_within(part.content, start);
+    }
+    bytes.truncate(length);
+    Ok(())
 }
 
 /// Removes everything after the last group, and writes this group again.

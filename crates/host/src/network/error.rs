@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use althing::NodeId;
 
+use crate::round_trip::LIKELY_CAUSE;
+
 /// Why a network cannot start.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -52,10 +54,10 @@ pub enum SendError {
     #[error("the message has more than {} MiB", super::MAX_MESSAGE >> 20)]
     TooLarge,
     /// `postcard` cannot encode the message.
-    #[error("the message cannot be encoded: {0}")]
+    #[error("the message cannot be encoded: {0}. {LIKELY_CAUSE}")]
     Encode(postcard::Error),
     /// The receiver would refuse the message, or read another one. It may be nested too deeply, or its type may use an
-    /// attribute of serde that `postcard` does not support, such as `skip_serializing_if`. Only debug builds check this.
-    #[error("the receiver could not read the message")]
+    /// attribute of serde that `postcard` does not support, such as `skip_serializing_if`.
+    #[error("the receiver could not read the message. {LIKELY_CAUSE}")]
     NotReversible,
 }

@@ -14,7 +14,7 @@ use super::receive::take_messages;
 /// Why it cannot be sent.
 pub fn write<T: Value + Serialize + DeserializeOwned>(message: &T) -> Result<Vec<u8>, SendError> {
     let (queue, mut frame) = (Queue::default(), Vec::new());
-    queue.push(message)?;
+    queue.push(message, true)?;
     queue.take(&mut frame);
     Ok(frame)
 }

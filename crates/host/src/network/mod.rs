@@ -140,7 +140,7 @@ pub struct Config {
     /// Where to listen. With port 0, the system chooses one: see [`Network::address`].
     pub listen: SocketAddr,
     /// Where this node reaches its peers, such as `127.0.0.1:7101`. If there is an entry for the node itself, it
-    /// introduces itself with this address to peers that don't know it.
+    /// introduces itself with this address to peers that don't know it. Port 0 stands for the one that it listens on.
     pub peers: BTreeMap<NodeId, String>,
     /// Certificates, if connections are to be encrypted. Then all nodes of the cluster need them.
     pub tls: Option<Tls>,
@@ -263,7 +263,11 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         let (sockets, name, ours, lost) =
             (Arc::new(sockets), cluster.clone(), (identity.clone(), disks.clone()), losses.clone());
         let versions = Arc::new(Mutex::new(Versions::of(version)));
-        let (spoken, introduction) = (versions.clone(), peers.get(&id).cloned());
+        let spoken = versions.clone();
+        let introduction = peers.get(&id).map(|own| match own.strip_suffix(":0") {
+            Some(host) => format!("{host}:{}", address.port()),
+            None => own.clone(),
+        });
         let dial = move |peer: Arc<Peer>| -> Sender {
             let (cluster, address, spoken, to) =
                 (name.clone(), introduction.clone(), spoken.clone(), peer.id);
@@ -310,8 +314,13 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     /// # Errors
     /// If the message can never be sent.
     pub fn send(&self, to: NodeId, message: &T) -> Result<(), SendError> {
+        self.enqueue(to, message, true)
+    }
+
+    /// With `reads_back`, first checks that the receiver would decode the same message.
+    pub(crate) fn enqueue(&self, to: NodeId, message: &T, reads_back: bool) -> Result<(), SendError> {
         let peer = self.shared.peer(to).ok_or(SendError::NotAPeer(to))?;
-        if !peer.queue.push(message)? {
+        if !peer.queue.push(message, reads_back)? {
             self.shared.losses.report(to);
         }
         Ok(())

@@ -36,7 +36,7 @@ struct Waiting {
 
 impl Queue {
     /// Adds a message. Returns whether there was room for it.
-    pub(super) fn push<T>(&self, message: &T) -> Result<bool, SendError>
+    pub(super) fn push<T>(&self, message: &T, reads_back: bool) -> Result<bool, SendError>
     where
         T: Value + Serialize + DeserializeOwned,
     {
@@ -53,7 +53,7 @@ impl Queue {
             error => SendError::Encode(error),
         })?;
         let content = &waiting.bytes[start + HEAD..];
-        if cfg!(debug_assertions) && decode::<T>(content).ok().as_ref() != Some(message) {
+        if reads_back && decode::<T>(content).ok().as_ref() != Some(message) {
             return Err(SendError::NotReversible);
         }
         let length = u32::try_from(content.len()).map_err(|_| SendError::TooLarge)?;
@@ -161,27 +161,27 @@ mod tests {
     #[test]
     fn a_full_queue_refuses_new_messages_and_keeps_the_old_ones() {
         let queue = Queue::default();
-        let kept = (0..).take_while(|_| queue.push(&7_u8).unwrap()).count();
+        let kept = (0..).take_while(|_| queue.push(&7_u8, true).unwrap()).count();
         assert_eq!(kept, MAX_WAITING);
         assert_eq!(taken(&queue), [1, 0, 0, 0, 7].repeat(kept));
-        assert_eq!(queue.push(&7_u8), Ok(true));
+        assert_eq!(queue.push(&7_u8, true), Ok(true));
     }
 
     #[test]
     fn a_queue_is_full_when_it_has_many_bytes() {
         let queue = Queue::default();
         let message = "x".repeat(MAX_MESSAGE - 100);
-        let kept = (0..).take_while(|_| queue.push(&message).unwrap()).count();
+        let kept = (0..).take_while(|_| queue.push(&message, true).unwrap()).count();
         assert_eq!(kept, MAX_WAITING_BYTES / MAX_MESSAGE);
-        assert_eq!(queue.push(&1_u8), Ok(true));
+        assert_eq!(queue.push(&1_u8, true), Ok(true));
     }
 
     #[test]
     fn a_message_that_cannot_be_sent_leaves_no_trace() {
         let queue = Queue::default();
-        assert_eq!(queue.push(&1_u8), Ok(true));
-        assert_eq!(queue.push(&"x".repeat(MAX_MESSAGE)), Err(SendError::TooLarge));
-        assert_eq!(queue.push(&2_u8), Ok(true));
+        assert_eq!(queue.push(&1_u8, true), Ok(true));
+        assert_eq!(queue.push(&"x".repeat(MAX_MESSAGE), true), Err(SendError::TooLarge));
+        assert_eq!(queue.push(&2_u8, true), Ok(true));
         assert_eq!(taken(&queue), [1, 0, 0, 0, 1, 1, 0, 0, 0, 2]);
     }
 }

@@ -1,39 +1,3 @@
-use std::io;
-
-use althing::NodeId;
-
-use crate::{journal, network};
-
-/// Why a node cannot start, or had to stop.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum Error {
-    /// The journal cannot be used, or cannot go on.
-    #[error(transparent)]
-    Journal(#[from] journal::Error),
-    /// The node cannot listen.
-    #[error(transparent)]
-    Network(#[from] network::Error),
-    /// The system has no thread for the machine.
-    #[error("cannot start a thread: {0}")]
-    Thread(io::Error),
-    /// There is a bug in the machine, or in its host.
-    #[error("the machine has panicked")]
-    Panicked,
-    /// The node has [lost its disk](super#lost-disks). Replace it by one with a new number.
-    #[error(
-        "server {} knew server {} with another disk. A server that has lost its data must be replaced by one with a new number",
-        peer.get(),
-        node.get()
-    )]
-    LostDisk {
-        /// This node.
-        node: NodeId,
-        /// The peer that has refused it.
-        peer: NodeId,
-    },
-}
-
 /// Why a request has no answer.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]

@@ -77,7 +77,8 @@
 //! The machine and its connections to other nodes have a thread of their own. It takes everything that has arrived as one
 //! batch, lets the machine handle it, and then performs the effects. All writes of a batch become durable together, with one
 //! `fdatasync`. An effect that must wait for a write is performed after that, and the others before, so that a leader and
-//! its followers write to their disks at the same time.
+//! its followers write to their disks at the same time. So a crash can lose an answer although later writes are durable. A
+//! [`Runner`](crate::Runner), which has the same event loop, keeps outputs and writes in order.
 //!
 //! # Requests
 //!
@@ -95,98 +96,63 @@
 //! with an empty folder is refused by every peer that knew it, and ends with [`Error::LostDisk`]. This cannot be noticed by
 //! peers that never met it, by programs that are older than disk ids, or if the folder is an old copy.
 
-mod background;
 mod callers;
 mod cluster;
-mod driver;
 mod error;
 mod operations;
 mod order;
 mod packet;
 mod post;
-mod recorder;
 mod runnable;
+mod service;
 #[cfg(test)]
 mod tests;
-mod timers;
 
-use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use althing::NodeId;
-use althing::hosted::Hosted;
-use althing::machine::Machine;
-use tokio::sync::{mpsc, oneshot, watch};
+use althing::hosted::{self, Hosted};
+use tokio::sync::{oneshot, watch};
 
-use crate::journal::storage::{Folder, Storage};
-use crate::journal::{self, Journal, Migrations};
-use crate::network::{self, Disks, Network, Sockets, Tcp};
-use background::Background;
+use crate::journal::storage::Storage;
+use crate::journal::{self, Migrations};
+use crate::network::Sockets;
+pub use crate::round_trip::Portable;
+pub use crate::runner::{Config, Error, Recordable, Recorder};
+use crate::runner::{Handle, Launch, folder};
 use callers::Callers;
-use driver::Driver;
-pub use error::{AskError, Error};
+pub use error::AskError;
 use operations::Operators;
 pub use operations::Status;
-use order::{ORDERS, Order};
+use order::Order;
 use post::{Post, Reply};
-pub use recorder::{Recordable, Recorder};
-pub use runnable::{Portable, Runnable};
-use timers::Timers;
-
-/// How to run a machine.
-pub struct Config<M: Machine> {
-    /// The folder of the journal.
-    pub folder: PathBuf,
-    /// Who the node is, and whom it talks to.
-    pub network: network::Config,
-    /// How long each timer runs: a random duration in this range.
-    pub timers: Box<dyn Fn(M::Timer) -> RangeInclusive<Duration> + Send>,
-    /// How long a request may take.
-    pub patience: Duration,
-    /// Determines all random choices. Two runs of a node should not have the same.
-    pub seed: u64,
-    /// The version of the machine's types. A journal of another version is refused, unless
-    /// [`Node::start_migrating`] is told how to read it.
-    pub version: u32,
-    /// Records what the machine sees and does, so that an audit can judge it afterwards.
-    pub recorder: Option<Recorder<M>>,
-    /// The name and version of the program, for [`Status`].
-    pub program: String,
-}
-
-impl<M: Machine> Config<M> {
-    /// The defaults are 5 seconds for a request, a random seed, version 1, and no recording.
-    pub fn new(
-        folder: impl AsRef<Path>,
-        network: network::Config,
-        timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Send + 'static,
-    ) -> Self {
-        Self {
-            folder: folder.as_ref().to_path_buf(),
-            network,
-            timers: Box::new(timers),
-            patience: Duration::from_secs(5),
-            seed: fastrand::u64(..),
-            version: 1,
-            recorder: None,
-            program: String::new(),
-        }
-    }
-}
+pub use runnable::Runnable;
+use service::Service;
 
 /// A running machine. Its clones are the same one. When all of them are dropped, it shuts down.
 pub struct Node<M: Hosted> {
     id: NodeId,
-    orders: mpsc::Sender<Order<M>>,
-    /// How the node has ended.
-    ended: watch::Receiver<Option<Result<(), Arc<Error>>>>,
+    handle: Handle<Order<M>>,
+    leaders: watch::Receiver<hosted::Status>,
+}
+
+/// The changes of leader that one node sees: see [`Node::leadership`].
+#[derive(Clone, Debug)]
+pub struct LeaderChanges(watch::Receiver<hosted::Status>);
+
+impl LeaderChanges {
+    /// Waits until the term or the leader changes, and returns the status at that moment. The first call returns the latest
+    /// change at once, or an empty status. If you fall behind, you get only the latest one. `None` once the node has stopped.
+    pub async fn next(&mut self) -> Option<hosted::Status> {
+        self.0.changed().await.ok()?;
+        self.0.has_changed().ok()?; // A node that has stopped leads nobody.
+        Some(*self.0.borrow_and_update())
+    }
 }
 
 impl<M: Hosted> Clone for Node<M> {
     fn clone(&self) -> Self {
-        Self { id: self.id, orders: self.orders.clone(), ended: self.ended.clone() }
+        Self { id: self.id, handle: self.handle.clone(), leaders: self.leaders.clone() }
     }
 }
 
@@ -197,12 +163,7 @@ impl<M: Runnable> Node<M> {
     /// # Errors
     /// If the journal cannot be used, or the node cannot listen.
     pub async fn start(config: Config<M>, machine: M::Config) -> Result<Self, Error> {
-        let path = config.folder.clone();
-        let open = move || {
-            Folder::open(&path)
-                .map_err(|source| journal::Error::Io { file: path.display().to_string(), source })
-        };
-        Self::start_in(open, config, machine).await
+        Self::start_in(folder(&config.folder), config, machine).await
     }
 
     /// Like [`Node::start`], with any storage instead of the folder.
@@ -227,27 +188,9 @@ impl<M: Runnable> Node<M> {
         config: Config<M>,
         machine: M::Config,
     ) -> Result<Self, Error> {
-        let name = format!("node {}", config.network.id);
-        let (started, node) = oneshot::channel();
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(Error::Thread)?;
-        let post = Post::start();
-        let run = async {
-            let prepared =
-                Self::prepare(Background::Thread, post, open, migrations, Tcp, config, machine).await;
-            let (node, run) = match prepared {
-                Ok((node, run)) => (Ok(node), Some(run)),
-                Err(error) => (Err(error), None),
-            };
-            // If nobody waits for the node any more, it ends at once.
-            let _ = started.send(node);
-            if let Some(run) = run {
-                run.await;
-            }
-        };
-        let run = move || runtime.block_on(run);
-        std::thread::Builder::new().name(name).spawn(run).map_err(Error::Thread)?;
-        node.await.unwrap_or(Err(Error::Panicked))
+        let id = config.network.id;
+        let (launch, leaders) = Self::prepare(migrations, config, machine);
+        Ok(Self { id, handle: launch.spawn(open).await?, leaders })
     }
 
     /// Like [`Node::start_in`], for simulations: with any kind of sockets, and without threads. The node runs while you poll
@@ -263,57 +206,40 @@ impl<M: Runnable> Node<M> {
         config: Config<M>,
         machine: M::Config,
     ) -> Result<(Self, impl Future<Output = ()> + Send), Error> {
-        let (open, migrations) = (|| Ok(storage), Migrations::new());
-        Self::prepare(Background::Caller, Post::start(), open, migrations, sockets, config, machine).await
+        let id = config.network.id;
+        let (launch, leaders) = Self::prepare(Migrations::new(), config, machine);
+        let (handle, run) = launch.simulate(storage, sockets).await?;
+        Ok((Self { id, handle, leaders }, run))
     }
 
-    /// Opens the journal and listens. The future runs the machine.
-    async fn prepare<S: Storage>(
-        background: Background,
-        post: Post<M>,
-        open: impl FnOnce() -> Result<S, journal::Error>,
+    fn prepare(
         migrations: Migrations<M::Durable>,
-        sockets: impl Sockets,
-        config: Config<M>,
+        mut config: Config<M>,
         machine: M::Config,
-    ) -> Result<(Self, impl Future<Output = ()> + Send), Error> {
-        let Config { network, timers, patience, seed, version, program, recorder, .. } = config;
-        let (owner, extends) = (format!("{}, {}", network.cluster, network.id), migrations.extends());
-        let opened = Journal::open_migrating(open()?, &owner, version, migrations)?;
-        let (id, address) = (network.id, network.peers.get(&network.id).cloned());
-        let about = Status { cluster: network.cluster.clone(), program, address, ..Status::default() };
-        if let Some(dropped) = &opened.dropped {
-            tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
-        }
-        let file = opened.journal.disk_id_file();
-        let (disks, alarms) = Disks::new(id, file.read()?, Box::new(move |ids| file.write(ids)))?;
-        let (network, inbox) = Network::start_with_disks(sockets, network, Some(disks.into())).await?;
-        if extends && !opened.journal.is_in_earlier_version() {
-            network.refuse_older_peers();
-        }
-        let (orders, received) = mpsc::channel(ORDERS);
-        let (end, ended) = watch::channel(None);
-        let mut random = fastrand::Rng::with_seed(seed);
-        let callers = Callers::new(id, random.u64(..), patience, post);
-        let operators = Operators::new(about, random.u64(..));
-        let timers = Timers::new(timers, random);
-        let run = async move {
-            let driver = Driver::new(
-                (machine, recorder.map(|it| it.of(id))),
-                opened,
-                network,
-                callers,
-                operators,
-                timers,
-                background,
-            );
-            let result = driver.run(inbox, received, alarms).await;
-            if let Err(error) = &result {
-                tracing::error!(node = %id, "stopped: {error}");
-            }
-            end.send_replace(Some(result.map_err(Arc::new)));
+    ) -> (Launch<M, Service<M>>, watch::Receiver<hosted::Status>) {
+        let network = &config.network;
+        let about = Status {
+            cluster: network.cluster.clone(),
+            program: config.program.clone(),
+            address: network.peers.get(&network.id).cloned(),
+            ..Status::default()
         };
-        Ok((Self { id, orders, ended }, run))
+        let mut random = fastrand::Rng::with_seed(config.seed);
+        let callers = Callers::new(network.id, random.u64(..), config.patience, Post::start());
+        let operators = Operators::new(about, random.u64(..));
+        config.seed = random.get_seed();
+        let (sender, leaders) = watch::channel(hosted::Status::default());
+        (Launch { config, machine, migrations, layer: Service::new(callers, operators, sender) }, leaders)
+    }
+
+    /// Follows who leads, as far as this node knows.
+    ///
+    /// A leader that is cut off learns that late, so two nodes can both see themselves as leaders for a moment, in different
+    /// terms. Use the term as a fencing token. The feature `election` has leaders that never overlap.
+    pub fn leadership(&self) -> LeaderChanges {
+        let mut leaders = self.leaders.clone();
+        leaders.mark_changed();
+        LeaderChanges(leaders)
     }
 
     /// The number of this node.
@@ -361,9 +287,7 @@ impl<M: Runnable> Node<M> {
     /// # Errors
     /// Why it had to stop.
     pub async fn ended(&self) -> Result<(), Arc<Error>> {
-        let mut ended = self.ended.clone();
-        let ended = ended.wait_for(Option::is_some).await;
-        ended.ok().and_then(|ended| ended.clone()).unwrap_or_else(|| Err(Arc::new(Error::Panicked)))
+        self.handle.ended().await
     }
 
     /// Stops the machine, and waits until its port and its folder are free again. A leader hands over first, for which it
@@ -377,6 +301,6 @@ impl<M: Runnable> Node<M> {
     }
 
     async fn order(&self, order: Order<M>) -> Result<(), AskError> {
-        self.orders.send(order).await.map_err(|_| AskError::Stopped)
+        self.handle.orders.send(order).await.map_err(|_| AskError::Stopped)
     }
 }

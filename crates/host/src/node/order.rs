@@ -4,9 +4,6 @@ use althing::hosted::Hosted;
 use super::operations::{Operation, Operator};
 use super::post::Reply;
 
-/// How many orders the machine's queue holds. When it is full, callers wait.
-pub(super) const ORDERS: usize = 4_096;
-
 /// What the application wants.
 pub(super) enum Order<M: Hosted> {
     Ask(M::Request, Reply<M>),

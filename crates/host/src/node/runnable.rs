@@ -1,7 +1,7 @@
 use althing::hosted::Hosted;
 use althing::machine::Durable;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+
+use crate::round_trip::Portable;
 
 /// A machine that can run as a process: its data can be stored and sent.
 pub trait Runnable:
@@ -18,8 +18,3 @@ impl<M> Runnable for M where
         >
 {
 }
-
-/// Data that can be stored and sent.
-pub trait Portable: Serialize + DeserializeOwned {}
-
-impl<T: Serialize + DeserializeOwned> Portable for T {}

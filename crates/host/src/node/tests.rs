@@ -171,10 +171,10 @@ async fn expires_while_busy() -> Option<bool> {
 #[tokio::test]
 async fn a_request_that_arrives_while_the_node_stops_has_an_answer() {
     let (node, _other) = pair().await;
-    let place = node.orders.reserve().await.expect("the node is up");
+    let place = node.handle.orders.reserve().await.expect("the node is up");
     let stopping = node.clone();
     let stopping = tokio::spawn(async move { stopping.shutdown().await });
-    node.orders.closed().await;
+    node.handle.orders.closed().await;
     let (reply, answer) = oneshot::channel();
     place.send(Order::Ask(Ask::Start, reply));
     let answer = timeout(LIMIT, answer).await.expect("it never hears anything");

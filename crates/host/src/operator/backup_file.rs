@@ -88,9 +88,13 @@ impl<D: Durable + Portable> Iterator for Backup<D> {
         }
         let state = self.state.take()?;
         self.part = state.part_after(self.part.as_ref());
-        let (length, content) = match self.part.as_ref().map(postcard::to_stdvec) {
+        let (length, content) = match self.part.as_ref().map(crate::journal::encode_checked) {
             None => (0, Vec::new()),
-            Some(Err(error)) => return Some(Err(io::Error::other(error))),
+            Some(Err(error)) => {
+                // The client only sees that the backup ends too early.
+                tracing::error!("cannot make a backup: {error}");
+                return Some(Err(io::Error::other(error)));
+            }
             Some(Ok(content)) => {
                 self.state = Some(state);
                 (LENGTH_BYTES + content.len() as u64, content)
@@ -179,4 +183,31 @@ impl<'a> Reader<'a> {
 
 pub(super) fn invalid(file: &Path, problem: impl Into<String>) -> Error {
     Error::Backup { file: file.to_path_buf(), problem: problem.into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+
+    #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+    struct Lossy(u8, #[serde(skip)] u8);
+
+    impl Durable for Lossy {
+        type Write = ();
+
+        fn apply(&mut self, (): &()) {}
+    }
+
+    #[test]
+    fn a_backup_that_would_not_read_back_gets_no_end() {
+        let pieces = |state| {
+            let permit = Arc::new(tokio::sync::Semaphore::new(1)).try_acquire_owned().expect("it is free");
+            let backup = Backup::new(Header::new("test", 1, Status::default(), false), state, permit);
+            backup.map(|piece| piece.is_ok()).collect::<Vec<_>>()
+        };
+        assert_eq!(pieces(Lossy(1, 0)), [true, true, true]);
+        assert_eq!(pieces(Lossy(1, 2)), [true, false]);
+    }
 }

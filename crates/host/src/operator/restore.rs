@@ -13,8 +13,8 @@ use super::commands::print;
 use super::error::Error;
 use super::flags::read_number;
 use super::program::{Program, full_name, quoted};
-use crate::journal::storage::{Folder, Storage};
-use crate::journal::{Checkpoint, Journal, Migrations};
+use crate::journal::restore::restore;
+use crate::journal::storage::Folder;
 use crate::node::Portable;
 
 /// The command `restore`. The new cluster has a single founder, so its members cannot begin with different data.
@@ -42,7 +42,8 @@ impl<P: Program> Restore<P> {
     /// Writes the folder, and prints how to go on. `prepare` may change the state, for example to invalidate fencing tokens.
     ///
     /// # Errors
-    /// If the backup is damaged, the folder is not empty, or the disk is full. The folder gains no data then.
+    /// If the backup is damaged, the folder is not empty, or the disk is full. No server opens the folder of an
+    /// interrupted restore, and you can run it again.
     pub fn run<D>(&self, prepare: impl FnOnce(D) -> D) -> Result<(), Error>
     where
         D: Durable<Write: Command + Portable> + Portable,
@@ -53,21 +54,11 @@ impl<P: Program> Restore<P> {
         let disk = Disk::restored(prepare(reader.state()?), self.id);
         let disk = disk.ok_or_else(|| Error::Usage(format!("{} is not a server", self.id)))?;
         let folder = Folder::open(&self.data).map_err(Error::of_file(&self.data))?;
-        let names = folder.list().map_err(Error::of_file(&self.data))?;
-        if names.iter().any(|name| name != "lost+found") {
+        if !restore(&folder, &format!("{cluster}, {}", self.id), P::DATA_VERSION, &disk)? {
             let folder = self.data.display();
             return Err(Error::Usage(format!(
                 "{folder} is not empty: move it away, or choose another --data"
             )));
-        }
-        let owner = format!("{cluster}, {}", self.id);
-        let opened =
-            Journal::<Disk<D>>::open_migrating(folder.clone(), &owner, P::DATA_VERSION, Migrations::new());
-        let mut journal = opened?.journal;
-        if let Err(error) = journal.checkpoint(disk).and_then(Checkpoint::write) {
-            // A server would take what is left for an empty cluster. The first error says more than any here.
-            folder.list().iter().flatten().for_each(|name| drop(folder.remove(name)));
-            return Err(error.into());
         }
         self.explain(&header)
     }

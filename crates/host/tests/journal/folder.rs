@@ -93,7 +93,6 @@ fn another_format_is_refused() {
 
 /// `postcard` can't read this type: it omits a field when it writes.
 #[test]
-#[cfg_attr(not(debug_assertions), ignore = "only debug builds read each write back")]
 fn a_write_that_would_be_read_as_another_one_is_refused() {
     #[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize, serde::Deserialize)]
     struct Odd(#[serde(skip_serializing_if = "Option::is_none")] Option<u8>, u8);

@@ -10,7 +10,7 @@ use althing::{NodeId, NodeSet};
 use althing_host::journal::simulated::Disk;
 use althing_host::network;
 use althing_host::network::simulated::Wires;
-use althing_host::node::{AskError, Config, Node};
+use althing_host::node::{AskError, Config, LeaderChanges, Node};
 use althing_test_size::sized;
 use tokio::time::{Instant, sleep};
 
@@ -73,4 +73,24 @@ fn a_simulation_can_be_repeated() {
     let sums: Vec<_> = answers.iter().filter_map(|(_, _, answer)| answer.as_ref().ok()).collect();
     assert!(sums.is_sorted_by(|a, b| a < b), "{answers:?}");
     assert!(sums.len() > sized(15, 50), "{answers:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_node_tells_who_leads_until_it_stops() {
+    async fn leader_after(term: u64, changes: &mut LeaderChanges) -> (u64, NodeId) {
+        loop {
+            let status = changes.next().await.expect("the node is up");
+            if let Some(leader) = status.leader.filter(|_| status.term > term) {
+                return (status.term, leader);
+            }
+        }
+    }
+    let wires = Wires::new(7);
+    let nodes = [start(0, &wires).await, start(1, &wires).await, start(2, &wires).await];
+    let (term, first) = leader_after(0, &mut nodes[0].leadership()).await;
+    let mut own = nodes[first.index()].leadership();
+    assert_eq!(leader_after(0, &mut own).await, (term, first), "a late subscriber gets the latest change");
+    nodes[first.index()].shutdown().await.expect("nothing has failed");
+    assert_ne!(leader_after(term, &mut nodes[(first.index() + 1) % 3].leadership()).await.1, first);
+    assert_eq!(own.next().await, None);
 }

@@ -4,7 +4,7 @@ use tokio::sync::oneshot;
 
 /// Who writes checkpoints.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Background {
+pub(crate) enum Background {
     /// A new thread.
     Thread,
     /// Whoever asks for it, at once. So a simulation has only one thread, and each run is the same.
@@ -13,7 +13,7 @@ pub(super) enum Background {
 
 impl Background {
     /// Does the work. The result never arrives if it panics.
-    pub(super) fn run<T: Send + 'static>(
+    pub(crate) fn run<T: Send + 'static>(
         self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> oneshot::Receiver<T> {

@@ -67,7 +67,7 @@ impl<M: Recordable> Recorder<M> {
 }
 
 impl<M: Machine> Recorder<M> {
-    pub(super) fn of(self, node: NodeId) -> Self {
+    pub(crate) fn of(self, node: NodeId) -> Self {
         Self { node, ..self }
     }
 }
@@ -76,7 +76,7 @@ impl<M: Machine> Recorder<M> {
 ///
 /// A step is in the recording before anybody sees its effects. So a recording lacks nothing that matters to another node,
 /// even after `kill -9`. The price is that the node waits if the system cannot take the recording fast enough.
-pub(super) struct Recorded<M: Machine> {
+pub(crate) struct Recorded<M: Machine> {
     machine: M,
     recording: Option<Recording<M>>,
 }
@@ -98,7 +98,7 @@ struct Recording<M: Machine> {
 
 impl<M: Machine> Recorded<M> {
     /// Starts the machine, like [`Machine::restart`]. If it cannot be recorded, it runs anyway.
-    pub(super) fn restart(
+    pub(crate) fn restart(
         recorder: Option<Recorder<M>>,
         config: M::Config,
         disk: M::Durable,
@@ -117,7 +117,7 @@ impl<M: Machine> Recorded<M> {
     }
 
     /// Handles an event, like [`Machine::step`].
-    pub(super) fn step(&mut self, event: Event<M>, out: &mut Outbox<M>) {
+    pub(crate) fn step(&mut self, event: Event<M>, out: &mut Outbox<M>) {
         let Some(mut recording) = self.recording.take() else { return self.machine.step(event, out) };
         let at = recording.now();
         self.machine.step(event.clone(), &mut recording.out);
@@ -128,7 +128,7 @@ impl<M: Machine> Recorded<M> {
     }
 
     /// Writes down the steps so far. Call this before you perform their effects.
-    pub(super) fn write_down(&mut self) {
+    pub(crate) fn write_down(&mut self) {
         if let Some(mut recording) = self.recording.take() {
             let written = recording.write_out();
             recording.is_new_batch = true;

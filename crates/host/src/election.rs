@@ -1,0 +1,168 @@
+//! Elects one leader among your processes. Each leader's [`Lease`] ends before the next one's begins.
+//!
+//! ```
+//! use althing_host::election::Election;
+//! use althing_host::{Setup, Timing};
+//!
+//! # #[tokio::main(flavor = "current_thread")]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! # let folder = tempfile::tempdir()?;
+//! let peers = ["127.0.0.1:0"]; // A cluster of one.
+//! let mut election = Election::join(Setup::new("orchestrator", 0, &folder), peers, Timing::default()).await?;
+//! let lease = election.elected().await?;
+//! lease.hold(async { println!("leading with token {}", lease.token()) }).await;
+//! election.resign().await?;
+//! assert!(!lease.is_valid());
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! The machine is [`Leadership`], and the manual's page is `docs/election.md`.
+
+use std::sync::Arc;
+
+use althing::raft::Term;
+use althing::raft::leadership::{Config, Input, Leadership, Output, Timer};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::lease::{self, Lease};
+use crate::runner::{Observer, Timers};
+use crate::{Error, Runner, Setup, Timing};
+
+/// The latest lease, or why there will be none.
+type Standing = Option<Result<Lease, Error>>;
+
+/// One voter. It votes for as long as you keep it, and stands for election once you call [`Election::elected`].
+pub struct Election {
+    runner: Runner<Leadership>,
+    standing: watch::Receiver<Standing>,
+}
+
+impl Election {
+    /// Starts a voter. `peers` has the addresses of all voters, this one included, in the order of their ids.
+    ///
+    /// A new cluster elects its first leader when all voters have started. From then on, a majority is enough. The number of
+    /// voters and the timing are fixed for the life of the folders; addresses may change.
+    ///
+    /// # Errors
+    /// If an address or the folder cannot be used, or the folder was first used with other settings.
+    pub async fn join(
+        setup: Setup,
+        peers: impl IntoIterator<Item: ToString>,
+        timing: Timing,
+    ) -> Result<Self, Error> {
+        Self::join_above(0, setup, peers, timing).await
+    }
+
+    /// Like [`Election::join`], with tokens above `token`. Use it on all voters of a cluster that replaces another one.
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn join_above(
+        token: u64,
+        setup: Setup,
+        peers: impl IntoIterator<Item: ToString>,
+        timing: Timing,
+    ) -> Result<Self, Error> {
+        if i64::try_from(token).is_err() {
+            return Err(Error::Invalid(format!("too few tokens are left above {token}")));
+        }
+        let peers = (0..=u8::MAX).zip(peers).map(|(id, address)| (id, address.to_string())).collect();
+        let config = setup.config("election", peers, move |timer: Timer| timer.duration(timing)).await?;
+        let voters = config.network.peers.keys().copied().collect();
+        let machine = Config::new(config.network.id, voters, timing)
+            .map_err(|error| Error::Invalid(error.to_string()))?;
+        let (sender, standing) = watch::channel(None);
+        let publisher = Publisher { standing: sender, deadline: None };
+        let runner = Runner::start_observed(config, machine.with_terms_above(Term::new(token)), publisher)
+            .await
+            .map_err(Arc::new)?;
+        runner.inspect(|_| ()).await?; // Now the machine has compared the settings with its disk.
+        let refusal = standing.borrow().clone().and_then(Result::err);
+        match refusal {
+            None => Ok(Self { runner, standing }),
+            Some(refusal) => {
+                runner.shutdown().await?;
+                Err(refusal)
+            }
+        }
+    }
+
+    /// Stands for election, and waits until this process leads. If it leads already, returns the same lease.
+    ///
+    /// It stays a candidate until you [resign](Self::resign), even if you stop waiting or lose the lease.
+    ///
+    /// # Errors
+    /// If another voter has other settings, or this one had to stop, for example because its disk is full.
+    pub async fn elected(&mut self) -> Result<Lease, Error> {
+        self.runner.input(Input::Campaign).await?;
+        loop {
+            let standing = self.standing.borrow_and_update().clone();
+            if let Some(lease) = standing.transpose()?.filter(Lease::is_valid) {
+                return Ok(lease);
+            }
+            if self.standing.changed().await.is_err() {
+                return Err(self.runner.why_stopped().await.into());
+            }
+        }
+    }
+
+    /// Ends the lease and the candidacy. The process still votes.
+    ///
+    /// # Errors
+    /// If the voter had to stop. Its lease has ended then, too.
+    pub async fn resign(&self) -> Result<(), Error> {
+        self.runner.input(Input::Resign).await?;
+        Ok(self.runner.inspect(|_| ()).await?)
+    }
+
+    /// The id of the latest winner that this voter hears, for example to redirect clients. It may be outdated.
+    ///
+    /// # Errors
+    /// If the voter had to stop.
+    pub async fn leader(&self) -> Result<Option<u8>, Error> {
+        let leader = self.runner.inspect(|machine| machine.election().leader()).await?;
+        Ok(leader.and_then(|leader| leader.get().try_into().ok()))
+    }
+
+    /// Stops the voter, and waits until its port and its folder are free again.
+    ///
+    /// # Errors
+    /// If it had to stop before.
+    pub async fn shutdown(self) -> Result<(), Error> {
+        Ok(self.runner.shutdown().await?)
+    }
+}
+
+/// Passes the machine's lease on to the application.
+struct Publisher {
+    standing: watch::Sender<Standing>,
+    deadline: Option<watch::Sender<Instant>>,
+}
+
+impl Observer<Leadership> for Publisher {
+    fn output(&mut self, output: Output) {
+        match output {
+            Output::Refused(why) => {
+                drop(self.standing.send_replace(Some(Err(Error::Disagreement(why.into())))))
+            }
+            Output::Deposed(_) => self.deadline = None,
+            _ => {}
+        }
+    }
+
+    fn settled(&mut self, machine: &Leadership, timers: &Timers<Timer>) {
+        let Some(renewal) = machine.lease() else { return };
+        let Some(deadline) = timers.deadline(Timer::Lease(renewal)) else { return };
+        if let Some(sender) = &self.deadline {
+            lease::renew(sender, deadline);
+            // If this renewal was handled late, the application has seen the lease end, and waits for the next one.
+            self.standing.send_modify(|_| {});
+        } else {
+            let (sender, lease) = Lease::new(renewal.term.get(), deadline);
+            self.deadline = Some(sender);
+            self.standing.send_replace(Some(Ok(lease)));
+        }
+    }
+}

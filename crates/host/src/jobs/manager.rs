@@ -1,0 +1,139 @@
+//! Submits tasks, and awaits their results.
+
+use std::collections::BTreeMap;
+use std::marker::PhantomData;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex};
+
+use althing::contract_net::Published;
+use althing::contract_net::jobs::{JobManager, ManagerInput};
+use tokio::sync::watch;
+
+use super::{KIND, MANAGER_ID, Outcome, duration, encode};
+use crate::round_trip::Portable;
+use crate::{Error, Runner, Setup, Timing, lock};
+
+const MAX_KEY_BYTES: usize = 1 << 10;
+
+/// A channel for each open job that was awaited. It closes when the job gets its result or is removed.
+type Waiters = Arc<Mutex<BTreeMap<Arc<str>, watch::Sender<()>>>>;
+
+/// Keeps tasks of type `T` and their results of type `R` in its journal. Its clones are the same manager.
+pub struct Manager<T, R> {
+    runner: Runner<JobManager>,
+    waiters: Waiters,
+    types: PhantomData<fn(T) -> R>,
+}
+
+impl<T, R> Clone for Manager<T, R> {
+    fn clone(&self) -> Self {
+        Self { runner: self.runner.clone(), waiters: self.waiters.clone(), types: PhantomData }
+    }
+}
+
+impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
+    /// Listens for contractors at this address, and goes on with the jobs in the folder. The manager's id is 0. Its timing
+    /// also applies to the contractors, and may change at any restart.
+    ///
+    /// # Errors
+    /// If the id is not 0, or the address or the folder cannot be used.
+    pub async fn start(setup: Setup, address: impl ToString, timing: Timing) -> Result<Self, Error> {
+        if setup.id != MANAGER_ID {
+            return Err(Error::Invalid(format!("the manager has the id {MANAGER_ID}, not {}", setup.id)));
+        }
+        let config = setup.config(KIND, vec![(MANAGER_ID, address.to_string())], duration).await?;
+        let machine = (config.network.id, timing, Published);
+        let waiters = Waiters::default();
+        let woken = waiters.clone();
+        let runner = Runner::start(config, machine, move |key| drop(lock(&woken).remove(&key)))
+            .await
+            .map_err(Arc::new)?;
+        Ok(Self { runner, waiters, types: PhantomData })
+    }
+
+    /// Where the manager listens.
+    pub fn address(&self) -> SocketAddr {
+        self.runner.address()
+    }
+
+    /// Adds a job, and returns when it is durable. Submitting the same task under the same key again changes nothing, so
+    /// repeat your submissions after a restart.
+    ///
+    /// # Errors
+    /// If the key has another task or more than 1 KiB, the task has more than 1 MiB as JSON or does not read back, or the
+    /// manager is full or has stopped.
+    pub async fn submit(&self, key: &str, task: &T) -> Result<(), Error> {
+        if key.len() > MAX_KEY_BYTES {
+            return Err(Error::Invalid(format!(
+                "the key has {} bytes, but {MAX_KEY_BYTES} are allowed",
+                key.len()
+            )));
+        }
+        let json = encode("task", task).map_err(Error::Invalid)?;
+        let owned: Arc<str> = key.into();
+        self.runner.input(ManagerInput::Submit(owned.clone(), json.clone())).await?;
+        let stored =
+            self.runner.inspect(move |manager| manager.job(&owned).cloned()).await?.ok_or(Error::Full)?.task;
+        // Equal tasks can have different JSON, for example with a `HashMap`.
+        if stored == json || serde_json::from_str(&stored).is_ok_and(|stored: T| stored == *task) {
+            return Ok(());
+        }
+        Err(Error::Invalid(format!(
+            "the job {key:?} has another task: remove it first, or choose another key"
+        )))
+    }
+
+    /// Waits for the result of a job. It is durable, and stays the same until you remove the job. If no contractor bids,
+    /// this waits for one that does.
+    ///
+    /// # Errors
+    /// If there is no such job, the work has [failed](Error::Failed), or the manager has stopped.
+    pub async fn result(&self, key: &str) -> Result<R, Error> {
+        loop {
+            let owned: Arc<str> = key.into();
+            let waiters = self.waiters.clone();
+            // This runs on the machine's thread, so the result cannot arrive between the look and the subscription.
+            let look = move |manager: &JobManager| {
+                let result = manager.job(&owned)?.result.clone();
+                Some(result.ok_or_else(|| lock(&waiters).entry(owned).or_default().subscribe()))
+            };
+            match self.runner.inspect(look).await?.ok_or_else(|| Error::UnknownJob(key.into()))? {
+                Ok(json) => {
+                    let unreadable = |error| Err(format!("its result has another type: {error}"));
+                    return serde_json::from_str::<Outcome<R>>(&json)
+                        .unwrap_or_else(unreadable)
+                        .map_err(Error::Failed);
+                }
+                Err(mut waiter) => tokio::select! {
+                    _ = waiter.changed() => {}
+                    error = self.runner.why_stopped() => return Err(error.into()),
+                },
+            }
+        }
+    }
+
+    /// Forgets a job and its result, if there is one. Work on it is cancelled when its lease ends.
+    ///
+    /// # Errors
+    /// If the manager has stopped.
+    pub async fn remove(&self, key: &str) -> Result<(), Error> {
+        self.runner.input(ManagerInput::Remove(key.into())).await?;
+        Ok(self.runner.inspect(|_| ()).await?)
+    }
+
+    /// The keys of all jobs, with or without a result, in ascending order.
+    ///
+    /// # Errors
+    /// If the manager has stopped.
+    pub async fn keys(&self) -> Result<Vec<String>, Error> {
+        Ok(self.runner.inspect(|manager| manager.keys().map(String::from).collect()).await?)
+    }
+
+    /// Stops the manager, and waits until its port and its folder are free again.
+    ///
+    /// # Errors
+    /// If it had to stop before.
+    pub async fn shutdown(&self) -> Result<(), Error> {
+        Ok(self.runner.shutdown().await?)
+    }
+}

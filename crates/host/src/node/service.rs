@@ -1,0 +1,205 @@
+//! The layer of a node: requests, operators, and the handover before a shutdown.
+
+use std::time::Duration;
+
+use althing::hosted::{self, Report};
+use althing::{Event, NodeId};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use super::callers::Callers;
+use super::error::AskError;
+use super::operations::{Operation, Operators, Outcome, Status};
+use super::order::Order;
+use super::packet::{Packet, PacketOf};
+use super::runnable::Runnable;
+use crate::network::Incoming;
+use crate::runner::{self, Layer};
+
+/// How long a node may take to stop. Until then, it waits for answers, and a leader for another node to take over.
+const FAREWELL: Duration = Duration::from_secs(1);
+
+/// How long a node goes on once another one has taken over. Until others know that, they send requests, and need to hear
+/// that these have changed nothing.
+const ECHO: Duration = Duration::from_millis(100);
+
+type Core<M> = runner::Core<M, PacketOf<M>>;
+
+pub(super) struct Service<M: Runnable> {
+    callers: Callers<M>,
+    operators: Operators,
+    leaders: watch::Sender<hosted::Status>,
+    /// The leader that the current batch has reported last, if it has reported any change.
+    reported: Option<Option<NodeId>>,
+    /// Somebody wants the node to stop, at this time at the latest.
+    stop_by: Option<Instant>,
+    has_handed_over: bool,
+}
+
+impl<M: Runnable> Layer<M> for Service<M> {
+    type Packet = PacketOf<M>;
+    type Order = Order<M>;
+
+    /// Outputs are answers, and callers know that those can get lost.
+    const IS_STRICT: bool = false;
+
+    fn packet(message: M::Message) -> PacketOf<M> {
+        Packet::Message(message)
+    }
+
+    fn is_journalled(message: &M::Message) -> bool {
+        M::is_journalled(message)
+    }
+
+    fn sample(machine: &M) -> M::Durable {
+        machine.compacted()
+    }
+
+    fn receive(&mut self, incoming: Incoming<PacketOf<M>>, core: &mut Core<M>) {
+        match incoming {
+            Incoming::Message { from, message: Packet::Message(message) } => {
+                core.step(Event::Message { from, message });
+            }
+            Incoming::Message { from, message: Packet::Operate(number, operation) } => {
+                let outcome = self.operate(operation, core);
+                // If this message is lost, the other node stops waiting after a while.
+                let _ = core.network.send(from, &Packet::Outcome(number, outcome));
+            }
+            Incoming::Message { message: Packet::Outcome(number, outcome), .. } => {
+                self.operators.hear(number, outcome);
+            }
+            Incoming::Message { from, message } => self.callers.receive(from, message, &core.network),
+            Incoming::Unreachable(node) => {
+                self.callers.lose_peer(node, &core.network);
+                if let Some(input) = M::unreachable(node) {
+                    core.step(Event::Input(input));
+                }
+            }
+        }
+    }
+
+    fn obey(&mut self, order: Option<Order<M>>, core: &mut Core<M>) {
+        match order.unwrap_or(Order::Stop) {
+            Order::Ask(request, reply) => self.callers.ask(request, reply),
+            Order::Input(input) => core.step(Event::Input(input)),
+            Order::Inspect(look) => look(&core.machine),
+            Order::Operate(node, operation, operator) if node == core.network.id() => {
+                let _ = operator.send(self.operate(operation, core)); // The operator may have stopped waiting.
+            }
+            Order::Operate(node, operation, operator) => {
+                if core.network.is_connected(node)
+                    && let Some(number) = self.operators.add(operator)
+                {
+                    let _ = core.network.send(node, &Packet::Operate(number, operation));
+                }
+            }
+            Order::Stop if self.stop_by.is_none() => {
+                self.stop_by = Some(Instant::now() + FAREWELL);
+                self.callers.close();
+            }
+            Order::Stop => {}
+        }
+    }
+
+    fn close_batch(&mut self, core: &mut Core<M>) {
+        self.callers.look(&core.network);
+        let requests = self.callers.distribute(&core.network);
+        if !requests.is_empty() {
+            for input in M::inputs(requests) {
+                core.step(Event::Input(input));
+            }
+        }
+    }
+
+    fn output(&mut self, output: M::Output, core: &Core<M>) {
+        match M::report(output) {
+            Report::Answer(number, answer) => self.callers.end(number, Ok(answer), &core.network),
+            Report::Refused(requests) => {
+                for (number, request) in requests {
+                    self.callers.refuse(number, request, &core.network);
+                }
+            }
+            Report::Begun => self.callers.machine_began(),
+            Report::Ended => self.callers.machine_ended(),
+            Report::Leader(leader) => {
+                self.operators.leader_changed = Instant::now();
+                self.callers.follow(leader);
+                self.reported = Some(leader);
+                if self.has_handed_over && leader.is_some_and(|leader| leader != core.network.id()) {
+                    self.stop_by = self.stop_by.min(Some(Instant::now() + ECHO));
+                }
+            }
+            Report::Other(output) => tracing::info!("{output:?}"),
+        }
+    }
+
+    fn settled(&mut self, core: &Core<M>) {
+        self.callers.end_batch(&core.network);
+        self.callers.deliver();
+        if let Some(leader) = self.reported.take() {
+            self.leaders.send_replace(hosted::Status { leader, ..core.machine.status() });
+        }
+    }
+
+    /// If the node is to stop, lets another one take over. But first, whoever has asked something gets an answer.
+    fn end_turn(&mut self, core: &mut Core<M>) {
+        if self.stop_by.is_none() || self.has_handed_over || self.callers.awaits_answers() {
+            return;
+        }
+        self.has_handed_over = true;
+        match core.machine.hand_over() {
+            Some(input) => core.step(Event::Input(input)),
+            None => self.stop_by = Some(Instant::now()),
+        }
+    }
+
+    fn wake_at(&self) -> Option<Instant> {
+        self.callers.next()
+    }
+
+    fn stop_by(&self) -> Option<Instant> {
+        self.stop_by
+    }
+
+    fn stop(mut self, unhandled: Vec<Order<M>>, core: &Core<M>) {
+        for order in unhandled {
+            if let Order::Ask(_, reply) = order {
+                let _ = reply.send(Err(AskError::Stopped)); // The caller may have stopped waiting.
+            }
+        }
+        self.callers.stop(&core.network);
+    }
+}
+
+impl<M: Runnable> Service<M> {
+    pub(super) fn new(
+        callers: Callers<M>,
+        operators: Operators,
+        leaders: watch::Sender<hosted::Status>,
+    ) -> Self {
+        Self { callers, operators, leaders, reported: None, stop_by: None, has_handed_over: false }
+    }
+
+    fn operate(&mut self, operation: Operation, core: &mut Core<M>) -> Outcome {
+        let connected = core.network.connected();
+        match operation {
+            Operation::Report => Outcome::Status(self.operators.complete(Status {
+                machine: core.machine.status(),
+                connected,
+                waiting: self.callers.waiting(),
+                unsent: core.network.unsent(),
+                ..Status::default()
+            })),
+            Operation::Change(change) => {
+                Outcome::Change(core.machine.change(change, connected).map(|step| {
+                    let is_complete = step.is_none();
+                    if let Some(input) = step {
+                        tracing::info!(node = %core.network.id(), ?change, ?input, "changing the members");
+                        core.step(Event::Input(input));
+                    }
+                    is_complete
+                }))
+            }
+        }
+    }
+}

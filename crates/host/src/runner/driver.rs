@@ -1,0 +1,273 @@
+//! The event loop: owns the machine, journal, timers and network.
+
+use std::future::pending;
+use std::mem;
+use std::pin::pin;
+
+use althing::machine::WriteOf;
+use althing::{Event, Op};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::yield_now;
+use tokio::time::{Instant, sleep_until};
+
+use super::background::Background;
+use super::error::Error;
+use super::layer::{Core, Layer, Serializable};
+use crate::journal::storage::Storage;
+use crate::journal::{self, Group, Journal};
+use crate::network::{Alarm, Inbox, SendError};
+
+/// How many messages are handled before the machine's effects are performed.
+const MESSAGES: usize = 4_096;
+/// How many orders the machine's queue holds. When it is full, callers wait.
+pub(super) const ORDERS: usize = 4_096;
+/// The state's encoding is sampled only while the journal is this small, because that blocks the machine.
+const MAX_SAMPLED_BYTES: u64 = 256 << 10;
+
+pub(super) struct Driver<M: Serializable, L: Layer<M>, S: Storage> {
+    core: Core<M, L::Packet>,
+    layer: L,
+    journal: Journal<M::Durable, S>,
+    group: Group<WriteOf<M>>,
+    /// Effects that need not wait for `group`, and those that must.
+    early: Vec<Op<M>>,
+    later: Vec<Op<M>>,
+    /// How long the disk takes.
+    syncs: metrics::Histogram,
+    /// The groups that were committed since the start.
+    commits: u64,
+    background: Background,
+    /// How the latest checkpoint ends.
+    checkpoint: Option<oneshot::Receiver<Result<(), journal::Error>>>,
+}
+
+impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
+    pub(super) fn new(
+        core: Core<M, L::Packet>,
+        layer: L,
+        journal: Journal<M::Durable, S>,
+        background: Background,
+    ) -> Self {
+        Self {
+            core,
+            layer,
+            journal,
+            group: Group::default(),
+            early: Vec::new(),
+            later: Vec::new(),
+            syncs: metrics::histogram!("althing_sync_seconds"),
+            commits: 0,
+            background,
+            checkpoint: None,
+        }
+    }
+
+    /// Runs the machine until somebody stops it, the journal fails, or a peer knew the node with another disk.
+    pub(super) async fn run(
+        mut self,
+        mut inbox: Inbox<L::Packet>,
+        mut orders: mpsc::Receiver<L::Order>,
+        mut alarms: mpsc::Receiver<Alarm>,
+    ) -> Result<(), Error> {
+        let node = self.core.network.id();
+        // To end between two awaits is like a crash, which the machine must survive anyway.
+        let result = tokio::select! {
+            biased;
+            Some(alarm) = alarms.recv() => Err(match alarm {
+                Alarm::LostDisk(peer) => Error::LostDisk { node, peer },
+                Alarm::Journal(error) => error.into(),
+            }),
+            result = self.handle_everything(&mut inbox, &mut orders) => result,
+        };
+        // Also waits for those who are about to send. Otherwise, they would wait for an answer for ever.
+        orders.close();
+        let mut unhandled = Vec::new();
+        while let Some(order) = orders.recv().await {
+            unhandled.push(order);
+        }
+        self.layer.stop(unhandled, &self.core);
+        self.core.network.shutdown().await;
+        let checkpoint = match self.checkpoint {
+            Some(checkpoint) => checkpoint.await.ok(),
+            None => None,
+        };
+        match (result, checkpoint) {
+            // The journal has stopped because of the checkpoint.
+            (Err(Error::Journal(journal::Error::Stopped)) | Ok(()), Some(Err(error))) => Err(error.into()),
+            (result, _) => result,
+        }
+    }
+
+    async fn handle_everything(
+        &mut self,
+        inbox: &mut Inbox<L::Packet>,
+        orders: &mut mpsc::Receiver<L::Order>,
+    ) -> Result<(), Error> {
+        self.perform().await?;
+        self.save_if_due()?;
+        let mut alarm = pin!(sleep_until(Instant::now()));
+        while self.layer.stop_by().is_none_or(|end| Instant::now() < end) {
+            let stop_by = self.layer.stop_by();
+            let wake = [self.core.timers.next(), self.layer.wake_at(), stop_by].into_iter().flatten().min();
+            // To change it is expensive. If it goes off too early, nothing happens.
+            if let Some(wake) = wake
+                && (alarm.is_elapsed() || wake < alarm.deadline())
+            {
+                alarm.as_mut().reset(wake);
+            }
+            // Whatever comes first, the others have their turn below.
+            tokio::select! {
+                biased;
+                Some(incoming) = inbox.next() => self.layer.receive(incoming, &mut self.core),
+                order = orders.recv(), if stop_by.is_none() => self.layer.obey(order, &mut self.core),
+                result = end_of(&mut self.checkpoint) => result?,
+                () = &mut alarm, if wake.is_some() => {}
+            }
+            // Whatever else has arrived shares the wait for the disk.
+            self.receive_waiting(inbox);
+            if self.layer.stop_by().is_none() {
+                for order in (0..ORDERS).map_while(|_| orders.try_recv().ok()) {
+                    self.layer.obey(Some(order), &mut self.core);
+                }
+            }
+            self.layer.close_batch(&mut self.core);
+            self.perform().await?;
+            self.let_timers_expire(inbox).await?;
+            self.layer.end_turn(&mut self.core);
+            if !self.core.out.is_empty() {
+                self.perform().await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn receive_waiting(&mut self, inbox: &mut Inbox<L::Packet>) {
+        for incoming in (0..MESSAGES).map_while(|_| inbox.try_next()) {
+            self.layer.receive(incoming, &mut self.core);
+        }
+    }
+
+    /// A message may have restarted or stopped a timer that was about to expire. It may even have arrived while this thread
+    /// waited for the disk, and a heartbeat that nobody has read must not cost the leader its place.
+    async fn let_timers_expire(&mut self, inbox: &mut Inbox<L::Packet>) -> Result<(), Error> {
+        if self.core.timers.next().is_none_or(|next| next > Instant::now()) {
+            return Ok(());
+        }
+        // The first time, the runtime finds out which connections have something to read. The second time, they read it.
+        yield_now().await;
+        yield_now().await;
+        self.receive_waiting(inbox);
+        self.perform().await?;
+        for (at, timer) in self.core.timers.expired() {
+            if self.core.timers.deadline(timer) == Some(at) {
+                self.core.timers.disarm(timer);
+                self.core.step(Event::Timer(timer));
+            }
+            if L::IS_STRICT {
+                self.perform().await?; // The step may have stopped one of the other timers.
+            }
+        }
+        self.perform().await
+    }
+
+    /// Performs the effects of a batch. Its writes become durable together, as far as the layer allows.
+    async fn perform(&mut self) -> Result<(), Error> {
+        self.core.machine.write_down();
+        let mut out = mem::take(&mut self.core.out);
+        let mut must_wait = false;
+        let mut has_waiting_output = false;
+        for op in out.drain() {
+            match op {
+                Op::Write(write) => {
+                    // Otherwise a crash could keep this write and lose the output before it.
+                    if L::IS_STRICT && mem::take(&mut has_waiting_output) {
+                        self.flush().await?;
+                        must_wait = false;
+                    }
+                    if self.journal.prepare_for(&write)? {
+                        self.core.network.refuse_older_peers();
+                    }
+                    self.group.push(&write)?;
+                }
+                Op::Sync => must_wait = true,
+                effect if must_wait => {
+                    has_waiting_output |= matches!(effect, Op::Output(_));
+                    self.later.push(effect);
+                }
+                effect => self.early.push(effect),
+            }
+        }
+        self.core.out = out;
+        self.flush().await?;
+        self.layer.settled(&self.core);
+        Ok(self.save_if_due()?)
+    }
+
+    /// Commits the group. Effects that need not wait for it come first, so that other nodes can write at the same time. By
+    /// now each write was read back, so no message carries one that is refused here.
+    async fn flush(&mut self) -> Result<(), Error> {
+        perform_all(&mut self.early, &mut self.layer, &mut self.core)?;
+        if !self.group.is_empty() {
+            // The network sends in tasks of its own, and they run on this thread.
+            yield_now().await;
+            let begin = Instant::now();
+            self.journal.commit(&mut self.group)?;
+            self.syncs.record(begin.elapsed());
+            self.commits += 1;
+            // A user's first test is short, so the first commits are all sampled.
+            if (self.commits < 16 || self.commits.is_power_of_two())
+                && self.journal.bytes().is_some_and(|bytes| bytes < MAX_SAMPLED_BYTES)
+            {
+                journal::encode_checked(&L::sample(&self.core.machine))?;
+            }
+        }
+        perform_all(&mut self.later, &mut self.layer, &mut self.core)
+    }
+
+    /// Begins a checkpoint if the journal has become long.
+    fn save_if_due(&mut self) -> Result<(), journal::Error> {
+        if self.journal.is_checkpoint_due() {
+            let checkpoint = self.journal.checkpoint(self.core.machine.durable())?;
+            self.checkpoint = Some(self.background.run(|| checkpoint.write()));
+        }
+        Ok(())
+    }
+}
+
+/// Performs effects whose time has come.
+fn perform_all<M: Serializable, L: Layer<M>>(
+    effects: &mut Vec<Op<M>>,
+    layer: &mut L,
+    core: &mut Core<M, L::Packet>,
+) -> Result<(), Error> {
+    for effect in effects.drain(..) {
+        match effect {
+            Op::Write(_) | Op::Sync => {}
+            Op::Send { to, message } => {
+                let reads_back = cfg!(debug_assertions) || !L::is_journalled(&message);
+                match core.network.enqueue(to, &L::packet(message), reads_back) {
+                    Ok(()) => {}
+                    // An unknown peer may still introduce itself.
+                    Err(error) if L::IS_STRICT && error != SendError::NotAPeer(to) => {
+                        return Err(Error::Send(error));
+                    }
+                    Err(error) => tracing::warn!(%to, "cannot send a message: {error}"),
+                }
+            }
+            Op::Arm(timer) => core.timers.arm(timer),
+            Op::Disarm(timer) => core.timers.disarm(timer),
+            Op::Output(output) => layer.output(output, core),
+        }
+    }
+    Ok(())
+}
+
+/// Waits until the checkpoint that is being written has ended, if there is one.
+async fn end_of(
+    checkpoint: &mut Option<oneshot::Receiver<Result<(), journal::Error>>>,
+) -> Result<(), journal::Error> {
+    let Some(result) = checkpoint else { return pending().await };
+    let result = result.await.unwrap_or(Err(journal::Error::Stopped)); // Its thread has panicked.
+    *checkpoint = None;
+    result
+}

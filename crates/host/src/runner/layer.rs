@@ -1,0 +1,81 @@
+//! What differs between the users of the event loop.
+
+use althing::machine::Value;
+use althing::{Durable, Event, Machine, Outbox};
+use tokio::time::Instant;
+
+use super::recorder::Recorded;
+use super::timers::Timers;
+use crate::network::{Incoming, Network};
+use crate::round_trip::Portable;
+
+/// A machine whose disk and messages implement serde's traits.
+pub trait Serializable: Machine<Message: Portable, Durable: Portable + Durable<Write: Portable>> {}
+
+impl<M: Machine<Message: Portable, Durable: Portable + Durable<Write: Portable>>> Serializable for M {}
+
+/// The parts of the event loop that a layer may use. Only the loop itself touches the journal.
+pub(crate) struct Core<M: Machine, P> {
+    pub(crate) machine: Recorded<M>,
+    pub(crate) network: Network<P>,
+    pub(super) timers: Timers<M::Timer>,
+    /// The effects of the current batch.
+    pub(super) out: Outbox<M>,
+}
+
+impl<M: Machine, P> Core<M, P> {
+    pub(crate) fn step(&mut self, event: Event<M>) {
+        self.machine.step(event, &mut self.out);
+    }
+}
+
+/// Connects a machine to its application.
+pub(crate) trait Layer<M: Machine>: Send + 'static {
+    /// What nodes send each other.
+    type Packet: Value + Portable;
+    /// What the application asks for.
+    type Order: Send + 'static;
+
+    /// Whether the loop keeps to the checker's default faults: no write overtakes an output, no stopped timer expires, and
+    /// a message that can never be sent is an error. Otherwise it shares each sync among as many steps as possible.
+    const IS_STRICT: bool;
+
+    fn packet(message: M::Message) -> Self::Packet;
+
+    /// Whether the user's data in this message has been read back as writes already.
+    fn is_journalled(_: &M::Message) -> bool {
+        false
+    }
+
+    /// A disk with the newest state, to test its encoding long before the first checkpoint.
+    fn sample(machine: &M) -> M::Durable {
+        machine.durable()
+    }
+
+    fn receive(&mut self, incoming: Incoming<Self::Packet>, core: &mut Core<M, Self::Packet>);
+
+    /// `None` means that all handles were dropped.
+    fn obey(&mut self, order: Option<Self::Order>, core: &mut Core<M, Self::Packet>);
+
+    /// Everything that had arrived was handled, and the effects are about to be performed.
+    fn close_batch(&mut self, _: &mut Core<M, Self::Packet>) {}
+
+    fn output(&mut self, output: M::Output, core: &Core<M, Self::Packet>);
+
+    /// All effects so far were performed.
+    fn settled(&mut self, core: &Core<M, Self::Packet>);
+
+    /// The loop has handled its batch and its timers.
+    fn end_turn(&mut self, _: &mut Core<M, Self::Packet>) {}
+
+    /// When the layer needs a turn although nothing arrives.
+    fn wake_at(&self) -> Option<Instant> {
+        None
+    }
+
+    /// When the loop ends. It takes no orders once this is set.
+    fn stop_by(&self) -> Option<Instant>;
+
+    /// The loop has ended without handling these orders.
+    fn stop(self, unhandled: Vec<Self::Order>, core: &Core<M, Self::Packet>);
+}

@@ -1,0 +1,115 @@
+//! What an election and a contract net need to know about their process.
+
+use std::net::SocketAddr;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use althing::{Machine, NodeId};
+
+use crate::network::{self, Tls};
+use crate::node;
+
+/// Who a process is in an election or a contract net, and where it keeps its data.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Setup {
+    /// The name of the group. Processes with another name are refused.
+    pub name: String,
+    /// The number of this process in the group, from 0 to 127.
+    pub id: u8,
+    /// The folder of its journal. A process that has lost it is refused.
+    pub folder: PathBuf,
+    /// Where it listens, if that is not the address at which others reach it.
+    pub listen: Option<SocketAddr>,
+    /// Certificates, which encrypt connections and allow addresses other than loopback.
+    pub tls: Option<Tls>,
+    /// Whether to allow such addresses without certificates. Then anybody who reaches them can read and forge messages.
+    pub allow_remote: bool,
+}
+
+/// Why a process of an election or a contract net cannot start or go on, or why it refuses a request.
+#[derive(Clone, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// An argument cannot be used. Nothing has changed.
+    #[error("{0}")]
+    Invalid(String),
+    /// The journal or the network cannot be used, or the machine has stopped.
+    #[error(transparent)]
+    Host(#[from] Arc<node::Error>),
+    /// The voters of an election have different settings.
+    #[cfg(feature = "election")]
+    #[error("{0}. To change these settings, stop all servers and give all of them new folders")]
+    Disagreement(Box<althing::raft::leadership::Disagreement>),
+    /// The manager has no room for another job.
+    #[error("the manager is full: remove jobs whose results you have used")]
+    Full,
+    /// No job has this key.
+    #[error("there is no job {0:?}: it was removed, or never submitted")]
+    UnknownJob(String),
+    /// The work on a job has panicked, or its result cannot be sent or read.
+    #[error("the job has failed: {0}")]
+    Failed(String),
+}
+
+/// A `main` that returns an error prints this, so it is the message.
+impl std::fmt::Debug for Error {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self}")
+    }
+}
+
+impl Setup {
+    /// A process without certificates, which only this machine can reach.
+    pub fn new(name: &str, id: u8, folder: impl AsRef<Path>) -> Self {
+        Self {
+            name: name.into(),
+            id,
+            folder: folder.as_ref().into(),
+            listen: None,
+            tls: None,
+            allow_remote: false,
+        }
+    }
+
+    /// `kind` keeps an election and a contract net apart. `peers` includes this process.
+    pub(crate) async fn config<M: Machine>(
+        self,
+        kind: &str,
+        peers: Vec<(u8, String)>,
+        timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Send + 'static,
+    ) -> Result<node::Config<M>, Error> {
+        let node = |id| NodeId::new(id).map_err(|error| Error::Invalid(error.to_string()));
+        let Some((_, own)) = peers.iter().find(|(id, _)| *id == self.id) else {
+            return Err(Error::Invalid(format!("there is no address for {}: ids count from 0", self.id)));
+        };
+        let listen = match self.listen {
+            Some(listen) => listen,
+            None => resolve(own).await?,
+        };
+        let mut network = network::Config::new(&format!("{kind} {}", self.name), node(self.id)?, listen);
+        network.tls = self.tls;
+        network.allow_remote = self.allow_remote;
+        for (id, address) in peers {
+            if address
+                .rsplit_once(':')
+                .is_none_or(|(host, port)| host.contains(['/', ' ', ',']) || port.parse::<u16>().is_err())
+            {
+                return Err(Error::Invalid(format!("{address:?} is not an address such as 127.0.0.1:7100")));
+            }
+            if network.peers.values().any(|other| *other == address) {
+                return Err(Error::Invalid(format!("two processes have the address {address:?}")));
+            }
+            network.peers.insert(node(id)?, address);
+        }
+        Ok(node::Config::new(self.folder, network, timers))
+    }
+}
+
+async fn resolve(address: &str) -> Result<SocketAddr, Error> {
+    let found = tokio::net::lookup_host(address).await.map_err(|error| error.to_string());
+    let first = found.and_then(|mut all| all.next().ok_or_else(|| "it has no IP address".into()));
+    first.map_err(|why| Error::Invalid(format!("cannot listen on {address:?}: {why}")))
+}

@@ -1,0 +1,80 @@
+//! Managers and contractors on real sockets.
+
+use std::path::Path;
+use std::time::Duration;
+
+use althing_host::jobs::{Contractor, Manager};
+use althing_host::{Error, Setup, Timing};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
+
+use crate::support::LONG;
+
+fn setup(folder: &Path, id: u8) -> Setup {
+    Setup::new("test", id, folder.join(id.to_string()))
+}
+
+async fn manager(folder: &Path) -> Result<Manager<String, f64>, Error> {
+    Manager::start(
+        setup(folder, 0),
+        "127.0.0.1:0",
+        Timing::new(Duration::from_millis(400)).expect("it is in range"),
+    )
+    .await
+}
+
+#[tokio::test]
+async fn results_and_failures_survive_a_restart() -> Result<(), Error> {
+    let folder = tempfile::tempdir().expect("there is room");
+    let first = manager(folder.path()).await?;
+    let bid = |task: &String| (task != "unwanted").then_some(1);
+    let work = |task: String, _| async move { task.parse::<f64>().expect("the task is a number") };
+    tokio::spawn(Contractor::new(setup(folder.path(), 1), first.address()).capacity(2).run(bid, work));
+    let tasks = ["unwanted", "0.1", "NaN", "word"];
+    for task in tasks {
+        first.submit(task, &task.into()).await?;
+    }
+    for task in &tasks[1..] {
+        drop(timeout(LONG, first.result(task)).await.expect("the unwanted task holds nothing up"));
+    }
+    let (waiting, stopped) = tokio::join!(first.result("unwanted"), first.shutdown());
+    assert!(matches!((waiting, stopped), (Err(Error::Host(_)), Ok(()))));
+
+    let second = manager(folder.path()).await?;
+    second.submit("0.1", &"0.1".into()).await?;
+    assert_eq!(second.keys().await?, ["0.1", "NaN", "unwanted", "word"]);
+    assert_eq!(second.result("0.1").await?, 0.1);
+    assert!(matches!(second.result("NaN").await, Err(Error::Failed(why)) if why.contains("not finite")));
+    assert!(
+        matches!(second.result("word").await, Err(Error::Failed(why)) if why.contains("the task is a number"))
+    );
+    assert!(
+        matches!(second.submit("0.1", &"0.2".into()).await, Err(Error::Invalid(why)) if why.contains("another task"))
+    );
+    assert!(
+        matches!(second.submit("long", &"x".repeat(1 << 20)).await, Err(Error::Invalid(why)) if why.contains("bytes"))
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn removing_a_job_cancels_its_work_and_wakes_those_who_wait() -> Result<(), Error> {
+    let folder = tempfile::tempdir().expect("there is room");
+    let manager = manager(folder.path()).await?;
+    let (started, mut starts) = mpsc::unbounded_channel();
+    let work = move |_: String, _| {
+        let (sender, result) = oneshot::channel::<f64>();
+        drop(started.send(sender));
+        async { result.await.unwrap_or_default() }
+    };
+    tokio::spawn(Contractor::new(setup(folder.path(), 1), manager.address()).run(|_| Some(1), work));
+    manager.submit("endless", &String::new()).await?;
+    let mut work = timeout(LONG, starts.recv()).await.ok().flatten().expect("the work starts");
+    let (result, removed) = tokio::join!(manager.result("endless"), async {
+        manager.keys().await?;
+        manager.remove("endless").await
+    });
+    assert!(matches!((result, removed), (Err(Error::UnknownJob(_)), Ok(()))));
+    timeout(LONG, work.closed()).await.expect("the work is dropped");
+    Ok(())
+}

@@ -1,0 +1,23 @@
+//! The runner, and the election and the contract net on top of it.
+
+mod conformance;
+#[cfg(feature = "election")]
+mod election;
+mod encoding;
+#[cfg(feature = "jobs")]
+mod jobs;
+
+use std::net::SocketAddr;
+
+use althing::{NodeId, NodeSet};
+use althing_host::network;
+
+fn address(node: NodeId) -> SocketAddr {
+    SocketAddr::from(([127, 0, 0, 1 + node.get() as u8], 7400))
+}
+
+/// For simulated wires.
+fn network(node: NodeId, nodes: u8) -> network::Config {
+    let peers = NodeSet::first(nodes).iter().map(|peer| (peer, address(peer).to_string())).collect();
+    network::Config { peers, ..network::Config::new("test", node, address(node)) }
+}

@@ -1,0 +1,65 @@
+//! Kills, pauses and cuts off the example's processes.
+#![cfg(unix)]
+
+use std::time::Duration;
+
+use althing_test_size::sized;
+use althing_torture::example::{Action, Example, actions, lines_of_code, longest_overlap};
+use anyhow::Result;
+
+fn start(example: &mut Example, agent: usize) -> Result<()> {
+    let peers = [0, 1, 2].map(|peer| example.address(agent, peer)).join(",");
+    example.start(agent, &["--lease", "250ms", "--peers", &peers])
+}
+
+async fn cluster() -> Result<(Example, Action)> {
+    let mut example = Example::new(env!("CARGO_BIN_EXE_orchestrator"), 3).await?;
+    (0..3).try_for_each(|agent| start(&mut example, agent))?;
+    let leader = example.wait(|printed| actions(printed).next()).await?;
+    Ok((example, leader))
+}
+
+async fn successor(example: &Example, leader: &Action) -> Result<Action> {
+    example.wait(|printed| actions(printed).next_back().filter(|action| action.token > leader.token)).await
+}
+
+#[tokio::test]
+async fn leaders_that_are_cut_off_never_overlap_their_successors() -> Result<()> {
+    let (example, mut leader) = cluster().await?;
+    for round in 0..sized(3, 200) {
+        for other in (0..3).filter(|other| *other != leader.process) {
+            match round % 3 {
+                0 => example.links.isolate(leader.process),
+                1 => example.links.cut(leader.process, other),
+                _ => example.links.cut(other, leader.process),
+            }
+        }
+        leader = successor(&example, &leader).await?;
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        example.links.mend();
+    }
+    // The quick run must also pass on a system that is too busy to schedule a process.
+    assert!(longest_overlap(actions(&example.printed()?)) <= sized(1, 0), "{}", example.printed()?);
+    Ok(())
+}
+
+#[tokio::test]
+async fn leaders_that_are_killed_or_paused_are_replaced() -> Result<()> {
+    let (mut example, mut leader) = cluster().await?;
+    for _ in 0..sized(1, 20) {
+        example.kill(leader.process)?;
+        let next = successor(&example, &leader).await?;
+        start(&mut example, leader.process)?;
+        example.pause(next.process, Duration::from_millis(1_200)).await?;
+        leader = successor(&example, &next).await?;
+        (0..3).try_for_each(|agent| start(&mut example, agent))?;
+        leader = successor(&example, &leader).await?;
+    }
+    assert!(longest_overlap(actions(&example.printed()?)) <= 1, "{}", example.printed()?);
+    Ok(())
+}
+
+#[test]
+fn the_election_takes_at_most_15_lines() {
+    assert!(lines_of_code(include_str!("../src/main.rs")) <= 15);
+}

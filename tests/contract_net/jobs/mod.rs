@@ -1,0 +1,95 @@
+//! What jobs cost, and that they all end. The model `jobs` checks their safety.
+
+mod net;
+
+use althing::Machine;
+use althing_test_size::sized;
+use net::{Net, Node};
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+
+#[test]
+fn a_task_costs_the_same_in_any_backlog() {
+    for tasks in [100, sized(1_000, 10_000)] {
+        let mut net = Net::new(3, |_, _| Some(50));
+        net.submit(tasks);
+        net.run(tasks * 25);
+        assert!((0..tasks).all(|task| net.result(task).is_some()));
+        // The first two auctions have three losers together, each with an announcement, a bid and a rejection.
+        assert_eq!((net.writes, net.messages), (13 * tasks, 7 * tasks + 9));
+    }
+}
+
+#[test]
+fn a_backlog_costs_nothing_while_the_only_able_contractor_is_busy() {
+    let cost_of_a_minute = |tasks| {
+        let mut net = Net::new(2, |node, _| (node == 1).then_some(3_600_000));
+        net.submit(tasks);
+        net.run(5_000);
+        let before = (net.writes, net.messages);
+        net.run(60_000);
+        (net.writes - before.0, net.messages - before.1)
+    };
+    // Four claims and four grants in each second.
+    assert_eq!([1, 500].map(cost_of_a_minute), [(0, 480); 2]);
+}
+
+#[test]
+fn a_task_that_nobody_can_do_backs_off_and_holds_nothing_up() {
+    let mut net = Net::new(1, |_, task| (task != "0").then_some(1));
+    net.submit(2);
+    net.run(20);
+    assert_eq!(net.result(1), Some("1 by 1"));
+    for backoff in [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 64_000, 64_000] {
+        let before = net.messages;
+        net.run(backoff - 50);
+        assert_eq!(net.messages, before);
+        net.run(53);
+        assert_eq!(net.messages, before + 2);
+    }
+}
+
+#[test]
+fn the_lowest_bidder_with_room_wins() {
+    let mut net = Net::new(3, |node, _| Some([0, 300, 100, 200][node]));
+    net.submit(4);
+    net.run(1_000);
+    assert_eq!([0, 1, 2, 3].map(|task| net.result(task)), ["0 by 2", "1 by 3", "2 by 1", "3 by 2"].map(Some));
+}
+
+fn assert_reads_back<T: serde::Serialize + serde::de::DeserializeOwned + PartialEq + std::fmt::Debug>(
+    disk: T,
+) {
+    assert_eq!(postcard::from_bytes(&postcard::to_stdvec(&disk).expect("it can be encoded")), Ok(disk));
+}
+
+#[test]
+fn after_any_crashes_and_losses_all_jobs_end_and_all_attempts_are_forgotten() {
+    for seed in 0..sized(40, 5_000) {
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let mut net =
+            Net::new(3, |node, task| (task.parse::<usize>().ok()? % 4 != node).then_some(400 * node as u64));
+        net.submit(12);
+        net.fails = Box::new(move || random.random_ratio(1 + seed as u32 % 8, 20));
+        for _ in 0..20 {
+            net.run(500);
+            net.nodes.iter().filter_map(Node::as_manager).for_each(|it| assert_reads_back(it.durable()));
+            net.nodes.iter().filter_map(Node::as_contractor).for_each(|it| assert_reads_back(it.durable()));
+        }
+        net.fails = Box::new(|| false);
+        net.run(100_000);
+        for task in 0..12 {
+            assert!(
+                net.result(task).is_some_and(|result| result.starts_with(&format!("{task} by"))),
+                "seed {seed}"
+            );
+        }
+        let remembered = net.nodes.iter().map(|node| match node {
+            Node::Manager(it) => it.manager().ledger().tasks().count(),
+            Node::Contractor(it) => {
+                it.contractor().promises().iter().count() + it.contractor().calls().count()
+            }
+        });
+        assert_eq!(remembered.sum::<usize>(), 0, "seed {seed}");
+    }
+}

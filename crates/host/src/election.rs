@@ -155,11 +155,8 @@ impl Observer<Leadership> for Publisher {
     fn settled(&mut self, machine: &Leadership, timers: &Timers<Timer>) {
         let Some(renewal) = machine.lease() else { return };
         let Some(deadline) = timers.deadline(Timer::Lease(renewal)) else { return };
-        if let Some(sender) = &self.deadline {
-            lease::renew(sender, deadline);
-            // If this renewal was handled late, the application has seen the lease end, and waits for the next one.
-            self.standing.send_modify(|_| {});
-        } else {
+        // If a renewal was handled late, the application has seen its lease end. It gets another one with the same token.
+        if !self.deadline.as_ref().is_some_and(|sender| lease::renew(sender, deadline)) {
             let (sender, lease) = Lease::new(renewal.term.get(), deadline);
             self.deadline = Some(sender);
             self.standing.send_replace(Some(Ok(lease)));

@@ -63,9 +63,14 @@ impl Lease {
     }
 }
 
-/// Moves the deadline of a lease, and wakes its holders only if it has changed.
-pub(crate) fn renew(sender: &watch::Sender<Instant>, deadline: Instant) {
-    sender.send_if_modified(|current| std::mem::replace(current, deadline) != deadline);
+/// Moves the deadline of a lease. Returns `false` if that has passed, because a lease that has ended never holds again.
+pub(crate) fn renew(sender: &watch::Sender<Instant>, deadline: Instant) -> bool {
+    let mut holds = false;
+    sender.send_if_modified(|current| {
+        holds = Instant::now() < *current;
+        holds && std::mem::replace(current, deadline) != deadline
+    });
+    holds
 }
 
 #[cfg(test)]
@@ -89,6 +94,7 @@ mod tests {
             pending::<()>().await;
         };
         assert_eq!((lease.hold(work).await, start.elapsed()), (None, 3 * SECOND));
+        assert!(!renew(&sender, start + 9 * SECOND));
         assert_eq!(lease.hold(async {}).await, None);
     }
 

@@ -38,7 +38,13 @@ pub enum Error {
     Invalid(String),
     /// The journal or the network cannot be used, or the machine has stopped.
     #[error(transparent)]
-    Host(#[from] Arc<node::Error>),
+    Host(Arc<node::Error>),
+    /// The peer with this id has met this process's id with another folder.
+    #[error(
+        "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. A contractor \
+         then needs a new id. If it was a manager's or a voter's folder, all processes need new folders"
+    )]
+    OtherFolder(u32),
     /// The voters of an election have different settings.
     #[cfg(feature = "election")]
     #[error("{0}. To change these settings, stop all servers and give all of them new folders")]
@@ -52,6 +58,15 @@ pub enum Error {
     /// The work on a job has panicked, or its result cannot be sent or read.
     #[error("the job has failed: {0}")]
     Failed(String),
+}
+
+impl From<Arc<node::Error>> for Error {
+    fn from(error: Arc<node::Error>) -> Self {
+        match *error {
+            node::Error::LostDisk { peer, .. } => Self::OtherFolder(peer.get()),
+            _ => Self::Host(error),
+        }
+    }
 }
 
 /// A `main` that returns an error prints this, so it is the message.

@@ -7,7 +7,9 @@ mod properties;
 use std::num::NonZeroU32;
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::{ContractorInput, JobContractor, JobManager, ManagerInput, Message, Timer};
+use althing::contract_net::jobs::{
+    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerInput, Message, Timer,
+};
 use althing::contract_net::{Money, TaskId, contractor, manager};
 use althing::{Event, Machine, NodeId, Outbox, role};
 use althing_check::bounds::{BoundsError, Key};
@@ -91,17 +93,14 @@ const SHORTER_LEASE: Bounds = Bounds { shortens: true, crashes: 1, ..ENDLESS_WOR
 pub(crate) fn model() -> Model {
     let quick = [
         ("from-the-start", Bounds { working: false, setbacks: true, ..ONE_ATTEMPT }),
-        ("crash", Bounds { crashes: 1, ..ONE_ATTEMPT }),
+        ("crash", Bounds { crashes: 1, ..Bounds::DEFAULT }),
         ("renewal", Bounds { claims: 2, late_timers: 1, ..ONE_ATTEMPT }),
         ("two-contractors", Bounds { contractors: 2, capacity: 1, ..ENDLESS_WORK }),
-        ("two-jobs", Bounds { jobs: 2, ..Bounds::DEFAULT }),
+        ("two-jobs", Bounds { jobs: 2, setbacks: true, ..Bounds::DEFAULT }),
         ("replaced", REPLACED),
         ("shorter-lease", SHORTER_LEASE),
     ];
-    let full = [
-        ("setbacks", Bounds { jobs: 2, setbacks: true, ..Bounds::DEFAULT }),
-        ("retry-and-crash", Bounds { crashes: 1, ..Bounds::DEFAULT }),
-    ];
+    let full = [("three-attempts", Bounds { jobs: 2, attempts: 3, setbacks: true, ..Bounds::DEFAULT })];
     Model::new(
         "jobs",
         "a contract net with payloads and a backlog, as `althing_host::jobs` runs it",
@@ -154,6 +153,7 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
             Timer::Manager(manager::Timer::Lease(..), _) => lease_clocks::successor(timer.duration()),
             _ => Window::ANY,
         })
+        .notes(|output| matches!(output, Node::Contractor(ContractorOutput::Outdated(_))))
         .traceable();
     Ok(properties::add(cluster, bounds).into_space())
 }
@@ -207,7 +207,7 @@ fn allows(bounds: Bounds, node: &Node, event: &Event<Node>) -> bool {
         }
         // A second contractor can take over only if the auction does not wait for the first.
         Timer::Manager(manager::Timer::Bids(_), _) => bounds.setbacks || bounds.contractors > 1,
-        Timer::Contractor(contractor::Timer::Bid(_), _) | Timer::Hello => bounds.setbacks,
+        Timer::Contractor(contractor::Timer::Bid(_), _) => bounds.setbacks,
         _ => true,
     }
 }

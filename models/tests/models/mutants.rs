@@ -1,7 +1,9 @@
 //! The descriptions of mutants name rules that exist.
 
 /// The files that define all rules, as methods.
-const RULES: [&str; 5] = [
+const RULES: [&str; 7] = [
+    include_str!("../../../src/raft/leadership/rules.rs"),
+    include_str!("../../../src/contract_net/jobs/rules.rs"),
     include_str!("../../../src/raft/election/rules.rs"),
     include_str!("../../../src/raft/rules.rs"),
     include_str!("../../../src/contract_net/rules.rs"),

@@ -43,6 +43,8 @@ pub enum ContractorOutput {
     Start(TaskId, Text),
     /// Stop the work, and then answer with [`ContractorInput::Ended`].
     Stop(TaskId),
+    /// For the log: an announcement was ignored, because this attempt or a later one is over.
+    Outdated(TaskId),
 }
 
 impl<R: Rules> Machine for JobContractor<R> {
@@ -113,7 +115,9 @@ impl<R: Rules> JobContractor<R> {
             Message::Announce(message, timing, task) => {
                 let attempt = message.task();
                 let is_new = self.inner.config().rules().is_new_attempt(attempt, self.results.forgotten);
-                if is_new && self.inner.promises().get(attempt).is_none() {
+                if !is_new {
+                    out.output(ContractorOutput::Outdated(attempt));
+                } else if self.inner.promises().get(attempt).is_none() {
                     self.offers.entry(attempt).or_insert((timing, task));
                     self.drive(Event::Message { from, message }, out);
                 }

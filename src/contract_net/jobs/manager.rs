@@ -66,6 +66,10 @@ impl<R: Rules> Machine for JobManager<R> {
         // Nobody is invited, so an interrupted auction ends without an award.
         let mut manager = Self { timing, inner, jobs, backlog: Backlog::default(), invited: BTreeSet::new() };
         manager.pass_on(ops, out);
+        // A contractor that has not connected again would seem to pass on the first job.
+        for member in manager.inner.ledger().able(Capabilities::NONE).collect::<Vec<_>>() {
+            manager.drive(Event::Input(manager::Input::Leave(member.node())), out);
+        }
         open.into_iter().for_each(|(_, key)| manager.enqueue(key));
         manager.advance(out);
         manager

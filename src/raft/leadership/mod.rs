@@ -242,7 +242,7 @@ impl<R: Rules> Leadership<R> {
         }
     }
 
-    /// A leader whose lease ends also steps down, so that each token stands for one unbroken stretch of time.
+    /// A leader whose lease ends also steps down, so that a server with better connections can take over.
     fn end_lease(&mut self, renewal: Renewal, out: &mut Outbox<Self>) {
         let Some(tenure) = &mut self.tenure else { return };
         if tenure.granted == Some(renewal) {

@@ -8,7 +8,7 @@ use crate::raft::Published;
 
 /// The rules of [`Leadership`](super::Leadership). Use [`Published`]; mutants replace one rule each.
 pub trait Rules: Value + Copy {
-    /// Gray and Cheriton 1989: a lease runs from when it was asked for, so a grant counts only for its own request.
+    /// Thesis 6.4.1: a lease runs from when it was asked for, so a grant counts only for its own request.
     fn grant_counts(&self, granted: Renewal, pending: Renewal) -> bool {
         granted == pending
     }
@@ -18,12 +18,12 @@ pub trait Rules: Value + Copy {
         quorum::is_majority(grants, voters)
     }
 
-    /// Paper 6: the majorities of different sets of voters need not overlap.
+    /// Paper 6, Figure 10: the majorities of different sets of voters need not overlap.
     fn agrees(&self, ours: Settings, theirs: Settings) -> bool {
         ours == theirs
     }
 
-    /// A majority is not enough here, because the other voters could be a majority of another set.
+    /// Paper 6, Figure 10: a majority is not enough here, because the other voters could be a majority of another set.
     fn is_bootstrapped(&self, agreed: NodeSet, voters: NodeSet) -> bool {
         agreed == voters
     }

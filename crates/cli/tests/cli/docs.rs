@@ -122,7 +122,7 @@ fn has_test(folder: &Path, name: &str) -> bool {
 }
 
 /// The folders of the packages that the documents name.
-const PACKAGES: [&str; 9] = [
+const PACKAGES: [&str; 11] = [
     "",
     "benches/",
     "crates/check/",
@@ -131,6 +131,8 @@ const PACKAGES: [&str; 9] = [
     "crates/market/",
     "examples/kv/",
     "examples/kv/simulate/",
+    "examples/orchestrator/",
+    "examples/word-count/",
     "models/",
 ];
 

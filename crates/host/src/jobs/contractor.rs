@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, HashMap};
 use std::convert::Infallible;
 use std::num::NonZeroU32;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
+use std::time::Duration;
 
 use althing::NodeId;
 use althing::contract_net::jobs::{ContractorInput, ContractorOutput, JobContractor, Timer};
@@ -12,11 +14,14 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::{KIND, MANAGER_ID, Outcome, duration, encode};
+use super::{KIND, MANAGER_ID, duration, encode};
 use crate::lease::{self, Lease};
 use crate::round_trip::Portable;
 use crate::runner::{Observer, Timers};
 use crate::{Error, Runner, Setup};
+
+/// A bid that takes longer is logged.
+const SLOW_BID: Duration = Duration::from_millis(100);
 
 /// A contractor that is ready to [run](Self::run).
 #[derive(Clone, Debug)]
@@ -54,7 +59,8 @@ impl Contractor {
 
     /// Joins the manager, and bids and works until you drop this future. It waits for a manager that is down.
     ///
-    /// - `bid` returns the cost of a task, or `None` to pass. It must return within half a lease.
+    /// - `bid` returns the cost of a task, or `None` to pass. Each auction waits for it, for up to half a lease. A panic
+    ///   counts as a pass.
     /// - `work` returns the result. It is dropped when its lease ends, and the task is then offered again. If it panics, the job
     ///   [fails](Error::Failed).
     ///
@@ -73,18 +79,19 @@ impl Contractor {
         let (runner, mut requests) = self.start().await?;
         let mut running = JoinSet::new();
         let mut attempts = HashMap::new();
+        let mut warnings = Warnings::default();
         loop {
             let input = tokio::select! {
                 request = requests.recv() => match request {
                     None => return Err(runner.why_stopped().await.into()),
                     Some(Request::Bid(attempt, task)) => {
-                        let cost = decode(&task).and_then(|task| bid(&task));
+                        let cost = ask(&mut bid, &task, &mut warnings);
                         ContractorInput::Bid(attempt, cost.map(Money::new))
                     }
                     Some(Request::Work(lease, task)) => {
                         let attempt = TaskId::new(lease.token());
-                        let task = decode(&task).filter(|_| lease.is_valid());
-                        let work = task.map(|task| work(task, lease.clone()));
+                        let task = serde_json::from_str(&task).ok().filter(|_| lease.is_valid());
+                        let work = task.map(|task| catch_unwind(AssertUnwindSafe(|| work(task, lease.clone()))));
                         attempts.insert(running.spawn(finish(lease, work)).id(), attempt);
                         continue;
                     }
@@ -118,19 +125,52 @@ impl Contractor {
     }
 }
 
-/// A contractor of a newer version may be able to read the task, so this one only passes.
-fn decode<T: Portable>(task: &str) -> Option<T> {
-    serde_json::from_str(task)
-        .inspect_err(|error| tracing::warn!("passed on a task of another type: {error}"))
-        .ok()
+/// Logs the first problem, and then ever fewer, because each job of a backlog can repeat it.
+#[derive(Default)]
+struct Warnings(u64);
+
+impl Warnings {
+    fn add(&mut self, problem: impl std::fmt::Display) {
+        self.0 += 1;
+        if self.0.is_power_of_two() {
+            tracing::warn!(problems = self.0, "{problem}");
+        }
+    }
 }
 
-async fn finish<F: Future<Output: Portable + PartialEq>>(lease: Lease, work: Option<F>) -> Option<Arc<str>> {
-    let result = lease.hold(work?).await?;
-    Some(encode("result", &Outcome::Ok(result)).unwrap_or_else(|why| failure(&why)))
+/// Another contractor may be able to read the task or to bid for it, so this one only passes if it cannot.
+fn ask<T: Portable>(
+    bid: &mut impl FnMut(&T) -> Option<u64>,
+    task: &str,
+    warnings: &mut Warnings,
+) -> Option<u64> {
+    let task = serde_json::from_str(task)
+        .map_err(|error| warnings.add(format_args!("passed on a task of another type: {error}")))
+        .ok()?;
+    let start = Instant::now();
+    let cost = catch_unwind(AssertUnwindSafe(|| bid(&task))).unwrap_or_default();
+    let time = start.elapsed();
+    if time > SLOW_BID {
+        warnings.add(format_args!(
+            "a bid took {time:.0?}: it holds up all auctions, and is void after half a lease"
+        ));
+    }
+    cost
 }
 
-/// The JSON of an [`Outcome`] without a result. The message of a panic can have any length.
+/// Returns the JSON of an [`Outcome`](super::Outcome). A panic from making the future goes on here, like one within it.
+async fn finish<F: Future<Output: Portable + PartialEq>>(
+    lease: Lease,
+    work: Option<std::thread::Result<F>>,
+) -> Option<Arc<str>> {
+    let result = lease.hold(work?.unwrap_or_else(|panic| resume_unwind(panic))).await?;
+    Some(
+        encode("result", &result)
+            .map_or_else(|why| failure(&why), |json| format!("{{\"Ok\":{json}}}").into()),
+    )
+}
+
+/// The JSON of an outcome without a result. The message of a panic can have any length.
 fn failure(why: &str) -> Arc<str> {
     serde_json::json!({ "Err": format!("{why:.4096}") }).to_string().into()
 }
@@ -149,6 +189,11 @@ impl Observer<JobContractor> for Publisher {
             ContractorOutput::Asked(attempt, task) => drop(self.requests.send(Request::Bid(attempt, task))),
             ContractorOutput::Start(attempt, task) => self.started.push((attempt, task)),
             ContractorOutput::Stop(attempt) => drop(self.deadlines.remove(&attempt)),
+            ContractorOutput::Outdated(attempt) => {
+                tracing::warn!(
+                    "ignored attempt {attempt}, which is over: the manager may run on an old copy of its folder"
+                );
+            }
             _ => {}
         }
     }
@@ -162,6 +207,6 @@ impl Observer<JobContractor> for Publisher {
             drop(self.requests.send(Request::Work(lease, task)));
         }
         self.deadlines
-            .retain(|attempt, sender| deadline(*attempt).inspect(|at| lease::renew(sender, *at)).is_some());
+            .retain(|attempt, sender| deadline(*attempt).is_some_and(|at| lease::renew(sender, at)));
     }
 }

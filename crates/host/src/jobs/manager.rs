@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use althing::contract_net::Published;
 use althing::contract_net::jobs::{JobManager, ManagerInput};
-use tokio::sync::watch;
+use tokio::sync::{RwLock, watch};
 
 use super::{KIND, MANAGER_ID, Outcome, duration, encode};
 use crate::round_trip::Portable;
@@ -22,12 +22,19 @@ type Waiters = Arc<Mutex<BTreeMap<Arc<str>, watch::Sender<()>>>>;
 pub struct Manager<T, R> {
     runner: Runner<JobManager>,
     waiters: Waiters,
+    /// Keeps a removal from coming between a submission and the look at its outcome.
+    removals: Arc<RwLock<()>>,
     types: PhantomData<fn(T) -> R>,
 }
 
 impl<T, R> Clone for Manager<T, R> {
     fn clone(&self) -> Self {
-        Self { runner: self.runner.clone(), waiters: self.waiters.clone(), types: PhantomData }
+        Self {
+            runner: self.runner.clone(),
+            waiters: self.waiters.clone(),
+            removals: self.removals.clone(),
+            types: PhantomData,
+        }
     }
 }
 
@@ -48,7 +55,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         let runner = Runner::start(config, machine, move |key| drop(lock(&woken).remove(&key)))
             .await
             .map_err(Arc::new)?;
-        Ok(Self { runner, waiters, types: PhantomData })
+        Ok(Self { runner, waiters, removals: Arc::default(), types: PhantomData })
     }
 
     /// Where the manager listens.
@@ -71,6 +78,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         }
         let json = encode("task", task).map_err(Error::Invalid)?;
         let owned: Arc<str> = key.into();
+        let _no_removal = self.removals.read().await;
         self.runner.input(ManagerInput::Submit(owned.clone(), json.clone())).await?;
         let stored =
             self.runner.inspect(move |manager| manager.job(&owned).cloned()).await?.ok_or(Error::Full)?.task;
@@ -117,7 +125,9 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// # Errors
     /// If the manager has stopped.
     pub async fn remove(&self, key: &str) -> Result<(), Error> {
+        let turn = self.removals.write().await;
         self.runner.input(ManagerInput::Remove(key.into())).await?;
+        drop(turn);
         Ok(self.runner.inspect(|_| ()).await?)
     }
 

@@ -27,8 +27,8 @@ async fn manager(folder: &Path) -> Result<Manager<String, f64>, Error> {
 async fn results_and_failures_survive_a_restart() -> Result<(), Error> {
     let folder = tempfile::tempdir().expect("there is room");
     let first = manager(folder.path()).await?;
-    let bid = |task: &String| (task != "unwanted").then_some(1);
-    let work = |task: String, _| async move { task.parse::<f64>().expect("the task is a number") };
+    let bid = |task: &String| if task == "unwanted" { panic!("this counts as a pass") } else { Some(1) };
+    let work = |task: String, _| std::future::ready(task.parse::<f64>().expect("the task is a number"));
     tokio::spawn(Contractor::new(setup(folder.path(), 1), first.address()).capacity(2).run(bid, work));
     let tasks = ["unwanted", "0.1", "NaN", "word"];
     for task in tasks {
@@ -61,6 +61,8 @@ async fn results_and_failures_survive_a_restart() -> Result<(), Error> {
 async fn removing_a_job_cancels_its_work_and_wakes_those_who_wait() -> Result<(), Error> {
     let folder = tempfile::tempdir().expect("there is room");
     let manager = manager(folder.path()).await?;
+    let task = String::new();
+    tokio::try_join!(manager.submit("brief", &task), manager.remove("brief"))?;
     let (started, mut starts) = mpsc::unbounded_channel();
     let work = move |_: String, _| {
         let (sender, result) = oneshot::channel::<f64>();

@@ -31,8 +31,8 @@ impl<R: Rules> TaskServer<R> {
         Ok(length)
     }
 
-    /// Changes an active lease, and lets it begin again. So does the time limit up to the first renewal: then the agent has
-    /// surely begun, and counts the time of the attempt from when it asked for that.
+    /// Updates an active lease and restarts its timer. The time limit restarts too, for the last time at the first renewal,
+    /// because the agent measures its attempt from that request.
     pub(super) fn restart_lease(
         &mut self,
         task: TaskId,

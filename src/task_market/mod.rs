@@ -184,7 +184,7 @@ pub enum Timer {
 
 /// The list, and those who wait for work. Its types are in [`server`].
 ///
-/// Give each request its own number, also a repeated one. That tells a restarted lease from its old expiry.
+/// Give every request a new number, including retries. The server needs that to ignore stale lease timers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct TaskServer<R = Published> {
     options: Options<R>,

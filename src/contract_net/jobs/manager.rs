@@ -25,7 +25,7 @@ type Inner<R> = Manager<LowestCost, R>;
 /// Keeps jobs until they are removed, and awards each to the lowest bidder. See the [module](super).
 ///
 /// Its configuration is its node, its timing, and [`Published`]. It outputs the key of each job that got its result or was
-/// removed. A crash can lose that output, so the truth is in [`JobManager::job`].
+/// removed. A crash can lose that output, so check [`JobManager::job`] after a restart.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct JobManager<R = Published> {
     timing: Timing,

@@ -22,7 +22,7 @@ type Waiters = Arc<Mutex<BTreeMap<Arc<str>, watch::Sender<()>>>>;
 pub struct Manager<T, R> {
     runner: Runner<JobManager>,
     waiters: Waiters,
-    /// Keeps a removal from coming between a submission and the look at its outcome.
+    /// Blocks removals until each running submission has read its outcome.
     removals: Arc<RwLock<()>>,
     types: PhantomData<fn(T) -> R>,
 }
@@ -67,8 +67,9 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// repeat your submissions after a restart.
     ///
     /// # Errors
-    /// If the key has another task or more than 1 KiB, the task has more than 1 MiB as JSON or does not read back, or the
-    /// manager is full or has stopped.
+    /// - The key is longer than 1 KiB, or is already used for a different task.
+    /// - The task's JSON is larger than 1 MiB, or deserialises to a different value.
+    /// - The manager is full or has stopped.
     pub async fn submit(&self, key: &str, task: &T) -> Result<(), Error> {
         if key.len() > MAX_KEY_BYTES {
             return Err(Error::Invalid(format!(
@@ -100,7 +101,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         loop {
             let owned: Arc<str> = key.into();
             let waiters = self.waiters.clone();
-            // This runs on the machine's thread, so the result cannot arrive between the look and the subscription.
+            // This runs on the machine's thread, so the result cannot arrive between the lookup and the subscription.
             let look = move |manager: &JobManager| {
                 let result = manager.job(&owned)?.result.clone();
                 Some(result.ok_or_else(|| lock(&waiters).entry(owned).or_default().subscribe()))

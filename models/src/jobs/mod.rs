@@ -8,7 +8,7 @@ use std::num::NonZeroU32;
 
 use althing::clock::Timing;
 use althing::contract_net::jobs::{
-    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerInput, Message, Timer,
+    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerConfig, ManagerInput, Message, Timer,
 };
 use althing::contract_net::{Money, TaskId, contractor, manager};
 use althing::{Event, Machine, NodeId, Outbox, role};
@@ -68,7 +68,7 @@ impl Machine for Reconfigured {
         let leases = if disk == Self::Durable::default() && shortens { 2 } else { 1 };
         let timing = Timing::new(Timing::default().lease() * leases).expect("it is in range");
         Self(role::run::<JobManager<Broken>, _, _>(out, (|it| it, |it| it, |it| it), |out| {
-            JobManager::restart((NodeId::default(), timing, rules), disk, out)
+            JobManager::restart(ManagerConfig::new(NodeId::default(), timing).with_rules(rules), disk, out)
         }))
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use althing::contract_net::TaskId;
-use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput};
+use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput, ManagerOutput};
 use althing::observe::{Cause, History, Step};
 use althing::{Event, NodeId, Op};
 use althing_check::Cluster;
@@ -42,7 +42,9 @@ impl History<Node> for Told {
                 Op::Output(Node::Contractor(ContractorOutput::Stop(attempt))) => {
                     _ = self.working.remove(&(step.node, *attempt))
                 }
-                Op::Output(Node::Manager(key)) if let Some(result) = result_of(step.after, key) => {
+                Op::Output(Node::Manager(ManagerOutput::Ended(key)))
+                    if let Some(result) = result_of(step.after, key) =>
+                {
                     self.results.entry(key.clone()).or_insert_with(|| result.clone());
                 }
                 _ => {}

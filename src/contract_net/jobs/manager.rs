@@ -23,9 +23,6 @@ const MAX_BYTES: u64 = 1 << 30;
 type Inner<R> = Manager<LowestCost, R>;
 
 /// Keeps jobs until they are removed, and awards each to the lowest bidder. See the [module](super).
-///
-/// Its configuration is its node, its timing, and [`Published`]. It outputs the key of each job that got its result or was
-/// removed. A crash can lose that output, so check [`JobManager::job`] after a restart.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct JobManager<R = Published> {
     timing: Timing,
@@ -34,6 +31,35 @@ pub struct JobManager<R = Published> {
     backlog: Backlog,
     /// The contractors that were asked about the latest attempt, while its auction is open.
     invited: BTreeSet<NodeId>,
+}
+
+/// The configuration of a [`JobManager`].
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct ManagerConfig<R = Published> {
+    id: NodeId,
+    timing: Timing,
+    rules: R,
+}
+
+impl ManagerConfig {
+    /// A manager on this node. Its timing also applies to its contractors.
+    pub fn new(id: NodeId, timing: Timing) -> Self {
+        Self { id, timing, rules: Published }
+    }
+
+    /// Replaces the rules, to check a mutant.
+    pub fn with_rules<R: Rules>(self, rules: R) -> ManagerConfig<R> {
+        ManagerConfig { id: self.id, timing: self.timing, rules }
+    }
+}
+
+/// A notification from a [`JobManager`]. A crash can lose it, so check [`JobManager::job`] after a restart.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
+pub enum ManagerOutput {
+    /// The job with this key got its result, or was removed.
+    Ended(Text),
 }
 
 /// A request to a [`JobManager`].
@@ -49,14 +75,15 @@ pub enum ManagerInput {
 }
 
 impl<R: Rules> Machine for JobManager<R> {
-    type Config = (NodeId, Timing, R);
+    type Config = ManagerConfig<R>;
     type Durable = ManagerDisk;
     type Input = ManagerInput;
     type Message = Message;
     type Timer = Timer;
-    type Output = Text;
+    type Output = ManagerOutput;
 
-    fn restart((id, timing, rules): Self::Config, disk: ManagerDisk, out: &mut Outbox<Self>) -> Self {
+    fn restart(config: Self::Config, disk: ManagerDisk, out: &mut Outbox<Self>) -> Self {
+        let ManagerConfig { id, timing, rules } = config;
         let mut ops = Outbox::new();
         let inner = Manager::restart(manager::Config::new(id).with_rules(rules), disk.ledger, &mut ops);
         let open = disk.jobs.by_key.iter().filter(|(_, job)| job.result.is_none());
@@ -109,7 +136,7 @@ impl<R: Rules> Machine for JobManager<R> {
         }
         self.advance(out);
         // This comes last, so that a host can make all writes of the step durable together.
-        changed.into_iter().for_each(|key| out.output(key));
+        changed.into_iter().for_each(|key| out.output(ManagerOutput::Ended(key)));
     }
 }
 

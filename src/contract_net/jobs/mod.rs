@@ -22,7 +22,7 @@ mod rules;
 
 pub use contractor::{ContractorInput, ContractorOutput, JobContractor};
 pub use disk::Job;
-pub use manager::{JobManager, ManagerInput};
+pub use manager::{JobManager, ManagerConfig, ManagerInput, ManagerOutput};
 pub use message::{Message, Timer};
 pub use rules::Rules;
 

@@ -5,9 +5,9 @@ use std::num::NonZeroU32;
 
 use althing::clock::Timing;
 use althing::contract_net::jobs::{
-    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerInput, Message,
+    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerConfig, ManagerInput, Message,
 };
-use althing::contract_net::{Money, Published, contractor};
+use althing::contract_net::{Money, contractor};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 
 #[althing::roles]
@@ -75,8 +75,10 @@ impl Net {
     fn restart(&mut self, node: usize) {
         let config =
             contractor::Config::new(NodeId::outside(node as u32), NodeId::default(), NonZeroU32::MIN);
-        let config =
-            config.map_or(Node::Manager((NodeId::default(), Timing::default(), Published)), Node::Contractor);
+        let config = config.map_or(
+            Node::Manager(ManagerConfig::new(NodeId::default(), Timing::default())),
+            Node::Contractor,
+        );
         let mut out = Outbox::new();
         self.agenda.retain(|_, (at, event)| *at != node || matches!(event, Event::Message { .. }));
         self.nodes.insert(node, Node::restart(config, self.disks[node].clone(), &mut out));

@@ -5,8 +5,7 @@ use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
-use althing::contract_net::Published;
-use althing::contract_net::jobs::{JobManager, ManagerInput};
+use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput};
 use tokio::sync::{RwLock, watch};
 
 use super::{KIND, MANAGER_ID, Outcome, duration, encode};
@@ -49,12 +48,15 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
             return Err(Error::Invalid(format!("the manager has the id {MANAGER_ID}, not {}", setup.id)));
         }
         let config = setup.config(KIND, vec![(MANAGER_ID, address.to_string())], duration).await?;
-        let machine = (config.network.id, timing, Published);
+        let machine = ManagerConfig::new(config.network.id, timing);
         let waiters = Waiters::default();
         let woken = waiters.clone();
-        let runner = Runner::start(config, machine, move |key| drop(lock(&woken).remove(&key)))
-            .await
-            .map_err(Arc::new)?;
+        let wake = move |output| {
+            if let ManagerOutput::Ended(key) = output {
+                lock(&woken).remove(&key);
+            }
+        };
+        let runner = Runner::start(config, machine, wake).await.map_err(Arc::new)?;
         Ok(Self { runner, waiters, removals: Arc::default(), types: PhantomData })
     }
 

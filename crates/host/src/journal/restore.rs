@@ -24,7 +24,7 @@ pub(crate) fn restore<D: Durable + Portable>(
     let io = |source| Error::Io { file: storage.describe(""), source };
     let is_free = || {
         let names = storage.list().map_err(io)?;
-        let is_empty = names.iter().all(|name| name == "lock" || name == "lost+found");
+        let is_empty = names.iter().all(|name| ["lock", "lost+found", ".gitignore"].contains(&name.as_str()));
         Ok(is_empty || names.iter().any(|name| name == RESTORING))
     };
     // The lock is a file, which must not be left in somebody else's folder.

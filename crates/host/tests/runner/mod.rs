@@ -4,6 +4,8 @@ mod conformance;
 #[cfg(feature = "election")]
 mod election;
 mod encoding;
+#[cfg(all(feature = "election", feature = "jobs"))]
+mod fixtures;
 #[cfg(feature = "jobs")]
 mod jobs;
 

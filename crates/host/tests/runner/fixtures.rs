@@ -1,0 +1,50 @@
+//! Folders in version 1 of their formats. The examples `orchestrator` and `word-count` wrote them, and then crashed.
+
+use std::fs;
+use std::path::Path;
+
+use althing_host::election::Election;
+use althing_host::jobs::{Contractor, Manager};
+use althing_host::{Error, Lease, Setup, Timing};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use tokio::time::timeout;
+
+use crate::support::{LONG, Port};
+
+fn copy_of(fixture: &str) -> TempDir {
+    let copy = tempfile::tempdir().expect("there is room");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data").join(fixture);
+    for file in fs::read_dir(folder).expect("it exists").flatten() {
+        fs::copy(file.path(), copy.path().join(file.file_name())).expect("there is room");
+    }
+    copy
+}
+
+#[tokio::test]
+async fn an_election_goes_on_after_its_stored_term() -> Result<(), Error> {
+    let folder = copy_of("election-1/0");
+    let port = Port::reserve();
+    let mut election =
+        Election::join(Setup::new("orchestrator", 0, &folder), [port.address], Timing::default()).await?;
+    assert!(timeout(LONG, election.elected()).await.expect("it is alone")?.token() > 1);
+    Ok(())
+}
+
+/// Four of eight jobs had a result, and the fifth attempt was in progress.
+#[tokio::test]
+async fn a_contract_net_keeps_its_results_and_finishes_its_jobs() -> Result<(), Error> {
+    let folders = ["jobs-1/0", "jobs-1/1"].map(copy_of);
+    let setup = |id: u8| Setup::new("word-count", id, &folders[usize::from(id)]);
+    let manager = Manager::<Value, Value>::start(setup(0), "127.0.0.1:0", Timing::default()).await?;
+    let work = |task: Value, lease: Lease| std::future::ready(json!([task["title"], lease.token() >= 5]));
+    tokio::spawn(Contractor::new(setup(1), manager.address()).run(|_| Some(1), work));
+    assert_eq!(manager.keys().await?.len(), 8);
+    for number in 0..8 {
+        let key = format!("text-{number}");
+        let expected =
+            if number < 4 { json!({ "words": 20 + number, "contractor": 1 }) } else { json!([key, true]) };
+        assert_eq!(timeout(LONG, manager.result(&key)).await.expect("the contractor works")?, expected);
+    }
+    Ok(())
+}

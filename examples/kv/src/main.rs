@@ -9,6 +9,9 @@ use clap::Parser;
 use kv::operations::Operation;
 use kv::server::{self, Options};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// A replicated key-value server that speaks the protocol of Redis.
 ///
 /// Without options, it is a cluster of one, with its data in ./kv-data. Other machines can only reach it if it has

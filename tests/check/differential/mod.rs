@@ -55,6 +55,21 @@ fn the_kit_agrees_with_a_naive_explorer_on_short_links() {
     });
 }
 
+/// Few of the other cases have a false symmetry that changes a verdict. Here, only one node gets an input, and properties
+/// look at only one node.
+#[test]
+fn a_false_symmetry_never_changes_a_verdict() {
+    for_random_cases(30, &["asymmetric"], |case, count| {
+        let mut case = case.clone().with_two_nodes_at_most();
+        case.watched = Some(case.phases[0] % case.table.nodes);
+        case.search.symmetry = true;
+        case.links = None;
+        case.faults = case::Faults { copies: None, crashes: 0, cuts: 0, ..case.faults };
+        case.events.budgets = Some([1, 0]);
+        agrees(&case, count)
+    });
+}
+
 fn agrees(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
     let explored = explore(case);
     if matches!(explored, Explored::TooLarge) {

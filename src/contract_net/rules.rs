@@ -298,6 +298,11 @@ pub trait Rules: Value + Copy {
         base == head
     }
 
+    /// Task list, Merges: an agent that has promised a merge cannot deliver without one.
+    fn may_omit_merge(&self, is_promised: bool) -> bool {
+        !is_promised
+    }
+
     /// Task list, Subtasks: only the current holder splits a task.
     fn split_counts(&self, said: Tenure, current: Tenure) -> bool {
         said == current

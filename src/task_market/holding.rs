@@ -9,7 +9,7 @@ use crate::contract_net::rules::Rules;
 use crate::task_market::admission::Denial;
 use crate::task_market::delaying::after;
 use crate::task_market::server::{Change, Details, Merge, Outcome, Rejection, Report};
-use crate::task_market::{Answer, Holding, Lease, Out, Refusal, TaskServer, Text, Timer, Write, size};
+use crate::task_market::{Answer, Ask, Holding, Lease, Out, Refusal, TaskServer, Text, Timer, Write, size};
 
 impl<R: Rules> TaskServer<R> {
     /// The agent is still working, so its lease begins again. Returns the length of the lease.
@@ -93,10 +93,18 @@ impl<R: Rules> TaskServer<R> {
                     out,
                 );
             }
+            None if !self.rules().may_omit_merge(self.is_merge_promised(task)) => {
+                return Err(Rejection::InProgress(task).into());
+            }
             None => self.record(Write::Deliver { task, tenure, result }, out),
         }
         self.end_reported_attempt(task, tenure, report, out);
         Ok(Answer::Accepted { paid })
+    }
+
+    fn is_merge_promised(&self, task: TaskId) -> bool {
+        let award = self.ledger().task(task).and_then(|known| known.award);
+        self.state.version() > 1 && award.is_some_and(|award| Ask::MERGE_IDS.contains(&award.bid.get()))
     }
 
     fn check_merge(&self, Merge { branch, base, commit }: &Merge) -> Result<(), Denial> {

@@ -128,6 +128,10 @@ pub struct Ask {
 }
 
 impl Ask {
+    /// A request with one of these [identifiers](Self::id) promises a [merge](super::server#merges). The award stores its
+    /// identifier, so the promise survives restarts in a format that every release can read.
+    pub const MERGE_IDS: core::ops::Range<u64> = 0xA17E_63E6_0000_0000..0xA17E_63E7_0000_0000;
+
     /// An agent that works on one task at a time, for nothing, and doesn't wait.
     pub fn new(agent: &str, id: u64) -> Self {
         let (can, cost, capacity) = (BTreeSet::new(), Money::default(), NonZeroU32::MIN);

@@ -27,7 +27,8 @@ pub(super) fn finished_once(turn: &Turn<'_>) -> bool {
         let commit = turn.report().and_then(|report| report.merge.as_ref()).map(|merge| &merge.commit);
         let counts = is.is_done()
             && holding.is_some_and(|it| is.was_held_as(it))
-            && is.details.commit.as_ref() == commit;
+            && (commit.is_none() || is.details.commit.as_ref() == commit)
+            && (was.is_done() || is.details.commit.as_ref() == commit);
         is_right && (!is_delivered || is_accepted() == counts)
     })
 }
@@ -111,6 +112,7 @@ pub(super) fn delays_end(now: &Moment<'_>) -> bool {
 }
 
 /// The head moves only with an accepted result whose base it is. An old base is refused, and changes nothing.
+/// So is a result that lacks its promised merge.
 pub(super) fn merges_in_line(turn: &Turn<'_>) -> bool {
     let (before, after) = (turn.before.0.head(BRANCH), turn.after.0.head(BRANCH));
     if let Some(Action::Head(_)) = turn.action() {
@@ -119,6 +121,9 @@ pub(super) fn merges_in_line(turn: &Turn<'_>) -> bool {
     let merge = turn.report().and_then(|report| report.merge.as_ref());
     let holding = turn.request.and_then(facts::holding);
     let task = holding.and_then(|holding| turn.before.get(holding.task).filter(|it| it.is_held_as(holding)));
+    if task.is_some_and(|task| turn.omits_promised_merge(task)) {
+        return turn.writes_nothing() && matches!(turn.rejection(), Some(Rejection::InProgress(_)));
+    }
     let Some((merge, task)) = merge.zip(task) else { return after == before };
     if turn.has_old_base() {
         return turn.writes_nothing() && turn.rejection() == before.cloned().map(Rejection::Moved).as_ref();

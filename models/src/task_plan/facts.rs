@@ -308,7 +308,9 @@ impl<'a> Turn<'a> {
         let is_own = holding(self.request?).is_some_and(|holding| task.is_held_as(holding));
         match self.plain_request() {
             None => (is_own && !self.is_refused()).then_some(Outcome::Split),
-            Some(Request::Deliver(..)) if is_own => (!self.has_old_base()).then_some(Outcome::Done),
+            Some(Request::Deliver(..)) if is_own => {
+                (!self.has_old_base() && !self.omits_promised_merge(task)).then_some(Outcome::Done)
+            }
             Some(Request::GiveBack { failed, .. }) if is_own => Some(match self.report() {
                 Some(report) if report.later => Outcome::Postponed,
                 _ if *failed => Outcome::Failed,
@@ -327,6 +329,13 @@ impl<'a> Turn<'a> {
         let Some(Purpose::List(Timer::Lease(id, epoch, _))) = self.timer else { return false };
         // The old expiry of a restarted lease writes nothing. If a real one did the same, the task would be left without a timer.
         (id, epoch) == (task.id, task.known.epoch) && !self.step.writes().is_empty()
+    }
+
+    /// Whether the request delivers without the merge that the task's agent has promised.
+    pub(super) fn omits_promised_merge(&self, task: Task<'_>) -> bool {
+        matches!(self.plain_request(), Some(Request::Deliver(..)))
+            && self.report().is_none_or(|report| report.merge.is_none())
+            && task.known.award.is_some_and(|award| Ask::MERGE_IDS.contains(&award.bid.get()))
     }
 
     /// Whether the request has a merge whose base is not the head of its branch.

@@ -77,6 +77,7 @@ bounds! {
         subtasks: u8 = Key::new("subtasks into which the first task may be split", 0, 2, 0),
         nested: bool = Key::new("1: a subtask may be split, too", 0, 1, 0),
         merges: u8 = Key::new("commits that an agent may deliver for a task, on any base; 0: results have none", 0, 2, 0),
+        promises: bool = Key::new("1: agents promise a merge, and also try to deliver without one", 0, 1, 0),
         late: bool = Key::new("1: agents also report with earlier tokens, and with those of others", 0, 1, 0),
         changes: u8 = Key::new("retries, cancellations and edits; 255: any number", 0, ENDLESS, 0),
         retries: bool = Key::new("1: tasks are retried", 0, 1, 0),

@@ -26,6 +26,7 @@ pub(super) enum Broken {
     RetryDelay,
     MayOfferAgain,
     BaseCounts,
+    MayOmitMerge,
     MayEdit,
     MayRetry,
     RevivesNone,
@@ -68,6 +69,10 @@ impl Rules for Broken {
 
     fn base_counts(&self, base: &str, head: &str) -> bool {
         *self == Self::BaseCounts || Published.base_counts(base, head)
+    }
+
+    fn may_omit_merge(&self, is_promised: bool) -> bool {
+        *self == Self::MayOmitMerge || Published.may_omit_merge(is_promised)
     }
 
     fn may_edit(&self, phase: Phase, has_lease: bool) -> bool {
@@ -227,6 +232,13 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::BaseCounts,
         "MergesInLine",
         MERGES,
+    ),
+    Mutant::of_rules(
+        "plan-omits-promised-merge",
+        "a result counts without the merge that its agent has promised (may_omit_merge)",
+        Broken::MayOmitMerge,
+        "MergesInLine",
+        Bounds { promises: true, ..MERGES },
     ),
     Mutant::of_rules(
         "plan-merges-late",

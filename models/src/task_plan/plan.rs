@@ -45,12 +45,13 @@ pub(super) fn name(agent: u8) -> Text {
 /// Each request of an agent has the same number as its call.
 pub(super) fn ask(bounds: &Bounds, agent: u8, slot: u8) -> (u64, Ask) {
     let number = u64::from(agent * 10 + slot);
+    let first_id = if bounds.promises { Ask::MERGE_IDS.start } else { 0 };
     let ask = Ask {
         can: (bounds.skills && agent == 2).then(|| SKILL.into()).into_iter().collect(),
         capacity: positive(bounds.capacity),
         seconds: 1,
         call: bounds.hang_ups.then_some(number),
-        ..Ask::new(&name(agent), slot.into())
+        ..Ask::new(&name(agent), first_id + u64::from(slot))
     };
     (number, ask)
 }

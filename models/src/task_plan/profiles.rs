@@ -57,6 +57,7 @@ const QUICK: Profiles = &[
         "merges",
         Bounds { expiries: true, setbacks: 1, late: true, merges: 2, attempts: 2, crashes: 1, ..MERGES },
     ),
+    ("promised-merges", Bounds { promises: true, crashes: 1, ..MERGES }),
     ("glob", Bounds { tasks: 3, paths: 3, capacity: 2, until: 1, ..ONE }),
     ("starvation", WIDE),
     ("reservations", RESERVES),
@@ -142,5 +143,6 @@ fn draw(draw: &mut Draw) -> Bounds {
         tidy: draw.one_of([0, 0, 0, 2]),
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: Faults::ENDLESS,
+        promises: draw.one_in(8),
     }
 }

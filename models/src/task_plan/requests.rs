@@ -86,7 +86,8 @@ fn reports(bounds: &Bounds, holding: &Holding) -> Vec<server::Request> {
         }
         let other = Merge::new(BRANCH.into(), "start".into(), "other".into());
         reports.extend((bounds.merges > 1).then(|| with(deliver(), &|it| it.merge = Some(other.clone()))));
-    } else {
+    }
+    if bounds.merges == 0 || bounds.promises {
         reports.push(with(deliver(), &|_| ()));
     }
     reports.extend(bounds.failures.then(|| with(give_back(true), &|_| ())));

@@ -81,13 +81,14 @@ const EDITED: &str = "a task is edited";
 const CYCLE: &str = "a cycle is refused";
 const DIFFERS: &str = "a known key has other content";
 const MOVED: &str = "a merge is refused because its base has moved";
+const UNMERGED: &str = "a result is refused because it lacks its merge";
 const LATE: &str = "a late report is refused";
 const REPEATED: &str = "a split is repeated";
 const USELESS: &str = "a useless reservation ends";
 const DISMISSED: &str = "an agent is dismissed";
 const FILTERED: &str = "a filter hides a task";
 
-fn steps(bounds: &Bounds) -> [(&'static str, bool); 11] {
+fn steps(bounds: &Bounds) -> [(&'static str, bool); 12] {
     let Bounds { tasks, shape, changes, setbacks, late, skills, .. } = *bounds;
     let (is_split, can_fail) = (bounds.subtasks > 0 && setbacks > 0 && !skills, setbacks >= bounds.attempts);
     let is_lost = bounds.failures && can_fail && changes > 0 || bounds.cancels && changes > 1;
@@ -98,6 +99,7 @@ fn steps(bounds: &Bounds) -> [(&'static str, bool); 11] {
         (CYCLE, bounds.posts || is_split),
         (DIFFERS, bounds.posts),
         (MOVED, bounds.merges > 0 && tasks > 1 && !skills),
+        (UNMERGED, bounds.promises),
         (LATE, late && setbacks > 0),
         (REPEATED, late && is_split),
         (USELESS, skills && bounds.paths == 1 && tasks > 2 && shape == 0 && bounds.agents > 1),
@@ -116,6 +118,7 @@ fn label(turn: &Turn<'_>) -> Option<&'static str> {
         return (is_dismissal && turn.timer.is_none()).then_some(DISMISSED);
     };
     match (turn.action(), &answer.answer, turn.rejection()) {
+        (None, _, Some(Rejection::InProgress(_))) => Some(UNMERGED),
         (_, _, Some(Rejection::InProgress(_))) => Some(TOO_EARLY),
         (_, _, Some(Rejection::Cycle(_))) => Some(CYCLE),
         (_, _, Some(Rejection::Moved(_))) => Some(MOVED),

@@ -46,6 +46,9 @@
 //! A result may come with a [`Merge`]. It is accepted only under the current award, and only if its base is the head that
 //! the list has recorded for the branch. So the accepted commits form one line, and no task is in it twice.
 //!
+//! An agent can [promise](super::Ask::MERGE_IDS) a merge when it asks for work. A result without one is then rejected as
+//! [`Rejection::InProgress`]. So a program that knows its supervisor's token cannot end the task before the check.
+//!
 //! # Subtasks
 //!
 //! With [`Action::Split`], the holder of a task posts subtasks and releases the task, in one write. Meanwhile the task has

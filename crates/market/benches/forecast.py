@@ -2,6 +2,7 @@
 
 Each plan runs once with 2 agents, and that report predicts the runs with 1, 4 and 8. The server and the agents are real
 processes, but the agents are scripted: each task sleeps for 1 to 3 seconds. `althing plan` must read each export.
+The checked plan is a wide one under `work --worktree --check 'sleep 2'`.
 Exits with 1 if a forecast is off by more than 15 %.
 """
 
@@ -23,6 +24,7 @@ MEASURED = 2
 PREDICTED = (1, 4, 8)
 TOLERANCE = 0.15
 SLEEP = r"""sleep "$(sed -n 's/.*"input": *\([0-9.]*\).*/\1/p')" """
+REPOSITORY = "git init -q && git -c user.name=User -c user.email=user@localhost commit -q --allow-empty -m Start"
 
 Json = dict[str, Any]
 
@@ -50,12 +52,13 @@ def call(url: str, body: list[Json] | None = None) -> Json:
         return result
 
 
-def run(market: str, althing: str, tasks: list[Json], agents: int) -> tuple[float, Json]:
+def run(market: str, althing: str, tasks: list[Json], agents: int, is_checked: bool) -> tuple[float, Json]:
     """Runs the plan on a new server. Returns the seconds on this script's own clock, and the report."""
     with ExitStack() as stack:
 
         def start(*arguments: str) -> subprocess.Popen[str]:
-            process = subprocess.Popen([market, *arguments], stdout=subprocess.PIPE, stderr=log, text=True)
+            command = [str(Path(market).resolve()), *arguments]
+            process = subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, stderr=log, text=True)
             stack.enter_context(process)
             stack.callback(process.terminate)
             return process
@@ -65,8 +68,12 @@ def run(market: str, althing: str, tasks: list[Json], agents: int) -> tuple[floa
         server = start("serve", "--listen", "127.0.0.1:0", "--data", str(folder / "data"))
         assert server.stdout
         url = server.stdout.readline().split()[-1]
+        program = ["--", "sh", "-c", SLEEP]
+        if is_checked:
+            subprocess.run(REPOSITORY, shell=True, cwd=folder, check=True)
+            program = ["--worktree", "--check", "sleep 2", "--", "sh", "-c", f"{SLEEP}; touch file-$$"]
         for agent in range(agents):
-            start("work", "--url", url, "--name", f"agent-{agent}", "--", "sh", "-c", SLEEP)
+            start("work", "--url", url, "--name", f"agent-{agent}", *program)
         time.sleep(2)  # Lets the agents connect.
 
         began = time.monotonic()
@@ -84,11 +91,11 @@ def run(market: str, althing: str, tasks: list[Json], agents: int) -> tuple[floa
 def compare(market: str, althing: str, shape: str, seed: int) -> tuple[str, float]:
     """Returns a row of the table, and its largest error."""
     tasks = make_plan(shape, seed)
-    measured, report = run(market, althing, tasks, MEASURED)
+    measured, report = run(market, althing, tasks, MEASURED, shape == "checked")
     forecast = {row["agents"]: row["elapsed_ms"] / 1000 for row in report["forecast"]}
     cells, errors = [shape, f"{measured:.1f} s"], []
     for agents in PREDICTED:
-        real, _ = run(market, althing, tasks, agents)
+        real, _ = run(market, althing, tasks, agents, shape == "checked")
         errors.append(forecast[agents] / real - 1)
         cells.append(f"{forecast[agents]:.1f} / {real:.1f} s ({100 * errors[-1]:+.1f} %)")
     return f"| {' | '.join(cells)} |", max(map(abs, errors))
@@ -101,7 +108,7 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=0, help="chooses the tasks' times and dependencies")
     args = parser.parse_args()
     with ThreadPoolExecutor() as pool:
-        shapes = ("wide", "deep", "contested")
+        shapes = ("wide", "deep", "contested", "checked")
         rows = list(pool.map(lambda shape: compare(args.market, args.althing, shape, args.seed), shapes))
     print(f"| plan | run with {MEASURED} agents | forecast / real run with", " | with ".join(map(str, PREDICTED)), "|")
     print("|---" * (2 + len(PREDICTED)) + "|")

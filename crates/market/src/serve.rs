@@ -110,6 +110,7 @@ impl Options {
         let options =
             self.policy.options(self.cluster.id(), Config { windows: self.windows, ..Config::default() });
         let options = self.award.apply(options, self.windows)?.with_limits(self.limits.limits());
+        let open = |folder: PathBuf| open(folder.clone()).inspect(|_| hide_from_git(&folder));
         let replica = Replica::start(&self.cluster, options, (for_peers, *insecure), open).await?;
 
         let (stop, stopping) = watch::channel(false);
@@ -153,5 +154,18 @@ Add a task:          althing-market post --title \"Write the tests\"{place}
 See all tasks:       althing-market tasks{place}
 Watch in a browser:  {url}/"
         );
+    }
+}
+
+/// Lets the data folder ignore itself, unless it also holds files of the user.
+fn hide_from_git(folder: &std::path::Path) {
+    let is_ours = |name: &str| {
+        ["lock", "disk-ids"].contains(&name) || name.contains(".journal") || name.contains(".checkpoint")
+    };
+    let Ok(entries) = std::fs::read_dir(folder) else { return };
+    if entries.flatten().all(|entry| is_ours(&entry.file_name().to_string_lossy()))
+        && let Err(error) = std::fs::write(folder.join(".gitignore"), "*\n")
+    {
+        tracing::warn!("cannot write .gitignore in {}: {error}", folder.display());
     }
 }

@@ -20,6 +20,7 @@ const PARTS = [
   ['subtasks_ms', 'Waiting for subtasks', 'split'],
   ['files_ms', 'Waiting for touched files', 'warn'],
   ['agents_ms', 'Waiting for an agent', 'data'],
+  ['queue_ms', 'Waiting for other checks', 'warn faint'],
   ['delays_ms', 'Delays between attempts', 'bad faint'],
   ['other_ms', 'Other', 'quiet faint'],
 ];

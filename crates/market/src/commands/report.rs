@@ -13,6 +13,7 @@ use super::{print, print_json};
 use crate::client::Client;
 use crate::wire::report::{CriticalPath, Parts, Report};
 
+const QUEUE: &str = "waiting for other checks";
 const HELP: &str = "\
 How to read it:
   ELAPSED        the run's duration, followed back from its last task through the tasks that it waited for.
@@ -20,6 +21,7 @@ How to read it:
   ALL TASKS      the time of each task from its posting to its end, added up
   files          another task touched the same file, although an agent was free
   agents         the task was ready, but no suitable agent took it
+  other checks   with `work --worktree`, attempts queue to be merged and checked one at a time
   delays         the pause after a failed or postponed attempt, or until a retry
   not recorded   the time before a task was posted, or of attempts that the list has dropped
   speed-up       work divided by elapsed time; efficiency is the speed-up for each agent
@@ -126,6 +128,7 @@ fn parts(report: &Report) -> Vec<String> {
             ("waiting for subtasks", parts.subtasks_ms),
             ("waiting for files", parts.files_ms),
             ("waiting for agents", parts.agents_ms),
+            (QUEUE, parts.queue_ms),
             ("delays between attempts", parts.delays_ms),
             ("not recorded", parts.other_ms),
             ("total", total),
@@ -138,7 +141,7 @@ fn parts(report: &Report) -> Vec<String> {
         .into_iter()
         .zip(rows(report.task_time, report.task_time_ms));
     for ((name, elapsed, elapsed_share), (_, all, all_share)) in both {
-        if elapsed > 0 || all > 0 || name != "not recorded" {
+        if elapsed > 0 || all > 0 || ![QUEUE, "not recorded"].contains(&name) {
             lines.push(format!("{name:<24}  {}  {}", cell(elapsed, elapsed_share), cell(all, all_share)));
         }
     }

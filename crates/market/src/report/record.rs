@@ -7,6 +7,8 @@ use althing::task_market::server::{Details, Outcome, Pause, Status};
 use althing::task_market::{Text, View};
 use althing_table::text::shortened;
 
+use crate::wire::MergeReport;
+
 /// Later times count as this one, in the year 10889, so that sums over all tasks cannot overflow.
 pub(super) const MAX_TIME: u64 = 1 << 48;
 
@@ -46,6 +48,11 @@ pub(super) struct Attempt {
     pub(super) subtasks: Vec<u64>,
     /// How long no agent could have the task afterwards. [`Run`](super::Run) sets it.
     pub(super) delay: u64,
+    /// The name of its merge queue.
+    pub(super) queue: Text,
+    /// It ends with this wait and this turn in the queue. In a [`Run`](super::Run), `queued + merging <= ended - started`.
+    pub(super) queued: u64,
+    pub(super) merging: u64,
 }
 
 impl Task {
@@ -54,11 +61,15 @@ impl Task {
         let (details, status) = (details.unwrap_or(&none), Status::from(view.phase));
         let mut after: Vec<_> = view.terms.after.iter().map(|task| task.get()).collect();
         let mut attempts: Vec<_> = (details.attempts.iter())
-            .map(|attempt| Attempt {
+            .map(|attempt| (attempt, MergeReport::split(attempt.stderr.as_ref()).1.unwrap_or_default()))
+            .map(|(attempt, merge)| Attempt {
                 agent: attempt.agent.clone(),
                 started: attempt.started,
                 ended: attempt.ended,
                 outcome: Some(attempt.outcome),
+                queue: shortened(&merge.queue, 16).into(),
+                queued: merge.queued_ms,
+                merging: merge.merging_ms,
                 ..Attempt::default()
             })
             .collect();
@@ -105,8 +116,9 @@ impl Task {
 }
 
 impl Attempt {
+    /// Its own time, without the wait for other merges.
     pub(super) fn length(&self) -> u64 {
-        self.ended - self.started
+        self.ended - self.started - self.queued
     }
 
     /// Whether it has advanced its task, or still may.

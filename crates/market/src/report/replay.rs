@@ -2,7 +2,7 @@
 //!
 //! So the order of tasks, their priorities and the reservations of files are the server's own. Each stage is a task, and
 //! its attempts and delays take as long as they did. A task that was posted later depends on a gate: an empty task that an
-//! extra agent completes at that time.
+//! extra agent completes at that time. Attempts that share a merge queue take their turns in the order of their arrival.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,6 +12,7 @@ use althing::task_market::server::{self, Announcement, Limits, Options, Purpose,
 use althing::task_market::{Answer, Ask, Config, Holding, Posting, Request, TaskRef, TaskServer, Text};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 
+use super::record::Attempt;
 use super::stages::Stage;
 use super::timeline::{Activity, Timeline};
 use super::{Deadline, Run, Stages};
@@ -20,6 +21,8 @@ use super::{Deadline, Run, Stages};
 const GATEKEEPER: u64 = 0;
 /// The capability that gates need.
 const GATE: &str = "gate";
+/// Up to this many milliseconds in a merge queue are the cost of joining it.
+const MIN_WAIT: u64 = 20;
 
 struct Replay<'a> {
     /// The stages that have attempts.
@@ -30,14 +33,18 @@ struct Replay<'a> {
     gates: usize,
     /// How many attempts of each stage have begun.
     begun: Vec<usize>,
+    /// When each merge queue is free again.
+    queues: BTreeMap<&'a str, u64>,
     handoff: u64,
     now: u64,
     /// What happens next, by its time and then by a serial number.
-    agenda: BTreeMap<(u64, u64), Step>,
+    agenda: BTreeMap<(u64, u64), Step<'a>>,
     serial: u64,
 }
 
-enum Step {
+enum Step<'a> {
+    /// An attempt joins its merge queue. The other step follows its turn.
+    Merge(&'a Attempt, Box<Self>),
     Ask(u64),
     /// An attempt of this agent ends. Unless it was the last one, a delay follows.
     End(u64, Holding, Option<u64>),
@@ -94,19 +101,30 @@ impl<'a> Replay<'a> {
         let post =
             posting(graph, &chosen, &times).announcing(Announcement::new(&options, NodeSet::only(node)));
         let (gates, begun, agenda) = (times.len(), vec![0; stages.len()], BTreeMap::new());
-        let mut replay = Self { stages, server, out, gates, begun, handoff, now: 0, agenda, serial: 0 };
+        let mut replay = Self {
+            queues: first_turns(&stages),
+            stages,
+            server,
+            out,
+            gates,
+            begun,
+            handoff,
+            now: 0,
+            agenda,
+            serial: 0,
+        };
 
         replay.step(Event::Input((GATEKEEPER, post)));
         times.into_iter().for_each(|time| replay.schedule(time, Step::Ask(GATEKEEPER)));
         replay
     }
 
-    fn schedule(&mut self, after: u64, step: Step) {
+    fn schedule(&mut self, after: u64, step: Step<'a>) {
         self.serial += 1;
         self.agenda.insert((self.now.saturating_add(after), self.serial), step);
     }
 
-    fn perform(&mut self, step: Step) {
+    fn perform(&mut self, step: Step<'a>) {
         match step {
             Step::Ask(agent) => {
                 self.serial += 1;
@@ -119,6 +137,12 @@ impl<'a> Replay<'a> {
                 if agent != GATEKEEPER {
                     self.schedule(self.handoff, Step::Ask(agent));
                 }
+            }
+            Step::Merge(attempt, end) => {
+                let free = self.queues.entry(&attempt.queue).or_default();
+                *free = self.now.max(*free).saturating_add(attempt.merging);
+                let wait = *free - self.now;
+                self.schedule(wait, *end);
             }
             Step::Timer(timer) => self.step(Event::Timer(timer)),
         }
@@ -151,8 +175,25 @@ impl<'a> Replay<'a> {
             self.begun[stage] += 1;
         }
         let (length, delay) = left.first().map_or((0, 0), |attempt| (attempt.length(), attempt.delay));
-        self.schedule(length, Step::End(agent, holding, (left.len() > 1).then_some(delay)));
+        let end = Step::End(agent, holding, (left.len() > 1).then_some(delay));
+        match left.first().filter(|attempt| attempt.merging > 0) {
+            Some(attempt) => self.schedule(length - attempt.merging, Step::Merge(attempt, end.into())),
+            None => self.schedule(length, end),
+        }
     }
+}
+
+/// When each queue can give its first turn. If that one had to wait, the check of the unchanged branch was ahead of it.
+fn first_turns<'a>(stages: &[&'a Stage<'a>]) -> BTreeMap<&'a str, u64> {
+    let mut attempts: Vec<_> =
+        stages.iter().flat_map(|stage| stage.attempts).filter(|it| it.merging > 0).collect();
+    attempts.sort_by_key(|attempt| attempt.ended - attempt.merging);
+    let mut turns = BTreeMap::new();
+    for attempt in attempts {
+        let turn = attempt.ended - attempt.merging - attempt.started;
+        turns.entry(&*attempt.queue).or_insert(if attempt.queued > MIN_WAIT { turn } else { 0 });
+    }
+    turns
 }
 
 /// Posts a gate for each of these times, and then the stages with the chosen indices. The list numbers them from 1.

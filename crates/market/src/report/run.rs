@@ -71,6 +71,8 @@ fn order_times(task: &mut Task, now: u64) {
         attempt.started = attempt.started.clamp(time, now);
         attempt.ended =
             if attempt.outcome.is_some() { attempt.ended.clamp(attempt.started, now) } else { now };
+        attempt.merging = attempt.merging.min(attempt.ended - attempt.started);
+        attempt.queued = attempt.queued.min(attempt.ended - attempt.started - attempt.merging);
         time = attempt.ended;
     }
     task.ended = if task.has_ended() { time } else { now };

@@ -85,9 +85,50 @@ fn time_for_files(run: &Run) -> u64 {
 }
 
 fn sum(parts: Parts) -> u64 {
-    let Parts { work_ms, failed_ms, dependencies_ms, subtasks_ms, files_ms, agents_ms, delays_ms, other_ms } =
-        parts;
-    work_ms + failed_ms + dependencies_ms + subtasks_ms + files_ms + agents_ms + delays_ms + other_ms
+    let Parts {
+        work_ms,
+        failed_ms,
+        dependencies_ms,
+        subtasks_ms,
+        files_ms,
+        agents_ms,
+        queue_ms,
+        delays_ms,
+        other_ms,
+    } = parts;
+    work_ms
+        + failed_ms
+        + dependencies_ms
+        + subtasks_ms
+        + files_ms
+        + agents_ms
+        + queue_ms
+        + delays_ms
+        + other_ms
+}
+
+#[test]
+fn the_merge_queue_is_not_work_and_limits_the_forecast() {
+    // Four agents work for 10 ms each. Their checks take 50 ms, and wait for a first one that ends at 50 ms.
+    let task = |number: u64| {
+        let mut task = done(number, &number.to_string(), 0, 50 + 50 * number);
+        task.attempts[0].queued = 50 * number - 10;
+        task.attempts[0].merging = 50;
+        task
+    };
+    let shared = report((1..=4).map(task));
+    assert_eq!(shared.task_time, Parts { work_ms: 240, queue_ms: 460, ..Parts::default() });
+    assert_eq!(forecast(&shared), [280, 250, 250, 250, 250, 250, 250, 250]);
+    assert_eq!(shared.critical_path.length_ms, 60);
+
+    // Each has a queue of its own, and claims more time than it had.
+    let apart = report((1..=4).map(|number| {
+        let mut task = done(number, "ada", 60 * (number - 1), 60 * number);
+        task.attempts[0].queue = number.to_string().into();
+        task.attempts[0].merging = u64::MAX;
+        task
+    }));
+    assert_eq!(forecast(&apart)[..4], [240, 120, 120, 60]);
 }
 
 #[test]

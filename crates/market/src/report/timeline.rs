@@ -26,6 +26,8 @@ pub(super) enum Activity {
     Dependencies(Option<usize>),
     Subtasks(Option<usize>),
     Delay,
+    /// An attempt waits for its turn to merge.
+    Queue,
     /// The task waits for files for this long, and for an agent otherwise.
     Ready {
         files: u64,
@@ -70,7 +72,10 @@ pub(super) fn of(task: &Task, run: &Run) -> Timeline {
         }
         extend(Activity::Ready { files: 0 }, until);
         if let Some(next) = next {
-            extend(if next.is_work() { Activity::Work } else { Activity::Failed }, next.ended);
+            let activity = if next.is_work() { Activity::Work } else { Activity::Failed };
+            extend(activity, next.ended - next.merging - next.queued);
+            extend(Activity::Queue, next.ended - next.merging);
+            extend(activity, next.ended);
         }
         previous = next;
     }
@@ -118,6 +123,7 @@ fn add(parts: &mut Parts, activity: Activity, length: u64) {
         Activity::Failed => parts.failed_ms += length,
         Activity::Dependencies(_) => parts.dependencies_ms += length,
         Activity::Subtasks(_) => parts.subtasks_ms += length,
+        Activity::Queue => parts.queue_ms += length,
         Activity::Delay => parts.delays_ms += length,
         Activity::Ready { files } => {
             parts.files_ms += files.min(length);

@@ -1,11 +1,11 @@
 //! What agents do: ask for work, and report on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use althing::contract_net::ids::{BidId, Epoch, Money, TaskId};
 use althing::contract_net::message::Bid;
-use althing::task_market::server::{self, Action, Merge, Report, Until};
+use althing::task_market::server::{self, Action, Edit, Merge, Rejection, Report, Until};
 use althing::task_market::{self, Answer, Holding, Request, Text};
 use tokio::task::yield_now;
 
@@ -13,13 +13,15 @@ use super::managing::{check_kind, kinds, posted, postings};
 use super::{Caller, Fault, Problem, Service, check};
 use crate::json::Deadline;
 use crate::market::LONGEST_WAIT;
-use crate::wire::{Ask, Assignment, Delivery, Posted, Return, Splitting};
+use crate::wire::{Ask, Assignment, Delivery, MAX_CONFLICTS, Posted, Return, Splitting};
 use crate::withdraw::Call;
 
 /// If work is found this quickly, the agent loses little when its time counts from the request.
 const PROMPT: Duration = Duration::from_millis(200);
 /// The longest delay that an agent may ask for, in seconds.
 const MAX_RETRY_AFTER: u32 = 7 * 24 * 60 * 60;
+/// The delay after a conflict, in seconds. No agent gets the task while its `touches` are edited.
+const CONFLICT_DELAY: u32 = 1;
 
 /// The answer to a request for work.
 pub(crate) enum Offer {
@@ -63,7 +65,7 @@ impl Service {
         let call = Call::new(self.backend.clone(), call);
         let ask = task_market::Ask {
             agent: agent.clone(),
-            id: BidId::new(id.unwrap_or_else(|| fastrand::u64(..))),
+            id: BidId::new(id.unwrap_or_else(|| fastrand::u64(..task_market::Ask::MERGE_IDS.start))),
             can,
             cost: Money::new(cost),
             capacity,
@@ -146,7 +148,14 @@ impl Service {
             report.merge = Some(Merge::new(merge.branch, merge.base, merge.commit));
         }
         let request = Request::Deliver(holding(caller.agent(agent)?, task, token), result.0);
-        match self.request(reporting(request.into(), report)).await?.answer {
+        let answer = self.request(reporting(request.into(), report)).await;
+        if let Err(Fault::Rejected(Rejection::InProgress(_))) = answer {
+            return Err(Problem::Invalid(format!(
+                "task {task} is not delivered, because `work --worktree` checks and merges it when its program exits. Print \
+                 your result and exit"
+            )).into());
+        }
+        match answer?.answer {
             Answer::Accepted { paid } => Ok(paid.get()),
             _ => Err(Problem::Confused.into()),
         }
@@ -159,7 +168,11 @@ impl Service {
         task: u64,
         reasons: Return,
     ) -> Result<(), Fault> {
-        let Return { agent, token, failed, later, retry_after, why, stdout, stderr, cost } = reasons;
+        let Return { agent, token, failed, later, retry_after, conflicts, why, stdout, stderr, cost } =
+            reasons;
+        let holding = holding(caller.agent(agent)?, task, token);
+        let edit = self.touching(&holding, conflicts).await?;
+        let retry_after = retry_after.or(edit.as_ref().map(|_| CONFLICT_DELAY));
         if retry_after > Some(MAX_RETRY_AFTER) {
             return Err(
                 Problem::Invalid(format!("`retry_after` may be {MAX_RETRY_AFTER} seconds at most")).into()
@@ -169,11 +182,40 @@ impl Service {
         report.later = later || retry_after.is_some();
         report.retry_after =
             retry_after.filter(|seconds| *seconds > 0).map(|seconds| Duration::from_secs(seconds.into()));
-        let request = Request::GiveBack { holding: holding(caller.agent(agent)?, task, token), failed, why };
-        match self.request(reporting(request.into(), report)).await?.answer {
-            Answer::GivenBack => Ok(()),
-            _ => Err(Problem::Confused.into()),
+        let request = Request::GiveBack { holding, failed, why };
+        if self.request(reporting(request.into(), report)).await?.answer != Answer::GivenBack {
+            return Err(Problem::Confused.into());
         }
+        // A replica of release 0.2.0 knows no request that does both. Without the edit, the task may conflict again.
+        if let Some(edit) = edit
+            && let Err(fault) = self.request(Action::Edit(TaskId::new(task), edit)).await
+        {
+            tracing::warn!("cannot add the conflicting files to the touches of task {task}: {fault}");
+        }
+        Ok(())
+    }
+
+    /// The edit that adds these files to a task's `touches`. Only its current holder can ask for one.
+    async fn touching(&self, holding: &Holding, files: BTreeSet<Text>) -> Result<Option<Edit>, Fault> {
+        if files.is_empty() {
+            return Ok(None);
+        }
+        if files.len() > MAX_CONFLICTS {
+            return Err(
+                Problem::Invalid(format!("`conflicts` may have {MAX_CONFLICTS} files at most")).into()
+            );
+        }
+        files.iter().try_for_each(|file| check("name of a conflicting file", file))?;
+        match self.request(Request::Renew(holding.clone())).await {
+            Err(Fault::Problem(Problem::Refused(_))) => return Ok(None),
+            renewed => renewed?,
+        };
+        let Answer::Task(view) = self.request(Request::Read(holding.task)).await?.answer else {
+            return Err(Problem::Confused.into());
+        };
+        let mut edit = Edit::default();
+        edit.touches = Some(&view.terms.touches | &files);
+        Ok(Some(edit))
     }
 
     /// Posts subtasks and releases the task, which continues when they have ended.

@@ -31,6 +31,7 @@ pub(crate) struct Ask {
     #[serde(default)]
     pub(crate) wait: u32,
     /// A random number for this request. If the answer is lost, ask again with the same one to get the same task.
+    /// Numbers whose upper 32 bits are `0xA17E63E6` promise a result with a `merge`.
     pub(crate) id: Option<u64>,
     /// Its bids for particular kinds of tasks. A task that was posted without a kind has the kind `default`.
     #[serde(default)]

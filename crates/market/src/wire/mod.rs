@@ -3,6 +3,7 @@
 
 mod bids;
 mod invalid;
+mod merge_report;
 mod posting;
 pub(crate) mod report;
 mod task;
@@ -14,9 +15,10 @@ use serde::{Deserialize, Deserializer};
 
 pub(crate) use bids::{Ask, Award, Bid, Experience, Experiences};
 pub(crate) use invalid::from_json;
+pub(crate) use merge_report::MergeReport;
 pub(crate) use posting::{Changes, Known, NewTask, Posted};
 pub(crate) use task::{Attempt, Counts, Page, TaskView, state};
-pub(crate) use work::{Assignment, Delivery, Return, Splitting};
+pub(crate) use work::{Assignment, Delivery, MAX_CONFLICTS, Return, Splitting};
 
 /// Reads a field that is there. Without this, `null` would be the same as no value.
 pub(crate) fn given<'de, T: Deserialize<'de>, D: Deserializer<'de>>(value: D) -> Result<Option<T>, D::Error> {

@@ -69,6 +69,9 @@ pub(crate) struct Parts {
     pub(crate) files_ms: u64,
     /// Ready, and waiting for an agent.
     pub(crate) agents_ms: u64,
+    /// Waiting in the merge queue of `work --worktree`, for the checks of other attempts.
+    #[serde(default)]
+    pub(crate) queue_ms: u64,
     /// Delays between attempts.
     pub(crate) delays_ms: u64,
     /// Time without a record: attempts that the list has dropped and, in `elapsed`, the time before a task was posted.

@@ -6,7 +6,7 @@ use althing::task_market::{Text, View, Why};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Award, given, is_default, timestamp};
+use super::{Award, MergeReport, given, is_default, timestamp};
 use crate::json::{self, State};
 use crate::list_limits;
 use crate::payload::Payload;
@@ -76,7 +76,7 @@ pub(crate) struct Attempt {
     /// `expired` use up an attempt.
     #[schemars(with = "String")]
     pub(crate) outcome: Outcome,
-    /// Why it ended without a result.
+    /// Why it ended without a result, or remarks on the changes that `work --worktree` has merged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) note: Option<Text>,
     /// The last 4 KiB of its standard output.
@@ -88,6 +88,12 @@ pub(crate) struct Attempt {
     /// What it has cost, according to its agent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cost: Option<u64>,
+    /// How many milliseconds it waited in the merge queue of `work --worktree`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) queued_ms: Option<u64>,
+    /// How many milliseconds its merge and its check took after that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) merging_ms: Option<u64>,
     /// Why it went to this agent. A task without a kind or bids has this only with `--award expected-cost`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) award: Option<Award>,
@@ -230,15 +236,20 @@ impl From<TaskView> for json::Task {
 
 impl From<&server::Attempt> for Attempt {
     fn from(attempt: &server::Attempt) -> Self {
+        let (stderr, merge) = MergeReport::split(attempt.stderr.as_ref());
+        let remarks = merge.as_ref().map(|merge| &*merge.note).filter(|note| !note.is_empty());
+        let note = attempt.note.as_deref().into_iter().chain(remarks).collect::<Vec<_>>().join("; ");
         Self {
             agent: attempt.agent.clone(),
             token: attempt.epoch.get(),
             started: timestamp(attempt.started),
             ended: timestamp(attempt.ended),
             outcome: attempt.outcome,
-            note: attempt.note.clone(),
+            note: (!note.is_empty()).then(|| note.into()),
             stdout: attempt.stdout.clone(),
-            stderr: attempt.stderr.clone(),
+            stderr,
+            queued_ms: merge.as_ref().map(|merge| merge.queued_ms),
+            merging_ms: merge.map(|merge| merge.merging_ms),
             cost: attempt.cost.map(Money::get),
             award: attempt.basis.as_deref().map(Into::into),
         }

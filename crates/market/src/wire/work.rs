@@ -13,6 +13,9 @@ use super::{Attempt, NewTask, state};
 use crate::json::{self, Deadline, State};
 use crate::payload::Payload;
 
+/// How many conflicting files an agent may name.
+pub(crate) const MAX_CONFLICTS: usize = 100;
+
 /// A task that an agent works on.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Work")]
@@ -124,6 +127,9 @@ pub(crate) struct Return {
     pub(crate) later: bool,
     /// For how many seconds nobody should try, up to a week. It implies `later`. By default, the delay doubles each time.
     pub(crate) retry_after: Option<u32>,
+    /// Up to 100 files in which your work conflicts with an earlier merge. The task touches them from now on. It implies `later`.
+    #[serde(default)]
+    pub(crate) conflicts: BTreeSet<Text>,
     /// Why, for people and for the next agent.
     #[serde(default)]
     pub(crate) why: Text,

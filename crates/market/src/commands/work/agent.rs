@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
+use althing::task_market::Ask;
 use althing::task_market::worker::Ending;
 use anyhow::Result;
 use axum::http::StatusCode;
@@ -106,7 +107,10 @@ impl Agent {
 
     /// Asks for work after the pause that is due.
     async fn next(&self) -> Result<Answer> {
-        let (id, is_sent) = (fastrand::u64(..), Cell::new(false));
+        // With the promise of a merge, the server refuses a result that the program delivers itself.
+        let ids = if self.job.integration.is_some() { Ask::MERGE_IDS } else { 0..Ask::MERGE_IDS.start };
+        let id = fastrand::u64(ids);
+        let is_sent = Cell::new(false);
         let ask = async {
             tokio::select! {
                 biased;

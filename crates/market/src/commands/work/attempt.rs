@@ -7,8 +7,8 @@ use anyhow::{Result, bail, ensure};
 use axum::http::StatusCode;
 use serde::Serialize;
 use serde::de::IgnoredAny;
-use serde_json::json;
 use serde_json::value::RawValue;
+use serde_json::{Value, json};
 use tracing::info;
 
 use super::lease::{Lease, Stopped};
@@ -18,14 +18,18 @@ use super::{result, warn};
 use crate::client::{Refused, Unavailable};
 use crate::http::BODY;
 use crate::payload::Payload;
+use crate::service::check;
+use crate::wire::{MAX_CONFLICTS, MergeReport};
 
 pub(super) struct Attempt<'a> {
     pub(super) lease: Lease<'a>,
-    pub(super) title: &'a str,
     /// The output that explains its outcome: the program's, or that of a conflict or a failed check.
     pub(super) tails: RefCell<Tails>,
     /// What the program says that it has cost.
     pub(super) cost: Cell<Option<u64>>,
+    /// The end of its note, which says where its work is saved.
+    pub(super) whereabouts: RefCell<String>,
+    pub(super) merge_report: RefCell<Option<MergeReport>>,
 }
 
 /// The attempt has failed, and counts.
@@ -37,6 +41,15 @@ pub(super) struct Failed(pub(super) String);
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(super) struct Later(pub(super) String);
+
+/// Other tasks have got in the way, so the attempt doesn't count.
+#[derive(Debug, thiserror::Error)]
+#[error("{why}")]
+pub(super) struct Displaced {
+    pub(super) why: String,
+    /// The files that another commit has changed first.
+    pub(super) conflicts: Vec<String>,
+}
 
 /// The list has recorded another merge in the meantime. The lease goes on.
 #[derive(Debug, thiserror::Error)]
@@ -85,7 +98,17 @@ struct Report<T> {
     tails: Tails,
 }
 
-impl Attempt<'_> {
+impl<'a> Attempt<'a> {
+    pub(super) fn new(lease: Lease<'a>) -> Self {
+        Self {
+            lease,
+            tails: RefCell::default(),
+            cost: Cell::default(),
+            whereabouts: RefCell::default(),
+            merge_report: RefCell::default(),
+        }
+    }
+
     /// Delivers the output as the result. If it is too long for the server, the result says where it is.
     pub(super) async fn deliver(&self, output: &mut Output, merge: Option<&Merge>) -> Result<()> {
         let mut answer = self.tell("result", &Delivery { result: result::of(output), merge }).await;
@@ -147,25 +170,45 @@ impl Attempt<'_> {
     pub(super) async fn give_back(&self, error: anyhow::Error) -> Result<Verdict> {
         let ending = error.downcast_ref().map(|Stopped(ending)| *ending);
         let (failed, later) = (error.is::<Failed>() || ending == Some(Ending::TooLong), error.is::<Later>());
+        let displaced = error.downcast_ref::<Displaced>();
+        let is_postponed = later || displaced.is_some();
         // Requests are repeated until the user stops the agent.
-        let is_expected = failed || later || ending.is_some() || error.is::<Unavailable>();
+        let is_expected = failed || is_postponed || ending.is_some() || error.is::<Unavailable>();
         let why = if is_expected { error.to_string() } else { format!("its agent cannot work: {error:#}") };
+        let why = why + &self.whereabouts.borrow();
         let mut body = json!({ "failed": failed, "why": why });
-        if later {
+        if is_postponed {
             body["later"] = true.into();
         }
-        let mut answer = self.tell("give-back", &body).await;
-        if later && answer.as_ref().is_err_and(is_too_new) {
+        let mut answer = match displaced {
+            Some(Displaced { conflicts, .. }) if !conflicts.is_empty() => {
+                self.tell_conflicts(&body, conflicts).await
+            }
+            _ => self.tell("give-back", &body).await,
+        };
+        if is_postponed && answer.as_ref().is_err_and(is_too_new) {
             answer = self.tell("give-back", &json!({ "failed": false, "why": why })).await;
         }
         match answer {
             Ok(()) => warn(format_args!("gave task {} back: {why}", self.lease.task)),
-            Err(error) => warn(format_args!("{error:#}")),
+            Err(error) => warn(format_args!("{error:#}. The attempt has ended because {why}")),
         }
         if !is_expected {
             return Err(error);
         }
         Ok(if failed || later { Verdict::Setback } else { Verdict::Interrupted })
+    }
+
+    /// Gives the task back with the files that it is to touch, unless the server is too old for that.
+    async fn tell_conflicts(&self, body: &Value, conflicts: &[String]) -> Result<()> {
+        let mut extended = body.clone();
+        let names = conflicts.iter().filter(|name| check("file", name).is_ok());
+        extended["conflicts"] = names.take(MAX_CONFLICTS).cloned().collect();
+        let path = format!("/v1/tasks/{}/give-back", self.lease.task);
+        match self.lease.link.post::<IgnoredAny>(&path, self.report(&extended)).await {
+            Err(error) if is_too_new(&error) => self.tell("give-back", body).await,
+            answer => answer.map(drop),
+        }
     }
 
     /// Says something about the task, with the tails and the cost if the server knows them.
@@ -184,6 +227,8 @@ impl Attempt<'_> {
     }
 
     fn report<T>(&self, body: T) -> Report<T> {
-        Report { token: self.lease.token, cost: self.cost.get(), body, tails: self.tails.borrow().clone() }
+        let mut tails = self.tails.borrow().clone();
+        tails.stderr.extend(self.merge_report.borrow().as_ref().map(MergeReport::trailer));
+        Report { token: self.lease.token, cost: self.cost.get(), body, tails }
     }
 }

@@ -1,6 +1,5 @@
 //! What `work` does with a task: it runs the program, and then delivers, merges or splits.
 
-use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -8,10 +7,11 @@ use tempfile::NamedTempFile;
 use tracing::info;
 
 use super::attempt::{Attempt, Failed, Later, Verdict};
-use super::git::Worktree;
+use super::cache::Cache;
+use super::git::{Snapshot, Worktree};
 use super::lease::{Lease, Permit};
 use super::link::Link;
-use super::merge::{Integration, with_work};
+use super::merge::Integration;
 use super::program::{self, Program};
 use super::streams::Output;
 use super::task::Task;
@@ -20,6 +20,8 @@ use crate::guard::now;
 
 /// The exit code with which a program says "later": `EX_TEMPFAIL` of `sysexits.h`.
 const LATER: i32 = 75;
+/// Tells the commands `worktree` and `merge` which task `work` merges itself.
+pub(super) const MERGED_TASK_VARIABLE: &str = "ALTHING_WORKTREE_TASK";
 
 pub(super) struct Job {
     pub(super) program: Vec<String>,
@@ -69,14 +71,14 @@ impl Job {
         let tasks = file.as_ref().map_or(Ok(Vec::new()), |file| subtasks::read(file.path()));
         let tasks = tasks
             .map_err(|why| Failed(format!("cannot read the subtasks in ${}: {why}", subtasks::VARIABLE)))?;
-        match self.integration.as_ref().zip(worktree.as_ref()) {
+        match self.integration.as_ref().zip(worktree) {
             None if tasks.is_empty() => attempt.deliver(&mut output, None).await,
             None => attempt.split(&tasks, "", &mut output).await,
-            Some((integration, worktree)) if tasks.is_empty() => {
-                integration.deliver(attempt, worktree, &mut output).await
+            Some((integration, (mut worktree, snapshot))) if tasks.is_empty() => {
+                integration.deliver(attempt, &mut worktree, &snapshot, &mut output).await
             }
-            Some((integration, worktree)) => {
-                let remark = integration.set_aside(attempt, worktree).await?;
+            Some((integration, (_, snapshot))) => {
+                let remark = integration.set_aside(attempt, snapshot).await?;
                 attempt.split(&tasks, &remark, &mut output).await
             }
         }
@@ -89,41 +91,33 @@ impl Job {
         task: &Task,
         files: [(&str, Option<&NamedTempFile>); 2],
         permit: &Permit,
-    ) -> Result<(Output, Option<Worktree>)> {
+    ) -> Result<(Output, Option<(Worktree, Snapshot)>)> {
         let link = attempt.lease.link;
         let input = permit.during(task.input(link)).await?;
-        let (mut program, mut worktree) = (Program::new(&self.program)?, None);
+        let mut program = Program::new(&self.program)?;
         for (variable, file) in files {
             match file {
                 Some(file) => program.0.env(variable, file.path()),
                 None => program.0.env_remove(variable),
             };
         }
-        if let Some(Integration { repository, .. }) = &self.integration {
-            let create = async { repository.check_out(task.number, &repository.update(link).await?).await };
-            worktree.insert(permit.during(create).await?).enter(&mut program.0)?;
+        let Some(integration) = &self.integration else {
+            self.find_script(None)?;
+            return Ok((run(program, &input, attempt, permit).await?, None));
+        };
+        let cache = Cache::take(&integration.repository, "agent")?;
+        let mut worktree = integration.begin(attempt, &cache, permit).await?;
+        worktree.enter(program.0.env(MERGED_TASK_VARIABLE, task.number.to_string()))?;
+        cache.enter(&mut program.0);
+        self.find_script(Some(&worktree))?;
+        let output = run(program, &input, attempt, permit).await;
+        let snapshot = integration.save(attempt, &mut worktree).await;
+        match &snapshot {
+            Ok(_) => worktree.set_holder(None)?,
+            Err(error) if output.is_err() => drop(attempt.whereabouts.replace(format!("; {error:#}"))),
+            Err(_) => {}
         }
-        self.find_script(worktree.as_ref())?;
-        let ended = program.run(&input, Output::default(), permit).await?;
-        attempt.tails.replace(ended.tails.clone());
-        let code = ended.code();
-        if matches!(code, Ok(0)) {
-            return Ok((ended.output, worktree));
-        }
-        let work = unfinished_work(worktree.as_ref(), task.number).await;
-        let note = |why: String| work.as_ref().map_or(why.clone(), |work| with_work(&why, work));
-        match code {
-            Ok(LATER) => {
-                bail!(Later(note(format!("exit code {LATER} (try again later){}", ended.tails.last_line()))))
-            }
-            Ok(code) => bail!(Failed(note(format!("exit code {code}{}", ended.tails.last_line())))),
-            Err(error) => {
-                if work.is_some() {
-                    warn(format_args!("{}", note(format!("has stopped task {}", task.number))));
-                }
-                Err(error)
-            }
-        }
+        Ok((output?, Some((worktree, snapshot?))))
     }
 
     /// An interpreter starts even if its script is misspelt, and that would use up the attempts of every task.
@@ -139,15 +133,19 @@ impl Job {
     }
 }
 
-/// Commits what a program has changed before it failed, said "later" or was stopped.
-async fn unfinished_work(worktree: Option<&Worktree>, task: u64) -> Option<String> {
-    let work = worktree?.commit(&format!("Unmerged work for task {task}")).await;
-    work.inspect_err(|error| warn(format_args!("cannot commit the changes for task {task}: {error:#}")))
-        .ok()?
+/// The output of a program that succeeds.
+async fn run(program: Program, input: &str, attempt: &Attempt<'_>, permit: &Permit) -> Result<Output> {
+    let ended = program.run(input, Output::default(), permit, Duration::MAX).await?;
+    attempt.tails.replace(ended.tails.clone());
+    match ended.code()? {
+        0 => Ok(ended.output),
+        LATER => bail!(Later(format!("exit code {LATER} (try again later){}", ended.tails.last_line()))),
+        code => bail!(Failed(format!("exit code {code}{}", ended.tails.last_line()))),
+    }
 }
 
 /// An attempt whose time begins now.
-pub(super) fn attempt<'a>(link: &'a Link, task: &'a Task) -> Attempt<'a> {
+pub(super) fn attempt<'a>(link: &'a Link, task: &Task) -> Attempt<'a> {
     let limit = task.time_limit.map(|seconds| now().saturating_add(Duration::from_secs(seconds)));
     let lease = Lease {
         link,
@@ -156,5 +154,5 @@ pub(super) fn attempt<'a>(link: &'a Link, task: &'a Task) -> Attempt<'a> {
         length: Duration::from_secs(task.seconds),
         limit,
     };
-    Attempt { lease, title: &task.title, tails: RefCell::default(), cost: Cell::default() }
+    Attempt::new(lease)
 }

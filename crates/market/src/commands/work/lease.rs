@@ -149,6 +149,19 @@ impl Lease<'_> {
     }
 }
 
+/// Runs a job that belongs to no task, and revokes its permit when `stop` completes.
+pub(super) async fn run_until<T>(stop: impl Future<Output = ()>, job: impl AsyncFnOnce(&Permit) -> T) -> T {
+    let deadline = Deadline { terminate: Duration::MAX, kill: Duration::MAX };
+    let (grant, permit) = watch::channel(Grant { deadline, is_revoked: false });
+    let permit = Permit(permit);
+    let mut job = pin!(job(&permit));
+    tokio::select! {
+        outcome = &mut job => return outcome,
+        () = stop => grant.send_modify(|grant| grant.is_revoked = true),
+    }
+    job.await
+}
+
 /// The length of the lease in the answer to a renewal.
 pub(super) fn length(renewed: &Value) -> Result<Duration> {
     let seconds = renewed["seconds"].as_u64();

@@ -8,13 +8,16 @@
 //! | `attempt`, `link` | tell the server |
 //! | `lease` | renews a lease, as the host of the checked `Worker` |
 //! | `program`, `streams`, `children` | processes and their output |
-//! | `merge`, `git` | from a worktree to the integration branch |
+//! | `merge`, `proposal`, `git` | from a worktree to the integration branch |
+//! | `check`, `cache` | run `--setup` and `--check`, each with a build cache of its own |
 //! | `steps` | the commands `worktree` and `merge` |
 
 mod agent;
 mod attempt;
 mod backoff;
 mod bids;
+mod cache;
+mod check;
 mod children;
 mod git;
 mod job;
@@ -22,6 +25,7 @@ mod lease;
 mod link;
 mod merge;
 mod program;
+mod proposal;
 mod result;
 mod steps;
 mod streams;
@@ -33,24 +37,31 @@ use std::fmt;
 use std::num::NonZeroU32;
 use std::path::Path;
 use std::process::{self, ExitCode};
+use std::time::Duration;
 
 use althing_host::told_to_stop;
 use althing_table::text::escaped;
 use anyhow::{Context, Result, ensure};
 use axum::http::Method;
 use clap::Args;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
+use tokio::time::sleep;
 
 use super::INTERRUPTED;
 use crate::client::Client;
 use crate::wire::{Bid, Counts, Page};
 use agent::{Agent, Offer};
 use backoff::Backoff;
+use check::{Commands, DEFAULT_TIME_LIMIT};
 use git::{DEFAULT_BRANCH, Repository};
 use job::Job;
+use lease::{Permit, Stopped};
 use link::Link;
 use merge::Integration;
 pub(crate) use steps::{Finish, Prepare};
+
+/// How long an idle worker still waits for the verdict of its first check.
+const FIRST_CHECK_GRACE: Duration = Duration::from_secs(2);
 
 const EXAMPLES: &str = r#"The program gets the task as a JSON object on standard input. Its exit code says how the attempt went:
   0      success: what it has printed is the result
@@ -64,6 +75,7 @@ Examples:
   althing-market work --can python,review --capacity 4 -- claude -p "Do the task that you get on standard input"
   althing-market work --until-idle -- jq .input.pages
   althing-market work --worktree --check 'cargo test' -- ./agent.py
+  althing-market work --worktree --setup 'cp "$ALTHING_CHECKOUT/.env" . && npm ci' --check 'npm test' -- ./agent.py
 
 The program runs for as long as the task belongs to you. Then it gets SIGTERM, and SIGKILL at most 5 seconds later. This also
 happens if you stop this command. On Linux, the signals reach everything that the program has started. On other systems, they
@@ -99,6 +111,12 @@ pub struct Work {
     /// A shell command that must succeed on each merge before it is accepted, such as 'cargo test'
     #[arg(long, requires = "worktree", value_name = "COMMAND")]
     check: Option<String>,
+    /// A shell command that prepares each new worktree, such as 'cp "$ALTHING_CHECKOUT/.env" . && npm ci'
+    #[arg(long, requires = "worktree", value_name = "COMMAND")]
+    setup: Option<String>,
+    /// How long each run of --setup or --check may take
+    #[arg(long, requires = "worktree", default_value = DEFAULT_TIME_LIMIT, value_parser = humantime::parse_duration, value_name = "TIME")]
+    check_time_limit: Duration,
     /// The integration branch. If it doesn't exist, it starts at HEAD
     #[arg(long, requires = "worktree", default_value = DEFAULT_BRANCH, value_name = "NAME")]
     branch: String,
@@ -146,24 +164,55 @@ impl Work {
         let link = Link { client, name, stopping: stop.subscribe() };
         let mut integration = None;
         if worktree {
+            let commands = Commands { setup: self.setup, check, time_limit: self.check_time_limit };
             let Integration { repository, .. } =
-                integration.insert(Integration::new(Repository::open(&branch).await?, check).await?);
+                integration.insert(Integration::new(Repository::open(&branch).await?, commands).await?);
+            repository.advise().await;
             tokio::select! {
                 biased;
                 () = link.stopped() => {}
-                tidied = repository.tidy(&link) => tidied?,
+                found = async { repository.tidy(&link).await?; repository.latest(&link).await } => drop(found?),
             }
         }
         let can = can.iter().map(|name| name.trim().into()).collect();
         let (job, offer) = (Job { program, integration }, Offer { can, cost, bids, capacity, until_idle });
         let agent = Agent { link, job, offer, backoff: Backoff::new(), knows_idle: false.into() };
-        agent.work(&stop).await?;
+        work_and_check(&agent, &stop).await?;
         let is_unfinished = until_idle && *stop.borrow();
         if until_idle && !is_unfinished {
             summarize(&agent.link.client).await;
         }
         Ok(if is_unfinished { INTERRUPTED.into() } else { ExitCode::SUCCESS })
     }
+}
+
+/// Runs the check on the unchanged branch during the first attempts, unless another worker is checking already.
+async fn work_and_check(agent: &Agent, stop: &watch::Sender<bool>) -> Result<()> {
+    let Some(integration) = agent.job.integration.as_ref().filter(|it| it.commands.check.is_some()) else {
+        return agent.work(stop).await;
+    };
+    let ticket = integration.repository.join_queue()?;
+    let ticket = ticket.is_first()?.then_some(ticket);
+    let (working, ended) = oneshot::channel::<()>();
+    let work = async {
+        let _working = working;
+        agent.work(stop).await
+    };
+    let is_needless = async {
+        tokio::select! {
+            () = agent.link.stopped() => {}
+            _ = ended => sleep(FIRST_CHECK_GRACE).await,
+        }
+    };
+    let check = async |permit: &Permit| {
+        let Some(ticket) = ticket else { return Ok(()) };
+        let checked = integration.check_start(&agent.link, ticket, permit).await;
+        agent.job.tidy(&agent.link).await;
+        let checked = checked.or_else(|error| if error.is::<Stopped>() { Ok(()) } else { Err(error) });
+        checked.inspect_err(|_| _ = stop.send_replace(true))
+    };
+    let (worked, checked) = tokio::join!(work, lease::run_until(is_needless, check));
+    checked.and(worked)
 }
 
 /// Says what an idle list holds, so that nobody takes failed or stranded tasks for success.

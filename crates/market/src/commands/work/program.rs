@@ -24,6 +24,10 @@ use super::lease::{Permit, Stopped};
 use super::streams::{self, Output, Tails};
 use crate::guard::{self, End, reach};
 
+/// Interpreters, and the extensions of their scripts.
+const INTERPRETERS: [(&str, &str); 5] =
+    [("sh", ".sh"), ("bash", ".sh"), ("python", ".py"), ("python3", ".py"), ("node", ".js")];
+
 /// A command that runs a program below a guard. The caller may set its directory and environment.
 pub(super) struct Program(pub(super) Command);
 
@@ -43,8 +47,14 @@ impl Program {
         Ok(Self(command))
     }
 
-    /// Runs it with a line of input for as long as it is permitted, and returns when all its processes are dead.
-    pub(super) async fn run(self, input: &str, output: Output, permit: &Permit) -> Result<Ended> {
+    /// Runs it with a line of input for as long as it is permitted, up to a time limit. Returns when all its processes are dead.
+    pub(super) async fn run(
+        self,
+        input: &str,
+        output: Output,
+        permit: &Permit,
+        limit: Duration,
+    ) -> Result<Ended> {
         let Self(mut command) = self;
         let (ours, theirs) = net::UnixStream::pair()?;
         ours.set_nonblocking(true)?;
@@ -60,7 +70,7 @@ impl Program {
                 biased;
                 _ = guard.wait() => {}
                 () = permit.revoked() => {}
-                _ = instruct(orders, input, permit.clone()) => {}
+                _ = timeout(limit, instruct(orders, input, permit.clone())) => {}
             }
             // The socket is closed for writing now, which tells the guard to stop the program.
             wait(&mut guard, spared.0).await;
@@ -125,8 +135,6 @@ pub(super) fn find(name: &str) -> Result<Option<PathBuf>> {
 
 /// Returns the script of a command such as `./check`, `sh check.sh` or `python3 agent.py` if this folder lacks it.
 pub(super) fn missing_file<'a>(words: &[&'a str], folder: &Path) -> Option<&'a str> {
-    const INTERPRETERS: [(&str, &str); 5] =
-        [("sh", ".sh"), ("bash", ".sh"), ("python", ".py"), ("python3", ".py"), ("node", ".js")];
     let is_script = |program: &str, file: &str| {
         let name = program.rsplit('/').next();
         !file.starts_with('-') && INTERPRETERS.iter().any(|it| name == Some(it.0) && file.ends_with(it.1))
@@ -139,6 +147,10 @@ pub(super) fn missing_file<'a>(words: &[&'a str], folder: &Path) -> Option<&'a s
         [file, ..] => (file.contains('/') && executable(&folder.join(file)).is_err()).then_some(file),
         [] => None,
     }
+}
+
+pub(super) fn is_interpreter(program: &str) -> bool {
+    INTERPRETERS.iter().any(|it| program.rsplit('/').next() == Some(it.0))
 }
 
 fn executable(file: &Path) -> io::Result<PathBuf> {

@@ -1,19 +1,22 @@
 //! `althing-market worktree` and `althing-market merge`: the git steps of `work`, for an agent that got its task itself.
 
-use std::cell::RefCell;
+use std::env;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use althing::task_market::worker::Ending;
 use althing_table::text::{escaped, escaped_lines};
 use anyhow::{Context, Result, ensure};
 use axum::http::{Method, StatusCode};
 use clap::Args;
-use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::watch;
 
-use super::attempt::{Attempt, Failed};
+use super::attempt::{Attempt, Displaced, Failed};
+use super::cache::Cache;
+use super::check::{Commands, DEFAULT_TIME_LIMIT};
 use super::git::{DEFAULT_BRANCH, Holder, Repository};
+use super::job::MERGED_TASK_VARIABLE;
 use super::lease::{self, Lease, Permit, Stopped};
 use super::link::{Link, is_refused};
 use super::merge::Integration;
@@ -69,6 +72,12 @@ struct Holding {
     /// The name under which you got the task [default: that of --token]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
+    /// A shell command that prepares each new worktree, such as 'cp "$ALTHING_CHECKOUT/.env" . && npm ci'
+    #[arg(long, value_name = "COMMAND")]
+    setup: Option<String>,
+    /// How long each run of --setup or --check may take
+    #[arg(long, default_value = DEFAULT_TIME_LIMIT, value_parser = humantime::parse_duration, value_name = "TIME")]
+    check_time_limit: Duration,
     /// The integration branch. If it doesn't exist, it starts at HEAD
     #[arg(long, default_value = DEFAULT_BRANCH, value_name = "NAME")]
     branch: String,
@@ -76,60 +85,67 @@ struct Holding {
     client: Client,
 }
 
-#[derive(Deserialize)]
-struct Titled {
-    title: String,
-}
-
 impl Prepare {
     pub(crate) async fn run(self) -> Result<()> {
-        let (link, holder, repository) = self.holding.open(&stop_on_signal()).await?;
-        let lease = renew(&link, &holder).await?;
-        let prepare = async {
-            repository.tidy(&link).await?;
-            if let Some(worktree) = repository.find(&holder)? {
-                return Ok(worktree);
+        children::adopt_orphans()?;
+        let (link, holder, integration) = self.holding.open(None, &stop_on_signal()).await?;
+        let repository = &integration.repository;
+        let attempt = Attempt::new(renew(&link, &holder).await?);
+        let prepare = async |permit: &Permit| {
+            permit.during(repository.tidy(&link)).await?;
+            let cache = Cache::take(repository, "agent")?;
+            let Some(mut worktree) = permit.during(repository.find(&holder)).await? else {
+                repository.advise().await;
+                return integration.begin(&attempt, &cache, permit).await;
+            };
+            if !worktree.is_intact() {
+                worktree.repair().await?;
+                warn(format_args!(
+                    "the worktree had vanished, and is restored with what you had committed or staged. Make your other \
+                     changes again, and repeat any setup"
+                ));
             }
-            let mut worktree = repository.check_out(holder.task, &repository.update(&link).await?).await?;
-            worktree.hand_over(holder.clone())?;
             Ok(worktree)
         };
-        let worktree = lease.hold(async |permit: &Permit| permit.during(prepare).await).await?;
-        Ok(print(&worktree.directory()?.to_string_lossy())?)
+        Ok(print(&attempt.lease.hold(prepare).await?.directory()?.to_string_lossy())?)
     }
 }
 
 impl Finish {
     pub(crate) async fn run(self) -> Result<ExitCode> {
         children::adopt_orphans()?;
-        let (link, holder, mut repository) = self.holding.open(&stop_on_signal()).await?;
-        let worktree = repository.find(&holder)?;
-        repository.resume(worktree.as_ref());
-        let integration = Integration::new(repository, self.check).await?;
+        let (link, holder, mut integration) = self.holding.open(self.check, &stop_on_signal()).await?;
+        let worktree = integration.repository.find(&holder).await?;
+        worktree.iter().for_each(|worktree| integration.repository.resume(worktree));
         let code = match renew(&link, &holder).await {
             Err(error) if is_refused(&error, StatusCode::CONFLICT) => {
                 eprintln!("althing-market: {}", escaped(&error.to_string()));
-                if let Some(worktree) = &worktree {
-                    integration.repository.rescue(worktree, &link).await?;
+                if let Some(mut worktree) = worktree {
+                    integration.repository.rescue(&mut worktree).await?;
                 }
                 ExitCode::FAILURE
             }
             lease => {
-                let lease = lease?;
-                let worktree =
+                let attempt = Attempt::new(lease?);
+                let mut worktree =
                     worktree.context("this attempt has no worktree: run `althing-market worktree` first, with the same --branch")?;
-                let Titled { title } = link.get(&format!("/v1/tasks/{}", holder.task)).await?;
-                let attempt = Attempt { lease, title: &title, tails: RefCell::default(), cost: None.into() };
                 let mut output = Output::default();
                 output.push(self.result.as_bytes());
-                conclude(&attempt, integration.deliver(&attempt, &worktree, &mut output).await).await?
+                let deliver = async {
+                    let snapshot = attempt
+                        .lease
+                        .hold(async |_: &Permit| integration.save(&attempt, &mut worktree).await)
+                        .await?;
+                    integration.deliver(&attempt, &mut worktree, &snapshot, &mut output).await
+                };
+                conclude(&attempt, deliver.await).await?
             }
         };
         if let Err(error) = integration.repository.tidy(&link).await {
             warn(format_args!("{error:#}"));
         }
         if code == ExitCode::FAILURE {
-            for name in integration.repository.rescued(&holder).await?.lines() {
+            for name in integration.repository.unmerged(&holder).await?.lines() {
                 eprintln!("althing-market: your changes were not merged. They are kept in {name}");
             }
         }
@@ -138,14 +154,25 @@ impl Finish {
 }
 
 impl Holding {
-    async fn open(self, stop: &watch::Sender<bool>) -> Result<(Link, Holder, Repository)> {
-        let Self { task, task_token: token, name, branch, client } = self;
+    async fn open(
+        self,
+        check: Option<String>,
+        stop: &watch::Sender<bool>,
+    ) -> Result<(Link, Holder, Integration)> {
+        let Self { task, task_token: token, name, setup, check_time_limit: time_limit, branch, client } =
+            self;
+        ensure!(
+            env::var(MERGED_TASK_VARIABLE) != Ok(task.to_string()),
+            "`work --worktree` has started you in the worktree of task {task}, and merges it when you exit. Change the files there, and print your result"
+        );
         ensure!(
             name.is_some() || client.has_token(),
             "--name is missing: use the name under which you got the task"
         );
         let holder = Holder { task, token, agent: name.clone() };
-        Ok((Link { client, name, stopping: stop.subscribe() }, holder, Repository::open(&branch).await?))
+        let integration =
+            Integration::new(Repository::open(&branch).await?, Commands { setup, check, time_limit }).await?;
+        Ok((Link { client, name, stopping: stop.subscribe() }, holder, integration))
     }
 }
 
@@ -160,10 +187,11 @@ async fn renew<'a>(link: &'a Link, &Holder { task, token, .. }: &Holder) -> Resu
 /// Gives the task back if the attempt is over. After other errors the agent keeps it, and can run the command again.
 async fn conclude(attempt: &Attempt<'_>, outcome: Result<()>) -> Result<ExitCode> {
     let Err(error) = outcome else { return Ok(ExitCode::SUCCESS) };
-    if attempt.lease.link.is_stopping() && !error.is::<Failed>() {
+    let is_over = error.is::<Failed>() || error.is::<Displaced>();
+    if attempt.lease.link.is_stopping() && !is_over {
         return Ok(INTERRUPTED.into());
     }
-    if !error.is::<Failed>() && !matches!(error.downcast_ref(), Some(Stopped(Ending::Lost))) {
+    if !is_over && !matches!(error.downcast_ref(), Some(Stopped(Ending::Lost | Ending::TooLong))) {
         return Err(error);
     }
     eprint!("{}", escaped_lines(&attempt.tails.borrow().stdout));

@@ -19,7 +19,6 @@ pub(super) struct Task {
     #[serde(rename = "task")]
     pub(super) number: u64,
     pub(super) token: u64,
-    pub(super) title: String,
     /// The length of its lease.
     pub(super) seconds: u64,
     pub(super) time_limit: Option<u64>,

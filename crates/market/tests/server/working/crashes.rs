@@ -97,8 +97,7 @@ fn a_paused_worker_is_passed_and_merges_again_without_using_an_attempt() {
     let repository = Repository::start(&[]);
     let bench = &repository.bench;
     bench.post(&json!({ "title": "slow", "attempts": 1 }));
-    let check =
-        r#"ls >"$SHARED/checked"; until [ -e "$SHARED/go" ]; do [ -d "$SHARED" ] || exit; sleep 0.05; done"#;
+    let check = r#"[ -e file-1 ] || exit 0; ls >"$SHARED/checked"; until [ -e "$SHARED/go" ]; do [ -d "$SHARED" ] || exit; sleep 0.05; done"#;
     let slow = spawn(&mut repository.command(&["--until-idle", "--check", check], APPEND));
     bench.await_mark("checked");
     slow.signal(Signal::STOP);

@@ -4,6 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use serde_json::{Value, json};
+
 use super::{Bench, finish, spawn};
 
 const IDENTITY: [&str; 4] = ["-c", "user.name=User", "-c", "user.email=user@localhost"];
@@ -33,7 +35,7 @@ impl Repository {
     /// Makes a command run in the repository, with none of the tester's git settings.
     pub(super) fn enter<'a>(&self, command: &'a mut Command) -> &'a mut Command {
         std::env::vars()
-            .filter(|(name, _)| name.starts_with("GIT_"))
+            .filter(|(name, _)| name.starts_with("GIT_") || name.starts_with("CARGO_"))
             .for_each(|(name, _)| _ = command.env_remove(name));
         command.current_dir(&self.path).env("GIT_CONFIG_GLOBAL", "/dev/null").env("GIT_CONFIG_NOSYSTEM", "1");
         command.env("TMPDIR", self.bench.path("tmp")).env("SHARED", self.bench.shared.path())
@@ -48,6 +50,32 @@ impl Repository {
 
     pub(super) fn drain(&self, options: &[&str], script: &str) {
         assert_eq!(finish(spawn(&mut self.command(&[&["--until-idle"], options].concat(), script))), Some(0));
+    }
+
+    /// Runs the script on a new task that has one attempt. Returns that attempt, and the worker's log.
+    pub(super) fn attempt(&self, options: &[&str], script: &str) -> (Value, Value) {
+        let posted = self.bench.server.must("/v1/tasks", &json!({ "title": "a", "attempts": 1 }));
+        let output = self.command(&[&["--until-idle"], options].concat(), script).output().expect("it runs");
+        assert!(output.status.success(), "{output:?}");
+        let task = self.bench.task(posted["tasks"][0].as_u64().expect("it has a number"));
+        (task["history"][0].clone(), String::from_utf8_lossy(&output.stderr).into())
+    }
+
+    /// The user runs a script in the checkout.
+    #[track_caller]
+    pub(super) fn sh(&self, script: &str) -> String {
+        let script = format!("git() {{ command git {} \"$@\"; }}\n{script}", IDENTITY.join(" "));
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", &script]).env("MARKET", env!("CARGO_BIN_EXE_althing-market"));
+        shell.env("ALTHING_URL", format!("http://{}", self.bench.server.address));
+        let output = self.enter(&mut shell).output().expect("it runs");
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8_lossy(&output.stdout).trim().into()
+    }
+
+    /// The files on the integration branch, with spaces between them.
+    pub(super) fn files(&self) -> String {
+        self.git(&["ls-tree", "-r", "--name-only", "althing"]).replace('\n', " ")
     }
 
     #[track_caller]

@@ -9,10 +9,10 @@ use super::repository::Repository;
 use super::{assert_contains, assert_fails, finish, spawn};
 
 /// Each task writes a file of its own.
-const WRITE: &str = "echo $task >file-$task";
+pub(super) const WRITE: &str = "echo $task >file-$task";
 
 impl Repository {
-    fn do_one_task(&self) {
+    pub(super) fn do_one_task(&self) {
         self.bench.post(&json!({ "title": "write", "attempts": 1 }));
         self.drain(&[], WRITE);
     }
@@ -71,7 +71,7 @@ fn a_check_is_stopped_like_the_agent() {
     let repository = Repository::start(&[]);
     let bench = &repository.bench;
     bench.post(&json!({ "title": "a" }));
-    let check = r#"trap 'touch "$SHARED/stopped"; exit 0' TERM; touch "$SHARED/checking"; sleep 600"#;
+    let check = r#"[ -e file-1 ] || exit 0; trap 'touch "$SHARED/stopped"; exit 0' TERM; touch "$SHARED/checking"; sleep 600"#;
     let work = spawn(&mut repository.command(&["--until-idle", "--check", check], WRITE));
     bench.await_mark("checking");
     assert!(bench.server.run(&["cancel", "1"]).status.success());

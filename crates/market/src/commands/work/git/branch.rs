@@ -1,16 +1,17 @@
 //! Keeps the integration branch at the head that the list has recorded.
 
 use std::fs;
-use std::sync::PoisonError;
 
 use anyhow::{Context, Result, bail, ensure};
 use axum::http::StatusCode;
 use serde::Deserialize;
 
-use super::Repository;
 use super::command::retry;
+use super::{DEFAULT_BRANCH, Repository};
 use crate::commands::work::link::{Link, is_refused};
-use crate::commands::work::warn;
+
+/// The reason that the reflog gives for our updates.
+const REFLOG_MESSAGE: &str = "althing-market";
 
 /// What new work builds on.
 pub(crate) struct Tip {
@@ -18,8 +19,8 @@ pub(crate) struct Tip {
     pub(crate) base: String,
     /// `base` or a descendant. The branch is ahead if the user has committed to it, or the list is from a backup.
     pub(super) commit: String,
-    /// The branch's commit, if it has diverged from the head. The next merge includes both.
-    pub(super) diverged: Option<String>,
+    /// Commits of the user, or accepted ones, that `commit` lacks. The next merge includes them.
+    pub(super) diverged: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -30,23 +31,98 @@ struct Recorded {
 impl Repository {
     /// Fast-forwards the branch to the recorded head. That also completes the work of a worker that died after its delivery.
     pub(crate) async fn update(&self, link: &Link) -> Result<Tip> {
-        let name = format!("refs/heads/{}", self.branch);
-        let Some(head) = self.recorded_head(link).await? else {
-            let commit = retry(async || self.find_or_create(&name, None).await).await?;
-            return Ok(Tip { base: commit.clone(), commit, diverged: None });
+        let head = self.recorded_head(link).await?;
+        let name = self.branch_ref();
+        // A new or restored list doesn't know all accepted work, so the repository remembers it, too.
+        let refs = [
+            "for-each-ref",
+            "--format=%(refname) %(objectname)",
+            &name,
+            &self.head_ref(),
+            &self.accepted_refs(),
+        ];
+        let refs = self.git.run(&refs).await?;
+        let refs = || refs.lines().filter_map(|line| line.split_once(' '));
+        let find = |name: &str| refs().find(|it| it.0 == name).map(|it| it.1);
+        let pinned = find(&self.head_ref());
+        if let Some(head) = head.as_deref().filter(|head| Some(*head) != pinned) {
+            self.check_head(head).await?;
+            retry(async || self.pin(head).await).await?;
+        }
+        let mut commits: Vec<_> = head.as_deref().into_iter().chain(pinned).collect();
+        commits.extend(refs().filter(|it| it.0.starts_with(&self.accepted_refs())).map(|it| it.1));
+        let branch = match find(&name) {
+            Some(commit) => commit.into(),
+            None => retry(async || self.find_or_create(&name, commits.first().copied()).await).await?,
         };
-        retry(async || self.pin(&head).await).await?;
-        let branch = retry(async || self.find_or_create(&name, Some(&head)).await).await?;
-        if self.is_ancestor(&head, &branch).await? {
-            return Ok(Tip { base: head, commit: branch, diverged: None });
+        commits.push(&branch);
+        commits.dedup();
+        let (commit, diverged) = self.independent(&commits).await?;
+        if diverged.contains(&branch) {
+            self.warn_behind(&commit, "it has commits of its own, which the next merge will include");
+        } else if branch != commit {
+            self.advance(&commit).await;
         }
-        let is_behind = self.is_ancestor(&branch, &head).await?;
-        if !is_behind {
-            self.warn_behind(&head, "it has commits of its own, which the next merge will include");
-        } else if let Err(error) = retry(async || self.fast_forward(&name, &head).await).await {
-            self.warn_behind(&head, &format!("{error:#}"));
+        Ok(Tip { base: head.unwrap_or(branch), commit, diverged })
+    }
+
+    /// The commit at which an attempt starts: all accepted work, and the user's new commits if that is a fast-forward.
+    pub(crate) async fn latest(&self, link: &Link) -> Result<String> {
+        let commit = self.combine(&self.update(link).await?).await?;
+        let Some(users) = self.users_commit().await? else { return Ok(commit) };
+        if self.git.is_ancestor(&users, &commit).await? {
+            return Ok(commit);
         }
-        Ok(Tip { base: head.clone(), commit: head, diverged: (!is_behind).then_some(branch) })
+        let branch = &self.branch;
+        if self.git.is_ancestor(&commit, &users).await? && self.owns_branch().await? {
+            tracing::info!("follows your HEAD to {users:.12}");
+            self.advance(&users).await;
+            return Ok(users);
+        }
+        let text = format!(
+            "your HEAD ({users:.12}) has commits that `{branch}` lacks, so agents work without them. Merge them into \
+             `{branch}`, or choose a new --branch"
+        );
+        self.warn_once("HEAD", text);
+        Ok(commit)
+    }
+
+    /// A branch that the user has created, such as one for a release, may be behind on purpose.
+    async fn owns_branch(&self) -> Result<bool> {
+        if self.branch == DEFAULT_BRANCH {
+            return Ok(true);
+        }
+        let reflog =
+            self.git.run(&["log", "--walk-reflogs", "--format=%gs", &self.branch_ref(), "--"]).await?;
+        Ok(reflog.lines().next_back() == Some(REFLOG_MESSAGE))
+    }
+
+    /// Those commits that no other one contains: one with the first commit, and the rest.
+    async fn independent(&self, commits: &[&str]) -> Result<(String, Vec<String>)> {
+        if let [only] = *commits {
+            return Ok((only.into(), Vec::new()));
+        }
+        let tips = self.git.run(&[&["merge-base", "--independent"], commits].concat()).await?;
+        for tip in tips.lines() {
+            if self.git.is_ancestor(commits[0], tip).await? {
+                return Ok((tip.into(), tips.lines().filter(|it| *it != tip).map(String::from).collect()));
+            }
+        }
+        bail!("git cannot find the history of {}", commits[0])
+    }
+
+    async fn advance(&self, commit: &str) {
+        if let Err(error) = retry(async || self.fast_forward(&self.branch_ref(), commit).await).await {
+            self.warn_behind(commit, &format!("{error:#}"));
+        }
+    }
+
+    pub(super) fn branch_ref(&self) -> String {
+        format!("refs/heads/{}", self.branch)
+    }
+
+    fn accepted_refs(&self) -> String {
+        format!("refs/althing/accepted/{}/", self.branch)
     }
 
     pub(super) fn head_ref(&self) -> String {
@@ -55,31 +131,39 @@ impl Repository {
 
     async fn recorded_head(&self, link: &Link) -> Result<Option<String>> {
         let key: String = self.key().bytes().map(|byte| format!("%{byte:02X}")).collect();
-        let head = match link.get(&format!("/v1/head?branch={key}")).await {
-            Ok(Recorded { head: Some(head) }) => head,
-            Ok(Recorded { head: None }) => return Ok(None),
+        match link.get(&format!("/v1/head?branch={key}")).await {
+            Ok(Recorded { head }) => Ok(head),
             Err(error) if is_refused(&error, StatusCode::NOT_FOUND) => {
                 bail!("this server cannot record merges, so worktrees don't work with it: upgrade the server")
             }
-            Err(error) => return Err(error),
-        };
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn check_head(&self, head: &str) -> Result<()> {
         let is_hash = matches!(head.len(), 40 | 64) && head.bytes().all(|byte| byte.is_ascii_hexdigit());
         ensure!(
-            is_hash && self.git.resolve(&head).await?.is_some(),
+            is_hash && self.git.resolve(head).await?.is_some(),
             "the server has recorded `{head}` as the head of `{}`, but this repository has no such commit. Fetch it, or \
              choose another --branch",
             self.branch
         );
-        Ok(Some(head))
+        Ok(())
     }
 
     /// Keeps the head reachable, whatever happens to the branch.
     async fn pin(&self, head: &str) -> Result<()> {
         let name = self.head_ref();
-        match self.git.resolve(&name).await? {
-            Some(pinned) if self.is_ancestor(head, &pinned).await? => Ok(()),
-            pinned => self.swap(&name, pinned.as_deref(), head).await,
+        let pinned = self.git.resolve(&name).await?;
+        if let Some(pinned) = &pinned
+            && !self.git.is_ancestor(pinned, head).await?
+        {
+            if self.git.is_ancestor(head, pinned).await? {
+                return Ok(());
+            }
+            self.keep(&format!("{}{pinned}", self.accepted_refs()), pinned).await?;
         }
+        self.swap(&name, pinned.as_deref(), head).await
     }
 
     /// A missing branch starts at the user's commit, unless that lacks some of the accepted work.
@@ -87,8 +171,9 @@ impl Repository {
         if let Some(commit) = self.git.resolve(name).await? {
             return Ok(commit);
         }
-        let start = match (self.origin.as_deref(), head) {
-            (Some(origin), Some(head)) if !self.is_ancestor(head, origin).await? => head,
+        let origin = self.users_commit().await?;
+        let start = match (origin.as_deref(), head) {
+            (Some(origin), Some(head)) if !self.git.is_ancestor(head, origin).await? => head,
             (origin, head) => {
                 origin.or(head).context("the integration branch needs a commit to start from")?
             }
@@ -101,7 +186,7 @@ impl Repository {
 
     async fn fast_forward(&self, name: &str, head: &str) -> Result<()> {
         let Some(commit) = self.git.resolve(name).await? else { return Ok(()) };
-        if commit == head || !self.is_ancestor(&commit, head).await? {
+        if commit == head || !self.git.is_ancestor(&commit, head).await? {
             return Ok(());
         }
         if self.is_in_use(name).await? {
@@ -129,7 +214,7 @@ impl Repository {
     /// Compare-and-swap on a ref. `None` means that it doesn't exist.
     async fn swap(&self, name: &str, old: Option<&str>, new: &str) -> Result<()> {
         self.git
-            .run(&["update-ref", "-m", "althing-market", name, new, old.unwrap_or_default()])
+            .run(&["update-ref", "-m", REFLOG_MESSAGE, name, new, old.unwrap_or_default()])
             .await
             .map(drop)
     }
@@ -139,10 +224,6 @@ impl Repository {
         let text = format!(
             "the branch `{branch}` was not moved to {head:.12}: {why}. All accepted work is in {name}"
         );
-        let mut latest = self.warning.lock().unwrap_or_else(PoisonError::into_inner);
-        if *latest != text {
-            warn(format_args!("{text}"));
-            *latest = text;
-        }
+        self.warn_once("branch", text);
     }
 }

@@ -1,10 +1,13 @@
 //! Runs the `git` program.
 
+use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
+use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 use tokio::time::sleep;
 
@@ -23,10 +26,16 @@ const LOCATIONS: [&str; 8] = [
     "GIT_PREFIX",
 ];
 /// No hooks, no background processes, and no remembered conflict resolutions. A commit is on disk before it is delivered.
-const SETTINGS: [&str; 7] = [
+/// Git sees every file, and can fetch any commit from an attempt's repository.
+const SETTINGS: [&str; 12] = [
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
     "core.fsync=committed,reference",
+    "core.ignoreStat=false",
+    "core.safecrlf=false",
+    "core.sparseCheckout=false",
+    "protocol.file.allow=always",
+    "protocol.version=2",
     "gc.auto=0",
     "maintenance.auto=false",
     "rerere.enabled=false",
@@ -44,6 +53,7 @@ pub(super) struct Git {
     tree: Option<PathBuf>,
     /// Variables for the author and the committer, if the user has configured none.
     identity: Vec<(String, &'static str)>,
+    variables: Vec<(&'static str, OsString)>,
 }
 
 /// A git process. If its caller stops waiting, it gets SIGTERM, on which git removes its lock files.
@@ -65,13 +75,16 @@ impl Git {
         Ok(git)
     }
 
-    /// Git for a linked worktree. It names both directories: an agent may have removed or replaced the file `.git`.
-    pub(super) fn linked(&self, name: &str, tree: &Path) -> Self {
-        Self {
-            directory: self.directory.join("worktrees").join(name),
-            tree: Some(tree.into()),
-            ..self.clone()
-        }
+    /// Git for a worktree. It names both directories: an agent may have removed or replaced the file `.git`.
+    pub(super) fn at(&self, directory: PathBuf, tree: &Path) -> Self {
+        Self { directory, tree: Some(tree.into()), identity: self.identity.clone(), variables: Vec::new() }
+    }
+
+    /// Adds an environment variable.
+    pub(super) fn with(&self, name: &'static str, value: impl Into<OsString>) -> Self {
+        let mut git = self.clone();
+        git.variables.push((name, value.into()));
+        git
     }
 
     /// Gives a process an environment in which git works on the worktree around it, and can commit.
@@ -82,8 +95,41 @@ impl Git {
 
     /// The output of a command that must succeed, without its line break.
     pub(super) async fn run(&self, arguments: &[&str]) -> Result<String> {
-        let output = self.output(arguments).await?;
-        if output.status.success() { Ok(text(&output.stdout)) } else { Err(failure(arguments, &output)) }
+        Ok(text(&self.pipe(arguments, &[]).await?))
+    }
+
+    /// The NUL-terminated items that a command prints. File names need not be UTF-8.
+    pub(super) async fn list(&self, arguments: &[&str]) -> Result<Vec<PathBuf>> {
+        let output = self.pipe(arguments, &[]).await?;
+        let items = output.split(|byte| *byte == 0).filter(|item| !item.is_empty());
+        Ok(items.map(|item| OsStr::from_bytes(item).into()).collect())
+    }
+
+    /// Runs a command that takes `-z --stdin` on these files, if there are any.
+    pub(super) async fn for_files(
+        &self,
+        arguments: &[&str],
+        files: impl Iterator<Item = &PathBuf>,
+    ) -> Result<()> {
+        let input: Vec<u8> = files.flat_map(|file| [file.as_os_str().as_bytes(), b"\0"].concat()).collect();
+        if !input.is_empty() {
+            self.pipe(&[arguments, &["-z", "--stdin"]].concat(), &input).await?;
+        }
+        Ok(())
+    }
+
+    /// The output of a command that must succeed on this input.
+    pub(super) async fn pipe(&self, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>> {
+        let output = self.execute(arguments, input).await?;
+        if output.status.success() { Ok(output.stdout) } else { Err(failure(arguments, &output)) }
+    }
+
+    pub(super) async fn is_ancestor(&self, ancestor: &str, commit: &str) -> Result<bool> {
+        Ok(ancestor == commit || self.test(&["merge-base", "--is-ancestor", ancestor, commit]).await?)
+    }
+
+    pub(super) async fn tree_of(&self, commit: &str) -> Result<String> {
+        self.run(&["rev-parse", &format!("{commit}^{{tree}}")]).await
     }
 
     /// Runs a command whose exit code 1 means "no".
@@ -96,7 +142,8 @@ impl Git {
         self.query(&["rev-parse", "--quiet", "--verify", &format!("{name}^{{commit}}")]).await
     }
 
-    async fn query(&self, arguments: &[&str]) -> Result<Option<String>> {
+    /// The output of a command whose exit code 1 means "nothing".
+    pub(super) async fn query(&self, arguments: &[&str]) -> Result<Option<String>> {
         let output = self.output(arguments).await?;
         match output.status.code() {
             Some(0) => Ok(Some(text(&output.stdout))),
@@ -106,6 +153,10 @@ impl Git {
     }
 
     pub(super) async fn output(&self, arguments: &[&str]) -> Result<Output> {
+        self.execute(arguments, &[]).await
+    }
+
+    async fn execute(&self, arguments: &[&str], input: &[u8]) -> Result<Output> {
         let mut command = Command::new("git");
         if !self.directory.as_os_str().is_empty() {
             self.isolate(&mut command);
@@ -118,11 +169,16 @@ impl Git {
             command.current_dir("/").args(self.tree.iter().flat_map(|tree| [Path::new("--work-tree"), tree]));
         }
         command.args(SETTINGS.iter().flat_map(|setting| ["-c", setting])).args(arguments).env("LC_ALL", "C");
+        // Otherwise, `git status` would write to the user's index.
+        command.env("GIT_OPTIONAL_LOCKS", "0").envs(self.variables.iter().cloned());
         // In a process group of its own, it doesn't get the Ctrl-C that is meant for this process.
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
-        let (child, spared) = children::spawn(&mut command).context("cannot start git")?;
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
+        let (mut child, spared) = children::spawn(&mut command).context("cannot start git")?;
         let mut running = Running(Some(spared));
-        let output = child.wait_with_output().await.context("cannot read git's output")?;
+        let mut stdin = child.stdin.take().context("git has no input")?;
+        // If git stops reading, its exit code says why.
+        let (_, output) = tokio::join!(async move { stdin.write_all(input).await }, child.wait_with_output());
+        let output = output.context("cannot read git's output")?;
         running.0 = None;
         Ok(output)
     }
@@ -134,7 +190,7 @@ impl Drop for Running {
     }
 }
 
-/// Repeats a step that fails while another git process holds a lock, or has half created a worktree.
+/// Repeats a step that fails while another git process holds a lock.
 pub(super) async fn retry<T>(step: impl AsyncFn() -> Result<T>) -> Result<T> {
     for doublings in 0..TRIES - 1 {
         match step().await {

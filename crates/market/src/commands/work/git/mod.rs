@@ -1,32 +1,65 @@
-//! The git repository that workers share.
+//! The git repository that workers share. Programs never run in it: each gets a worktree with a private repository.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `branch`, `checkout` | move the integration branch, and read the user's checkout |
+//! | `worktree`, `private`, `record` | create a worktree and its repository, and find them after a crash |
+//! | `snapshot`, `index`, `submodules` | save all that an agent has left |
+//! | `history`, `changes` | turn a snapshot into a commit to merge, and inspect it |
+//! | `merge`, `queue` | merge commits, one worker at a time |
+//! | `tidy` | removes worktrees, after saving them |
 //!
 //! | place | what it holds |
 //! |---|---|
 //! | `refs/heads/BRANCH` | the integration branch, which follows the head that the list has recorded |
 //! | `refs/althing/heads/BRANCH` | that head, even while the branch is checked out or deleted |
+//! | `refs/althing/accepted/BRANCH/` | earlier heads that a new or restored list did not build on |
 //! | `refs/althing/merges/` | merges that may have been delivered |
-//! | `refs/althing/split/` | the changes of attempts that split their task |
-//! | `althing/id` in the git directory | a random name, which tells this repository from others on the same server |
-//! | `althing/worktrees/`, `althing/queue/` | a file for each worktree and each waiting merge, locked while its owner lives |
+//! | `refs/althing/unmerged/`, `refs/althing/split/` | snapshots that are not merged |
+//! | `althing/id`, `althing/home` in the git directory | a random name for this repository, and where it was chosen |
+//! | `althing/attempts/`, `althing/queue/` | a file for each worktree and each waiting merge, locked while its owner lives |
+//! | `althing/repositories/` | the private repositories |
+//! | `althing/kept/` | worktrees that a commit cannot hold |
 
 mod branch;
+mod changes;
+mod checkout;
 mod command;
+mod history;
+mod index;
+mod merge;
+mod private;
 mod queue;
+mod record;
+mod snapshot;
+mod submodules;
+mod tidy;
 mod worktree;
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result, ensure};
 
+use super::warn;
+pub(super) use changes::Change;
+use checkout::Checkout;
 use command::Git;
+pub(super) use merge::{Conflict, Merged};
 pub(super) use queue::Ticket;
-pub(super) use worktree::{Conflict, Holder, Worktree};
+pub(super) use record::Holder;
+use record::Record;
+pub(super) use snapshot::Snapshot;
+pub(super) use worktree::Worktree;
 
 pub(super) const DEFAULT_BRANCH: &str = "althing";
 const MAX_BRANCH_BYTES: usize = 200;
+/// A list of files in a message ends with the name that reaches this size.
+const MAX_LIST_BYTES: usize = 500;
 
 /// A repository and its integration branch.
 pub(super) struct Repository {
@@ -35,21 +68,27 @@ pub(super) struct Repository {
     branch: String,
     /// The user's directory, relative to the top of the checkout.
     prefix: String,
-    /// Where a missing branch starts: the user's `HEAD` when the command began.
-    origin: Option<String>,
-    /// The latest warning about the branch, so that it isn't repeated.
-    warning: Mutex<String>,
+    checkout: Checkout,
+    /// Whether the user has set `commit.gpgSign`.
+    signs: bool,
+    /// The latest warning on each topic, so that it isn't repeated.
+    warnings: Mutex<BTreeMap<&'static str, String>>,
 }
 
 impl Repository {
-    /// Opens the repository of the current directory.
+    /// Opens the repository of the current directory. In an attempt's worktree, that is the shared one.
     pub(super) async fn open(branch: &str) -> Result<Self> {
         let here = Git::here();
-        let directory = here.run(&["rev-parse", "--git-common-dir"]).await;
-        let directory = directory.context("worktrees need a git repository in the current directory")?;
-        let directory = fs::canonicalize(&directory).with_context(|| format!("cannot find {directory}"))?;
-        let (prefix, origin) =
-            (here.run(&["rev-parse", "--show-prefix"]).await?, here.resolve("HEAD").await?);
+        let own = here.run(&["rev-parse", "--absolute-git-dir"]).await;
+        let own = PathBuf::from(own.context("worktrees need a git repository in the current directory")?);
+        let (directory, checkout) = match Record::of_git_directory(&own) {
+            Some((shared, record)) => (shared.into(), record.checkout),
+            None => {
+                (PathBuf::from(here.run(&["rev-parse", "--git-common-dir"]).await?), Checkout::here().await?)
+            }
+        };
+        let directory =
+            fs::canonicalize(&directory).with_context(|| format!("cannot find {}", directory.display()))?;
         let is_valid = branch.len() <= MAX_BRANCH_BYTES && !branch.starts_with('-') && branch != "HEAD";
         ensure!(
             is_valid && here.test(&["check-ref-format", &format!("refs/heads/{branch}")]).await?,
@@ -57,13 +96,15 @@ impl Repository {
         );
         let state = directory.join("althing");
         let id = initialise(&state).with_context(|| format!("cannot set up {}", state.display()))?;
+        let git = Git::of(directory).await?;
         Ok(Self {
-            git: Git::of(directory).await?,
+            signs: git.query(&["config", "--bool", "commit.gpgSign"]).await?.is_some_and(|it| it == "true"),
+            git,
             id,
             branch: branch.into(),
-            prefix,
-            origin,
-            warning: Mutex::default(),
+            prefix: here.run(&["rev-parse", "--show-prefix"]).await?,
+            checkout,
+            warnings: Mutex::default(),
         })
     }
 
@@ -72,38 +113,82 @@ impl Repository {
         format!("{}:{}", self.id, self.branch)
     }
 
-    pub(super) async fn is_ancestor(&self, ancestor: &str, commit: &str) -> Result<bool> {
-        Ok(ancestor == commit || self.git.test(&["merge-base", "--is-ancestor", ancestor, commit]).await?)
-    }
-
-    /// Protects a commit from garbage collection with a ref that nobody else writes.
-    pub(super) async fn keep(&self, name: &str, commit: &str) -> Result<()> {
-        command::retry(async || self.git.run(&["update-ref", name, commit]).await).await.map(drop)
+    /// The user's directory, relative to the top of the checkout.
+    pub(super) fn prefix(&self) -> &Path {
+        Path::new(&self.prefix)
     }
 
     pub(super) fn join_queue(&self) -> Result<Ticket> {
         Ticket::new(&self.state("queue")).context("cannot join the merge queue")
     }
 
-    fn state(&self, name: &str) -> PathBuf {
+    /// Tells this repository's merge queue from others.
+    pub(super) fn queue_name(&self) -> String {
+        format!("{:.8}", self.id)
+    }
+
+    /// A path among our files in the git directory.
+    pub(super) fn state(&self, name: &str) -> PathBuf {
         self.git.directory.join("althing").join(name)
+    }
+
+    pub(super) fn warn_once(&self, topic: &'static str, text: String) {
+        let mut warnings = self.warnings.lock().unwrap_or_else(PoisonError::into_inner);
+        if warnings.get(topic) != Some(&text) {
+            warn(format_args!("{text}"));
+            warnings.insert(topic, text);
+        }
+    }
+
+    /// Protects a commit from garbage collection with a ref that nobody else writes.
+    async fn keep(&self, name: &str, commit: &str) -> Result<()> {
+        command::retry(async || self.git.run(&["update-ref", name, commit]).await).await.map(drop)
+    }
+
+    async fn delete(&self, name: &str) -> Result<()> {
+        command::retry(async || self.git.run(&["update-ref", "-d", name]).await).await.map(drop)
     }
 }
 
-/// Creates the folders, and returns the repository's ID. Of several workers that start at once, the first one chooses it.
-fn initialise(state: &Path) -> io::Result<String> {
-    ["worktrees", "queue"].iter().try_for_each(|folder| fs::create_dir_all(state.join(folder)))?;
-    let path = state.join("id");
-    if !path.exists() {
-        let mut file = tempfile::NamedTempFile::new_in(state)?;
-        writeln!(file, "{:032x}", fastrand::u128(..))?;
-        file.as_file().sync_all()?;
-        match file.persist_noclobber(&path) {
-            Err(refusal) if refusal.error.kind() != ErrorKind::AlreadyExists => return Err(refusal.error),
-            Ok(_) | Err(_) => {}
-        }
+/// Names files for a message.
+pub(super) fn listed(files: impl IntoIterator<Item = impl AsRef<Path>>) -> String {
+    let mut files = files.into_iter();
+    let mut text = String::new();
+    while text.len() < MAX_LIST_BYTES
+        && let Some(file) = files.next()
+    {
+        text += if text.is_empty() { "" } else { ", " };
+        text += &file.as_ref().to_string_lossy();
     }
-    Ok(fs::read_to_string(path)?.trim().into())
+    match files.count() {
+        0 => text,
+        more => format!("{text} and {more} more"),
+    }
+}
+
+/// Creates the folders, and returns the repository's ID. A copy gets a new one, or it would take the original's head and
+/// worktrees for its own. A copy has another path and another inode; a renamed or remounted repository keeps one of them.
+fn initialise(state: &Path) -> io::Result<String> {
+    let folders = [record::FOLDER, record::OLD_FOLDER, private::FOLDER, "queue"];
+    folders.iter().try_for_each(|folder| fs::create_dir_all(state.join(folder)))?;
+    let lock = File::create(state.join("lock"))?;
+    lock.lock()?;
+    let inode = fs::metadata(state)?.ino().to_string();
+    let path = state.to_string_lossy();
+    let home = fs::read_to_string(state.join("home")).unwrap_or_default();
+    let original = home.split_once(' ').filter(|home| home.0 != inode && home.1 != path);
+    if let Some((_, original)) = original {
+        warn(format_args!(
+            "{path} is a copy of {original}, whose worktrees and later merges it does not share"
+        ));
+    }
+    if original.is_some() || !state.join("id").exists() {
+        create_locked(&state.join("id"), format!("{:032x}\n", fastrand::u128(..)).as_bytes())?;
+    }
+    if home.split_once(' ') != Some((&inode, &path)) {
+        create_locked(&state.join("home"), format!("{inode} {path}").as_bytes())?;
+    }
+    Ok(fs::read_to_string(state.join("id"))?.trim().into())
 }
 
 /// Creates or replaces a file that is complete and locked from the moment it has its name.
@@ -111,7 +196,10 @@ fn create_locked(path: &Path, content: &[u8]) -> io::Result<File> {
     let draft = path.with_extension("new");
     let mut file = File::create(&draft)?;
     file.lock()?;
-    file.write_all(content)?;
+    if !content.is_empty() {
+        file.write_all(content)?;
+        file.sync_data()?;
+    }
     fs::rename(draft, path)?;
     Ok(file)
 }
@@ -120,4 +208,8 @@ fn create_locked(path: &Path, content: &[u8]) -> io::Result<File> {
 fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let paths = fs::read_dir(folder)?.filter_map(|entry| Some(entry.ok()?.path()));
     Ok(paths.filter(|path| path.extension().is_none()).collect())
+}
+
+fn missing_is_fine<T>(outcome: io::Result<T>) -> io::Result<()> {
+    outcome.map(drop).or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
 }

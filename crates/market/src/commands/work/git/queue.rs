@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use super::{create_locked, files};
 
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How often a worker updates the modification time of its ticket.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// A ticket without a heartbeat for this long is passed.
@@ -27,6 +27,7 @@ const MAX_TURN: Duration = Duration::from_secs(15 * 60);
 pub(crate) struct Ticket {
     folder: PathBuf,
     path: PathBuf,
+    arrival: Instant,
     /// When its turn began.
     turn: Arc<OnceLock<Instant>>,
     heartbeat: JoinHandle<()>,
@@ -44,17 +45,27 @@ impl Ticket {
                 sleep(HEARTBEAT).await;
             }
         });
-        Ok(Self { folder: folder.into(), path, turn, heartbeat })
+        Ok(Self { folder: folder.into(), path, arrival: Instant::now(), turn, heartbeat })
     }
 
     /// Waits until no live ticket is ahead of this one.
     pub(crate) async fn wait(&self) -> Result<()> {
-        let is_ahead = |other: &PathBuf| *other < self.path && is_live(other);
-        while files(&self.folder).context("cannot read the merge queue")?.iter().any(is_ahead) {
+        while !self.is_first()? {
             sleep(POLL_INTERVAL).await;
         }
         self.turn.get_or_init(Instant::now);
         Ok(())
+    }
+
+    pub(crate) fn is_first(&self) -> Result<bool> {
+        let is_ahead = |other: &PathBuf| *other < self.path && is_live(other);
+        Ok(!files(&self.folder).context("cannot read the merge queue")?.iter().any(is_ahead))
+    }
+
+    /// How long it has waited, and how long its turn has lasted if that has begun.
+    pub(crate) fn times(&self) -> (Duration, Option<Duration>) {
+        let turn = self.turn.get().map(Instant::elapsed);
+        (self.arrival.elapsed().saturating_sub(turn.unwrap_or_default()), turn)
     }
 }
 

@@ -1,205 +1,169 @@
-//! Worktrees for attempts and checks, from their creation to their removal.
+//! Worktrees for attempts, merges and checks.
 //!
 //! They are in the temporary directory: inside the repository, build tools would find the user's files in parent directories.
-//! A worktree's record exists before the worktree and is removed after it, so a crash leaves nothing that isn't found again.
+//! Files vanish from there, and that must not count as the agent's deletion. So an empty file next to each worktree
+//! serves as a canary: no agent has a reason to remove it, and it is the first file that a cleaner finds too old.
 
 use std::env;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::DirBuilderExt;
+use std::io::{ErrorKind, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
-use anyhow::{Context, Result, bail, ensure};
-use axum::http::StatusCode;
-use serde::{Deserialize, Serialize};
+use anyhow::{Context, Result, ensure};
+use rustix::process::geteuid;
 use tokio::process::Command;
-use tokio::task::spawn_blocking;
+use tokio::time::sleep;
 
-use super::branch::Tip;
-use super::command::{Git, failure, retry, text};
-use super::{Repository, create_locked, files};
-use crate::commands::work::link::{Link, is_refused};
-use crate::commands::work::warn;
+use super::command::Git;
+use super::index::Entry;
+use super::record::{self, Holder, Offer, Record, Stamp};
+use super::{Repository, Snapshot, create_locked, files, listed, missing_is_fine, private};
 
-/// A worktree with a detached `HEAD`. Once this is dropped, [`Repository::tidy`] removes it, unless it has a holder.
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A worktree whose record this process has locked. Once this is dropped, [`Repository::tidy`] can remove it.
 pub(crate) struct Worktree {
-    git: Git,
-    name: String,
-    record: Record,
-    record_path: PathBuf,
-    /// The lock on the record.
-    lock: Option<File>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct Record {
-    path: PathBuf,
-    branch: String,
-    /// The subdirectory in which programs run.
-    prefix: String,
-    /// The commit at which it began.
-    start: String,
-    holder: Option<Holder>,
-}
-
-/// An agent that works in a worktree without a process of ours. The worktree stays while the agent has the task.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Holder {
-    pub(crate) task: u64,
-    pub(crate) token: u64,
-    pub(crate) agent: Option<String>,
-}
-
-/// Why git has refused a merge, and what it has printed.
-pub(crate) struct Conflict {
-    pub(crate) summary: String,
-    pub(crate) stdout: Vec<u8>,
-    pub(crate) stderr: Vec<u8>,
-}
-
-#[derive(Deserialize)]
-struct Status {
-    state: String,
-    agent: Option<String>,
+    pub(super) git: Git,
+    pub(super) name: String,
+    pub(super) record: Record,
+    pub(super) record_path: PathBuf,
+    lock: File,
 }
 
 impl Repository {
-    /// Creates a worktree with all accepted work.
-    pub(crate) async fn check_out(&self, task: u64, tip: &Tip) -> Result<Worktree> {
-        let mut worktree =
-            retry(async || self.add(task, &tip.commit).await).await.context("cannot create a worktree")?;
-        if let Some(commit) = &tip.diverged {
-            let (branch, name) = (&self.branch, self.head_ref());
-            match worktree.merge(commit, &format!("Merge branch '{branch}'")).await? {
-                Ok(merged) => worktree.record.start = merged,
-                Err(Conflict { summary, .. }) => bail!(
-                    "the branch `{branch}` has commits that don't merge with the accepted work: {summary}. Check it out \
-                     and run `git merge {name}`, or choose another --branch"
-                ),
-            }
-        }
-        Ok(worktree)
-    }
-
-    /// The worktree that was handed over to this agent.
-    pub(crate) fn find(&self, holder: &Holder) -> Result<Option<Worktree>> {
-        let mut worktrees =
-            files(&self.state("worktrees"))?.into_iter().filter_map(|path| self.load(path, None));
-        Ok(worktrees.find(|it| it.record.holder.as_ref() == Some(holder) && it.record.branch == self.branch))
-    }
-
-    /// Goes on where a worktree was created, wherever this process runs. Its own `HEAD` may be an agent's unchecked work,
-    /// at which a missing branch must not start.
-    pub(crate) fn resume(&mut self, worktree: Option<&Worktree>) {
-        self.origin = worktree.map(|it| it.record.start.clone());
-        self.prefix = worktree.map(|it| it.record.prefix.clone()).unwrap_or_default();
-    }
-
-    /// Brings the branch up to date, and removes what ended attempts of any worker have left.
-    pub(crate) async fn tidy(&self, link: &Link) -> Result<()> {
-        let claim = |path: PathBuf| {
-            let lock = File::open(&path).ok().filter(|file| file.try_lock().is_ok())?;
-            self.load(path, Some(lock)).filter(|it| it.record.branch == self.branch)
+    /// Creates a worktree with all files of a commit. `label` becomes a part of its name.
+    pub(crate) async fn check_out(&self, label: &str, commit: &str) -> Result<Worktree> {
+        let name = format!("althing-{label}-{:016x}", fastrand::u64(..));
+        let folder = env::temp_dir();
+        let folder =
+            fs::canonicalize(&folder).with_context(|| format!("cannot find {}", folder.display()))?;
+        let record = Record {
+            path: folder.join(&name),
+            branch: self.branch.clone(),
+            prefix: self.prefix.clone(),
+            start: commit.into(),
+            owner: Some(self.id.clone()),
+            checkout: self.checkout.clone(),
+            date: date(),
+            ..Record::default()
         };
-        let mut removed = Vec::new();
-        for worktree in files(&self.state("worktrees"))?.into_iter().filter_map(claim) {
-            if !worktree.is_held(link).await? {
-                let remove = async {
-                    self.rescue(&worktree, link).await.context("cannot commit its changes")?;
-                    anyhow::Ok(worktree.remove().await?)
-                };
-                match remove.await {
-                    Ok(()) => removed.push(worktree),
-                    Err(error) => {
-                        warn(format_args!("cannot remove {}: {error:#}", worktree.record.path.display()))
-                    }
+        let create = async {
+            let record_path = self.state(record::FOLDER).join(&name);
+            let lock = create_locked(&record_path, &serde_json::to_vec(&record)?)?;
+            let git = self.git.at(self.state(private::FOLDER).join(&name), &record.path);
+            let mut worktree = Worktree { git, name, record, record_path, lock };
+            self.create_private(&worktree.git.directory, commit).await?;
+            File::create_new(worktree.canary())?;
+            worktree.create_folder()?;
+            self.sharing_objects(&worktree).run(&["read-tree", "--reset", "-u", commit]).await?;
+            anyhow::Ok(worktree)
+        };
+        create.await.with_context(|| format!("cannot create a worktree in {}", folder.display()))
+    }
+
+    /// The worktree that was handed over to this agent. Waits while another command uses it.
+    pub(crate) async fn find(&self, holder: &Holder) -> Result<Option<Worktree>> {
+        let is_wanted = |record: &Record| record.holder.as_ref() == Some(holder) && self.owns(record);
+        for path in self.records()? {
+            while Record::read(&path).as_ref().is_some_and(is_wanted) {
+                match self.claim(&path).filter(|it| is_wanted(&it.record)) {
+                    None => sleep(LOCK_POLL_INTERVAL).await,
+                    found => return Ok(found),
                 }
             }
         }
-        // A private ref may be all that keeps the recorded head reachable, so it is deleted after the update.
-        self.update(link).await?;
-        for worktree in removed {
-            let name = worktree.private_ref();
-            if self.git.resolve(&name).await?.is_some() {
-                retry(async || self.git.run(&["update-ref", "-d", &name]).await).await?;
-            }
-            missing_is_fine(fs::remove_file(&worktree.record_path))?;
+        Ok(None)
+    }
+
+    /// Goes on where a worktree was created, wherever this process runs.
+    pub(crate) fn resume(&mut self, worktree: &Worktree) {
+        self.prefix.clone_from(&worktree.record.prefix);
+        self.checkout.clone_from(&worktree.record.checkout);
+        self.checkout.head = Some(worktree.record.start.clone());
+    }
+
+    /// Keeps the effects of `--setup` out of the agent's work and out of the tree that is checked.
+    pub(crate) async fn exclude_setup(&self, worktree: &mut Worktree) -> Result<()> {
+        let Worktree { git, record, .. } = worktree;
+        let changed =
+            git.list(&["diff", "--name-only", "-z", "--ignore-submodules", &record.start, "--"]).await?;
+        if !changed.is_empty() {
+            git.run(&["reset", "--quiet", "--hard", &record.start]).await?;
+            self.warn_once(
+                "setup",
+                format!("--setup has changed tracked files, which is undone: {}", listed(changed)),
+            );
         }
-        Ok(())
-    }
-
-    /// Keeps the changes in a holder's worktree on a ref, unless they are merged. No process of ours sees such an attempt
-    /// end: its agent may split the task, deliver it without `merge`, or lose it.
-    pub(crate) async fn rescue(&self, worktree: &Worktree, link: &Link) -> Result<()> {
-        let exists = worktree.record.path.exists() && worktree.git.directory.join("gitdir").exists();
-        let Some(holder) = worktree.record.holder.as_ref().filter(|_| exists) else { return Ok(()) };
-        let message = format!("Unmerged work for task {}", holder.task);
-        let Some(work) = worktree.commit(&message).await? else { return Ok(()) };
-        let name = format!("{}{work:.12}", holder.unmerged_refs());
-        if self.git.resolve(&name).await?.is_none()
-            && !self.is_ancestor(&work, &self.update(link).await?.base).await?
-        {
-            self.keep(&name, &work).await?;
-            warn(format_args!(
-                "an attempt at task {} has left changes that are not merged: {name}",
-                holder.task
-            ));
+        let mut patterns = String::from("\n");
+        for file in git.list(&["ls-files", "-z", "--others", "--exclude-standard"]).await? {
+            let Some(name) = file.to_str().filter(|name| !name.contains(char::is_control)) else { continue };
+            let escape =
+                |char| if "\\*?[ ".contains(char) { format!("\\{char}") } else { String::from(char) };
+            patterns += &format!("/{}\n", name.chars().map(escape).collect::<String>());
+            record.prepared.extend(Stamp::of(&record.path.join(&file)).map(|stamp| (file, stamp)));
         }
-        Ok(())
+        let mut exclude =
+            File::options().append(true).create(true).open(git.directory.join("info/exclude"))?;
+        Ok(exclude.write_all(patterns.as_bytes())?)
     }
 
-    /// The refs that [`Self::rescue`] has made for this holder, one in each line.
-    pub(crate) async fn rescued(&self, holder: &Holder) -> Result<String> {
-        self.git.run(&["for-each-ref", "--format=%(refname)", &format!("{}*", holder.unmerged_refs())]).await
+    /// Keeps a merge of this snapshot reachable until it is known whether the list has accepted it.
+    pub(crate) async fn offer(
+        &self,
+        worktree: &mut Worktree,
+        snapshot: &Snapshot,
+        commit: &str,
+    ) -> Result<()> {
+        worktree.record.offer = Some(Offer { commit: commit.into(), snapshot: snapshot.name.clone() });
+        worktree.write_record()?;
+        self.keep(&worktree.merge_ref(), commit).await
     }
 
-    async fn add(&self, task: u64, commit: &str) -> Result<Worktree> {
-        let (name, folder) = (format!("althing-{task}-{:016x}", fastrand::u64(..)), env::temp_dir());
-        let path = fs::canonicalize(&folder)
-            .with_context(|| format!("cannot find {}", folder.display()))?
-            .join(&name);
-        let place = path.to_str().context("the temporary directory's path is not valid UTF-8")?.to_owned();
-        let (branch, prefix) = (self.branch.clone(), self.prefix.clone());
-        let record = Record { path, branch, prefix, start: commit.into(), holder: None };
-        let record_path = self.state("worktrees").join(&name);
-        let lock = Some(create_locked(&record_path, &serde_json::to_vec(&record)?)?);
-        DirBuilder::new().mode(0o700).create(&place).with_context(|| format!("cannot create {place}"))?;
-        self.git.run(&["worktree", "add", "--quiet", "--detach", &place, commit]).await?;
-        Ok(Worktree { git: self.git.linked(&name, &record.path), name, record, record_path, lock })
+    /// Git for a worktree in which no program has run. It writes its objects to the shared repository.
+    pub(super) fn sharing_objects(&self, worktree: &Worktree) -> Git {
+        worktree.git.with("GIT_OBJECT_DIRECTORY", self.git.directory.join("objects"))
     }
 
-    /// Ignores a record that names a directory which this program cannot have created.
-    fn load(&self, record_path: PathBuf, lock: Option<File>) -> Option<Worktree> {
-        let record: Record = serde_json::from_slice(&fs::read(&record_path).ok()?).ok()?;
-        let name = record_path.file_name()?.to_str()?.to_owned();
-        let is_ours = name.starts_with("althing-") && record.path.ends_with(&name);
-        is_ours.then(|| Worktree {
-            git: self.git.linked(&name, &record.path),
+    pub(super) fn records(&self) -> Result<Vec<PathBuf>> {
+        Ok([files(&self.state(record::FOLDER))?, files(&self.state(record::OLD_FOLDER))?].concat())
+    }
+
+    /// Locks a worktree of this repository and branch, unless it is in use.
+    pub(super) fn claim(&self, path: &Path) -> Option<Worktree> {
+        let lock = File::open(path).ok().filter(|file| file.try_lock().is_ok())?;
+        // Its owner may have replaced the file between the two steps above.
+        let is_current = lock.metadata().ok()?.ino() == fs::metadata(path).ok()?.ino();
+        let record = Record::read(path).filter(|record| is_current && self.owns(record))?;
+        let name = path.file_name()?.to_str()?.to_owned();
+        let folder = if record.is_linked() {
+            self.git.directory.join("worktrees")
+        } else {
+            self.state(private::FOLDER)
+        };
+        Some(Worktree {
+            git: self.git.at(folder.join(&name), &record.path),
             name,
             record,
-            record_path,
+            record_path: path.into(),
             lock,
         })
     }
-}
 
-impl Holder {
-    /// The prefix of the refs with its unmerged work.
-    fn unmerged_refs(&self) -> String {
-        format!("refs/althing/unmerged/{}-{}-", self.task, self.token)
+    /// A copy of the repository also has the records of the original.
+    fn owns(&self, record: &Record) -> bool {
+        let is_linked_here = || match fs::read_to_string(record.path.join(".git")) {
+            Ok(link) => Path::new(link.trim_start_matches("gitdir: ")).starts_with(&self.git.directory),
+            Err(_) => !record.path.exists(),
+        };
+        record.branch == self.branch
+            && record.owner.as_ref().map_or_else(is_linked_here, |owner| *owner == self.id)
     }
 }
 
 impl Worktree {
-    pub(crate) fn start(&self) -> &str {
-        &self.record.start
-    }
-
-    /// The ref for the merge that was made here.
-    pub(crate) fn private_ref(&self) -> String {
-        format!("refs/althing/merges/{}", self.name)
-    }
-
     /// The subdirectory in which the user has started the command. It is created if it has no tracked files.
     pub(crate) fn directory(&self) -> Result<PathBuf> {
         let directory: PathBuf = self.record.path.join(&self.record.prefix).components().collect();
@@ -211,88 +175,86 @@ impl Worktree {
     pub(crate) fn enter(&self, command: &mut Command) -> Result<()> {
         let directory = self.directory()?;
         self.git.isolate(command.current_dir(&directory).env("PWD", &directory));
+        command.env("GIT_CONFIG_GLOBAL", self.git.directory.join(private::GLOBAL_CONFIG));
         Ok(())
     }
 
-    /// Lets the worktree outlive this process.
-    pub(crate) fn hand_over(&mut self, holder: Holder) -> Result<()> {
-        self.record.holder = Some(holder);
-        self.lock = Some(create_locked(&self.record_path, &serde_json::to_vec(&self.record)?)?);
+    /// With a holder, the worktree outlives this process, and is saved before it is removed.
+    pub(crate) fn set_holder(&mut self, holder: Option<Holder>) -> Result<()> {
+        self.record.holder = holder;
+        self.write_record()
+    }
+
+    /// Replaces a file with its version in another commit, if that has one.
+    pub(crate) async fn restore(&self, commit: &str, file: &str) -> Result<()> {
+        if self.git.test(&["rev-parse", "--quiet", "--verify", &format!("{commit}:{file}")]).await? {
+            self.git.run(&["checkout", "--quiet", commit, "--", &format!(":(literal){file}")]).await?;
+        }
         Ok(())
     }
 
-    /// A commit with the agent's commits and all its other changes, except for ignored files. `None` if there are none.
-    pub(crate) async fn commit(&self, message: &str) -> Result<Option<String>> {
-        let added = self.git.output(&["add", "--all"]).await?;
-        ensure!(added.status.success(), failure(&["add"], &added));
-        // Git would record only the hash of its commit, and the files would be lost with the worktree.
-        if let Some(line) =
-            text(&added.stderr).lines().find(|line| line.contains("adding embedded git repository"))
-        {
-            self.git.run(&["reset", "--quiet"]).await?;
-            bail!("it has created a repository inside the worktree ({line})");
-        }
-        let (tree, mut commit) =
-            (self.git.run(&["write-tree"]).await?, self.git.run(&["rev-parse", "HEAD"]).await?);
-        if tree != self.git.run(&["rev-parse", "HEAD^{tree}"]).await? {
-            commit = self.git.run(&["commit-tree", "-p", &commit, "-m", message, &tree]).await?;
-            // A second call must return the same commit, or merged work would look unmerged.
-            self.git.run(&["update-ref", "--no-deref", "HEAD", &commit]).await?;
-        }
-        Ok(Some(commit).filter(|commit| *commit != self.record.start))
+    /// Whether all missing files were deleted by its programs.
+    pub(crate) fn is_intact(&self) -> bool {
+        let Record { path, birth, .. } = &self.record;
+        let is_same_folder = birth.is_some() && *birth == birth_of(path);
+        (self.record.is_linked() || self.canary().exists()) && (path.join(".git").is_file() || is_same_folder)
     }
 
-    /// Merges a commit into `HEAD`, and returns the merge commit.
-    pub(crate) async fn merge(&self, other: &str, message: &str) -> Result<Result<String, Conflict>> {
-        let merged =
-            self.git.output(&["merge", "--no-ff", "--no-commit", "--no-verify-signatures", other]).await?;
-        if !merged.status.success() {
-            let files = self.git.run(&["diff", "--name-only", "--diff-filter=U"]).await?;
-            let files: String = files.replace('\n', ", ").chars().take(500).collect();
-            let summary = if files.is_empty() {
-                failure(&["merge"], &merged).to_string()
-            } else {
-                format!("conflict in {files}")
-            };
-            let diff =
-                self.git.output(&["diff", "--no-color", "--no-ext-diff", "--diff-filter=U"]).await?.stdout;
-            return Ok(Err(Conflict {
-                summary,
-                stdout: [diff, merged.stdout].concat(),
-                stderr: merged.stderr,
-            }));
-        }
-        let tree = self.git.run(&["write-tree"]).await?;
-        let commit = self.git.run(&["commit-tree", "-p", "HEAD", "-p", other, "-m", message, &tree]).await?;
-        self.git.run(&["reset", "--quiet", &commit, "--"]).await?;
-        Ok(Ok(commit))
-    }
-
-    async fn is_held(&self, link: &Link) -> Result<bool> {
-        let Some(Holder { task, agent, .. }) = &self.record.holder else { return Ok(false) };
-        match link.get::<Status>(&format!("/v1/tasks/{task}")).await {
-            Ok(task) => Ok(task.state == "in_progress" && (agent.is_none() || task.agent == *agent)),
-            Err(error) if is_refused(&error, StatusCode::NOT_FOUND) => Ok(false),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// `git worktree remove` refuses a damaged worktree, and `git worktree prune` would also judge the user's own.
-    async fn remove(&self) -> io::Result<()> {
-        let (path, directory) = (self.record.path.clone(), self.git.directory.clone());
-        let remove = move || {
-            // From now on, other git processes skip it.
-            missing_is_fine(fs::remove_file(directory.join("gitdir")))?;
-            [&directory, &path].into_iter().try_for_each(|it: &PathBuf| remove_all(it))
+    /// Brings back the missing files as the agent has last staged or committed them. Existing files stay as they are.
+    pub(crate) async fn repair(&mut self) -> Result<()> {
+        // Without its canary, the worktree still counts as damaged if this is interrupted.
+        missing_is_fine(fs::remove_file(self.canary()))?;
+        self.create_folder()?;
+        let entries = self.git.entries().await?;
+        let is_missing = |entry: &&Entry| {
+            let found = fs::symlink_metadata(self.record.path.join(&entry.path));
+            found.is_err_and(|error| error.kind() == ErrorKind::NotFound)
+                && !entry.is_skipped
+                && !entry.is_unmerged
         };
-        spawn_blocking(remove).await?
+        self.git.for_files(&["checkout-index"], entries.iter().filter(is_missing).map(|it| &it.path)).await?;
+        File::create_new(self.canary())?;
+        self.write_record()
+    }
+
+    pub(super) fn merge_ref(&self) -> String {
+        format!("refs/althing/merges/{}", self.name)
+    }
+
+    pub(super) fn canary(&self) -> PathBuf {
+        self.record.path.with_file_name(format!("{}.canary", self.name))
+    }
+
+    fn create_folder(&mut self) -> Result<()> {
+        let path = &self.record.path;
+        DirBuilder::new().mode(0o700).recursive(true).create(path)?;
+        let folder = fs::symlink_metadata(path)?;
+        // Anybody can take a name in the temporary directory once it is free.
+        let is_own = [geteuid().as_raw(), self.lock.metadata()?.uid()].contains(&folder.uid());
+        ensure!(folder.is_dir() && is_own, "{} is not a folder of yours", path.display());
+        self.record.birth = birth_of(path);
+        link(path, &self.git.directory)
+    }
+
+    fn write_record(&mut self) -> Result<()> {
+        self.lock = create_locked(&self.record_path, &serde_json::to_vec(&self.record)?)?;
+        Ok(())
     }
 }
 
-fn remove_all(directory: &Path) -> io::Result<()> {
-    missing_is_fine(fs::remove_dir_all(directory))
+/// Makes git find a worktree's repository, unless the agent has created another one there.
+pub(super) fn link(tree: &Path, directory: &Path) -> Result<()> {
+    if !tree.join(".git").is_dir() {
+        fs::write(tree.join(".git"), [b"gitdir: ", directory.as_os_str().as_bytes(), b"\n"].concat())?;
+    }
+    Ok(())
 }
 
-fn missing_is_fine(removal: io::Result<()>) -> io::Result<()> {
-    removal.or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
+/// The time in seconds since 1970.
+pub(super) fn date() -> u64 {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
+}
+
+fn birth_of(folder: &Path) -> Option<SystemTime> {
+    fs::metadata(folder).and_then(|it| it.created()).ok()
 }

@@ -1,0 +1,117 @@
+//! Lists the changes of an attempt, and refuses those that would harm the branch or the user's checkout.
+
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+
+use super::command::{Git, text};
+use super::index::SUBMODULE_MODE;
+use super::{Repository, Worktree};
+use crate::commands::work::attempt::Failed;
+
+const LINK_MODE: &str = "120000";
+const MISSING_MODE: &str = "000000";
+
+pub(crate) struct Change {
+    /// Relative to the top of the worktree.
+    pub(crate) path: PathBuf,
+    pub(super) old_mode: String,
+    pub(super) mode: String,
+    pub(super) old_object: String,
+    object: String,
+}
+
+impl Change {
+    pub(crate) fn is_addition(&self) -> bool {
+        self.old_mode == MISSING_MODE
+    }
+}
+
+impl Git {
+    /// Runs one of git's `diff-*` commands.
+    pub(super) async fn changes(&self, arguments: &[&str]) -> Result<Vec<Change>> {
+        let options = ["-r", "-z", "--raw", "--no-renames", "--ignore-submodules=none", "--"];
+        let items = self.list(&[arguments, &options].concat()).await?;
+        let parse = |pair: &[PathBuf]| {
+            let mut fields = pair[0].to_str()?.strip_prefix(':')?.split(' ').map(String::from);
+            let mut next = || fields.next();
+            Some(Change {
+                path: pair[1].clone(),
+                old_mode: next()?,
+                mode: next()?,
+                old_object: next()?,
+                object: next()?,
+            })
+        };
+        items.chunks_exact(2).map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
+    }
+}
+
+impl Repository {
+    /// What `work` changes since the start of a worktree.
+    pub(crate) async fn review(&self, worktree: &Worktree, work: &str) -> Result<Vec<Change>> {
+        let changes = self.git.changes(&["diff-tree", &worktree.record.start, work]).await?;
+        for change in &changes {
+            let name = change.path.display();
+            if change.mode == LINK_MODE {
+                let target = self.git.run(&["cat-file", "blob", &change.object]).await?;
+                ensure!(
+                    !self.is_local_link(worktree, &change.path, Path::new(&target)),
+                    Failed(format!(
+                        "it has left {name}, a symbolic link to {target} on this machine. Remove it, or let --setup create it"
+                    ))
+                );
+            }
+            // `git merge` replaces an ignored folder without asking.
+            let is_new_file = change.is_addition() && change.mode != SUBMODULE_MODE;
+            let is_folder =
+                |top: &Path| top.join(&change.path).symlink_metadata().is_ok_and(|it| it.is_dir());
+            if let Some(top) = self.checkout().filter(|top| is_new_file && is_folder(top)) {
+                let git = self.git.at(top.join(".git"), top);
+                ensure!(
+                    !git.output(&["check-ignore", "--quiet", &format!("./{name}")]).await?.status.success(),
+                    Failed(format!(
+                        "it has left {name}, which would replace an ignored folder in the user's checkout"
+                    ))
+                );
+            }
+        }
+        if !changes.is_empty() {
+            worktree.refuse_markers(work).await?;
+        }
+        Ok(changes)
+    }
+
+    /// Whether a link leaves the tree, and leads into the user's checkout or this worktree. After a merge, it would point
+    /// at itself or at nothing.
+    fn is_local_link(&self, worktree: &Worktree, link: &Path, target: &Path) -> bool {
+        let steps_up = target.components().filter(|it| *it == Component::ParentDir).count();
+        let resolved = fs::canonicalize(worktree.record.path.join(link)).unwrap_or_default();
+        let mut tops = self.checkout().into_iter().chain([worktree.record.path.as_path()]);
+        (target.is_absolute() || steps_up >= link.components().count())
+            && tops.any(|top| target.starts_with(top) || resolved.starts_with(top))
+    }
+}
+
+impl Worktree {
+    /// `git diff --check` alone would also take the underline of a heading for a marker.
+    async fn refuse_markers(&self, work: &str) -> Result<()> {
+        let start = &self.record.start;
+        for Change { path, .. } in
+            self.git.changes(&["diff-tree", "--text", "-G^(<{7}|>{7}) ", start, work]).await?
+        {
+            let file = format!(":(literal){}", path.display());
+            let problems = self.git.output(&["diff-tree", "-r", "--check", start, work, "--", &file]).await?;
+            ensure!(
+                !text(&problems.stdout).contains("leftover conflict marker"),
+                Failed(format!(
+                    "it has left conflict markers in {}. If they belong there, give the file the git attribute \
+                     `conflict-marker-size=32`",
+                    path.display()
+                ))
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,99 @@
+//! Creates commits and merges in the shared repository, with the user's identity and signature.
+
+use std::path::PathBuf;
+
+use anyhow::{Context, Result, bail};
+
+use super::branch::Tip;
+use super::command::{failure, text};
+use super::{Repository, Worktree, listed};
+
+pub(crate) struct Merged {
+    pub(crate) commit: String,
+    /// A clean worktree of `commit`, if the merge has needed one.
+    pub(crate) worktree: Option<Worktree>,
+}
+
+/// Why git has refused a merge, and what it has printed.
+pub(crate) struct Conflict {
+    pub(crate) summary: String,
+    pub(crate) files: Vec<PathBuf>,
+    pub(crate) stdout: Vec<u8>,
+    pub(crate) stderr: Vec<u8>,
+}
+
+impl Repository {
+    /// A commit with all accepted work, and with the user's commits on the branch.
+    pub(crate) async fn combine(&self, tip: &Tip) -> Result<String> {
+        let branch = &self.branch;
+        let mut commit = tip.commit.clone();
+        for other in &tip.diverged {
+            match self.merge(&commit, other, &format!("Merge branch '{branch}'")).await? {
+                Ok(merged) => commit = merged.commit,
+                Err(Conflict { summary, .. }) => bail!(
+                    "commit {other:.12} of the branch `{branch}` doesn't merge with the accepted work: {summary}. Check \
+                     the branch out and run `git merge {} {other:.12}`, or choose another --branch",
+                    self.head_ref()
+                ),
+            }
+        }
+        Ok(commit)
+    }
+
+    /// Merges two commits. The result is `ours` if that contains `theirs`, and a merge commit otherwise.
+    pub(crate) async fn merge(
+        &self,
+        ours: &str,
+        theirs: &str,
+        message: &str,
+    ) -> Result<Result<Merged, Conflict>> {
+        let base = self.git.query(&["merge-base", ours, theirs]).await?.unwrap_or_default();
+        if base == theirs {
+            return Ok(Ok(Merged { commit: ours.into(), worktree: None }));
+        }
+        if base == ours {
+            let commit = self.commit(&format!("{theirs}^{{tree}}"), &[ours, theirs], message).await?;
+            return Ok(Ok(Merged { commit, worktree: None }));
+        }
+        let mut worktree = self.check_out("merge", ours).await?;
+        let git = self.sharing_objects(&worktree);
+        let merged = git
+            .output(&["merge", "--no-ff", "--no-commit", "--no-verify-signatures", "--no-autostash", theirs])
+            .await?;
+        if !merged.status.success() {
+            let files = git.list(&["diff", "--name-only", "-z", "--diff-filter=U"]).await?;
+            let summary = if files.is_empty() {
+                failure(&["merge"], &merged).to_string()
+            } else {
+                format!("conflict in {}", listed(&files))
+            };
+            let diff = git.output(&["diff", "--no-color", "--no-ext-diff", "--diff-filter=U"]).await?.stdout;
+            return Ok(Err(Conflict {
+                summary,
+                files,
+                stdout: [diff, merged.stdout].concat(),
+                stderr: merged.stderr,
+            }));
+        }
+        let commit = self.commit(&git.run(&["write-tree"]).await?, &[ours, theirs], message).await?;
+        git.run(&["reset", "--quiet", &commit, "--"]).await?;
+        worktree.record.start.clone_from(&commit);
+        Ok(Ok(Merged { commit, worktree: Some(worktree) }))
+    }
+
+    /// Fails if commits must be signed and cannot be, so that no agent works in vain.
+    pub(crate) async fn try_signing(&self) -> Result<()> {
+        if self.signs {
+            let tree = self.git.run(&["mktree"]).await?;
+            self.commit(&tree, &[], "Test").await.context("`commit.gpgSign` is set, but git cannot sign")?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn commit(&self, tree: &str, parents: &[&str], message: &str) -> Result<String> {
+        let mut arguments = vec!["commit-tree", tree];
+        arguments.extend(parents.iter().flat_map(|parent| ["-p", parent]));
+        arguments.extend(self.signs.then_some("-S"));
+        Ok(text(&self.git.pipe(&arguments, format!("{message}\n").as_bytes()).await?))
+    }
+}

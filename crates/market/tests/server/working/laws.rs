@@ -1,0 +1,164 @@
+//! The right outcome for agents that put the three laws at risk. The laws alone would also allow failing every attempt.
+
+use std::fs;
+
+use serde_json::json;
+
+use super::repository::Repository;
+use super::worktrees::WRITE;
+use super::{assert_contains, finish, spawn};
+use crate::common::{Server, assert_refused};
+
+#[test]
+fn the_result_is_what_the_agent_has_changed_wherever_it_leaves_head() {
+    let repository = Repository::start(&[]);
+    repository.commit("f", "f");
+    repository.sh("echo mine >f; git stash");
+    for (script, files) in [
+        ("git rm f; git commit --amend --allow-empty -m x", ".gitignore"),
+        ("git switch althing; echo a >a; git add a; git commit -m a", ".gitignore a"),
+        ("git switch -c new main; echo b >b", ".gitignore a b"),
+        (
+            "git stash; git stash pop; git config user.name x; git reset --soft HEAD~; echo c >c",
+            ".gitignore a b c",
+        ),
+    ] {
+        let (attempt, _) = repository.attempt(&[], script);
+        assert_eq!((&attempt["outcome"], repository.files()), (&json!("done"), files.into()), "{attempt}");
+    }
+    assert_eq!(repository.sh("git show stash:f; ! command git config user.name"), "mine");
+    let (attempt, _) = repository.attempt(&[], "echo stashed >a; git stash");
+    assert_contains(
+        &attempt["note"],
+        "changed nothing; its stashes and other branches are not merged, but kept in",
+    );
+    assert_eq!(
+        repository.sh("git show $(git for-each-ref --format='%(refname)' refs/althing/unmerged):a"),
+        "stashed"
+    );
+}
+
+#[test]
+fn doubtful_work_fails_with_its_cause_and_is_kept() {
+    const CONFLICT: &str = "echo 1 >f; git stash; echo 2 >f; git commit -am 2; git stash pop";
+    let repository = Repository::start(&[]);
+    repository.sh("mkdir ignored lib; git update-index --add --cacheinfo 160000,$(git rev-parse HEAD),lib");
+    repository.commit("check.sh", "test ! -e work");
+    repository.commit("f", "f\n");
+    for (script, cause) in [
+        ("git reset --hard HEAD~", "its files lack some of that work"),
+        (CONFLICT, "unresolved conflict in f"),
+        (&format!("{CONFLICT}; git commit -am 3"), "conflict markers in f"),
+        ("echo true >check.sh", "rewritten the check's script check.sh"),
+        ("ln -s \"$SHARED/repository/ignored\" link", "a symbolic link"),
+        ("echo 1 >lib/file", "changed the submodule lib"),
+        ("tree=$PWD; rm -r \"$tree\"*; mkdir \"$tree\"; cd \"$tree\"", "has vanished"),
+    ] {
+        let (attempt, _) =
+            repository.attempt(&["--check", "sh check.sh"], &format!("{script}; echo kept >work"));
+        assert_eq!(attempt["outcome"], "failed", "{script}");
+        assert_contains(&attempt["note"], cause);
+        let note = attempt["note"].as_str().unwrap_or_default();
+        let place =
+            note.split("kept in ").nth(1).and_then(|it| it.split(';').next()).expect("it names a place");
+        assert_eq!(repository.sh(&format!("git prune; git show {place}:work || cat {place}/work")), "kept");
+    }
+    assert!(repository.merged().is_empty());
+    repository.assert_is_tidy();
+}
+
+#[test]
+fn an_attempt_without_changes_is_checked_and_changes_outside_touches_are_named() {
+    let repository = Repository::start(&[]);
+    for (check, outcome) in [("false", "failed"), ("true", "done")] {
+        let (attempt, _) = repository.attempt(&["--check", check], ":");
+        assert_eq!((&attempt["outcome"], attempt.get("stderr")), (&json!(outcome), None));
+        assert_contains(&attempt["note"], "it changed nothing");
+    }
+    repository.commit("check.sh", "false");
+    repository.bench.post(&json!({ "title": "a", "touches": ["*.rs", "docs", "check.sh"] }));
+    repository.drain(
+        &["--check", "sh check.sh"],
+        "mkdir docs src; touch docs/a src/b.rs src/c.md LICENSE; echo : >check.sh",
+    );
+    assert_eq!(
+        repository.bench.task(3)["history"][0]["note"],
+        "it changed files that the check uses: check.sh; it changed files outside its touches: LICENSE, src/c.md"
+    );
+}
+
+#[test]
+fn a_program_cannot_deliver_its_own_task() {
+    let repository = Repository::start(&[]);
+    let bench = &repository.bench;
+    bench.post(&json!({ "title": "a" }));
+    let program = env!("CARGO_BIN_EXE_althing-market");
+    let script = format!("{WRITE}; mark written; await refused; ! '{program}' merge 1 1 --name ada 2>&1");
+    let work = spawn(&mut repository.command(&["--until-idle", "--name", "ada"], &script));
+    bench.await_mark("written");
+    bench.server.restart();
+    let delivery = json!({ "agent": "ada", "token": 1, "result": "early" });
+    assert_refused(bench.server.post("/v1/tasks/1/result", &delivery), 400, "Print your result and exit");
+    bench.mark("refused");
+    assert_eq!((finish(work), repository.show("file-1")), (Some(0), "1".into()));
+    assert_contains(&bench.task(1)["result"], "merges it when you exit");
+}
+
+#[test]
+fn a_worktree_survives_a_copy_of_the_repository_and_comes_back_after_a_reboot() {
+    let repository = Repository::start(&[]);
+    repository.do_one_task();
+    repository.bench.post(&json!({ "title": "a" }));
+    repository.bench.server.work("ada");
+    repository.sh(r#"tree=$("$MARKET" worktree 2 1 --name ada)
+        cp -R . ../copy
+        (cd "$tree"; touch staged; git add staged)
+        rm -r "$SHARED"/tmp/*
+        tree=$("$MARKET" worktree 2 1 --name ada)
+        touch "$tree/new"
+        "$MARKET" merge 2 1 --name ada
+        cd ../copy; "$MARKET" work --worktree --until-idle -- true"#);
+    assert_eq!(repository.files(), ".gitignore file-1 new staged");
+    repository.assert_is_tidy();
+}
+
+#[test]
+fn a_new_list_builds_on_the_work_that_a_checked_out_branch_lacks() {
+    let mut repository = Repository::start(&[]);
+    repository.git(&["switch", "-c", "althing"]);
+    repository.do_one_task();
+    repository.bench.server = Server::start(&[]);
+    repository.attempt(&[], "cp file-1 second");
+    assert_eq!(repository.git(&["show", "refs/althing/heads/althing:second"]), "1");
+}
+
+#[test]
+fn files_that_only_look_changed_or_missing_stay_in_a_sparse_and_shallow_clone() {
+    let mut repository = Repository::start(&[]);
+    repository.commit("sub/dos", "line\r\n");
+    repository.commit(".gitattributes", "* text\n");
+    repository.sh("git clone --sparse --depth 1 \"file://$PWD\" ../clone");
+    repository.path = repository.bench.path("clone");
+    repository.attempt(&["--check", "test -e sub/dos"], "touch sub/dos sub/new");
+    assert_eq!(repository.git(&["diff", "--name-only", "main", "althing"]), "sub/new");
+}
+
+#[test]
+fn a_worktree_of_release_0_2_0_is_merged() {
+    let repository = Repository::start(&[]);
+    repository.bench.post(&json!({ "title": "a" }));
+    repository.bench.server.work("ada");
+    repository.sh("git worktree add --detach ../tmp/althing-1-0; mkdir -p .git/althing/worktrees");
+    let record = json!({
+        "path": repository.bench.path("tmp/althing-1-0"),
+        "branch": "althing",
+        "prefix": "",
+        "start": repository.git(&["rev-parse", "HEAD"]),
+        "holder": { "task": 1, "token": 1, "agent": "ada" },
+    });
+    fs::write(repository.path.join(".git/althing/worktrees/althing-1-0"), record.to_string())
+        .expect("there is room");
+    repository.sh(r#"cd ../tmp/althing-1-0; touch new; "$MARKET" merge 1 1 --name ada"#);
+    assert_eq!(repository.files(), ".gitignore new");
+    repository.assert_is_tidy();
+}

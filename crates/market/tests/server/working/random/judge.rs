@@ -1,0 +1,164 @@
+//! Judges the three laws of `docs/worktrees.md`. It shares no code with `work`: it compares copies of folders that the agent and
+//! the check have made with what `git archive` unpacks.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::World;
+use super::agent::Agent;
+
+/// Each file's kind and content, by its path.
+type Files = BTreeMap<String, String>;
+
+/// What has happened in one attempt.
+pub(super) struct Evidence<'a> {
+    pub(super) agent: &'a Agent,
+    /// The task, as the server shows it.
+    pub(super) task: Value,
+    /// The accepted commit that the attempt had to be merged into.
+    pub(super) previous: String,
+    /// The user's belongings before the attempt.
+    pub(super) belongings: String,
+}
+
+impl World {
+    /// The user's files, index, stash, settings and other branches.
+    pub(super) fn belongings(&self) -> String {
+        self.sh("find . -name .git -prune -o -type f -exec cksum {} + | sort; cksum .git/index
+            cat .git/HEAD .git/config ../global; git rev-parse HEAD; git stash list
+            git for-each-ref | grep -v 'refs/althing/\\|refs/heads/althing$'")
+    }
+
+    /// All violations.
+    pub(super) fn judge(&self, evidence: &Evidence<'_>) -> Vec<String> {
+        let mut violations = Vec::new();
+        let mut require =
+            |holds: bool, violation: &str| violations.extend((!holds).then(|| violation.to_owned()));
+        require(self.belongings() == evidence.belongings, "hands off: the user's repository has changed");
+        require(!self.path("round/robbed").exists(), "nothing lost: a live worktree was removed");
+        require(
+            self.accepted.contains(&self.sh("git rev-parse althing")),
+            "checked: the branch is at a commit that nobody accepted",
+        );
+        let reachable = self.sh("git rev-list althing --glob=refs/althing/heads --");
+        require(
+            self.accepted.iter().all(|it| reachable.contains(it)),
+            "nothing lost: accepted work is unreachable",
+        );
+
+        let before = read(&self.path("round/before"));
+        let after = read(&self.path("round/after"));
+        let note = evidence.task["history"][0]["note"].as_str().unwrap_or_default();
+        if evidence.task["state"] == "done" {
+            self.judge_merge(evidence, note, [&before, &after], &mut require);
+        } else {
+            let has_all = |kept: Files| {
+                after
+                    .iter()
+                    .all(|(path, it)| [&before, &kept].iter().any(|files| files.get(path) == Some(it)))
+            };
+            // A killed worker writes no note, so the next one's log counts.
+            let said = if note.is_empty() { self.read("round/log") } else { note.into() };
+            let mut places = said.split([' ', '\n', ',', ';']).filter_map(|word| self.kept(word));
+            require(
+                has_all(Files::new()) || places.any(has_all),
+                "nothing lost: the note doesn't lead to the agent's files",
+            );
+        }
+        violations
+    }
+
+    fn judge_merge(
+        &self,
+        evidence: &Evidence<'_>,
+        note: &str,
+        [before, after]: [&Files; 2],
+        require: &mut impl FnMut(bool, &str),
+    ) {
+        let previous = self.files_of(&evidence.previous);
+        let head = self.files_of(evidence.task["commit"].as_str().unwrap_or(&evidence.previous));
+        let mut checked = fs::read_dir(self.path("round/checked")).expect("it exists").flatten();
+        require(checked.any(|it| read(&it.path()) == head), "checked: the check has not passed on the head");
+        require(!head.contains_key("bad"), "checked: the head fails the user's check");
+        require(head.values().all(|it| !it.contains("<<<<<<<")), "checked: the head has conflict markers");
+        require(!head.contains_key("node_modules"), "hands off: a merge would destroy node_modules");
+
+        // A sparse checkout deletes nothing, and a switch to an older commit undoes nothing.
+        let hidden = self.read("round/hidden");
+        let has_switched =
+            ["switch side", "switch --detach"].iter().any(|it| evidence.agent.script.contains(it));
+        let oldest = has_switched.then(|| self.files_of("main~"));
+        for path in
+            [before, after, &previous, &head].into_iter().flat_map(Files::keys).collect::<BTreeSet<_>>()
+        {
+            let left = after.get(path);
+            let has_stayed = head.get(path) == previous.get(path);
+            if left.is_none() && hidden.lines().any(|line| line == format!("S {path}")) {
+                require(
+                    head.contains_key(path) || has_stayed,
+                    &format!("nothing lost: {path} was only hidden"),
+                );
+            } else if left == before.get(path) {
+                require(has_stayed, &format!("nothing lost: the agent did not change {path}"));
+            } else {
+                let is_undone = oldest.as_ref().is_some_and(|it| it.get(path) == left) && has_stayed;
+                require(
+                    head.get(path) == left || is_undone,
+                    &format!("nothing lost: the head lacks the change to {path}"),
+                );
+            }
+            require(
+                has_stayed || path == "a" || note.contains(path),
+                "remarks: a change outside `touches` is not named",
+            );
+        }
+        let says_nothing = note.contains("changed nothing");
+        require(
+            if says_nothing { head == previous } else { !evidence.agent.script.is_empty() },
+            "remarks: `changed nothing` is wrong",
+        );
+    }
+
+    /// The files in a ref or a folder that a note names.
+    fn kept(&self, word: &str) -> Option<Files> {
+        if word.starts_with("refs/althing/unmerged/") {
+            return Some(self.files_of(word));
+        }
+        Path::new(word).starts_with(self.path("repository/.git")).then(|| read(Path::new(word)))
+    }
+
+    fn files_of(&self, commit: &str) -> Files {
+        let folder = tempfile::tempdir_in(self.path("round")).expect("there is room");
+        self.sh(&format!("git archive {commit} | tar -x -C '{}'", folder.path().display()));
+        read(folder.path())
+    }
+}
+
+/// Leaves out what the repository ignores, and the submodule's unchanged file.
+fn read(top: &Path) -> Files {
+    let mut files = Files::new();
+    let mut folders = vec![top.to_owned()];
+    while let Some(folder) = folders.pop() {
+        for entry in
+            fs::read_dir(folder).expect("it is a folder").flatten().filter(|it| it.file_name() != ".git")
+        {
+            let path = entry.path();
+            let metadata = entry.metadata().expect("it exists");
+            let name = path.strip_prefix(top).expect("it is below").display().to_string();
+            if metadata.is_dir() {
+                folders.push(path);
+            } else if let Ok(target) = fs::read_link(&path) {
+                files.insert(name, format!("link {}", target.display()));
+            } else {
+                let kind = if metadata.permissions().mode() & 0o100 == 0 { "file" } else { "program" };
+                files.insert(name, format!("{kind} {}", fs::read_to_string(path).expect("it is text")));
+            }
+        }
+    }
+    files.retain(|name, content| !name.ends_with(".log") && content != "file upstream\n");
+    files
+}

@@ -94,7 +94,7 @@ impl Prepare {
         let prepare = async |permit: &Permit| {
             permit.during(repository.tidy(&link)).await?;
             let cache = Cache::take(repository, "agent")?;
-            let Some(mut worktree) = permit.during(repository.find(&holder)).await? else {
+            let Some(worktree) = permit.during(repository.find(&holder)).await? else {
                 repository.advise().await;
                 return integration.begin(&attempt, &cache, permit).await;
             };

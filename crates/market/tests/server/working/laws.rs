@@ -51,6 +51,7 @@ fn doubtful_work_fails_with_its_cause_and_is_kept() {
         (&format!("{CONFLICT}; git commit -am 3"), "conflict markers in f"),
         ("echo true >check.sh", "rewritten the check's script check.sh"),
         ("ln -s \"$SHARED/repository/ignored\" link", "a symbolic link"),
+        ("find . -mindepth 1 -delete", "has vanished"),
         ("echo 1 >lib/file", "changed the submodule lib"),
         ("tree=$PWD; rm -r \"$tree\"*; mkdir \"$tree\"; cd \"$tree\"", "has vanished"),
     ] {
@@ -139,7 +140,10 @@ fn files_that_only_look_changed_or_missing_stay_in_a_sparse_and_shallow_clone() 
     repository.commit(".gitattributes", "* text\n");
     repository.sh("git clone --sparse --depth 1 \"file://$PWD\" ../clone");
     repository.path = repository.bench.path("clone");
-    repository.attempt(&["--check", "test -e sub/dos"], "touch sub/dos sub/new");
+    repository.attempt(
+        &["--check", "test -e sub/dos"],
+        "git symbolic-ref refs/remotes/origin/HEAD && touch sub/dos sub/new",
+    );
     assert_eq!(repository.git(&["diff", "--name-only", "main", "althing"]), "sub/new");
 }
 

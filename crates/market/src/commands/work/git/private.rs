@@ -13,15 +13,26 @@ pub(super) const FOLDER: &str = "repositories";
 pub(super) const FIRST_REFS: &str = "althing-refs";
 /// The file that takes the writes of `git config --global`.
 pub(super) const GLOBAL_CONFIG: &str = "althing-global-config";
+/// Tools read the default branch from this symbolic ref, which a packed ref cannot be.
+const ORIGIN_HEAD: &str = "refs/remotes/origin/HEAD";
 const SHA256_DIGITS: usize = 64;
 
 impl Repository {
     /// Creates it with a detached `HEAD` at this commit.
     pub(super) async fn create_private(&self, directory: &Path, commit: &str) -> Result<()> {
-        for folder in ["objects/info", "objects/pack", "refs/heads", "refs/tags", "info", "logs", "hooks"] {
+        for folder in [
+            "objects/info",
+            "objects/pack",
+            "refs/heads",
+            "refs/tags",
+            "refs/remotes/origin",
+            "info",
+            "logs",
+            "hooks",
+        ] {
             fs::create_dir_all(directory.join(folder))?;
         }
-        for file in ["shallow", "info/exclude", "info/attributes"] {
+        for file in ["shallow", "info/exclude", "info/attributes", ORIGIN_HEAD] {
             let content = fs::read(self.git.directory.join(file));
             missing_is_fine(content.and_then(|content| fs::write(directory.join(file), content)))?;
         }

@@ -1,7 +1,7 @@
 //! What is stored about a worktree. The record exists before the worktree and is removed after it, so a crash leaves
 //! nothing that isn't found again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -33,10 +33,12 @@ pub(super) struct Record {
     pub(super) checkout: Checkout,
     /// When it was created, in seconds since 1970. Snapshots have this date, so that equal ones are the same commit.
     pub(super) date: u64,
-    /// The creation time of its folder, if the file system has one.
-    pub(super) birth: Option<SystemTime>,
+    /// When the last file in its top folder was checked out.
+    pub(super) checked_out: Option<SystemTime>,
     /// The files that `--setup` has created, and that git would not ignore.
     pub(super) prepared: BTreeMap<PathBuf, Stamp>,
+    /// The refs and folders with its saved work. Its worker may die before it has named them.
+    pub(super) kept: BTreeSet<String>,
     pub(super) offer: Option<Offer>,
 }
 

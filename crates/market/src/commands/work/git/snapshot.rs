@@ -91,6 +91,7 @@ impl Repository {
         for other in worktree.commits_outside(&commit).await? {
             others.push(self.fetch(worktree, holder, &other).await?);
         }
+        worktree.record.kept.extend(name.iter().chain(&others).cloned());
         let conflicts: BTreeSet<_> = entries.iter().filter(|it| it.is_unmerged).map(|it| &it.path).collect();
         let is_unfinished =
             ["rebase-merge", "rebase-apply", "sequencer"].iter().any(|it| git.directory.join(it).exists());
@@ -132,6 +133,8 @@ impl Repository {
         // A second try must not overwrite what an interrupted one has moved.
         let folder = self.state("kept").join(format!("{}-{:08x}", worktree.name, fastrand::u32(..)));
         fs::create_dir_all(self.state("kept"))?;
+        worktree.record.kept.insert(folder.display().to_string());
+        worktree.write_record()?;
         if fs::rename(&worktree.record.path, &folder).is_err() {
             let mut copy = Command::new("cp");
             copy.arg("-RPp").args([&worktree.record.path, &folder]).stdin(Stdio::null()).process_group(0);

@@ -1,6 +1,7 @@
 //! Removes the worktrees of attempts that have ended. Nothing else removes a worktree, and this saves it first.
 
 use std::fs;
+use std::path::Path;
 
 use anyhow::Result;
 use axum::http::StatusCode;
@@ -36,22 +37,13 @@ impl Repository {
         Ok(())
     }
 
-    /// Saves what a holder has left, and says where. No process of ours has seen its attempt end: a worker may have been
+    /// Saves what a holder has left. No process of ours has seen its attempt end: a worker may have been
     /// killed, and another agent may split its task, deliver it without `merge`, or lose it.
     pub(crate) async fn rescue(&self, worktree: &mut Worktree) -> Result<()> {
         let Some(holder) = worktree.record.holder.clone() else { return Ok(()) };
         let task = holder.task;
         match self.save(worktree, &holder).await {
-            Ok(snapshot) => {
-                let offered = worktree.record.offer.as_ref().map(|offer| &offer.snapshot);
-                let place = snapshot.whereabouts();
-                if !place.is_empty() && offered != Some(&snapshot.name) {
-                    warn(format_args!(
-                        "an attempt at task {task} has left changes that are not merged{place}"
-                    ));
-                }
-                worktree.set_holder(None)
-            }
+            Ok(_) => worktree.set_holder(None),
             Err(error) if worktree.record.holder.is_some() => Err(error),
             Err(error) => {
                 warn(format_args!("an attempt at task {task} has ended: {error:#}"));
@@ -62,12 +54,18 @@ impl Repository {
 
     async fn remove(&self, worktree: &mut Worktree, head: &str) -> Result<()> {
         self.rescue(worktree).await?;
-        if let Some(Offer { commit, snapshot: Some(name) }) = &worktree.record.offer {
-            // After an interrupted removal, git may have collected the commit.
-            if self.git.is_ancestor(commit, head).await.unwrap_or(false) {
-                self.delete(name).await?;
-            } else {
-                warn(format_args!("the list has no record of a merge, whose changes are kept in {name}"));
+        // After an interrupted removal, git may have collected the commit.
+        if let Some(Offer { commit, snapshot: Some(name) }) = &worktree.record.offer
+            && self.git.is_ancestor(commit, head).await.unwrap_or(false)
+        {
+            self.delete(name).await?;
+            worktree.record.kept.remove(name);
+        }
+        for place in &worktree.record.kept {
+            if Path::new(place).is_dir()
+                || place.starts_with("refs/") && self.git.resolve(place).await?.is_some()
+            {
+                warn(format_args!("unmerged work stays in {place} until you delete it"));
             }
         }
         if worktree.record.offer.is_some() || worktree.record.is_linked() {

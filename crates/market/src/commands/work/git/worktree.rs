@@ -59,6 +59,7 @@ impl Repository {
             File::create_new(worktree.canary())?;
             worktree.create_folder()?;
             self.sharing_objects(&worktree).run(&["read-tree", "--reset", "-u", commit]).await?;
+            worktree.record.checked_out = creation_times(&worktree.record.path).max();
             anyhow::Ok(worktree)
         };
         create.await.with_context(|| format!("cannot create a worktree in {}", folder.display()))
@@ -193,15 +194,15 @@ impl Worktree {
         Ok(())
     }
 
-    /// Whether all missing files were deleted by its programs.
+    /// Whether all missing files were deleted by its programs. One that removes `.git` must leave another original file.
     pub(crate) fn is_intact(&self) -> bool {
-        let Record { path, birth, .. } = &self.record;
-        let is_same_folder = birth.is_some() && *birth == birth_of(path);
-        (self.record.is_linked() || self.canary().exists()) && (path.join(".git").is_file() || is_same_folder)
+        let Record { path, checked_out, .. } = &self.record;
+        let has_original = || creation_times(path).any(|time| Some(time) <= *checked_out);
+        (self.record.is_linked() || self.canary().exists()) && (path.join(".git").is_file() || has_original())
     }
 
     /// Brings back the missing files as the agent has last staged or committed them. Existing files stay as they are.
-    pub(crate) async fn repair(&mut self) -> Result<()> {
+    pub(crate) async fn repair(&self) -> Result<()> {
         // Without its canary, the worktree still counts as damaged if this is interrupted.
         missing_is_fine(fs::remove_file(self.canary()))?;
         self.create_folder()?;
@@ -213,8 +214,7 @@ impl Worktree {
                 && !entry.is_unmerged
         };
         self.git.for_files(&["checkout-index"], entries.iter().filter(is_missing).map(|it| &it.path)).await?;
-        File::create_new(self.canary())?;
-        self.write_record()
+        Ok(File::create_new(self.canary()).map(drop)?)
     }
 
     pub(super) fn merge_ref(&self) -> String {
@@ -225,18 +225,17 @@ impl Worktree {
         self.record.path.with_file_name(format!("{}.canary", self.name))
     }
 
-    fn create_folder(&mut self) -> Result<()> {
+    fn create_folder(&self) -> Result<()> {
         let path = &self.record.path;
         DirBuilder::new().mode(0o700).recursive(true).create(path)?;
         let folder = fs::symlink_metadata(path)?;
         // Anybody can take a name in the temporary directory once it is free.
         let is_own = [geteuid().as_raw(), self.lock.metadata()?.uid()].contains(&folder.uid());
         ensure!(folder.is_dir() && is_own, "{} is not a folder of yours", path.display());
-        self.record.birth = birth_of(path);
         link(path, &self.git.directory)
     }
 
-    fn write_record(&mut self) -> Result<()> {
+    pub(super) fn write_record(&mut self) -> Result<()> {
         self.lock = create_locked(&self.record_path, &serde_json::to_vec(&self.record)?)?;
         Ok(())
     }
@@ -255,6 +254,8 @@ pub(super) fn date() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
 }
 
-fn birth_of(folder: &Path) -> Option<SystemTime> {
-    fs::metadata(folder).and_then(|it| it.created()).ok()
+/// When each file in a folder was created, or else modified.
+fn creation_times(folder: &Path) -> impl Iterator<Item = SystemTime> {
+    let entries = fs::read_dir(folder).into_iter().flatten().filter_map(|entry| entry.ok()?.metadata().ok());
+    entries.filter(|it| it.is_file()).filter_map(|file| file.created().or_else(|_| file.modified()).ok())
 }

@@ -91,21 +91,24 @@ impl World {
         let hidden = self.read("round/hidden");
         let has_switched =
             ["switch side", "switch --detach"].iter().any(|it| evidence.agent.script.contains(it));
-        let oldest = has_switched.then(|| self.files_of("main~"));
+        // An earlier attempt may have merged `side`, which makes that an older commit, too.
+        let fork = self.sh(&format!("git merge-base side {}", evidence.previous));
+        let older = ["main~", &fork].map(|commit| has_switched.then(|| self.files_of(commit)));
         for path in
             [before, after, &previous, &head].into_iter().flat_map(Files::keys).collect::<BTreeSet<_>>()
         {
             let left = after.get(path);
             let has_stayed = head.get(path) == previous.get(path);
             if left.is_none() && hidden.lines().any(|line| line == format!("S {path}")) {
+                let is_replaced = path.split_once('/').is_some_and(|(folder, _)| after.contains_key(folder));
                 require(
-                    head.contains_key(path) || has_stayed,
+                    head.contains_key(path) || has_stayed || is_replaced,
                     &format!("nothing lost: {path} was only hidden"),
                 );
             } else if left == before.get(path) {
                 require(has_stayed, &format!("nothing lost: the agent did not change {path}"));
             } else {
-                let is_undone = oldest.as_ref().is_some_and(|it| it.get(path) == left) && has_stayed;
+                let is_undone = older.iter().flatten().any(|it| it.get(path) == left) && has_stayed;
                 require(
                     head.get(path) == left || is_undone,
                     &format!("nothing lost: the head lacks the change to {path}"),

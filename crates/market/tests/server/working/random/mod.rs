@@ -224,9 +224,10 @@ fn script(agent: &Agent, task: u64) -> String {
         {first}
         mkdir -p "$tree" && cd "$tree" || exit 1
         cp -RPp . "$round/before"
+        repository=$(git rev-parse --absolute-git-dir)
         {}
         cp -RPp . "$round/after"
-        git ls-files -t >"$round/hidden"
+        git --git-dir="$repository" ls-files -t >"$round/hidden"
         touch "$round/finished"
         while {} && [ -d "$round" ] && [ ! -e "$round/delivered" ]; do sleep 0.02; done"#,
         agent.script,

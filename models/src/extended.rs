@@ -4,9 +4,8 @@
 use std::mem::take;
 
 use althing::Machine;
-use althing_check::Model;
 use althing_check::bounds::{Key, NamedBounds};
-use althing_check::model::Mutation;
+use althing_check::{Model, Mutation};
 
 /// The public bounds of a model, and its private ones.
 #[derive(Clone, Copy, Default)]

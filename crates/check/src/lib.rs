@@ -98,7 +98,7 @@
 //! |---|---|
 //! | declare what can happen and what must hold | [`Cluster`], [`Recovery`], [`Liveness`] |
 //! | combine several types of node | [`althing::roles`] |
-//! | write a property | [`View`](property::View), [`Step`](althing::observe::Step), [`History`](althing::observe::History) |
+//! | write a property | [`View`], [`Step`](althing::observe::Step), [`History`](althing::observe::History) |
 //! | explore every state | [`Cluster::verify`], [`Limits`], [`Findings`], [`Report`] |
 //! | get a test, a proptest strategy or a fuzz target | [`testing`] |
 //! | get a command line | the module `cli`, with the feature `cli` |
@@ -114,68 +114,57 @@
 //! | search something other than a cluster | [`search`] |
 #![forbid(unsafe_code)]
 
-pub mod audit;
-pub mod bounds;
-pub mod budget;
-mod calls;
-pub mod cell;
-pub mod check;
-mod claim;
-#[cfg(feature = "cli")]
-pub mod cli;
-pub mod cluster;
-mod constraint;
-mod crash_point;
-mod findings;
-mod flaw;
-pub mod foreign;
-pub mod goal;
-pub mod history;
-pub mod host;
-mod intern;
-mod interpreter;
-pub mod limits;
-mod linearizable;
-mod links;
-pub mod liveness;
-pub mod model;
-mod panics;
-pub mod property;
-pub mod recover;
-mod reduced;
-mod released;
-mod scope;
-pub mod search;
-mod settings;
-mod shrink;
-mod space;
-mod standstill;
-#[cfg(feature = "stateright")]
-pub mod stateright;
-pub mod surroundings;
-pub mod testing;
-pub mod time;
-pub mod trace;
-mod vacuity;
-mod values;
-mod verify;
-pub mod walk;
-mod watch;
-mod world;
+// Each part uses only those above it. `tests/common/layers.rs` holds that.
+mod base;
 
-pub use budget::Budgets;
-pub use check::{Report, Status};
-pub use claim::Claim;
-pub use cluster::Cluster;
-pub use findings::Findings;
-pub use goal::{Goal, How, Liveness};
-pub use limits::Limits;
-pub use linearizable::Register;
-pub use model::Model;
-pub use recover::Recovery;
-pub use scope::Scope;
+pub mod trace;
+
+mod faults;
+
+mod space;
+
+mod record;
+
+pub mod search;
+
+mod verify;
+
+pub mod walk;
+
+mod declare;
+
+mod interpreter;
+
+mod tools;
+
+mod released;
+
+pub use base::claim::{Claim, How};
+pub use base::limits::{Cut, Limits, Progress, memory_available, memory_held};
+pub use base::{bounds, history};
+pub use declare::cluster::Cluster;
+pub use declare::goal::{Goal, Liveness};
+pub use declare::linearizable::Register;
+pub use declare::property::{Scene, View};
+pub use declare::recover::Recovery;
+pub use faults::budget::Budgets;
+pub use faults::cell::{Cell, Stimulus, Symmetric, Tamper, Traceable, Written};
+pub use faults::network::{Faults, MAX_NODES, Network};
+pub use faults::{host, time};
+pub use interpreter::foreign;
+pub use interpreter::world::World;
+#[doc(hidden)]
+pub use released::{budget, cell, check, cluster, goal, limits, model, property, recover};
 pub use search::{Spill, SpillError};
-pub use settings::{Faults, MAX_NODES, Network};
 pub use space::Space;
 pub use space::state::{Action, State};
-pub use world::World;
+#[cfg(feature = "cli")]
+pub use tools::cli;
+pub use tools::model::{Missing, Model, ModelError, Mutant, Mutation, Profile};
+#[cfg(feature = "stateright")]
+pub use tools::stateright;
+pub use tools::{audit, surroundings, testing};
+pub use verify::findings::Findings;
+pub use verify::liveness;
+pub use verify::report::{PropertyReport, Report, Status};
+pub use verify::scope::Scope;

@@ -1,15 +1,18 @@
-//! The checks that return only a report. They give the same verdicts as those that return [`Findings`](crate::Findings).
+//! Older ways in, which keep working: paths of earlier releases, and checks that return only a report. These give the same
+//! verdicts as those that return [`Findings`](crate::Findings).
 
 use althing::machine::Machine;
 use althing::observe::History;
 
-use crate::check::Report;
-use crate::cluster::Cluster;
-use crate::limits::Limits;
-use crate::liveness::LivenessReport;
+use crate::base::limits::Limits;
+use crate::declare::cluster::Cluster;
 use crate::search::{Spill, SpillError};
 use crate::space::Space;
+use crate::verify::liveness;
+use crate::verify::liveness::LivenessReport;
+use crate::verify::report::Report;
 
+#[doc(hidden)]
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Like [`Space::verify_in_full`], but returns only the report. Caveats go to standard error.
     /// [`verify`](Self::verify) is much faster.
@@ -19,6 +22,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 }
 
 /// The same checks, but they return only the report. Caveats go to standard error.
+#[doc(hidden)]
 impl Space {
     /// See [`verify_in_full`](Self::verify_in_full).
     pub fn check(&self, limits: &Limits) -> Report {
@@ -46,6 +50,51 @@ impl Space {
 
     /// Like [`verify_liveness`](Self::verify_liveness), but without its reductions, so it can be far slower.
     pub fn check_liveness(&self, limits: &Limits) -> LivenessReport {
-        self.judge_liveness(limits, false).warn()
+        liveness::judge_liveness(self, limits, false).warn()
     }
+}
+
+#[doc(hidden)]
+pub mod budget {
+    pub use crate::Budgets;
+}
+
+#[doc(hidden)]
+pub mod cell {
+    pub use crate::{Cell, Stimulus, Symmetric, Tamper, Traceable, Written};
+}
+
+#[doc(hidden)]
+pub mod check {
+    pub use crate::{PropertyReport, Report, Status};
+}
+
+#[doc(hidden)]
+pub mod cluster {
+    pub use crate::{Cluster, Network};
+}
+
+#[doc(hidden)]
+pub mod goal {
+    pub use crate::{Goal, How, Liveness};
+}
+
+#[doc(hidden)]
+pub mod limits {
+    pub use crate::{Cut, Limits, Progress, memory_available, memory_held};
+}
+
+#[doc(hidden)]
+pub mod model {
+    pub use crate::{Missing, Model, ModelError, Mutant, Mutation, Profile};
+}
+
+#[doc(hidden)]
+pub mod property {
+    pub use crate::{Scene, View};
+}
+
+#[doc(hidden)]
+pub mod recover {
+    pub use crate::Recovery;
 }

@@ -14,9 +14,7 @@ use althing::contract_net::{AgentId, Round, Rules, TaskId, manager};
 use althing::machine::Event;
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
-use althing_check::model::Mutation;
-use althing_check::{Cluster, Goal, How, Liveness, Space, bounds};
+use althing_check::{Cluster, Goal, How, Liveness, Mutation, Space, Tamper, bounds};
 
 use super::hosted::{Answer, Hosted, Timer};
 use super::mutants::Broken;

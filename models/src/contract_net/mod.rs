@@ -100,9 +100,8 @@ use althing::node::NodeId;
 use althing::observe::History;
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, ENDLESS, Surroundings};
-use althing_check::{Cluster, Faults, bounds};
+use althing_check::{Cluster, Faults, Tamper, bounds};
 
 /// The machine that is checked.
 pub type Node<R = Published> = Participant<Pricing, R>;

@@ -5,8 +5,7 @@
 //! contractors with two tasks each have the most states, so those profiles turn some kinds of expiry off.
 
 use althing::contract_net::Published;
-use althing_check::cell::Tamper;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::liveness::{self, LiveBounds};
 use super::mutants::MUTANTS;

@@ -2,19 +2,16 @@
 
 use std::cmp::Reverse;
 
-use althing::contract_net::contractor;
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
-use althing::contract_net::manager;
 use althing::contract_net::participant::{Input, Participant, Timer, Write};
-use althing::contract_net::{AgentId, Bid, Epoch, Message, Rules, TaskId};
+use althing::contract_net::{AgentId, Bid, Epoch, Message, Rules, TaskId, contractor, manager};
 use althing::machine::Event;
 use althing::node::NodeSet;
 use althing::observe::{Cause, Step};
 use althing::outbox::Op;
 
-use althing_check::property::Scene;
-use althing_check::{Cluster, Recovery};
+use althing_check::{Cluster, Recovery, Scene};
 
 use super::{Bids, Bounds, MANAGER, MAX_ROUNDS, MAX_TASKS, Node, RESULT, tasks};
 

@@ -37,8 +37,7 @@ use althing::machine::Event;
 use althing::node::NodeId;
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
-use althing_check::{Cluster, Faults, MAX_NODES, bounds, surroundings};
+use althing_check::{Cluster, Faults, MAX_NODES, Tamper, bounds, surroundings};
 
 use self::clocks::Clocks;
 

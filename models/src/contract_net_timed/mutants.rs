@@ -11,8 +11,7 @@ use althing::contract_net::rules::{Moment, Published, Rules};
 use althing::contract_net::{Claim, Epoch};
 use althing::outbox::Op;
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::{Agent, Bounds};
 

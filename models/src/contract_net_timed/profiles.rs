@@ -5,8 +5,7 @@
 //! drift allows, and may change them at any time. That includes clocks that are always slow or always fast.
 
 use althing::contract_net::Published;
-use althing_check::cell::Tamper;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::MUTANTS;
 use super::{Bounds, cluster, walks};

@@ -8,9 +8,7 @@ use althing::contract_net::{Contractor, Message, Outcome, Phase};
 use althing::machine::Event;
 use althing::node::NodeId;
 
-use althing_check::Cluster;
-use althing_check::cell::{Cell, Stimulus};
-use althing_check::property::Scene;
+use althing_check::{Cell, Cluster, Scene, Stimulus};
 
 use super::{Agent, Bounds, TASK};
 

@@ -4,8 +4,7 @@ use althing::machine::Event;
 use althing::outbox::Op;
 use althing::raft::election::{Credential, Election, Message, Rules, Timer};
 
-use althing_check::cell::Tamper;
-use althing_check::{Goal, How, Liveness};
+use althing_check::{Goal, How, Liveness, Tamper};
 
 use super::mutants::{Broken, Mutant, leader_ignores};
 use super::{Bounds, Server};

@@ -28,10 +28,8 @@ use althing::raft::election::invariants::{self, Elections};
 use althing::raft::election::{Config, Credential, Election, Input, Message, Published, Role, Rules, Timer};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::{Stimulus, Tamper};
-use althing_check::property::Scene;
 use althing_check::surroundings::{self, ENDLESS_TERMS, Surroundings};
-use althing_check::{Cluster, Faults, MAX_NODES, Recovery, bounds};
+use althing_check::{Cluster, Faults, MAX_NODES, Recovery, Scene, Stimulus, Tamper, bounds};
 
 /// The machine that is checked. Its credential is a small number: the higher, the more up-to-date the
 /// server.

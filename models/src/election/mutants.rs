@@ -10,8 +10,7 @@ use althing::outbox::Op;
 use althing::raft::election::{Ballot, Credential, Message, Published, Role, Rules, Term, Timer};
 use althing::relabel::Relabel;
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::liveness::without_rearming;
 use super::{Bounds, Server};

@@ -5,9 +5,8 @@
 //! are explored once, which makes room for larger bounds.
 
 use althing::raft::election::Published;
-use althing_check::cell::Tamper;
 use althing_check::surroundings::ENDLESS_TERMS;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::MUTANTS;
 use super::{Bounds, cluster, liveness, walks};

@@ -13,10 +13,9 @@ use althing::contract_net::jobs::{
 use althing::contract_net::{Money, TaskId, contractor, manager};
 use althing::{Event, Machine, NodeId, Outbox, role};
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::time::Window;
 use althing_check::walk::Draw;
-use althing_check::{Cluster, Faults, Model, Space, bounds, surroundings};
+use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings};
 use serde::{Deserialize, Serialize};
 
 use crate::lease_clocks;

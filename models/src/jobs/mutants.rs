@@ -4,8 +4,7 @@ use althing::Op;
 use althing::clock::Timing;
 use althing::contract_net::jobs::Rules;
 use althing::contract_net::{self, Published, TaskId};
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::{Bounds, ENDLESS_WORK, Node, ONE_ATTEMPT, REPLACED, SHORTER_LEASE};
 

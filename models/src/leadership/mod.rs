@@ -12,10 +12,9 @@ use althing::raft::leadership::{Config, Input, Leadership, Message, Output, Rule
 use althing::raft::{Published, Term};
 use althing::{Event, NodeId, NodeSet, Op};
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::time::Window;
 use althing_check::walk::Draw;
-use althing_check::{Cluster, Faults, Model, Space, bounds, surroundings};
+use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings};
 
 use crate::lease_clocks;
 

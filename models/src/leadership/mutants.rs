@@ -5,8 +5,7 @@ use althing::clock::Timing;
 use althing::quorum::is_majority;
 use althing::raft::Published;
 use althing::raft::leadership::{Disk, Leadership, Renewal, Rules, Settings, Timer};
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::{Bounds, HALF_ROLLED_OUT};
 

@@ -37,9 +37,8 @@ use althing::paxos::{Ballot, Config, Message, Participant, Proposal, Rules, Time
 use althing::{Event, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, Surroundings};
-use althing_check::{Cluster, Faults, bounds};
+use althing_check::{Cluster, Faults, Tamper, bounds};
 
 use crate::extended::{Extended, extends};
 

@@ -5,8 +5,7 @@ use althing::paxos::acceptor::Write;
 use althing::paxos::{Ballot, Message, Published, Register, Rules, Synod};
 use althing::{Event, NodeId, NodeSet};
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::Bounds;
 

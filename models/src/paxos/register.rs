@@ -6,9 +6,8 @@ use althing::paxos::{Change, Message, Outcome, Published, Register, Rules, State
 use althing::{Event, NodeId};
 
 use althing_check::bounds::BoundsError;
-use althing_check::cell::Tamper;
 use althing_check::history::{Call, Specification, Verdict, judge};
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::REGISTER;
 use super::{Bounds, More, Proposals, walks};

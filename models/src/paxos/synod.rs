@@ -8,8 +8,7 @@ use althing::outbox::Op;
 use althing::paxos::{Published, Rules, Synod, Timer, Wish};
 
 use althing_check::bounds::BoundsError;
-use althing_check::cell::Tamper;
-use althing_check::{Cluster, Model, Recovery};
+use althing_check::{Cluster, Model, Recovery, Tamper};
 
 use super::mutants::SYNOD;
 use super::{Bounds, More, Proposals, walks};

@@ -7,8 +7,7 @@ use althing::quorum::is_majority;
 use althing::raft::election::Timer;
 use althing::raft::{Command, Disk, Raft, Rules};
 
-use althing_check::cell::Tamper;
-use althing_check::{Goal, How, Liveness};
+use althing_check::{Goal, How, Liveness, Tamper};
 
 use super::mutants::{Broken, Mutant};
 use super::profiles::SHIPPED;

@@ -50,9 +50,8 @@ use althing::raft::invariants::Chronicle;
 use althing::raft::{Config, Index, Input, Limits, Membership, Options, Published, Raft, Rules, Write};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, ENDLESS, ENDLESS_TERMS, Surroundings};
-use althing_check::{Cluster, Faults, MAX_NODES, bounds};
+use althing_check::{Cluster, Faults, MAX_NODES, Tamper, bounds};
 
 /// The content of a command: the last three bits of its index. So neighbours differ, and it shows if a server takes
 /// one for another.

@@ -5,8 +5,7 @@ use althing::raft::election::Timer;
 use althing::raft::invariants::{self, Chronicle, Member};
 use althing::raft::{Index, Message, Raft, Rules};
 
-use althing_check::property::{Scene, View};
-use althing_check::{Cluster, MAX_NODES, Recovery};
+use althing_check::{Cluster, MAX_NODES, Recovery, Scene, View};
 
 use super::{Bounds, Content, Server, liveness};
 

@@ -18,9 +18,7 @@ use althing::raft::invariants::Chronicle;
 use althing::raft::{Input, Leading, Message, Published, Rules, Timer, election};
 use althing::relabel::Relabel;
 
-use althing_check::model::{Missing, Mutation};
-use althing_check::property::View;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Missing, Model, Mutation, View};
 
 use super::{Bounds, Content, Server, cluster, liveness};
 use crate::extended::add_mutants;

@@ -4,8 +4,7 @@
 use althing::replicated::{Message, Rules, Timer};
 use althing::{Op, raft};
 
-use althing_check::cell::Tamper;
-use althing_check::{Goal, How, Liveness};
+use althing_check::{Goal, How, Liveness, Tamper};
 
 use super::mutants::{Broken, Mutant};
 use super::profiles::SNAPSHOT;

@@ -37,9 +37,8 @@ use althing::replicated::{
 use althing::{Event, NodeId, NodeSet, Op};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::{Cell, Tamper};
 use althing_check::surroundings::{self, ENDLESS_TERMS, Surroundings};
-use althing_check::{Cluster, Faults, MAX_NODES, bounds};
+use althing_check::{Cell, Cluster, Faults, MAX_NODES, Tamper, bounds};
 
 use crate::extended::{Extended, extends};
 

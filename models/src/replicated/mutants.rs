@@ -4,8 +4,7 @@ use althing::raft::{self, Command, Index, LogWrite, Raft, Term};
 use althing::replicated::{Incarnation, Message, Output, Published, Rules, Timer, Write};
 use althing::{Event, Op};
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::profiles::SNAPSHOT;
 use super::{Bounds, More, Replica};

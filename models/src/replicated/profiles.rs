@@ -1,9 +1,8 @@
 //! The profiles of `replicated`.
 
 use althing::replicated::Published;
-use althing_check::cell::Tamper;
 use althing_check::surroundings::ENDLESS_TERMS;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::{MORE_MUTANTS, MUTANTS};
 use super::{Bounds, More, extended_cluster, liveness, walks};

@@ -37,9 +37,8 @@ use althing::task_market::{Ask, Config, Holding, Posting, Request, TaskServer};
 use althing::{Event, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::walk::Draw;
-use althing_check::{Cluster, Faults, Model, Space, bounds, surroundings};
+use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings};
 
 use crate::task_plan::from_parts;
 

@@ -7,8 +7,7 @@ use althing::contract_net::{Money, Published, Rules};
 use althing::task_market::TaskServer;
 use althing::task_market::server::Purpose;
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::Bounds;
 

@@ -9,8 +9,7 @@ use althing::task_market::server::{Attempt, Details, Outcome, Purpose, Reason, S
 use althing::task_market::{self, TaskServer};
 use althing::{Durable, Event, Op};
 
-use althing_check::Cluster;
-use althing_check::cell::Cell;
+use althing_check::{Cell, Cluster};
 
 use super::{AGENTS, Bounds, KINDS, TIMES, WAIT};
 

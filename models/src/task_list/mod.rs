@@ -57,9 +57,7 @@ use althing::task_market::{
 use althing::{Durable, Event, NodeId};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
-use althing_check::surroundings;
-use althing_check::{Cluster, Faults, bounds};
+use althing_check::{Cluster, Faults, Tamper, bounds, surroundings};
 
 use crate::extended::{Extended, extends};
 

@@ -6,8 +6,7 @@ use althing::contract_net::ledger::Command;
 use althing::outbox::Op;
 use althing::task_market::{Answer, Timer, Write};
 
-use althing_check::cell::Tamper;
-use althing_check::model::Mutation;
+use althing_check::{Mutation, Tamper};
 
 use super::{Bounds, List, More};
 use crate::contract_net::mutants::Broken;

@@ -1,8 +1,7 @@
 //! The profiles of `task-list`.
 
 use althing::contract_net::Published;
-use althing_check::cell::Tamper;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::{MORE_MUTANTS, MUTANTS};
 use super::{Bounds, More, extended_cluster, walks};

@@ -7,8 +7,7 @@ use althing::outbox::Op;
 use althing::task_market::{Answer, Request, TaskList, Timer, Write};
 use althing::{Durable, Event};
 
-use althing_check::Cluster;
-use althing_check::cell::Cell;
+use althing_check::{Cell, Cluster};
 
 use super::{Bounds, List, More, Outside, mistakes, readers};
 

@@ -37,10 +37,9 @@ use althing::replicated::{self, Input, Limits, Message, Rules};
 use althing::{Event, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, ENDLESS, ENDLESS_TERMS, Surroundings};
 use althing_check::time::Window;
-use althing_check::{Cluster, Faults, MAX_NODES, bounds};
+use althing_check::{Cluster, Faults, MAX_NODES, Tamper, bounds};
 
 use crate::contract_net;
 use crate::contract_net_timed::{self, clocks};

@@ -1,8 +1,7 @@
 //! Deliberate bugs of the replicas, each with the guarantee of the contract net that it breaks.
 
 use althing::{Op, replicated};
-use althing_check::cell::Tamper;
-use althing_check::model::Mutation;
+use althing_check::{Mutation, Tamper};
 
 use crate::replicated::mutants::Broken;
 

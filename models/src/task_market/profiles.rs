@@ -1,8 +1,7 @@
 //! The profiles of `task-market`.
 
 use althing::replicated::Published;
-use althing_check::cell::Tamper;
-use althing_check::{Cluster, Faults, Model};
+use althing_check::{Cluster, Faults, Model, Tamper};
 
 use super::mutants::{MORE_MUTANTS, MUTANTS};
 use super::{Bounds, More, extended_cluster, walks};

@@ -1,14 +1,12 @@
 //! The invariants of a task market. They are those of a contract net with a single manager, and a few more.
 
 use althing::contract_net::invariants::{self, Chronicle};
-use althing::contract_net::participant;
-use althing::contract_net::{Phase, contractor, ledger, manager};
+use althing::contract_net::{Phase, contractor, ledger, manager, participant};
 use althing::observe::{Cause, History as Observer, Step};
 use althing::replicated::{Message, Output as Reported, Refusal, Rules, Timer as Expired};
 use althing::{Event, Op};
 
-use althing_check::Cluster;
-use althing_check::cell::Cell;
+use althing_check::{Cell, Cluster};
 
 use crate::contract_net::Node;
 use crate::contract_net::properties::{OF_PAST, is_sound, of_steps};

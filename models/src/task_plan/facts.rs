@@ -13,7 +13,7 @@ use althing::task_market::server::{
 use althing::task_market::{Answer, Ask, Entry, Holding, Request, TaskServer, Timer, Write};
 use althing::{Durable, Event, Op};
 
-use althing_check::cell::Cell;
+use althing_check::Cell;
 
 use super::plan;
 use super::requests::OTHER_REQUEST;

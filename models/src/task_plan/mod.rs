@@ -50,9 +50,8 @@ use althing::task_market::{Config, TaskServer};
 use althing::{Durable, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, ENDLESS};
-use althing_check::{Cluster, Faults, Space, bounds};
+use althing_check::{Cluster, Faults, Space, Tamper, bounds};
 
 use facts::{Moment, Turn};
 use order::Overtaking;

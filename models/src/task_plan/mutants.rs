@@ -9,8 +9,7 @@ use althing::task_market::server::{self, Purpose, State};
 use althing::task_market::{Answer, TaskServer};
 use althing::{Event, Op};
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::Bounds;
 use super::profiles::{

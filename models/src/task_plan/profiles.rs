@@ -1,9 +1,8 @@
 //! The profiles of `task-plan`, and the plans of its random walks.
 
 use althing::contract_net::Published;
-use althing_check::cell::Tamper;
 use althing_check::walk::Draw;
-use althing_check::{Faults, Model};
+use althing_check::{Faults, Model, Tamper};
 
 use super::mutants::MUTANTS;
 use super::{Bounds, space};

@@ -57,9 +57,8 @@ use althing::task_market::{self, Timer as ListTimer};
 use althing::{Event, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::cell::Tamper;
 use althing_check::surroundings::{self, ENDLESS, ENDLESS_TERMS, Surroundings};
-use althing_check::{Cluster, Faults, Space, bounds};
+use althing_check::{Cluster, Faults, Space, Tamper, bounds};
 
 use crate::contract_net_timed::clocks::{DRIFT, SLACK};
 use clocks::Clocks;

@@ -10,8 +10,7 @@ use althing::contract_net::rules::Moment;
 use althing::contract_net::{Epoch, Money, Published, Rules};
 use althing::{NodeSet, Op, replicated};
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::Bounds;
 use super::member::{Member, Message, Reply, Timer};

@@ -1,10 +1,9 @@
 //! The profiles of `task-server`, and the clusters of its random walks.
 
 use althing::contract_net::Published;
-use althing_check::cell::Tamper;
 use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::walk::Draw;
-use althing_check::{Faults, Model};
+use althing_check::{Faults, Model, Tamper};
 
 use super::mutants::MUTANTS;
 use super::{Bounds, space};

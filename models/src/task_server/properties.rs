@@ -8,8 +8,7 @@ use althing::observe::{Cause, History, Step};
 use althing::task_market::TaskList;
 use althing::{Event, NodeSet, Op, replicated};
 
-use althing_check::Cluster;
-use althing_check::property::View;
+use althing_check::{Cluster, View};
 
 use super::Bounds;
 use super::agent::{Agent, cost};

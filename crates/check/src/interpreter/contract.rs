@@ -7,9 +7,9 @@ use althing::node::NodeId;
 use althing::observe::History;
 use althing::outbox::Op;
 
-use crate::cell::Cell;
+use crate::base::panics::catch;
+use crate::faults::cell::Cell;
 use crate::interpreter::Interpreter;
-use crate::panics::catch;
 use crate::trace::describe_effects;
 
 /// A step with two equally likely outcomes passes this many runs once in 5·10¹¹ checks.

@@ -6,15 +6,15 @@ use althing::machine::Machine;
 use althing::observe::{History, Step};
 use althing::outbox::Op;
 
-use crate::cell::Cell;
-use crate::crash_point::{CrashPoint, CrashPoints, OpKind, Optional};
+use crate::base::panics::catch;
+use crate::declare::values::Deed;
+use crate::faults::cell::Cell;
+use crate::faults::crash_point::{CrashPoint, CrashPoints, OpKind, Optional};
+use crate::faults::network::Network;
 use crate::interpreter::Interpreter;
 use crate::interpreter::observe::{Observers, Shown};
 use crate::interpreter::step::Performed;
-use crate::panics::catch;
-use crate::settings::Network;
 use crate::space::behaviour::{Causes, Life, Outcome};
-use crate::values::Deed;
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn points<'a>(&self, deed: &'a Deed<M>) -> &'a CrashPoints {

@@ -5,11 +5,13 @@
 
 mod contract;
 mod crashes;
+pub mod foreign;
 mod observe;
 mod start;
 mod states;
 mod step;
 mod timers;
+pub(crate) mod world;
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -24,19 +26,21 @@ use althing::outbox::Op;
 use althing::relabel::{Relabel, Renaming};
 use parking_lot::Mutex;
 
-use crate::cell::{Cell, Renamer, Stimulus};
-use crate::cluster::Cluster;
-use crate::crash_point::CrashPoints;
-use crate::intern::Memo;
-use crate::linearizable::Monitor;
-use crate::panics::catch;
-use crate::settings::{MAX_NODES, Settings};
+use crate::base::intern::Memo;
+use crate::base::panics::catch;
+use crate::declare::cluster::Cluster;
+use crate::declare::linearizable::Monitor;
+use crate::declare::values::Values;
+use crate::faults::cell::{Cell, Renamer, Stimulus};
+use crate::faults::crash_point::CrashPoints;
+use crate::faults::network::MAX_NODES;
+use crate::faults::time::Window;
 use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Sends, Started};
 use crate::space::messages::Messages;
+use crate::space::settings::Settings;
 use crate::space::state::Nodes;
-use crate::time::Window;
-use crate::trace::{self, Effect, Line};
-use crate::values::Values;
+use crate::trace;
+use crate::trace::{Effect, Line};
 
 pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) cluster: Arc<Cluster<M, H>>,

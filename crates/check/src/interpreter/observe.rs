@@ -7,12 +7,12 @@
 use althing::machine::Machine;
 use althing::observe::{Cause, History, Step};
 
+use crate::base::panics::catch;
+use crate::declare::linearizable::Monitor;
+use crate::declare::property::Condition;
+use crate::declare::values::Deed;
 use crate::interpreter::Interpreter;
-use crate::linearizable::Monitor;
-use crate::panics::catch;
-use crate::property::Condition;
 use crate::space::behaviour::{Causes, Life};
-use crate::values::Deed;
 
 /// Everything that remembers the past.
 pub(super) type Observers<H> = (H, Monitor);

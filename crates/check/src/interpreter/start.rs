@@ -5,12 +5,12 @@ use althing::node::NodeId;
 use althing::observe::{Cause, History, Step};
 use althing::outbox::Op;
 
-use crate::cell::{Cell, Stimulus};
-use crate::claim::CONTRACT;
+use crate::base::claim::CONTRACT;
+use crate::base::panics::catch;
+use crate::declare::linearizable::Monitor;
+use crate::faults::cell::{Cell, Stimulus};
 use crate::interpreter::Interpreter;
 use crate::interpreter::observe::Shown;
-use crate::linearizable::Monitor;
-use crate::panics::catch;
 use crate::space::behaviour::{Causes, Life, Started};
 use crate::trace::describe_effects;
 

@@ -3,11 +3,11 @@
 use althing::machine::Machine;
 use althing::observe::History;
 
-use crate::cell::Cell;
+use crate::base::panics::catch;
+use crate::declare::linearizable::Monitor;
+use crate::declare::property::{Condition, Scene, View};
+use crate::faults::cell::Cell;
 use crate::interpreter::Interpreter;
-use crate::linearizable::Monitor;
-use crate::panics::catch;
-use crate::property::{Condition, Scene, View};
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
 

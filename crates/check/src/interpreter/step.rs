@@ -8,15 +8,15 @@ use althing::node::NodeId;
 use althing::observe::History;
 use althing::outbox::Op;
 
-use crate::cell::{Cell, Stimulus};
-use crate::claim::CONTRACT;
+use crate::base::claim::CONTRACT;
+use crate::base::panics::catch;
+use crate::declare::property::Condition;
+use crate::declare::values::Deed;
+use crate::faults::cell::{Cell, Stimulus};
 use crate::interpreter::Interpreter;
 use crate::interpreter::observe::Shown;
-use crate::panics::catch;
-use crate::property::Condition;
 use crate::space::behaviour::{Causes, Crashes, Life, Outcome};
 use crate::space::copies::repeats;
-use crate::values::Deed;
 
 /// A step whose operations have not been performed yet.
 struct Made<M: Machine> {

@@ -4,10 +4,10 @@ use althing::machine::{Event, Machine};
 use althing::observe::History;
 use althing::outbox::Op;
 
+use crate::declare::values::Deed;
+use crate::faults::time::Window;
 use crate::interpreter::Interpreter;
 use crate::space::behaviour::{CalmCell, CalmTimer};
-use crate::time::Window;
-use crate::values::Deed;
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn compute_calm(&self, cell: u32) -> CalmCell {

@@ -13,7 +13,7 @@ use super::table::Recent;
 use super::tally::Tally;
 use super::ways::Reached;
 use super::{Fingerprint, Graph, Successors, Table};
-use crate::limits::{Cut, LOOK, Limits, Progress};
+use crate::base::limits::{Cut, LOOK, Limits, Progress};
 
 /// Fewer states than this are not worth another thread.
 const WORTH_A_THREAD: usize = 64;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::ways::{Place, Reached};
-use crate::limits::{Progress, memory_held};
+use crate::base::limits::{Progress, memory_held};
 
 /// Memory is measured only after this many new states were added at once.
 const WORTH_A_LOOK: usize = 4096;

@@ -6,10 +6,10 @@ use std::sync::{Arc, OnceLock};
 use althing::node::{NodeId, NodeSet};
 use althing::relabel::Renaming;
 
-use crate::crash_point::CrashPoints;
+use crate::faults::crash_point::CrashPoints;
+use crate::faults::time::Window;
 use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
-use crate::time::Window;
 use crate::trace::{Effect, Event, Line};
 
 /// What the nodes of a cluster do, with numbers for all values.

@@ -8,8 +8,8 @@ use std::sync::atomic::Ordering;
 
 use althing::node::NodeId;
 
-use crate::crash_point::FIRST_START;
-use crate::settings::Faults;
+use crate::faults::crash_point::FIRST_START;
+use crate::faults::network::Faults;
 use crate::space::Space;
 use crate::space::behaviour::{Crashes, Outcome};
 use crate::space::messages::{numbers, split};
@@ -85,7 +85,7 @@ impl Space {
     }
 
     /// The required points of a step, and the optional ones that make a difference with this history.
-    pub(super) fn points(&self, history: u32, step: &Outcome) -> impl Iterator<Item = u8> + use<> {
+    pub(crate) fn points(&self, history: u32, step: &Outcome) -> impl Iterator<Item = u8> + use<> {
         let Crashes { required, points, .. } = self.crashes(step);
         let observable = (*points > required.len()).then(|| self.observable(history, step.deed)).flatten();
         let words = observable.into_iter().flatten().enumerate();

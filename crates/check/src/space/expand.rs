@@ -7,9 +7,9 @@
 
 use std::ops::Range;
 
-use crate::claim::Claim;
-use crate::search::{BATCH, Graph, Successors};
-use crate::settings::Network;
+use crate::base::claim::Claim;
+use crate::base::graph::{BATCH, Graph, Successors};
+use crate::faults::network::Network;
 use crate::space::Space;
 use crate::space::fingerprints::{Sums, fingerprint};
 use crate::space::messages::{Messages, split};

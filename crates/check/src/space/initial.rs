@@ -1,6 +1,6 @@
 //! The initial state: the first start, the prologue and the first inputs.
 
-use crate::settings::Network;
+use crate::faults::network::Network;
 use crate::space::Space;
 use crate::space::behaviour::{Causes, Started};
 use crate::space::copies::repeats;

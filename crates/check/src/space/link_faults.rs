@@ -8,7 +8,7 @@
 
 use althing::node::NodeId;
 
-use crate::settings::Faults;
+use crate::faults::network::Faults;
 use crate::space::Space;
 use crate::space::links::Flight;
 use crate::space::messages::split;

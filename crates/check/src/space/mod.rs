@@ -5,11 +5,12 @@
 //! for its network. Nothing here depends on the type of the machine.
 
 pub(crate) mod behaviour;
-pub(crate) mod commutes;
 pub(crate) mod copies;
 mod crashes;
+pub(crate) mod digests;
 mod expand;
 mod fingerprints;
+pub(crate) mod flaw;
 pub(crate) mod initial;
 mod link_faults;
 pub(crate) mod links;
@@ -17,12 +18,12 @@ pub(crate) mod messages;
 pub(crate) mod numbering;
 pub(crate) mod opening;
 pub(crate) mod phase;
-mod revival;
+mod runs;
 mod saturation;
+pub(crate) mod settings;
 pub(crate) mod state;
 mod symmetry;
 pub(crate) mod tables;
-mod towards;
 mod transition;
 
 use std::sync::Arc;
@@ -30,10 +31,11 @@ use std::sync::Arc;
 use althing::node::NodeSet;
 use parking_lot::Mutex;
 
-use crate::claim::{About, COMES_TO_REST, CONTRACT, Claim, NO_DEADLOCK};
-use crate::panics::catch;
-use crate::settings::Settings;
-use behaviour::Behaviour;
+use crate::base::claim::{About, COMES_TO_REST, CONTRACT, Claim, NO_DEADLOCK};
+use crate::base::panics::catch;
+use crate::space::settings::Settings;
+use crate::trace::{describe_effects, describe_event};
+use behaviour::{Behaviour, Life, Outcome};
 use messages::{Messages, numbers};
 use numbering::Unsaved;
 use state::{Nodes, State};
@@ -173,7 +175,7 @@ impl Space {
     }
 
     /// The properties of states in `asked` that are false of these nodes, or panic. Both are bits.
-    fn false_of(&self, nodes: &Nodes, asked: u64) -> u64 {
+    pub(crate) fn false_of(&self, nodes: &Nodes, asked: u64) -> u64 {
         let none = Messages::default();
         let failing = numbers(0, asked).filter(|i| self.evaluate(*i as usize, nodes, &none) != Ok(true));
         failing.fold(0, |bits, i| bits | 1 << i)
@@ -224,6 +226,39 @@ impl Space {
         let asked = |index, claim| self.asks(index) && asked(claim);
         let broken = claims.filter(|(index, claim)| asked(*index, claim) && !self.is_true(*index, state));
         broken.map(|(_, claim)| claim.name).collect()
+    }
+
+    pub(crate) fn is_goal(&self, name: &str) -> bool {
+        self.settings.goals.iter().any(|(goal, _)| *goal == name)
+    }
+
+    /// The name of the bound that this cell has exceeded.
+    pub(crate) fn exceeded_bound(&self, cell: u32) -> Option<&'static str> {
+        let Life::Beyond(bound) = self.behaviour.life(cell) else { return None };
+        Some(self.settings.bounds[bound as usize])
+    }
+
+    /// Whether an outcome changes a node. Being down, or starting as the initial state has it, is no change.
+    pub(crate) fn changes_node(&self, outcome: &Outcome) -> bool {
+        let is_running = |cell| self.behaviour.life(cell).is_running();
+        let before = if is_running(outcome.before) {
+            outcome.before
+        } else {
+            self.cell(&self.initial(), outcome.node)
+        };
+        outcome.after != before && is_running(outcome.after)
+    }
+
+    /// A step in words.
+    pub(crate) fn told_step(&self, outcome: &Outcome) -> String {
+        let event = outcome.stimulus.map(|stimulus| describe_event(&self.behaviour.event(stimulus)));
+        let (node, event) = (outcome.node, event.unwrap_or_else(|| "crash and restart".into()));
+        let [before, after] = [outcome.before, outcome.after].map(|cell| self.behaviour.describe(cell));
+        let mut effects = describe_effects(&self.behaviour.effects(outcome.deed), true);
+        if let restart @ [_, ..] = &self.behaviour.restart_effects(outcome.deed)[..] {
+            effects += &format!("\n  note: the restart then does: {}", describe_effects(restart, true));
+        }
+        format!("{node}: {event}\n  does: {effects}\n  was:  {before}\n  now:  {after}")
     }
 
     /// The transitions that no step has taken so far.

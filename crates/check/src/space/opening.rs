@@ -8,8 +8,8 @@
 
 use althing::node::NodeId;
 
-use crate::crash_point::FIRST_START;
-use crate::settings::{Faults, Network};
+use crate::faults::crash_point::FIRST_START;
+use crate::faults::network::{Faults, Network};
 use crate::space::Space;
 use crate::space::behaviour::{Life, Outcome};
 use crate::space::state::{Action, Nodes, State};

@@ -1,6 +1,6 @@
 //! Saturation: takes at once every step that only adds messages. `search/reduced` says why that is sound.
 
-use crate::budget::Budgets;
+use crate::faults::budget::Budgets;
 use crate::space::Space;
 use crate::space::messages::{Messages, numbers};
 use crate::space::state::State;

@@ -1,7 +1,7 @@
 //! States of a cluster, and the actions that lead from one to the next.
 
-use crate::budget::Budgets;
-use crate::settings::{Faults, MAX_NODES};
+use crate::faults::budget::Budgets;
+use crate::faults::network::{Faults, MAX_NODES};
 use crate::space::messages::Messages;
 
 /// The nodes of a state, and what the observer remembers, by number.

@@ -9,8 +9,8 @@ use std::sync::OnceLock;
 use althing::node::{NodeId, NodeSet};
 use althing::relabel::Renaming;
 
-use crate::intern::Numbers;
-use crate::settings::MAX_NODES;
+use crate::base::intern::Numbers;
+use crate::faults::network::MAX_NODES;
 use crate::space::Space;
 use crate::space::messages::Messages;
 use crate::space::numbering::Question;
@@ -189,7 +189,7 @@ impl Space {
         self.ask(Question::RenameStimulus { stimulus, renaming }, rename)
     }
 
-    pub(super) fn renamed_history(&self, history: u32, renaming: u16) -> u32 {
+    pub(crate) fn renamed_history(&self, history: u32, renaming: u16) -> u32 {
         let (names, renamed) = self.renaming(renaming);
         let rename = || self.behaviour.rename_history(history, names);
         renamed.histories.of(history, || self.ask(Question::RenameHistory { history, renaming }, rename))

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use althing::node::NodeId;
 
-use crate::intern::{Boxes, Interner, Memo, Numbers, Places, Row};
+use crate::base::intern::{Boxes, Interner, Memo, Numbers, Places, Row};
 use crate::space::behaviour::{CalmCell, Crashes, Offers, Outcome, Sends};
 use crate::space::initial::Beginning;
 use crate::space::messages::Answers;

@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 
 use althing::node::NodeId;
 
-use crate::crash_point::FIRST_START;
-use crate::settings::{Faults, MAX_NODES, Network};
+use crate::faults::crash_point::FIRST_START;
+use crate::faults::network::{Faults, MAX_NODES, Network};
 use crate::space::Space;
 use crate::space::behaviour::{Offers, Outcome};
 use crate::space::messages::{Change, numbers, split};

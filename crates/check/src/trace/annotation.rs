@@ -9,13 +9,13 @@
 
 use crate::trace::{Line, Trace};
 
-pub(super) const CAPTION: &str = "\n-- step: ";
-pub(super) const NOTE: &str = "\n-- note: ";
-pub(super) const WINDOW: &str = "\n-- window: ";
+pub(crate) const CAPTION: &str = "\n-- step: ";
+pub(crate) const NOTE: &str = "\n-- note: ";
+pub(crate) const WINDOW: &str = "\n-- window: ";
 const SEPARATOR: &str = "\n-- cause: ";
 
 /// The caption of the step that leads into the [opening](crate::space::opening). It concerns no single node.
-pub(super) const REWOUND: &str = "the run begins before the initial state";
+pub(crate) const REWOUND: &str = "the run begins before the initial state";
 
 /// The descriptions of nodes that don't run.
 pub(crate) const DOWN: &str = "down";
@@ -40,17 +40,17 @@ impl Trace {
 
 impl Line {
     /// The texts that follow this marker.
-    pub(super) fn annotations(&self, marker: &'static str) -> impl Iterator<Item = &str> {
+    pub(crate) fn annotations(&self, marker: &'static str) -> impl Iterator<Item = &str> {
         self.state.split(marker).skip(1).map(unannotated)
     }
 
-    pub(super) fn caption(&self) -> Option<&str> {
+    pub(crate) fn caption(&self) -> Option<&str> {
         self.annotations(CAPTION).next()
     }
 }
 
 /// A text up to its first annotation.
-pub(super) fn unannotated(text: &str) -> &str {
+pub(crate) fn unannotated(text: &str) -> &str {
     let end = [CAPTION, NOTE, WINDOW, SEPARATOR].into_iter().filter_map(|marker| text.find(marker)).min();
     &text[..end.unwrap_or(text.len())]
 }

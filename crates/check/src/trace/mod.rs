@@ -9,16 +9,14 @@
 //!
 //! Traces do not depend on the type of the machine. Its values are [`Datum`]s.
 
-mod annotation;
+pub(crate) mod annotation;
 mod changes;
+mod conformance;
 mod datum;
 mod file;
 mod html;
 mod itf;
 mod mermaid;
-mod narrate;
-mod record;
-mod replay;
 mod role;
 #[cfg(test)]
 mod sample;
@@ -30,11 +28,11 @@ use althing::node::{NodeId, NodeSet};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use annotation::{DOWN, NOT_STARTED};
+pub use conformance::{Nonconformance, Replay, ReplayError};
 pub(crate) use datum::Codec;
 pub use datum::Datum;
 pub use file::{Header, TraceError, VERSION, read_header, read_lines};
 pub use html::SHARED_PAGE_FILES;
-pub use replay::{Nonconformance, Replay, ReplayError};
 pub(crate) use story::{describe_effects, describe_event, shortened};
 pub(crate) use text::printable;
 

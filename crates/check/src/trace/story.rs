@@ -144,7 +144,7 @@ impl Line {
     }
 
     /// What happened, without the name of the actor.
-    pub(super) fn happening(&self) -> String {
+    pub(crate) fn happening(&self) -> String {
         let receiver = if matches!(self.input, Happening::Lose(_)) {
             format!(" to {}", self.node)
         } else {
@@ -162,7 +162,7 @@ impl Line {
         self.annotations(NOTE).chain(self.annotations(WINDOW))
     }
 
-    pub(super) fn event(&self) -> Option<&Event> {
+    pub(crate) fn event(&self) -> Option<&Event> {
         match &self.input {
             Happening::Event(event)
             | Happening::Duplicate(event)

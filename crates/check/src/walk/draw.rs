@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use rand::{RngCore, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use crate::bounds::Number;
+use crate::base::bounds::Number;
 
 /// What the numbers are for. Drawing more for one purpose does not change the others.
 #[derive(Clone, Copy)]

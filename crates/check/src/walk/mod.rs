@@ -31,14 +31,16 @@ pub use weights::{Kind, Weights};
 
 use althing::node::{NodeId, NodeSet};
 
-use crate::claim::Claim;
-use crate::crash_point::FIRST_START;
-use crate::settings::Faults;
+use crate::base::claim::Claim;
+use crate::faults::crash_point::FIRST_START;
+use crate::faults::network::Faults;
+use crate::record;
 use crate::space::Space;
 use crate::space::opening::REWIND;
 use crate::space::phase::Phase;
 use crate::space::state::{Action, Fate, State};
 use crate::trace::Trace;
+use crate::verify::declaration;
 use draw::Fraction;
 
 /// How often recoverability is checked, in steps. One check takes as long as many steps.
@@ -168,7 +170,7 @@ impl<'a> Walk<'a> {
 
     /// Judges the declaration and the initial state.
     fn begin(&self) -> Result<(), Violation> {
-        self.space.misdeclared().map_err(|flaw| self.violation(flaw.property))?;
+        declaration::misdeclared(self.space).map_err(|flaw| self.violation(flaw.property))?;
         self.judge(self.space.violated_safety(&self.state))
     }
 
@@ -202,7 +204,9 @@ impl<'a> Walk<'a> {
     fn judge(&self, violated: Vec<&'static str>) -> Result<(), Violation> {
         match violated.first() {
             Some(property) => Err(self.violation(property)),
-            None => self.space.flaw_in(&self.state).map_err(|flaw| self.violation(flaw.property)),
+            None => {
+                declaration::flaw_in(self.space, &self.state).map_err(|flaw| self.violation(flaw.property))
+            }
         }
     }
 
@@ -346,16 +350,16 @@ impl<'a> Walk<'a> {
 impl Violation {
     /// The violation as a trace with only the steps that are needed. Finding them takes a while.
     pub fn trace(&self, space: &Space) -> Trace {
-        let in_state = || space.follow(&self.actions).map_or(Ok(()), |end| space.flaw_in(&end));
-        if let Err(flaw) = space.misdeclared().and_then(|()| in_state())
+        let in_state = || space.follow(&self.actions).map_or(Ok(()), |end| declaration::flaw_in(space, &end));
+        if let Err(flaw) = declaration::misdeclared(space).and_then(|()| in_state())
             && flaw.property == self.property
         {
-            return flaw.trace(space);
+            return record::flaw(space, &flaw);
         }
         let actions = space.shrink(self.actions.clone(), |state| space.violates(state, self.property));
         let is_it = |(_, claim): &(usize, &Claim)| claim.name == self.property && !claim.is_witness();
         match space.claims().iter().enumerate().find(is_it) {
-            Some((index, _)) => space.counterexample(index, &actions),
+            Some((index, _)) => record::counterexample(space, index, &actions),
             None => space.trace(&actions, self.property),
         }
     }

@@ -8,15 +8,15 @@ use std::time::Duration;
 use foldhash::quality::FixedState;
 use rustc_hash::FxBuildHasher;
 
-use crate::findings::Findings;
-use crate::limits::{Cut, LOOK, Limits, Progress, memory_held};
+use crate::base::limits::{Cut, LOOK, Limits, Progress, memory_held};
 use crate::search::Exploration;
+use crate::search::watch::Watcher;
 use crate::space::Space;
 use crate::space::messages::numbers;
 use crate::space::state::{Action, State};
-use crate::verify::Searched;
+use crate::verify::findings::Findings;
+use crate::verify::{Searched, Verifier, guarded};
 use crate::walk::Walk;
-use crate::watch::Watcher;
 
 /// The clock is read only once in this many steps.
 const STEPS_PER_LOOK: usize = 64;
@@ -30,60 +30,57 @@ impl Space {
     /// an interesting moment. Walks don't use symmetry. They prove no invariant, but they can find witnesses. Each distinct
     /// state takes about 16 bytes.
     pub fn verify_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Findings {
-        let Ok(findings) = self.guarded(limits, || {
-            let watcher = self.watcher(limits);
-            Ok::<_, Infallible>(self.conclude(
-                self.sample(walks, steps, &watcher),
-                Searched::AtRandom,
-                &watcher,
-            ))
+        let Ok(findings) = guarded(self, limits, || {
+            let watcher = Watcher::new(self, limits);
+            Ok::<_, Infallible>(
+                Verifier::new(self, &watcher)
+                    .conclude(sample(self, walks, steps, &watcher), Searched::AtRandom),
+            )
         });
         findings
     }
+}
 
-    fn sample(&self, walks: u64, steps: usize, watcher: &Watcher) -> Exploration<Action> {
-        let mut found = vec![None; self.claims().len()];
-        let (mut seen, mut unwitnessed) = (HashSet::with_hasher(FxBuildHasher), self.witnesses());
-        let (mut progress, mut cut, mut next_look) = (Progress::default(), None, Duration::ZERO);
-        for seed in 0..walks {
-            let mut walk = Walk::new(self);
-            let mut see = |state: &State, way: &[Action]| {
-                if seen.insert(FixedState::default().hash_one(state)) {
-                    for index in numbers(0, unwitnessed).filter(|index| self.is_true(*index as usize, state))
-                    {
-                        unwitnessed &= !(1 << index);
-                        found[index as usize] = Some(way.to_vec());
-                    }
+fn sample(space: &Space, walks: u64, steps: usize, watcher: &Watcher) -> Exploration<Action> {
+    let mut found = vec![None; space.claims().len()];
+    let (mut seen, mut unwitnessed) = (HashSet::with_hasher(FxBuildHasher), space.witnesses());
+    let (mut progress, mut cut, mut next_look) = (Progress::default(), None, Duration::ZERO);
+    for seed in 0..walks {
+        let mut walk = Walk::new(space);
+        let mut see = |state: &State, way: &[Action]| {
+            if seen.insert(FixedState::default().hash_one(state)) {
+                for index in numbers(0, unwitnessed).filter(|index| space.is_true(*index as usize, state)) {
+                    unwitnessed &= !(1 << index);
+                    found[index as usize] = Some(way.to_vec());
                 }
-                progress.states += 1;
-                progress.depth = progress.depth.max(way.len());
-                if progress.states % STEPS_PER_LOOK == 1 && watcher.elapsed() >= next_look {
-                    (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
-                    next_look = progress.elapsed + LOOK;
-                    progress.memory = progress.memory.max(memory_held());
-                    cut = cut.or(watcher.limits.look(&progress));
-                }
-                cut.is_some()
-            };
-            let violation = walk.wander_seeing(seed, steps, &mut see).err();
-            see(walk.state(), walk.actions());
-            if let Some(violation) = violation {
-                // Several properties may have the same name. A flaw has the name of none, and is found again later.
-                let named = self.claims().iter().enumerate();
-                let named =
-                    named.filter(|(_, claim)| claim.name == violation.property && !claim.is_witness());
-                if let Some((index, _)) = named.min_by_key(|(index, _)| self.is_true(*index, walk.state())) {
-                    found[index] = Some(violation.actions);
-                }
-                cut = Some(Cut::Found);
             }
-            if cut.is_some() {
-                break;
+            progress.states += 1;
+            progress.depth = progress.depth.max(way.len());
+            if progress.states % STEPS_PER_LOOK == 1 && watcher.elapsed() >= next_look {
+                (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
+                next_look = progress.elapsed + LOOK;
+                progress.memory = progress.memory.max(memory_held());
+                cut = cut.or(watcher.limits.look(&progress));
             }
+            cut.is_some()
+        };
+        let violation = walk.wander_seeing(seed, steps, &mut see).err();
+        see(walk.state(), walk.actions());
+        if let Some(violation) = violation {
+            // Several properties may have the same name. A flaw has the name of none, and is found again later.
+            let named = space.claims().iter().enumerate();
+            let named = named.filter(|(_, claim)| claim.name == violation.property && !claim.is_witness());
+            if let Some((index, _)) = named.min_by_key(|(index, _)| space.is_true(*index, walk.state())) {
+                found[index] = Some(violation.actions);
+            }
+            cut = Some(Cut::Found);
         }
-        (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
-        progress.memory = progress.memory.max(memory_held());
-        // Walks prove nothing.
-        Exploration { progress, cut: cut.or(Some(Cut::Sampled)), found, table_bytes: 0 }
+        if cut.is_some() {
+            break;
+        }
     }
+    (progress.unique_states, progress.elapsed) = (seen.len(), watcher.elapsed());
+    progress.memory = progress.memory.max(memory_held());
+    // Walks prove nothing.
+    Exploration { progress, cut: cut.or(Some(Cut::Sampled)), found, table_bytes: 0 }
 }

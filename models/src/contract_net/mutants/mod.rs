@@ -21,8 +21,7 @@ use althing::contract_net::ids::{Claim, Epoch, Round, TaskId, Tenure};
 use althing::contract_net::rules::{BidTerms, Moment};
 use althing::contract_net::{Phase, Published, Rules};
 
-use althing_check::cell::Tamper;
-use althing_check::model::{Missing, Mutation};
+use althing_check::{Missing, Mutation, Tamper};
 
 use super::{Bounds, Node};
 use hosts::*;

@@ -1,6 +1,6 @@
 //! Mutants of replication, snapshots, reads and transfers.
 
-use althing_check::cell::Tamper;
+use althing_check::Tamper;
 
 use super::hosts::*;
 use super::{Bounds, Broken, MUTANT, Mutant};

@@ -28,7 +28,7 @@ mod log;
 mod membership;
 mod rules;
 
-use althing_check::model::Mutation;
+use althing_check::Mutation;
 
 use super::{Bounds, Content, Server};
 

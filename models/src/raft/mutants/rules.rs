@@ -10,7 +10,7 @@ use althing::raft::{
 };
 use althing::relabel::Relabel;
 
-use althing_check::model::Missing;
+use althing_check::Missing;
 
 use crate::election::mutants::Broken as Within;
 

@@ -9,9 +9,8 @@ mod log;
 mod membership;
 
 use althing::raft::Published;
-use althing_check::cell::Tamper;
 use althing_check::surroundings::ENDLESS_TERMS;
-use althing_check::{Cluster, Model};
+use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::{MEMBERSHIP_MUTANTS, MUTANTS, Mutant};
 use super::{Bounds, cluster, liveness, transfer, walks};

@@ -1,7 +1,7 @@
 //! The states with the same nodes that no other state subsumes.
 
-use crate::budget::Budgets;
-use crate::settings::Faults;
+use crate::faults::budget::Budgets;
+use crate::faults::network::Faults;
 use crate::space::messages::{Messages, numbers, split};
 
 /// Up to this many entries, a scan is faster than the index.

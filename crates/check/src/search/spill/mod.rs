@@ -26,10 +26,10 @@ use super::level::Level;
 use super::table::Fingerprint;
 use super::tally::Tally;
 use super::ways::way;
-use crate::findings::Findings;
-use crate::limits::Limits;
+use crate::base::limits::Limits;
+use crate::search::watch::Watcher;
 use crate::space::Space;
-use crate::verify::Searched;
+use crate::space::state::Action;
 use blocks::failed;
 use folder::Folder;
 use rounds::Rounds;
@@ -79,60 +79,47 @@ pub enum SpillError {
     TooWide,
 }
 
-impl Space {
-    /// Like [`verify_in_full`](Self::verify_in_full), but keeps the states on disk. If a limit or a crash ends the search, call it again
-    /// to resume. You may change the limits and the number of threads. The time limit applies to each call.
-    ///
-    /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
-    /// search stops. Counterexamples are as short as possible, but may differ from run to run.
-    ///
-    /// # Errors
-    /// [`SpillError`] if the folder cannot be used.
-    pub fn verify_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Findings, SpillError> {
-        self.guarded(limits, || self.search_on_disk(limits, spill))
-    }
+/// The result of a search on disk.
+pub(crate) struct Spilled {
+    pub(crate) exploration: Exploration<Action>,
+    /// Its time limit allows for the earlier calls.
+    pub(crate) watcher: Watcher,
+    pub(crate) is_resumed: bool,
+}
 
-    fn search_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Findings, SpillError> {
-        let space = self.recording();
-        let (mut folder, tally) = Folder::open(&spill.folder, &owner(&space, &spill.name)?)?;
-        let is_resumed = tally.is_some();
-        let tally = tally.unwrap_or_else(|| Tally::new(space.claims().len()));
-        let limits =
-            Limits { time: limits.time.map(|time| time.saturating_add(tally.earlier)), ..limits.clone() };
-        let watcher = space.watcher(&limits);
-        let level = Level::new(&space, &watcher.limits, tally);
-        let (has_resumed, limit) =
-            level.watch(|| match Rounds::resume(&space, &level, &mut folder, spill)? {
-                Some(rounds) => rounds.run().map(|()| true),
-                None => Ok(false),
+/// The space must be new, and [record](Space::recording) its numbering.
+pub(crate) fn search_on_disk(space: &Space, limits: &Limits, spill: &Spill) -> Result<Spilled, SpillError> {
+    let (mut folder, tally) = Folder::open(&spill.folder, &owner(space, &spill.name)?)?;
+    let is_resumed = tally.is_some();
+    let tally = tally.unwrap_or_else(|| Tally::new(space.claims().len()));
+    let limits =
+        Limits { time: limits.time.map(|time| time.saturating_add(tally.earlier)), ..limits.clone() };
+    let watcher = Watcher::new(space, &limits);
+    let level = Level::new(space, &watcher.limits, tally);
+    let (has_resumed, limit) = level.watch(|| match Rounds::resume(space, &level, &mut folder, spill)? {
+        Some(rounds) => rounds.run().map(|()| true),
+        None => Ok(false),
+    });
+    let mut exploration = Exploration {
+        progress: level.progress(),
+        cut: limit,
+        found: vec![None; space.claims().len()],
+        table_bytes: folder.seen.len() + folder.ways.len(),
+    };
+    // If the search was stopped before its numbering was restored, no counterexample can be rebuilt.
+    if has_resumed? {
+        exploration.cut = level.cut(limit);
+        for (index, place) in level.tally.into_inner().found.into_iter().enumerate() {
+            let Some(place) = place else { continue };
+            // Reports don't show how a witness was reached, so skip the slow read unless it must be replayed.
+            let is_skipped = space.claims()[index].is_witness() && !space.settings.is_symmetric;
+            exploration.found[index] = Some(match is_skipped {
+                true => Vec::new(),
+                false => way(space, place, |level, number| folder.reached(level, number))?,
             });
-        let mut exploration = Exploration {
-            progress: level.progress(),
-            cut: limit,
-            found: vec![None; space.claims().len()],
-            table_bytes: folder.seen.len() + folder.ways.len(),
-        };
-        // If the search was stopped before its numbering was restored, no counterexample can be rebuilt.
-        if has_resumed? {
-            exploration.cut = level.cut(limit);
-            for (index, place) in level.tally.into_inner().found.into_iter().enumerate() {
-                let Some(place) = place else { continue };
-                // Reports don't show how a witness was reached, so skip the slow read unless it must be replayed.
-                let is_skipped = space.claims()[index].is_witness() && !space.settings.is_symmetric;
-                exploration.found[index] = Some(match is_skipped {
-                    true => Vec::new(),
-                    false => way(&space, place, |level, number| folder.reached(level, number))?,
-                });
-            }
         }
-        let mut findings = space.conclude(exploration, Searched::Shortest, &watcher);
-        if is_resumed && space.settings.is_symmetric {
-            findings.caveats.push(
-                "symmetry was not tested for all that the history saw before the search was resumed".into(),
-            );
-        }
-        Ok(findings)
     }
+    Ok(Spilled { exploration, watcher, is_resumed })
 }
 
 /// Names the search and the program. Any change of the code could change a verdict on the states that were explored.

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use super::blocks::encode;
 use super::folder::Folder;
 use super::{Spill, SpillError};
-use crate::limits::{Limits, memory_held};
+use crate::base::limits::{Limits, memory_held};
 use crate::search::level::{Level, on_threads};
 use crate::search::parts::{PART, Part};
 use crate::search::table::{Fingerprint, Table};

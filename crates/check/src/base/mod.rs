@@ -1,0 +1,9 @@
+//! What needs no other part of the kit.
+
+pub mod bounds;
+pub(crate) mod claim;
+pub(crate) mod graph;
+pub mod history;
+pub(crate) mod intern;
+pub(crate) mod limits;
+pub(crate) mod panics;

@@ -1,0 +1,644 @@
+//! Declares a cluster: its nodes, what can go wrong, and what must hold.
+
+use std::sync::Arc;
+
+use althing::machine::{Event, Machine, WriteOf};
+use althing::node::{NodeId, NodeSet};
+use althing::observe::{History, Step};
+use althing::relabel::Relabel;
+
+use crate::base::claim::{COMES_TO_REST, NO_DEADLOCK};
+use crate::base::graph::MAX_PROPERTIES;
+use crate::declare::calls::Calls;
+use crate::declare::constraint::Constraint;
+use crate::declare::goal::{Goal, Liveness};
+use crate::declare::linearizable::{Outcomes, Sequential};
+use crate::declare::property::{Condition, Property, Scene, View};
+use crate::declare::recover::Recovery;
+use crate::faults::budget::{Budgets, MOST_BUDGETS};
+use crate::faults::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
+use crate::faults::host::Host;
+use crate::faults::network::{Faults, MAX_NODES, MOST_ALIKE};
+use crate::faults::time::Window;
+use crate::space::digests::Digests;
+use crate::space::settings::Settings;
+
+use crate::faults::network::Network;
+
+/// A step's transition is one bit of a word.
+const MAX_TRANSITIONS: usize = u64::BITS as usize;
+
+/// The default of [`Cluster::symmetry_tests`]. A million tests take a few seconds.
+const SYMMETRY_TESTS: u64 = 1_000_000;
+
+/// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
+const SHORTEST_WITHIN: usize = 10_000_000;
+
+/// A cluster to check: its nodes, what may happen to them, and what must hold. All nodes run the same machine; for
+/// several types of node, combine them with [`roles`](althing::roles).
+///
+/// Start with [`Cluster::new`], add what you need, and end with [`Cluster::verify`]:
+///
+/// ```no_run
+/// # use althing::{NodeId, NodeSet, raft::election::{Config, Election}};
+/// # use althing_check::{Cluster, Limits};
+/// # let configs = [0, 1, 2].map(|i| Config::new(NodeId::new(i).unwrap(), NodeSet::first(3)).unwrap());
+/// let report = Cluster::<Election>::new(configs)
+///     .crashes(1)
+///     .environment(|node, _| node.term().get() < 2)
+///     .always("OneLeader", |view| view.nodes().filter(|(_, node)| node.is_leader()).count() <= 1)
+///     .verify(&Limits::default());
+/// ```
+///
+/// # What can happen
+///
+/// In each state, the checker tries everything that can happen next:
+///
+/// - Any armed timer expires, or the application gives any of the [inputs](Cluster::inputs). The
+///   [environment](Cluster::environment) and [budgets](Cluster::budgets) limit both.
+/// - Any message in the [network](Network) arrives.
+/// - A node [crashes](Cluster::crashes) and restarts from its disk. A crash can also interrupt a step or a start.
+/// - With [`Network::InFlight`], a message is lost or duplicated, or the network is cut in two, as
+///   often as [`Faults`] allows. With the default network all of this happens anyway.
+/// - In a cluster with [time](Cluster::timed), a tick passes.
+///
+/// Only [`new`](Self::new) is required. Everything else has a default:
+///
+/// | to | use |
+/// |---|---|
+/// | say what can happen | [`inputs`](Self::inputs), [`choices`](Self::choices), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
+/// | say what can go wrong | [`crashes`](Self::crashes), [`can_crash`](Self::can_crash), [`network`](Self::network), [`ordered_links`](Self::ordered_links), [`breaks`](Self::breaks), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
+/// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`linearizable`](Self::linearizable), [`deadlock_free`](Self::deadlock_free), [`recoverable`](Self::recoverable), [`eventually`](Self::eventually), [`live`](Self::live) |
+/// | keep the search finite | [`environment`](Self::environment), [`budgets`](Self::budgets), [`bound_states`](Self::bound_states), [`bound_messages`](Self::bound_messages) |
+/// | have fewer states | [`symmetric`](Self::symmetric), [`dead`](Self::dead), [`notes`](Self::notes) |
+/// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
+/// | explore it | [`verify`](Self::verify), [`world`](Self::world), [`into_space`](Self::into_space) |
+///
+/// The order of the calls does not matter, and each call that adds a property or a bound adds one more. Otherwise a second call of
+/// a method replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
+///
+/// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
+/// of your own and use `Cluster::<YourMachine, YourHistory>::new`. The default remembers nothing.
+pub struct Cluster<M: Machine, H: History<M> = ()> {
+    pub(crate) configs: Vec<M::Config>,
+    network: Network,
+    faults: Faults,
+    copies: u8,
+    /// `None` unless links are ordered.
+    pub(crate) link_capacity: Option<u8>,
+    /// How often a connection may break, and the input that tells a node so.
+    pub(crate) breaks: Option<(u8, fn(&M::Config, NodeId) -> M::Input)>,
+    pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
+    pub(crate) choices: Option<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
+    repeats_prologue: bool,
+    symmetry_tests: u64,
+    calls: Calls,
+    pub(crate) inputs: Vec<M::Input>,
+    /// Inputs that are given before anything else can happen.
+    pub(crate) first: Vec<(NodeId, M::Input)>,
+    /// What happens before the initial state.
+    pub(crate) prologue: Vec<(NodeId, Event<M>)>,
+    budgets: Budgets,
+    budget_count: usize,
+    /// Which budget an event spends. `None` if the cluster has no budgets.
+    pub(crate) spends: Option<Box<Spends<M>>>,
+    /// Which budget a crash of a node spends.
+    crash_spends: fn(NodeId) -> Option<usize>,
+    pub(crate) environment: Box<dyn Fn(&M, &Event<M>) -> bool + Send + Sync>,
+    pub(crate) dead: Option<Box<Dead<M>>>,
+    pub(crate) is_note: fn(&M::Output) -> bool,
+    pub(crate) transitions: Vec<&'static str>,
+    pub(crate) label: Box<dyn Fn(&Step<'_, M>) -> &'static str + Send + Sync>,
+    pub(crate) describe: Box<dyn Fn(&M) -> String + Send + Sync>,
+    pub(crate) host: Host<M>,
+    pub(crate) properties: Vec<Property<M, H>>,
+    pub(crate) liveness: Option<Liveness<M>>,
+    /// The goals that were declared one by one. They join `liveness` when the cluster is explored.
+    pub(crate) goals: Vec<Goal<M>>,
+    pub(crate) specification: Option<Box<dyn Sequential<M>>>,
+    pub(crate) outcomes: Outcomes<M>,
+    pub(crate) constraints: Vec<Constraint<M>>,
+    /// Whether the machines are stateright's actors.
+    pub(crate) has_actors: bool,
+    /// How to rename nodes everywhere. `None` if the cluster is not symmetric.
+    pub(crate) renamer: Option<Renamer<M, H>>,
+    pub(crate) codecs: Codecs<M>,
+    /// `None` unless the machines are digests of [foreign](crate::foreign) nodes.
+    pub(crate) digests: Option<Arc<dyn Digests>>,
+}
+
+type Spends<M> = dyn Fn(&Event<M>) -> Option<usize> + Send + Sync;
+
+/// Whether a message from this sender can no longer change a receiver in this state.
+type Dead<M> = dyn Fn(&<M as Machine>::Message, NodeId, &M) -> bool + Send + Sync;
+
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// A cluster with one node for each configuration, in order: the first is node 0.
+    ///
+    /// One property is always checked: `Contract`. It is violated if a step or a start
+    ///
+    /// - panics,
+    /// - does something else when it is repeated in the same state,
+    /// - sends a message to its own node, or to one that does not exist, or
+    /// - leaves [`Machine::durable`] different from what was written to the disk.
+    ///
+    /// A check runs each of its first hundred distinct steps 40 times, later ones less often, and each at least twice.
+    ///
+    /// # Panics
+    /// If there is no configuration, or more than [`MAX_NODES`].
+    pub fn new(configs: impl IntoIterator<Item = M::Config>) -> Self {
+        let configs: Vec<_> = configs.into_iter().collect();
+        assert!(
+            (1..=MAX_NODES).contains(&configs.len()),
+            "a cluster has 1 to {MAX_NODES} nodes, not {}",
+            configs.len()
+        );
+        Self::with(configs)
+    }
+
+    /// A cluster without nodes, for [audits](crate::audit): the recordings say who takes part. Only what must hold counts.
+    pub fn recorded() -> Self {
+        Self::with(Vec::new())
+    }
+
+    fn with(configs: Vec<M::Config>) -> Self {
+        let cluster = Self {
+            configs,
+            network: Network::default(),
+            faults: Faults::default(),
+            copies: 1,
+            link_capacity: None,
+            breaks: None,
+            can_crash: None,
+            choices: None,
+            repeats_prologue: false,
+            symmetry_tests: SYMMETRY_TESTS,
+            calls: Calls::default(),
+            inputs: Vec::new(),
+            first: Vec::new(),
+            prologue: Vec::new(),
+            budgets: Budgets::default(),
+            budget_count: 0,
+            spends: None,
+            crash_spends: |_| None,
+            environment: Box::new(|_, _| true),
+            dead: None,
+            is_note: |_| false,
+            transitions: Vec::new(),
+            label: Box::new(|_| ""),
+            describe: Box::new(|machine| format!("{machine:?}")),
+            host: Host::default(),
+            properties: Vec::new(),
+            liveness: None,
+            goals: Vec::new(),
+            specification: None,
+            outcomes: Outcomes::default(),
+            constraints: Vec::new(),
+            has_actors: false,
+            renamer: None,
+            codecs: Codecs::words(),
+            digests: None,
+        };
+        cluster.property("Contract", Condition::Contract)
+    }
+
+    /// How the network treats messages. The default is [`Network::Monotone`].
+    #[must_use]
+    pub fn network(mut self, network: Network) -> Self {
+        if network != self.network || !self.calls.has("network") {
+            self.calls.add("network");
+        }
+        Self { network, ..self }
+    }
+
+    /// How often each fault may happen in a run. The default is never. A 0 keeps what an earlier call of this method or of
+    /// [`crashes`](Self::crashes) has allowed.
+    #[must_use]
+    pub fn faults(mut self, mut faults: Faults) -> Self {
+        for ((name, old), (_, new)) in self.faults.named().into_iter().zip(faults.named()) {
+            if *new > 0 {
+                self.calls.set("faults", name, old, *new);
+            }
+        }
+        self.host.is_late = self.faults.late_timers > 0;
+        self
+    }
+
+    /// With [`Network::InFlight`], how many equal messages can be in flight, so that a message that is sent twice can
+    /// arrive twice. The default and the minimum is 1. The [caveats](crate::Findings::caveats) of a check say if it has
+    /// met this limit. With the default network, every message can arrive any number of times anyway.
+    #[must_use]
+    pub fn copies(mut self, copies: u8) -> Self {
+        self.calls.set("copies", "copies", &mut self.copies, copies.max(1));
+        self
+    }
+
+    /// How many crashes may happen in a run. A node can crash between any two operations of a step, of its first start or of
+    /// a restart. It restarts from its disk at once. Interrupting a restart takes two crashes.
+    ///
+    /// A [`History`] and the properties of steps see what was performed until then, with [`Step::crashed`] set. They may not
+    /// see a step that has written, sent and output nothing.
+    ///
+    /// With [`Network::Monotone`], a crash before a send or an output is explored wherever they can tell it from a later
+    /// one. The exception is the middle of a broadcast in a [symmetric](Self::symmetric) cluster, which gets a caveat.
+    ///
+    /// A check fails if a step has more than 256 points where it can crash. With the default network, only those before a
+    /// write count; beyond about that many of the others, a caveat says that some were left out.
+    #[must_use]
+    pub fn crashes(mut self, crashes: u8) -> Self {
+        self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);
+        self
+    }
+
+    /// Which nodes can [crash](Self::crashes). The default is all. With several [roles](althing::roles), for example,
+    /// `|node| node.as_replica().is_some()` spares the clients. It is asked about the machine before a step, and
+    /// about the one that a start returns.
+    #[must_use]
+    pub fn can_crash(self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
+        Self { can_crash: Some(Box::new(can_crash)), ..self.called("can_crash") }
+    }
+
+    /// Random choices. A machine has no randomness, so it waits for its host to draw one of several inputs. `choices`
+    /// returns these inputs, or none if the machine waits for no draw. Every one of them is explored. The environment and
+    /// the budgets do not apply.
+    ///
+    /// For safety, other events may come before the draw. For [liveness](Self::eventually), the host draws at once, and goals
+    /// must be reached with probability 1: a run that misses a goal only through endless bad luck does not count.
+    #[must_use]
+    pub fn choices(self, choices: impl Fn(&M) -> Vec<M::Input> + Send + Sync + 'static) -> Self {
+        Self { choices: Some(Box::new(choices)), ..self.called("choices") }
+    }
+
+    /// The inputs that the application may give: any of them, to any node, at any time.
+    /// [`environment`](Self::environment) can forbid some.
+    #[must_use]
+    pub fn inputs(self, inputs: impl IntoIterator<Item = M::Input>) -> Self {
+        Self { inputs: inputs.into_iter().collect(), ..self.called("inputs") }
+    }
+
+    /// Inputs that nodes receive before anything else can happen, one after another. Messages that they
+    /// send in response are in the network of the initial state. The environment and the budgets do not
+    /// apply. These steps are judged, but invariants of states apply only after the last of them.
+    ///
+    /// A [crash](Self::crashes) can come between them, or interrupt one. That input is given again only if it has not
+    /// written, sent or output anything yet. For inputs without faults, use a [`prologue`](Self::prologue).
+    #[must_use]
+    pub fn first(self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
+        Self { first: inputs.into_iter().collect(), ..self.called("first") }
+    }
+
+    /// What has happened before the initial state: these timers and inputs, one after another, without any fault. All
+    /// messages that follow from one arrive before the next. So you can explore everything that may happen from an
+    /// interesting moment on, which the search would hardly reach otherwise. The environment and the budgets do not
+    /// apply.
+    ///
+    /// The messages arrive in one fixed order, each of them once; see [`repeat_prologue`](Self::repeat_prologue). Its steps
+    /// are judged, but invariants of states apply only from its end. A check fails if the messages never end.
+    #[must_use]
+    pub fn prologue(self, events: impl IntoIterator<Item = (NodeId, Event<M>)>) -> Self {
+        Self { prologue: events.into_iter().collect(), ..self.called("prologue") }
+    }
+
+    /// Leaves a copy of each message of the [prologue](Self::prologue) in the network, so that it can arrive again.
+    #[must_use]
+    pub fn repeat_prologue(self) -> Self {
+        Self { repeats_prologue: true, ..self }
+    }
+
+    /// Limits how often certain timers and inputs may happen in a run, counted over all nodes. There
+    /// are up to four budgets. `spends` returns the index of the budget that an event uses up by one,
+    /// or `None` if it is free. An event whose budget is empty cannot happen. [`Budgets::ENDLESS`]
+    /// never runs out. A check fails if an event spends a budget that does not exist.
+    ///
+    /// An event uses up its budget even if it changes nothing. Forbid such events in the
+    /// [environment](Self::environment), or they lead to states that differ only in their budgets.
+    /// Messages and the host's acknowledgements are always free. Once faults have ended (see
+    /// [`live`](Self::live)), timers expire whatever the budgets and the environment say.
+    ///
+    /// # Panics
+    /// If there are more than four budgets.
+    #[must_use]
+    pub fn budgets(
+        self,
+        budgets: impl IntoIterator<Item = u8>,
+        spends: impl Fn(&Event<M>) -> Option<usize> + Send + Sync + 'static,
+    ) -> Self {
+        let budgets: Vec<_> = budgets.into_iter().take(MOST_BUDGETS + 1).collect();
+        let (budget_count, budgets) = (budgets.len(), Budgets::new(budgets));
+        Self { budgets, budget_count, spends: Some(Box::new(spends)), ..self.called("budgets") }
+    }
+
+    /// Which of the [budgets](Self::budgets) a crash of this node uses up, if any. It counts towards
+    /// the limit on all [crashes](Self::crashes) too. Use this if nodes have different roles.
+    #[must_use]
+    pub fn crashes_spend(self, crash_spends: fn(NodeId) -> Option<usize>) -> Self {
+        Self { crash_spends, ..self.called("crashes_spend") }
+    }
+
+    /// Lets the host acknowledge *writes behind*, which no sync follows in their step: those made with
+    /// [`record_behind`](althing::outbox::Persistent::record_behind). `by` returns the input which tells
+    /// the node that this write, and every one before it, is durable. It returns `None` if the host does
+    /// not report this write. Without this method it reports none.
+    ///
+    /// Until a write behind is acknowledged, or until the next sync, it is not on the disk. A crash keeps
+    /// the first few writes behind and loses the others; every number is tried. The oldest one can be
+    /// acknowledged at any time, whatever the [environment](Self::environment) says. A sync makes all of
+    /// them durable, and their acknowledgements still follow. Writes that the same step made before the
+    /// sync are not acknowledged.
+    ///
+    /// Properties see a write when it reaches the disk: with its acknowledgement, before a sync, or in
+    /// the crash that it survives. So [`Step::disk`](althing::observe::Step::disk),
+    /// [`Step::sends`](althing::observe::Step::sends) and [`Cell::disk`](crate::Cell::disk) show
+    /// only what is durable. Writes that survive a crash between two steps appear in a step of their own, before the
+    /// restart: its cause is `Restart`, and `crashed` is set.
+    #[must_use]
+    pub fn acknowledges(
+        mut self,
+        by: impl Fn(&WriteOf<M>) -> Option<M::Input> + Send + Sync + 'static,
+    ) -> Self {
+        self.host.acknowledges = Box::new(by);
+        self.called("acknowledges")
+    }
+
+    /// Which timers may expire and which inputs may be given, depending on the state of the node. The
+    /// default allows all. It is not asked about messages.
+    ///
+    /// Use it to keep the search finite. For example, forbid elections once a node has reached term 3.
+    /// Up to that term, every behaviour is still explored. A limit on the depth of the search would
+    /// lose some.
+    #[must_use]
+    pub fn environment(self, allows: impl Fn(&M, &Event<M>) -> bool + Send + Sync + 'static) -> Self {
+        Self { environment: Box::new(allows), ..self.called("environment") }
+    }
+
+    /// Which messages can be dropped from the network, to have fewer states. The arguments are the
+    /// message, its sender and the receiver. Return `true` if the message would change nothing now, and
+    /// never will. The property `DeadIsDead` checks the first half for each message that is dropped;
+    /// the second half is your promise. A check also follows some of the receivers further, and adds a
+    /// [caveat](crate::Findings::caveats) if a dropped message seems to matter again.
+    #[must_use]
+    pub fn dead(mut self, dead: impl Fn(&M::Message, NodeId, &M) -> bool + Send + Sync + 'static) -> Self {
+        self.dead = Some(Box::new(dead));
+        self.called("dead").property("DeadIsDead", Condition::DeadIsDead)
+    }
+
+    /// Which outputs are only notes for the host's log, such as `Refused`. A step that changes nothing
+    /// and only emits notes is skipped. A [`History`] may not see it, so it must not depend on notes.
+    #[must_use]
+    pub fn notes(self, is_note: fn(&M::Output) -> bool) -> Self {
+        Self { is_note, ..self.called("notes") }
+    }
+
+    /// The names of the machine's transitions, and a function that says which of them a step is. The
+    /// report lists the transitions that never happened.
+    ///
+    /// # Panics
+    /// If there are more than 64 names.
+    #[must_use]
+    pub fn transitions(
+        self,
+        names: Vec<&'static str>,
+        label: impl Fn(&Step<'_, M>) -> &'static str + Send + Sync + 'static,
+    ) -> Self {
+        assert!(
+            names.len() <= MAX_TRANSITIONS,
+            "a cluster has at most {MAX_TRANSITIONS} transitions, not {}",
+            names.len()
+        );
+        Self { transitions: names, label: Box::new(label), ..self.called("transitions") }
+    }
+
+    /// How to print a machine in a report. The default is its `Debug` output.
+    #[must_use]
+    pub fn describe(self, describe: impl Fn(&M) -> String + Send + Sync + 'static) -> Self {
+        Self { describe: Box::new(describe), ..self }
+    }
+
+    /// Runs the machines on a faulty host, to test that the properties notice.
+    #[must_use]
+    pub fn tamper(mut self, tamper: Tamper<M>) -> Self {
+        self.host.tamper = tamper;
+        self.called("tamper")
+    }
+
+    /// An invariant: it must be true in every reachable state.
+    ///
+    /// # Panics
+    /// If there are more than [`MAX_PROPERTIES`]. This applies to all methods that add a property.
+    #[must_use]
+    pub fn always(
+        self,
+        name: &'static str,
+        holds: impl Fn(&View<'_, M, H>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(name, Condition::Always(Box::new(holds)))
+    }
+
+    /// An invariant of single nodes: it must be true of each node at its start and after each of its steps. This is
+    /// much faster than [`always`](Self::always), which looks at all nodes together.
+    #[must_use]
+    pub fn each_node(
+        self,
+        name: &'static str,
+        holds: impl Fn(&Cell<M>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(name, Condition::Node(Box::new(holds)))
+    }
+
+    /// An invariant of single steps: it must be true of every step of every node, restarts included.
+    /// For example, [`Step::sends`] shows each message together with what was on the disk when it was
+    /// sent.
+    ///
+    /// The first start looks like a restart whose `before` is its `after`. If that alone makes the property false, for
+    /// example because it expects a counter to grow, it is not applied there, and a caveat says so.
+    #[must_use]
+    pub fn each_step(
+        self,
+        name: &'static str,
+        holds: impl Fn(&Step<'_, M>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(name, Condition::Step(Box::new(holds)))
+    }
+
+    /// Something that must be possible: it must be true in at least one reachable state. Use it to show
+    /// that an invariant is not trivially true. "At most one leader" means little if nobody is ever
+    /// elected.
+    #[must_use]
+    pub fn sometimes(
+        self,
+        name: &'static str,
+        happens: impl Fn(&Scene<'_, M, H>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(name, Condition::Sometimes(Box::new(happens)))
+    }
+
+    /// Adds the invariant `NoDeadlock`: whenever the cluster comes to rest, `is_done` must be true. It is at rest if no
+    /// timer is armed, no write or [choice](Self::choices) is waited for, and no message is in flight. Only an input could
+    /// then change anything, so `is_done` should also be true if the nodes rightly wait for the application.
+    ///
+    /// The default network may lose every message, so there a protocol must resend on a timer. If yours relies on delivery,
+    /// use [`Network::InFlight`] or [`ordered_links`](Self::ordered_links). Nodes that stay busy without progress are not
+    /// at rest: [`eventually`](Self::eventually) finds those.
+    ///
+    /// A cluster with a heartbeat never comes to rest, so this invariant would examine nothing. The report then has a missing
+    /// witness, and is not ok.
+    #[must_use]
+    pub fn deadlock_free(self, is_done: impl Fn(&View<'_, M, H>) -> bool + Send + Sync + 'static) -> Self {
+        self.property(NO_DEADLOCK, Condition::DoneAtRest(Box::new(is_done)))
+    }
+
+    /// Adds the witness of `NoDeadlock`, after all other properties.
+    pub(crate) fn with_witness_of_rest(self) -> Self {
+        let needs_it = self.properties.iter().any(|it| matches!(it.condition, Condition::DoneAtRest(_)));
+        if needs_it && self.properties.len() < MAX_PROPERTIES {
+            self.property(COMES_TO_REST, Condition::AtRest)
+        } else {
+            self
+        }
+    }
+
+    /// Liveness as an invariant: from every reachable state, the cluster must recover soon after faults
+    /// end.
+    #[must_use]
+    pub fn recoverable(self, name: &'static str, recovery: Recovery<M>) -> Self {
+        self.property(name, Condition::Recoverable(recovery))
+    }
+
+    /// Goals that every fair run must reach once faults have ended. [`verify`](Self::verify) only says that it
+    /// has not checked them; use [`Space::verify_liveness`](crate::Space::verify_liveness).
+    #[must_use]
+    pub fn live(self, liveness: Liveness<M>) -> Self {
+        Self { liveness: Some(liveness), ..self.called("live") }
+    }
+
+    /// Treats states that differ only in the names of the nodes as one, so there are far fewer. This is
+    /// sound if nothing singles out a node: not the machine, the inputs, the environment, the history, nor a property.
+    /// Nodes may still have different roles, if these come from their `Config`.
+    ///
+    /// A check tests this: it repeats each step and each verdict with renamed nodes. If one comes out differently, the
+    /// property `Symmetry` is violated and names it.
+    ///
+    /// # Panics
+    /// If there are more than six nodes, which have too many permutations. Exploring the cluster panics
+    /// unless it has [`Network::Monotone`] and no cuts.
+    #[must_use]
+    pub fn symmetric(self) -> Self
+    where
+        M: Symmetric,
+        H: Relabel,
+    {
+        assert!(self.configs.len() <= MOST_ALIKE, "a symmetric cluster has at most {MOST_ALIKE} nodes");
+        Self { renamer: Some(Renamer::new()), ..self }
+    }
+
+    /// Limits the tests of [symmetry](Self::symmetric). The limit applies separately to steps, the environment, the history
+    /// and the properties. Each item needs one test per renaming, which is 119 with five nodes. Above the limit, the check
+    /// tests an evenly spaced sample and adds a caveat. The default is a million; `u64::MAX` tests everything.
+    #[must_use]
+    pub fn symmetry_tests(self, limit: u64) -> Self {
+        Self { symmetry_tests: limit, ..self }
+    }
+
+    /// Writes the values in trace files as JSON, so that traces can be replayed. Without this they are
+    /// only for people to read.
+    #[must_use]
+    pub fn traceable(self) -> Self
+    where
+        M: Traceable,
+    {
+        Self { codecs: Codecs::json(), ..self }
+    }
+
+    /// Lets time pass in ticks, and says when the timers of each node expire: see
+    /// [`time`](crate::time). Without it, an armed timer can expire at any moment.
+    ///
+    /// A timer with a deadline expires even if the [environment](Self::environment) or the
+    /// [budgets](Self::budgets) forbid it. Otherwise time would stop there, and hide everything that
+    /// happens later.
+    ///
+    /// [Liveness goals](Self::eventually) are checked with the same windows.
+    #[must_use]
+    pub fn timed(mut self, window: impl Fn(NodeId, &M::Timer) -> Window + Send + Sync + 'static) -> Self {
+        self.host.windows = Some(Box::new(window));
+        self.called("timed")
+    }
+
+    /// The names of the nodes.
+    pub fn nodes(&self) -> NodeSet {
+        NodeSet::first(self.configs.len() as u8)
+    }
+
+    /// The declaration as plain data, without the types of the machine.
+    pub(crate) fn settings(&self) -> Settings {
+        let network = if self.link_capacity.is_some() { Network::InFlight } else { self.network };
+        let is_even = network == Network::Monotone && self.faults.cuts == 0;
+        assert!(self.renamer.is_none() || is_even, "a symmetric cluster needs Network::Monotone and no cuts");
+        let is_dead = |property: &Property<M, H>| matches!(property.condition, Condition::DeadIsDead);
+        let goals = self.liveness.iter().flat_map(|liveness| &liveness.goals);
+        Settings {
+            nodes: self.configs.len(),
+            network,
+            faults: Faults {
+                losses: self.breaks.map_or(self.faults.losses, |(breaks, _)| breaks),
+                ..self.faults
+            },
+            copies: if network == Network::InFlight { self.copies } else { 1 },
+            link_capacity: self.link_capacity,
+            has_breaks: self.breaks.is_some(),
+            has_actors: self.has_actors,
+            bounds: self.constraints.iter().map(|constraint| constraint.name).collect(),
+            has_expires: self.calls.has("live"),
+            conflict: self.conflict(),
+            spares_nodes: self.can_crash.is_some(),
+            has_choices: self.choices.is_some(),
+            of_rest: self.properties.iter().enumerate().fold(0, |bits, (index, property)| {
+                bits | u64::from(matches!(property.condition, Condition::DoneAtRest(_))) << index
+            }),
+            inputs: self.inputs.len(),
+            first: self.first.iter().map(|(node, _)| *node).collect(),
+            prologue: self.prologue.iter().map(|(node, _)| *node).collect(),
+            repeats_prologue: self.repeats_prologue,
+            has_environment: self.calls.has("environment"),
+            has_notes: self.calls.has("notes"),
+            budgets: self.budgets,
+            budget_count: self.budget_count,
+            has_budgets: self.spends.is_some(),
+            crash_spends: self.crash_spends,
+            dead_is_dead: self.properties.iter().position(is_dead),
+            is_timed: self.host.windows.is_some(),
+            is_symmetric: self.renamer.is_some(),
+            symmetry_tests: self.symmetry_tests,
+            shortest_within: SHORTEST_WITHIN,
+            only: None,
+            digests: self.digests.clone(),
+            replaced: self.calls.replaced().to_vec(),
+            transitions: self.transitions.clone(),
+            claims: self.properties.iter().map(Property::claim).collect(),
+            goals: goals.map(|goal| (goal.name, goal.how)).collect(),
+        }
+    }
+
+    /// Two calls that contradict each other.
+    fn conflict(&self) -> Option<&'static str> {
+        let is_unordered = self.copies > 1 || self.calls.has("network") && self.network == Network::Monotone;
+        if self.link_capacity.is_some() && is_unordered {
+            return Some("ordered_links() cannot be combined with copies() or Network::Monotone");
+        }
+        if self.specification.is_none() && self.outcomes.is_declared() {
+            return Some("unknown_outcome(), failed_outcome() and resumes_call() need linearizable()");
+        }
+        let loses = self.breaks.is_some() && self.faults.losses > 0;
+        loses.then_some("breaks() cannot be combined with Faults::losses: only a break loses messages")
+    }
+
+    pub(crate) fn called(mut self, method: &'static str) -> Self {
+        self.calls.add(method);
+        self
+    }
+
+    pub(crate) fn property(mut self, name: &'static str, condition: Condition<M, H>) -> Self {
+        assert!(self.properties.len() < MAX_PROPERTIES, "a cluster has at most {MAX_PROPERTIES} properties");
+        self.properties.push(Property { name, condition });
+        self
+    }
+}

@@ -1,0 +1,99 @@
+//! Liveness goals of a cluster. How they are checked is explained in [`liveness`](crate::liveness).
+
+use althing::machine::Machine;
+use althing::node::NodeId;
+use althing::observe::History;
+
+use crate::base::claim::How;
+use crate::declare::cluster::Cluster;
+
+/// Liveness goals in one line.
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// A liveness goal: wherever faults end, every fair run makes `reached` true, and does so again whenever it has become
+    /// false. [`Space::verify_liveness`](crate::Space::verify_liveness) checks it.
+    ///
+    /// Timers expire anywhere within their [windows](Self::timed). Without windows, all run equally long. No node is down.
+    /// [`live`](Self::live) changes both, so a protocol that breaks ties with random timeouts needs `live`.
+    #[must_use]
+    pub fn eventually(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
+        self.goals.push(Goal { name, how: How::Eventually, reached });
+        self
+    }
+
+    /// Like [`eventually`](Self::eventually), but from some moment on, `reached` must stay true for ever.
+    #[must_use]
+    pub fn eventually_always(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
+        self.goals.push(Goal { name, how: How::AtLast, reached });
+        self
+    }
+
+    /// Moves all goals into `liveness`.
+    pub(crate) fn with_goals_gathered(mut self) -> Self {
+        if !self.goals.is_empty() {
+            let plain = || Liveness {
+                expires: |_, _| 1,
+                may_be_first: |_, _| true,
+                may_be_down: |_| false,
+                within: Box::new(|_| true),
+                goals: Vec::new(),
+            };
+            self.liveness.get_or_insert_with(plain).goals.append(&mut self.goals);
+        }
+        self
+    }
+}
+
+/// What must happen once faults have ended, and how timers behave from then on.
+///
+/// Real protocols break ties with random timeouts. The check stands in for that by letting one node be *first*: its timers
+/// may be shorter than those of the others. Each node that may be first gets its turn. If your protocol needs no luck,
+/// ignore `is_first` and let every node be first.
+///
+/// ```
+/// # use althing::{NodeId, NodeSet, raft::election::{Config, Election, Timer}};
+/// # use althing_check::{Cluster, Goal, How, Limits, Liveness};
+/// # let configs = [0, 1].map(|i| Config::new(NodeId::new(i).unwrap(), NodeSet::first(2)).unwrap());
+/// let reached = |nodes: &[&Election]| nodes.iter().any(|node| node.is_leader());
+/// let liveness = Liveness {
+///     expires: |timer, is_first| match timer {
+///         Timer::Heartbeat => 1,
+///         _ if is_first => 3,
+///         _ => 5,
+///     },
+///     may_be_first: |_, _| true,
+///     may_be_down: |_| false,
+///     within: Box::new(|node: &Election| node.term().get() < 9),
+///     goals: vec![Goal { name: "SomeoneLeads", how: How::AtLast, reached }],
+/// };
+/// let cluster = Cluster::<Election>::new(configs).crashes(1).environment(|node, _| node.term().get() < 1);
+/// let findings = cluster.live(liveness).into_space().verify_liveness(&Limits::default());
+/// assert!(findings.is_ok(), "{findings}");
+/// ```
+pub struct Liveness<M: Machine> {
+    /// How many ticks a timer runs, at the node that is first and at the others. At least 1: with 0, a
+    /// node that keeps arming the timer would stop time.
+    ///
+    /// With [`Cluster::timed`], the windows decide. This then applies only to timers that have no deadline, or for which
+    /// `is_first` makes a difference, and they still expire within their windows.
+    pub expires: fn(timer: M::Timer, is_first: bool) -> u8,
+    /// Whether this node may be first, given the machines that run. Where no node may, the goals are not
+    /// checked.
+    pub may_be_first: fn(machines: &[&M], node: NodeId) -> bool,
+    /// Whether the goals must also be reached while this node is down for good.
+    pub may_be_down: fn(NodeId) -> bool,
+    /// Whether to follow a run further when a node is in this state. If any run is abandoned, no goal
+    /// counts as reached.
+    pub within: Box<dyn Fn(&M) -> bool + Send + Sync>,
+    /// What must be reached.
+    pub goals: Vec<Goal<M>>,
+}
+
+/// A condition that the nodes must reach.
+pub struct Goal<M: Machine> {
+    /// Its name.
+    pub name: &'static str,
+    /// How often it must be true.
+    pub how: How,
+    /// Whether it is true of these machines, which are all that run.
+    pub reached: fn(&[&M]) -> bool,
+}

@@ -1,0 +1,11 @@
+//! [`Cluster`](crate::Cluster), and all that a user says with it.
+
+pub(crate) mod calls;
+pub(crate) mod cluster;
+pub(crate) mod constraint;
+pub(crate) mod goal;
+pub(crate) mod linearizable;
+mod links;
+pub(crate) mod property;
+pub(crate) mod recover;
+pub(crate) mod values;

@@ -1,0 +1,171 @@
+//! Properties of a cluster, and what they can look at.
+
+use std::ops::Deref;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use althing::machine::{Event, Machine};
+use althing::node::NodeId;
+use althing::observe::{History, Step};
+
+use crate::base::claim::{About, Claim};
+use crate::declare::recover::Recovery;
+use crate::declare::values::Values;
+use crate::faults::cell::{Cell, Stimulus};
+use crate::space::messages::Messages;
+use crate::space::state::Nodes;
+
+pub(crate) struct Property<M: Machine, H: History<M>> {
+    pub(crate) name: &'static str,
+    pub(crate) condition: Condition<M, H>,
+}
+
+pub(crate) enum Condition<M: Machine, H: History<M>> {
+    /// Always checked: see [`Cluster::new`](crate::Cluster::new).
+    Contract,
+    /// A message that was dropped as dead would change nothing on arrival.
+    DeadIsDead,
+    Step(Box<dyn Fn(&Step<'_, M>) -> bool + Send + Sync>),
+    Node(Box<dyn Fn(&Cell<M>) -> bool + Send + Sync>),
+    Always(Box<dyn Fn(&View<'_, M, H>) -> bool + Send + Sync>),
+    /// It must be true of a cluster that has come to rest.
+    DoneAtRest(Box<dyn Fn(&View<'_, M, H>) -> bool + Send + Sync>),
+    /// The witness of `DoneAtRest`.
+    AtRest,
+    Linearizable,
+    /// The witness of `Linearizable`.
+    Answered,
+    Recoverable(Recovery<M>),
+    Sometimes(Box<dyn Fn(&Scene<'_, M, H>) -> bool + Send + Sync>),
+}
+
+impl<M: Machine, H: History<M>> Property<M, H> {
+    pub(crate) fn claim(&self) -> Claim {
+        let about = match self.condition {
+            Condition::Contract | Condition::DeadIsDead => About::Steps,
+            Condition::Step(_) | Condition::Node(_) => About::Steps,
+            Condition::Always(_) | Condition::DoneAtRest(_) | Condition::Linearizable => About::States,
+            Condition::Recoverable(_) => About::Recovery,
+            Condition::Sometimes(_) | Condition::AtRest | Condition::Answered => About::Witness,
+        };
+        Claim { name: self.name, about }
+    }
+}
+
+/// What an invariant can look at: the nodes, and the history.
+pub struct View<'a, M: Machine, H: History<M>> {
+    cells: Cells<'a, M, H>,
+    history: &'a H,
+}
+
+/// Where the nodes are.
+enum Cells<'a, M: Machine, H: History<M>> {
+    /// Among all values that were found in an exploration.
+    Explored(&'a Values<M, H>, Nodes),
+    /// In an audit.
+    Running(&'a [Cell<M>]),
+}
+
+impl<M: Machine, H: History<M>> Clone for Cells<'_, M, H> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<M: Machine, H: History<M>> Copy for Cells<'_, M, H> {}
+
+impl<'a, M: Machine, H: History<M>> Cells<'a, M, H> {
+    fn count(self) -> usize {
+        match self {
+            Self::Explored(values, _) => values.nodes(),
+            Self::Running(cells) => cells.len(),
+        }
+    }
+
+    fn get(self, place: usize) -> &'a Cell<M> {
+        match self {
+            Self::Explored(values, nodes) => values.cells.get(nodes.cells[place]),
+            Self::Running(cells) => &cells[place],
+        }
+    }
+}
+
+impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
+    pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes) -> Self {
+        Self { cells: Cells::Explored(values, nodes), history: &values.histories.get(nodes.history).0 }
+    }
+
+    pub(crate) fn of_running(cells: &'a [Cell<M>], history: &'a H) -> Self {
+        Self { cells: Cells::Running(cells), history }
+    }
+
+    /// The nodes, each with its machine, disk and timers.
+    pub fn cells(&self) -> impl Iterator<Item = &'a Cell<M>> + Clone + use<'a, M, H> {
+        let cells = self.cells;
+        (0..cells.count()).map(move |place| cells.get(place))
+    }
+
+    /// The machines, each with the name of its node.
+    pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &'a M)> + Clone + use<'a, M, H> {
+        self.cells().map(|cell| (cell.node, &cell.machine))
+    }
+
+    /// The machines, in the order of the nodes.
+    pub fn machines(&self) -> impl Iterator<Item = &'a M> + Clone + use<'a, M, H> {
+        self.cells().map(|cell| &cell.machine)
+    }
+
+    /// What the [`History`] remembers of earlier steps.
+    pub fn history(&self) -> &'a H {
+        self.history
+    }
+}
+
+/// What a `sometimes` property can look at: everything in a [`View`], and the network.
+///
+/// Invariants cannot look at the network, because its contents depend on how it is modelled. A message
+/// that can change nothing any more may be gone, and one that was lost may still be there. To state an
+/// invariant about messages, use [`each_step`](crate::Cluster::each_step), which sees the steps that
+/// send them, or a [`History`].
+pub struct Scene<'a, M: Machine, H: History<M>> {
+    view: View<'a, M, H>,
+    values: &'a Values<M, H>,
+    network: &'a Messages,
+    /// Set when someone looks at the network.
+    has_looked: Option<&'a AtomicBool>,
+}
+
+impl<'a, M: Machine, H: History<M>> Scene<'a, M, H> {
+    pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes, network: &'a Messages) -> Self {
+        Self { view: View::new(values, nodes), values, network, has_looked: None }
+    }
+
+    /// The same, but it sets this flag when someone looks at the network.
+    pub(crate) fn watched(self, has_looked: &'a AtomicBool) -> Self {
+        Self { has_looked: Some(has_looked), ..self }
+    }
+
+    /// The messages in the network, each with its receiver.
+    pub fn network(&self) -> impl Iterator<Item = &'a Stimulus<M>> + use<'a, M, H> {
+        if let Some(flag) = self.has_looked.filter(|flag| !flag.load(Ordering::Relaxed)) {
+            flag.store(true, Ordering::Relaxed);
+        }
+        let values = self.values;
+        self.network.iter().map(|message| values.stimuli.get(message))
+    }
+
+    /// The messages in the network, without their senders and receivers.
+    pub fn messages(&self) -> impl Iterator<Item = &'a M::Message> + use<'a, M, H> {
+        self.network().filter_map(|stimulus| match &stimulus.event {
+            Event::Message { message, .. } => Some(message),
+            Event::Timer(_) | Event::Input(_) => None,
+        })
+    }
+}
+
+impl<'a, M: Machine, H: History<M>> Deref for Scene<'a, M, H> {
+    type Target = View<'a, M, H>;
+
+    fn deref(&self) -> &View<'a, M, H> {
+        &self.view
+    }
+}

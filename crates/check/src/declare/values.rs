@@ -1,0 +1,192 @@
+//! What the numbers in a [`Space`](crate::Space) stand for.
+
+use std::array::from_fn;
+use std::hash::BuildHasher;
+use std::sync::OnceLock;
+
+use althing::machine::Machine;
+use althing::observe::{Cause, History, Step};
+use althing::outbox::Op;
+use foldhash::quality::FixedState;
+
+use crate::base::intern::Interner;
+use crate::declare::linearizable::Monitor;
+use crate::faults::cell::{Cell, Stimulus};
+use crate::faults::crash_point::CrashPoints;
+use crate::faults::network::MAX_NODES;
+use crate::space::behaviour::Life;
+use crate::space::messages::BITS;
+
+/// Every distinct value so far. Equal values have equal numbers.
+pub(crate) struct Values<M: Machine, H> {
+    pub(crate) cells: Cells<M>,
+    pub(crate) stimuli: Stimuli<M>,
+    pub(crate) histories: Interner<(H, Monitor)>,
+    deeds: boxcar::Vec<Deed<M>>,
+}
+
+/// What a node did in one step.
+pub(crate) struct Deed<M: Machine> {
+    /// The node's cell before.
+    pub(crate) before: u32,
+    /// What happened to it. `None` is a start if the node was not running, and otherwise the moment between two steps.
+    pub(crate) stimulus: Option<u32>,
+    /// The node's cell afterwards.
+    pub(crate) after: u32,
+    /// The operations that were performed: all that the step asked for, or only the first ones if the
+    /// node crashed.
+    pub(crate) performed: Vec<Op<M>>,
+    /// The operations as an observer sees them, if that differs: each write appears when it reaches the
+    /// disk.
+    pub(crate) seen: Option<Vec<Op<M>>>,
+    /// If the node crashed, the machine that was lost, and the operations of the restart.
+    pub(crate) crashed: Option<Box<(M, Vec<Op<M>>)>>,
+    /// Where a crash can interrupt it.
+    pub(crate) points: OnceLock<CrashPoints>,
+}
+
+impl<M: Machine> Deed<M> {
+    /// A deed without any effect.
+    pub(crate) fn empty(before: u32, stimulus: Option<u32>) -> Self {
+        Self {
+            before,
+            stimulus,
+            after: before,
+            performed: Vec::new(),
+            seen: None,
+            crashed: None,
+            points: OnceLock::new(),
+        }
+    }
+}
+
+impl<M: Machine, H: History<M>> Values<M, H> {
+    pub(crate) fn new(nodes: usize) -> Self {
+        Self {
+            cells: Cells(Interner::new()),
+            stimuli: Stimuli::new(nodes),
+            histories: Interner::new(),
+            deeds: boxcar::Vec::new(),
+        }
+    }
+
+    pub(crate) fn nodes(&self) -> usize {
+        self.stimuli.of_node.len()
+    }
+
+    /// A hash of how many values of each sort there are.
+    pub(crate) fn census(&self) -> u64 {
+        let stimuli: [_; MAX_NODES] = from_fn(|node| self.stimuli.of_node.get(node).map_or(0, Interner::len));
+        FixedState::default().hash_one((self.cells.len(), self.histories.len(), self.deeds.count(), stimuli))
+    }
+
+    /// How many deeds there are.
+    pub(crate) fn deeds(&self) -> usize {
+        self.deeds.count()
+    }
+
+    pub(crate) fn deed(&self, number: u32) -> &Deed<M> {
+        &self.deeds[number as usize]
+    }
+
+    /// Stores a deed and returns its number.
+    pub(crate) fn add(&self, deed: Deed<M>) -> u32 {
+        u32::try_from(self.deeds.push(deed)).expect("fewer than 2^32 deeds")
+    }
+
+    /// A deed up to its crash, as an observer sees it.
+    pub(crate) fn step<'a>(&'a self, deed: &'a Deed<M>) -> Step<'a, M> {
+        let before = self.cells.get(deed.before);
+        Step {
+            node: before.node,
+            cause: deed.stimulus.map_or(Cause::Restart, |it| Cause::Event(&self.stimuli.get(it).event)),
+            before: &before.machine,
+            disk: &before.disk,
+            performed: deed.seen.as_ref().unwrap_or(&deed.performed),
+            after: deed.crashed.as_deref().map_or(&self.cells.get(deed.after).machine, |(memory, _)| memory),
+            crashed: deed.crashed.is_some(),
+        }
+    }
+
+    /// Shows the restart that ends a deed, if there is one.
+    pub(crate) fn show_restart(&self, deed: &Deed<M>, see: &mut dyn FnMut(&Step<'_, M>)) {
+        let Some((memory, performed)) = deed.crashed.as_deref() else { return };
+        if self.cells.life(deed.after).is_running() {
+            let Cell { node, machine: after, .. } = self.cells.get(deed.after);
+            let disk = &self.step(deed).disk_after();
+            see(&Step {
+                node: *node,
+                cause: Cause::Restart,
+                before: memory,
+                disk,
+                performed,
+                after,
+                crashed: false,
+            });
+        }
+    }
+}
+
+/// The states of nodes, by number. [`Cell`] is released and cannot gain a field, so its [`Life`] is kept next to it.
+pub(crate) struct Cells<M: Machine>(Interner<(Cell<M>, Life)>);
+
+impl<M: Machine> Cells<M> {
+    pub(crate) fn intern(&self, cell: Cell<M>, life: Life) -> u32 {
+        self.0.intern((cell, life))
+    }
+
+    pub(crate) fn get(&self, number: u32) -> &Cell<M> {
+        &self.0.get(number).0
+    }
+
+    pub(crate) fn try_get(&self, number: u32) -> Option<&Cell<M>> {
+        self.0.try_get(number).map(|(cell, _)| cell)
+    }
+
+    pub(crate) fn life(&self, number: u32) -> Life {
+        self.0.get(number).1
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+}
+
+/// Everything that can happen to a node, by number. The nodes take turns, 64 numbers each, so that a
+/// word of bits only has messages to one node.
+pub(crate) struct Stimuli<M: Machine> {
+    /// For each node, what can happen to it, and which [copy](crate::space::copies) of a message that is.
+    of_node: Vec<Interner<(Stimulus<M>, u16)>>,
+}
+
+impl<M: Machine> Stimuli<M> {
+    fn new(nodes: usize) -> Self {
+        Self { of_node: (0..nodes).map(|_| Interner::new()).collect() }
+    }
+
+    /// The stimulus's number.
+    ///
+    /// # Panics
+    /// If its node does not exist.
+    pub(crate) fn intern(&self, stimulus: Stimulus<M>) -> u32 {
+        self.intern_copy(stimulus, 0)
+    }
+
+    /// The number of a copy of a message. Copy 0 is the message itself.
+    pub(crate) fn intern_copy(&self, stimulus: Stimulus<M>, nth: u16) -> u32 {
+        let (node, nodes) = (stimulus.node.get(), self.of_node.len() as u32);
+        let local = self.of_node[stimulus.node.index()].intern((stimulus, nth));
+        (local / BITS * nodes + node) * BITS + local % BITS
+    }
+
+    /// The stimulus with this number.
+    pub(crate) fn get(&self, number: u32) -> &Stimulus<M> {
+        &self.get_copy(number).0
+    }
+
+    /// The stimulus with this number, and which copy it is.
+    pub(crate) fn get_copy(&self, number: u32) -> &(Stimulus<M>, u16) {
+        let (word, nodes) = (number / BITS, self.of_node.len() as u32);
+        self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS)
+    }
+}

@@ -1,0 +1,8 @@
+//! The fault model: a node, its host, its time and its network.
+
+pub(crate) mod budget;
+pub(crate) mod cell;
+pub(crate) mod crash_point;
+pub mod host;
+pub(crate) mod network;
+pub mod time;

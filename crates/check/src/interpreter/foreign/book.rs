@@ -1,0 +1,179 @@
+//! The graph of the states and steps of single nodes, as the search has found it.
+
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use althing::machine::{Durable, Event};
+use althing::outbox::{Op, Outbox};
+use parking_lot::Mutex;
+
+use super::audit::Audit;
+use super::dispute::Dispute;
+use super::{Foreign, Replayed};
+use crate::base::intern::Interner;
+use crate::space::flaw::Flaw;
+
+/// The steps of a node since its last start, by number. The first is that start.
+pub(super) type Past = Arc<[u32]>;
+
+pub(super) type Ops<F> = Vec<Op<Replayed<F>>>;
+
+/// Every state and step of the nodes of one cluster. All spaces of that cluster share it.
+pub(super) struct Book<F: Foreign> {
+    states: Interner<Local<F>>,
+    steps: Interner<Cause<F>, OnceLock<Recorded<F>>>,
+    /// The steps, in the order in which they were recorded.
+    order: boxcar::Vec<u32>,
+    /// The first step that came out differently than it was recorded.
+    pub(super) dispute: OnceLock<Dispute>,
+    /// The dispute in words.
+    pub(super) flaw: OnceLock<Flaw>,
+    pub(super) audit: Mutex<Audit>,
+}
+
+/// What the checker knows about a node.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Local<F: Foreign> {
+    pub(super) config: F,
+    pub(super) digest: F::Digest,
+    pub(super) disk: F::Disk,
+}
+
+/// What identifies a step.
+#[derive(PartialEq, Eq, Hash)]
+pub(super) enum Cause<F: Foreign> {
+    Start { config: F, disk: F::Disk },
+    Event { state: u32, event: Event<Replayed<F>> },
+}
+
+/// What came of a step when it was first taken.
+pub(super) struct Recorded<F: Foreign> {
+    /// The past of the node before the step.
+    pub(super) past: Past,
+    /// The next state and the effects. `None` if the node panicked.
+    pub(super) result: Option<(u32, Ops<F>)>,
+}
+
+/// A real node.
+pub(super) struct Live<'a, F: Foreign> {
+    book: &'a Book<F>,
+    /// `None` before its start.
+    node: Option<(&'a F, F::Node)>,
+}
+
+impl<F: Foreign> Book<F> {
+    pub(super) fn new() -> Self {
+        Self {
+            states: Interner::new(),
+            steps: Interner::new(),
+            order: boxcar::Vec::new(),
+            dispute: OnceLock::new(),
+            flaw: OnceLock::new(),
+            audit: Mutex::default(),
+        }
+    }
+
+    pub(super) fn state(&self, state: u32) -> &Local<F> {
+        self.states.get(state)
+    }
+
+    pub(super) fn number_state(&self, local: Local<F>) -> u32 {
+        self.states.intern(local)
+    }
+
+    pub(super) fn cause(&self, step: u32) -> &Cause<F> {
+        self.steps.get(step)
+    }
+
+    pub(super) fn number(&self, cause: Cause<F>) -> u32 {
+        self.steps.intern(cause)
+    }
+
+    /// Records what came of a step, or compares it with the record.
+    pub(super) fn record(&self, past: &Past, step: u32, result: Option<(u32, Ops<F>)>) {
+        let record = self.steps.derived(step);
+        match record.set(Recorded { past: past.clone(), result }) {
+            Ok(()) => _ = self.order.push(step),
+            Err(again) if again.result == self.recorded(step).result => {}
+            Err(_) => _ = self.dispute.set(Dispute { past: past.to_vec(), step }),
+        }
+    }
+
+    /// The record of a step in a past, or one that [`Self::nth_recorded`] has returned.
+    pub(super) fn recorded(&self, step: u32) -> &Recorded<F> {
+        self.steps.derived(step).get().expect("a step is recorded before it is used")
+    }
+
+    pub(super) fn nth_recorded(&self, index: usize) -> Option<u32> {
+        self.order.get(index).copied()
+    }
+
+    /// The state before a step. `None` for a start.
+    pub(super) fn source(&self, step: u32) -> Option<u32> {
+        match self.cause(step) {
+            Cause::Start { .. } => None,
+            Cause::Event { state, .. } => Some(*state),
+        }
+    }
+
+    /// The state after a recorded step. `None` if the node panicked.
+    pub(super) fn target(&self, step: u32) -> Option<u32> {
+        self.recorded(step).result.as_ref().map(|(state, _)| *state)
+    }
+
+    /// Builds a real node with this past.
+    pub(super) fn rebuild(&self, past: &[u32]) -> Live<'_, F> {
+        let (mut live, mut out) = (Live { book: self, node: None }, Outbox::new());
+        for step in past {
+            live.take(*step, &mut out);
+            out.drain().for_each(drop);
+        }
+        live
+    }
+
+    /// What a real node with this past does in a step.
+    pub(super) fn run(&self, past: &[u32], step: u32) -> (Local<F>, Ops<F>) {
+        let (digest, ops) = self.rebuild(past).observe(step);
+        let (config, disk) = match self.cause(step) {
+            Cause::Start { config, disk } => (config, disk),
+            Cause::Event { state, .. } => (&self.state(*state).config, &self.state(*state).disk),
+        };
+        let mut disk = disk.clone();
+        for op in &ops {
+            if let Op::Write(write) = op {
+                disk.apply(write);
+            }
+        }
+        (Local { config: config.clone(), digest, disk }, ops)
+    }
+}
+
+impl<'a, F: Foreign> Live<'a, F> {
+    /// Takes a step. Returns the digest after it, and its effects.
+    pub(super) fn observe(&mut self, step: u32) -> (F::Digest, Ops<F>) {
+        let mut out = Outbox::new();
+        let (config, node) = self.take(step, &mut out);
+        (config.digest(node), out.drain().collect())
+    }
+
+    fn take(&mut self, step: u32, out: &mut Outbox<Replayed<F>>) -> &(&'a F, F::Node) {
+        match self.book.cause(step) {
+            Cause::Start { config, disk } => self.node.insert((config, config.start(disk, out))),
+            Cause::Event { event, .. } => {
+                let started = self.node.as_mut().expect("a past begins with a start");
+                started.0.step(&mut started.1, event.clone(), out);
+                started
+            }
+        }
+    }
+}
+
+impl<F: Foreign> fmt::Debug for Local<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.digest.fmt(f)?;
+        if self.disk != F::Disk::default() {
+            write!(f, ", disk {:?}", self.disk)?;
+        }
+        Ok(())
+    }
+}

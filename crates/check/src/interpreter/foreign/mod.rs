@@ -1,0 +1,197 @@
+//! Checks code that was not written for this kit, and is neither `Clone`, `Hash` nor `Send`.
+//!
+//! The checker copies and compares the states of a [`Machine`](althing::Machine). It cannot do that with a node that has
+//! an `Rc`, a `HashMap` or private fields. But it can build such a node again: it starts a new one, and repeats the events
+//! that led to the state. These events are the node's *past*. To recognise a state, it uses a *digest*: plain data that
+//! you extract from the node.
+//!
+//! 1. Implement [`Foreign`] for the configuration of a node. It starts the node, passes events to it, and takes its digest.
+//! 2. Declare the cluster with [`Cluster::foreign`]. Its machines have the type [`Replayed`].
+//! 3. Go on as with any [`Cluster`]. Properties see the [digest](Replayed::digest) and the [disk](Replayed::disk).
+//!
+//! # An example
+//!
+//! Node 0 grants a lock to the first node that asks, and notes the owner on its disk.
+//!
+//! ```
+//! use std::{cell::RefCell, collections::HashSet, rc::Rc};
+//!
+//! use althing::{Event, NodeId, NodeSet, Outbox, outbox::Writes};
+//! use althing_check::foreign::{Foreign, Latest, Replayed};
+//! use althing_check::{Cluster, Limits};
+//!
+//! /// Somebody else's code.
+//! struct Lock {
+//!     owners: Rc<RefCell<HashSet<NodeId>>>,
+//! }
+//!
+//! impl Lock {
+//!     fn acquire(&self, node: NodeId) -> bool {
+//!         let mut owners = self.owners.borrow_mut();
+//!         owners.is_empty() && owners.insert(node)
+//!     }
+//! }
+//!
+//! #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+//! enum Message {
+//!     Acquire,
+//!     Granted,
+//! }
+//!
+//! #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+//! struct Config(NodeId);
+//!
+//! impl Foreign for Config {
+//!     type Node = Lock;
+//!     type Digest = NodeSet;
+//!     type Disk = Latest<Option<NodeId>>;
+//!     type Input = ();
+//!     type Message = Message;
+//!     type Timer = ();
+//!     type Output = ();
+//!
+//!     fn start(&self, disk: &Self::Disk, out: &mut Outbox<Replayed<Self>>) -> Lock {
+//!         if self.0.index() > 0 {
+//!             out.send(NodeId::default(), Message::Acquire);
+//!         }
+//!         Lock { owners: Rc::new(RefCell::new(disk.0.into_iter().collect())) }
+//!     }
+//!
+//!     fn step(&self, lock: &mut Lock, event: Event<Replayed<Self>>, out: &mut Outbox<Replayed<Self>>) {
+//!         match event {
+//!             Event::Message { from, message: Message::Acquire } if lock.acquire(from) => {
+//!                 out.write(Some(from)); // Later effects wait until this is durable.
+//!                 out.send(from, Message::Granted);
+//!             }
+//!             Event::Message { message: Message::Granted, .. } => _ = lock.acquire(self.0),
+//!             _ => {}
+//!         }
+//!     }
+//!
+//!     fn digest(&self, lock: &Lock) -> NodeSet {
+//!         lock.owners.borrow().iter().copied().collect()
+//!     }
+//! }
+//!
+//! let owns = |(id, node): &(NodeId, &Replayed<Config>)| node.digest().contains(*id);
+//! let findings = Cluster::<Replayed<Config>>::foreign(NodeSet::first(3).iter().map(Config))
+//!     .crashes(1)
+//!     .always("OneOwner", move |view| view.nodes().filter(owns).count() <= 1)
+//!     .sometimes("an owner", move |view| view.nodes().any(|node| owns(&node)))
+//!     .verify(&Limits::default());
+//! assert!(findings.is_ok(), "{findings}");
+//! assert!(findings.to_string().contains("the verdict rests on the digest"));
+//! ```
+//!
+//! # The verdict rests on the digest
+//!
+//! Two nodes with the same configuration, disk and digest count as one state, and the search goes on from only one of
+//! them. If the digest omits something that matters, the search misses runs, and an invariant may seem to hold. If it
+//! includes more than necessary, there are only more states. So if in doubt, include a field.
+//!
+//! Every check *audits* the digest, and this cannot be turned off. The search leaves a graph of the states of single nodes,
+//! with the steps between them. The audit tests that real nodes follow this graph:
+//!
+//! - **Every way in, with every way out.** For each step that leads to a state, it builds the node that has come this way,
+//!   and gives it each event that the search has tried in that state. Steps that leave the digest unchanged count too.
+//! - **Longer runs.** After each step, it takes 32 more at random. If the step leaves the digest unchanged, it first repeats
+//!   it 32 times, which reveals hidden counters.
+//! - **Counterexamples.** Each is run again from the first start, on nodes that have no other past than this run. So are
+//!   the runs that reach witnesses, except in a search on disk.
+//!
+//! If a node does something else than the graph says, the property `Digest` is violated, and no other property counts as
+//! true. The report shows two pasts with one digest, and the event that tells them apart. The audit follows the graph
+//! without asking the rest of the cluster, so these pasts may need more messages or inputs than your bounds allow.
+//!
+//! The audit is a test, not a proof. It can miss omitted state
+//!
+//! - that takes several steps to build up, or that shows only several steps later, unless a longer run happens to take them;
+//! - that shows only after an event which the search never tried with that digest;
+//! - that never changes an effect or a later digest. Properties cannot see such state either.
+//!
+//! A [`Walk`](crate::walk::Walk) that you drive yourself does only the first part, after each step.
+//!
+//! # Limits
+//!
+//! - **The node must be deterministic.** Seed its random numbers, and give it no clock. If it draws a timeout, declare a
+//!   timer instead, and call what the timeout would call. A node that does something else after the same past violates
+//!   `Contract`.
+//! - **A step costs as much as the node's past**, and the audit tries all pairs of steps into and out of a state. Each
+//!   step is computed once for all states of the cluster, so this suits nodes with up to some ten thousand digests.
+//! - **The search uses one thread**, because its order decides which past stands for a digest. The audit uses all threads.
+//! - There is no [symmetry](Cluster::symmetric), because the nodes in a past cannot be renamed.
+
+mod audit;
+mod book;
+mod digests;
+mod dispute;
+mod replayed;
+
+use std::sync::Arc;
+
+use althing::machine::{Durable, Event, Value};
+use althing::observe::History;
+use althing::outbox::Outbox;
+
+use crate::declare::cluster::Cluster;
+use book::Book;
+pub use replayed::{Replayed, Setup};
+
+/// Connects a node to the checker. Implement it for the node's configuration: who it is, and who else takes part.
+///
+/// `start` and `step` are the node's host. They emit what the node wants to do, in the order in which your real host would do
+/// it. Write to the disk with [`out.write`](althing::outbox::Writes::write); later effects wait for that write. A crash can
+/// interrupt the effects, so the checker notices a host that sends before it writes.
+///
+/// All three methods are called many times, on several threads. They may depend only on their arguments.
+pub trait Foreign: Value {
+    /// The node in memory. It needs no traits.
+    type Node;
+    /// Everything in the node that can affect what it does later, and everything that properties look at. It need not repeat
+    /// the configuration or the disk.
+    type Digest: Value;
+    /// What survives a crash. [`Latest`] is the simplest kind.
+    type Disk: Durable;
+    /// Requests from the application.
+    type Input: Value;
+    /// Messages between nodes. If the node's own type is not a [`Value`], wrap it or use its encoding.
+    type Message: Value;
+    /// The names of the timers.
+    type Timer: Value + Copy + Ord;
+    /// Reports to the application.
+    type Output: Value;
+
+    /// Starts a node from its disk, which is empty at the first start.
+    fn start(&self, disk: &Self::Disk, out: &mut Outbox<Replayed<Self>>) -> Self::Node;
+
+    /// Lets the node handle one event.
+    fn step(&self, node: &mut Self::Node, event: Event<Replayed<Self>>, out: &mut Outbox<Replayed<Self>>);
+
+    /// Extracts the digest. Sort whatever comes from a `HashMap`.
+    fn digest(&self, node: &Self::Node) -> Self::Digest;
+}
+
+/// A disk with one value, which each write replaces.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct Latest<T>(pub T);
+
+impl<T: Value + Default> Durable for Latest<T> {
+    type Write = T;
+
+    fn apply(&mut self, write: &T) {
+        self.0.clone_from(write);
+    }
+}
+
+impl<F: Foreign, H: History<Replayed<F>>> Cluster<Replayed<F>, H> {
+    /// A cluster of [foreign](crate::foreign) nodes, one for each configuration. Otherwise like [`new`](Self::new).
+    ///
+    /// # Panics
+    /// If there is no configuration, or more than [`MAX_NODES`](crate::MAX_NODES).
+    pub fn foreign(configs: impl IntoIterator<Item = F>) -> Self {
+        let book = Arc::new(Book::new());
+        let mut cluster = Self::new(configs.into_iter().map(|config| Setup::new(config, book.clone())));
+        cluster.digests = Some(book);
+        cluster
+    }
+}

@@ -1,0 +1,170 @@
+//! A foreign node as a machine.
+
+use std::cell::Cell;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
+
+use althing::machine::{Event, Machine};
+use althing::outbox::Outbox;
+
+use super::Foreign;
+use super::book::{Book, Cause, Local, Past};
+use crate::space::digests::SETUP;
+
+thread_local! {
+    /// Whether this thread is inside [`unmerged`].
+    static IS_UNMERGED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// A [`Foreign`] node as a [`Machine`]: a digest, and the events that rebuild the node.
+///
+/// Two of them are equal if their configurations, digests and disks are. Only
+/// [`Cluster::foreign`](crate::Cluster::foreign) creates them.
+#[derive(Clone)]
+pub struct Replayed<F: Foreign> {
+    book: Arc<Book<F>>,
+    /// The number of its [`Local`] state.
+    state: u32,
+    past: Past,
+    /// Whether it differs from every node with another past.
+    is_unmerged: bool,
+}
+
+/// The configuration of a [`Replayed`] node. It has no constructor, so that no cluster can skip the audit:
+///
+/// ```compile_fail
+/// # use althing_check::{Cluster, foreign::{Foreign, Replayed}};
+/// fn cluster<F: Foreign>(configs: [F; 3]) -> Cluster<Replayed<F>> {
+///     Cluster::new(configs) // Use `Cluster::foreign`.
+/// }
+/// ```
+#[derive(Clone)]
+pub struct Setup<F: Foreign> {
+    config: F,
+    book: Arc<Book<F>>,
+}
+
+impl<F: Foreign> Replayed<F> {
+    /// The configuration that the node was started with.
+    pub fn config(&self) -> &F {
+        &self.local().config
+    }
+
+    /// The node's [digest](Foreign::digest).
+    pub fn digest(&self) -> &F::Digest {
+        &self.local().digest
+    }
+
+    /// The node's disk, once all its writes have reached it.
+    pub fn disk(&self) -> &F::Disk {
+        &self.local().disk
+    }
+
+    fn local(&self) -> &Local<F> {
+        self.book.state(self.state)
+    }
+
+    fn identity(&self) -> (u32, Option<&Past>) {
+        (self.state, self.is_unmerged.then_some(&self.past))
+    }
+}
+
+impl<F: Foreign> Machine for Replayed<F> {
+    type Config = Setup<F>;
+    type Durable = F::Disk;
+    type Input = F::Input;
+    type Message = F::Message;
+    type Timer = F::Timer;
+    type Output = F::Output;
+
+    fn restart(Setup { config, book }: Setup<F>, disk: F::Disk, out: &mut Outbox<Self>) -> Self {
+        let (state, past) = extend(&book, &Past::default(), Cause::Start { config, disk }, out);
+        Self { book, state, past, is_unmerged: IS_UNMERGED.get() }
+    }
+
+    fn durable(&self) -> F::Disk {
+        self.disk().clone()
+    }
+
+    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        (self.state, self.past) =
+            extend(&self.book, &self.past, Cause::Event { state: self.state, event }, out);
+    }
+}
+
+/// Runs a node through its past and one more step, and records that step. Returns the new state and past.
+///
+/// If the node panics, so does this function, like the step of any other machine.
+fn extend<F: Foreign>(
+    book: &Book<F>,
+    past: &Past,
+    cause: Cause<F>,
+    out: &mut Outbox<Replayed<F>>,
+) -> (u32, Past) {
+    let step = book.number(cause);
+    let result = catch_unwind(AssertUnwindSafe(|| book.run(past, step)));
+    let (local, ops) = result.unwrap_or_else(|panic| {
+        book.record(past, step, None);
+        resume_unwind(panic)
+    });
+    let state = book.number_state(local);
+    book.record(past, step, Some((state, ops.clone())));
+    ops.into_iter().for_each(|op| out.push(op));
+    (state, past.iter().copied().chain([step]).collect())
+}
+
+/// Nodes that start during this call are equal only if their pasts are. So the checker never replaces one by another.
+pub(super) fn unmerged<T>(run: impl FnOnce() -> T) -> T {
+    let outer = IS_UNMERGED.replace(true);
+    let result = catch_unwind(AssertUnwindSafe(run));
+    IS_UNMERGED.set(outer);
+    result.unwrap_or_else(|panic| resume_unwind(panic))
+}
+
+impl<F: Foreign> PartialEq for Replayed<F> {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.book, &other.book) && self.identity() == other.identity()
+    }
+}
+
+impl<F: Foreign> Eq for Replayed<F> {}
+
+impl<F: Foreign> Hash for Replayed<F> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.identity().hash(hasher);
+    }
+}
+
+impl<F: Foreign> fmt::Debug for Replayed<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.local().fmt(f)
+    }
+}
+
+impl<F: Foreign> Setup<F> {
+    pub(super) fn new(config: F, book: Arc<Book<F>>) -> Self {
+        Self { config, book }
+    }
+}
+
+impl<F: Foreign> PartialEq for Setup<F> {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.book, &other.book) && self.config == other.config
+    }
+}
+
+impl<F: Foreign> Eq for Setup<F> {}
+
+impl<F: Foreign> Hash for Setup<F> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.config.hash(hasher);
+    }
+}
+
+impl<F: Foreign> fmt::Debug for Setup<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple(SETUP).field(&self.config).finish()
+    }
+}

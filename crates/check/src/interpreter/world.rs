@@ -1,0 +1,96 @@
+//! Explores a declared cluster, with access to its machines.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use althing::machine::{Event, Machine};
+use althing::observe::History;
+
+use crate::base::limits::Limits;
+use crate::declare::cluster::Cluster;
+use crate::declare::linearizable::Monitor;
+use crate::declare::property::Scene;
+use crate::faults::cell::{Cell, Stimulus};
+use crate::interpreter::Interpreter;
+use crate::space::Space;
+use crate::space::state::{Action, State};
+use crate::verify::findings::Findings;
+
+/// Explores the cluster.
+impl<M: Machine, H: History<M>> Cluster<M, H> {
+    /// The states of the cluster, ready to explore. A [`Space`] is the same type for every machine.
+    pub fn into_space(self) -> Space {
+        self.world().into_space()
+    }
+
+    /// The states of the cluster, ready to explore step by step, with access to the machines in them.
+    pub fn world(self) -> World<M, H> {
+        World::new(self)
+    }
+
+    /// Reports which properties hold in every reachable state: see [`Space::verify`].
+    pub fn verify(self, limits: &Limits) -> Findings {
+        self.world().verify(limits)
+    }
+}
+
+/// The states of a cluster, with access to the machines in them.
+///
+/// A [`Space`] knows machines only by number; a `World` shows you the values behind the numbers. It
+/// dereferences to its space, where you find the other methods.
+pub struct World<M: Machine, H: History<M> = ()> {
+    interpreter: Arc<Interpreter<M, H>>,
+    space: Space,
+}
+
+impl<M: Machine, H: History<M>> World<M, H> {
+    pub(crate) fn new(cluster: Cluster<M, H>) -> Self {
+        let interpreter =
+            Arc::new(Interpreter::new(Arc::new(cluster.with_goals_gathered().with_witness_of_rest())));
+        let space = Space::new(interpreter.settings().clone(), interpreter.clone());
+        Self { interpreter, space }
+    }
+
+    /// The space alone, which does not depend on the type of the machine.
+    pub fn into_space(self) -> Space {
+        self.space
+    }
+
+    /// The machines, disks, messages and history of a state.
+    pub fn view<'a>(&'a self, state: &'a State) -> Scene<'a, M, H> {
+        let nodes = self.space.tables.nodes.get(state.nodes);
+        Scene::new(&self.interpreter.values, *nodes, &state.network)
+    }
+
+    /// Builds a state from its parts. Its faults and budgets are those of the initial state.
+    pub fn state(&self, cells: &[Cell<M>], network: Vec<Stimulus<M>>, history: H) -> State {
+        let nodes = self.interpreter.intern(cells.to_vec(), (history, Monitor::default()));
+        let stimuli = &self.interpreter.values.stimuli;
+        State {
+            nodes: self.space.tables.nodes.intern(nodes),
+            network: network.into_iter().map(|message| stimuli.intern(message)).collect(),
+            violated: 0,
+            cut: 0,
+            ..self.space.initial()
+        }
+    }
+
+    /// The message, timer or input of this action, and the node that it is for. A lost message counts
+    /// too.
+    pub fn stimulus(&self, action: Action) -> Option<&Stimulus<M>> {
+        action.stimulus().map(|stimulus| self.interpreter.values.stimuli.get(stimulus))
+    }
+
+    /// The message, timer or input of this action.
+    pub fn event(&self, action: Action) -> Option<&Event<M>> {
+        self.stimulus(action).map(|stimulus| &stimulus.event)
+    }
+}
+
+impl<M: Machine, H: History<M>> Deref for World<M, H> {
+    type Target = Space;
+
+    fn deref(&self) -> &Space {
+        &self.space
+    }
+}

@@ -1,0 +1,142 @@
+//! Judges a run of real servers.
+//!
+//! `althing_host` can record what each machine sees and does. [`Cluster::audit`] runs the machines again. They must do the
+//! same, and every invariant must hold. Otherwise, you learn which server broke it, and where.
+//!
+//! ```no_run
+//! # use althing::raft::election::Election;
+//! # use althing_check::{Cluster, audit::{AuditError, Recorded}};
+//! # fn audit<YourMachine: Recorded>() -> Result<(), AuditError> {
+//! let audited = Cluster::<YourMachine>::recorded()
+//!     .each_node("AtMostTenTimers", |node| node.timers.len() <= 10)
+//!     .audit(["run/0-1766466647000000.jsonl", "run/1-1766466647003000.jsonl"])?;
+//! println!("{} steps", audited.steps);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! # What a recording need not have
+//!
+//! At each start, a recording has everything that was on the disk. So you can leave out early files, and files of servers.
+//! Whatever comes before the first start in a file is skipped. Then your invariants see only a part of the run: a
+//! [`History`] must not rely on having seen the beginning. After `kill -9`, the last line may be incomplete, and is ignored.
+//!
+//! # In which order
+//!
+//! Files are read side by side, so memory does not grow with the length of the run. What happened first comes first, by
+//! the clocks of the servers. But no message arrives before it was sent, even if the clocks differ by a few seconds.
+
+mod judge;
+mod order;
+mod recording;
+
+use std::path::{Path, PathBuf};
+
+use althing::machine::{Durable, Machine};
+use althing::node::{NodeId, NodeSet};
+use althing::observe::History;
+use althing::recording::VERSION;
+
+use crate::declare::cluster::Cluster;
+use crate::faults::cell::{Traceable, Written};
+use judge::Judge;
+use order::Streams;
+use recording::What;
+
+/// A machine for [`Cluster::audit`]: all its types can be written as JSON and read back.
+pub trait Recorded: Traceable + Machine<Config: Written, Durable: Durable + Written> {}
+
+impl<M: Traceable + Machine<Config: Written, Durable: Durable + Written>> Recorded for M {}
+
+/// What an audit has seen.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Audited {
+    /// The servers.
+    pub servers: NodeSet,
+    /// How often one of them has started.
+    pub starts: u64,
+    /// How many events they have handled.
+    pub steps: u64,
+    /// How many lines were not checked because the start before them is missing.
+    pub skipped: u64,
+}
+
+/// Why an audit ends early.
+#[derive(Debug, thiserror::Error)]
+pub enum AuditError {
+    /// A server did something that it must not do.
+    #[error(transparent)]
+    Violated(#[from] Violation),
+    /// This is not a recording, or was changed.
+    #[error("{}, line {line}: {reason}", file.display())]
+    Malformed {
+        /// The file.
+        file: PathBuf,
+        /// The number of the line, from 1.
+        line: u64,
+        /// What is wrong with the line.
+        reason: String,
+    },
+    /// There is nothing to judge.
+    #[error("these files have no start of a server, so nothing can be checked")]
+    Nothing,
+    /// The recording has another version of the format.
+    #[error("{}: the format has version {found}; only {VERSION} can be read", file.display())]
+    Version {
+        /// The file.
+        file: PathBuf,
+        /// Its version.
+        found: u32,
+    },
+    /// A file cannot be read.
+    #[error("{}: {source}", file.display())]
+    Unreadable {
+        /// The file.
+        file: PathBuf,
+        /// Why not.
+        source: std::io::Error,
+    },
+}
+
+/// The first line that shows a broken rule.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("server {}, {} line {line}: violates {rule}\n{what}", node.get(), file.display())]
+pub struct Violation {
+    /// The server.
+    pub node: NodeId,
+    /// The file.
+    pub file: PathBuf,
+    /// The number of the line, from 1.
+    pub line: u64,
+    /// The name of the property.
+    pub rule: &'static str,
+    /// What the server did.
+    pub what: String,
+}
+
+impl<M: Recorded, H: History<M>> Cluster<M, H> {
+    /// Runs recorded machines again, and checks that they do the same and that every invariant holds. Witnesses,
+    /// recoverability and deadlocks don't count.
+    ///
+    /// If a server has done something else than its machine, that violates `Contract`. But if what it did violates an
+    /// invariant, that one is named instead.
+    ///
+    /// # Errors
+    /// The first violation, or why a file cannot be read.
+    pub fn audit(&self, files: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Audited, AuditError> {
+        let mut streams = Streams::open(files)?;
+        let mut judge = Judge::new(self);
+        let mut audited = Audited::default();
+        while let Some(item) = streams.next()? {
+            audited.servers = audited.servers.with(item.node);
+            match item.what {
+                What::Skipped => audited.skipped += 1,
+                What::Start(_) => audited.starts += 1,
+                What::Step(_) => audited.steps += 1,
+            }
+            let performed = judge.judge(item)?;
+            streams.add_sent(&performed);
+        }
+        if audited.starts == 0 { Err(AuditError::Nothing) } else { Ok(audited) }
+    }
+}

@@ -1,0 +1,342 @@
+//! `check`: explores every state of the models and checks every property.
+
+mod agreement;
+mod list;
+mod print;
+mod summary;
+
+use std::path::{Path, PathBuf};
+
+use bytesize::ByteSize;
+use clap::{Args, ValueEnum};
+
+use crate::base::limits::Limits;
+use crate::faults::network::Network;
+use crate::search::Spill;
+use crate::space::Space;
+use crate::tools::cli::counterexample::OutputArgs;
+use crate::tools::cli::error::CommandError;
+use crate::tools::cli::output::file_name;
+use crate::tools::cli::selection::Selected;
+use crate::tools::cli::session::{LimitArgs, Session};
+use crate::tools::cli::symmetry::SymmetryArgs;
+use crate::tools::cli::verdict::Verdict;
+use crate::tools::cli::{Program, selection};
+use crate::tools::model::Model;
+use crate::verify::findings::Findings;
+use crate::verify::report::{Report, Status};
+use agreement::{Agreement, compare};
+
+/// The part of the help that is only shown if a model has bounds.
+pub(crate) const BOUNDS_HELP: &str = "\
+Models and bounds:
+  A model is a protocol together with what can happen to it, such as crashes and lost messages. Bounds
+  limit it, for example the number of nodes. A profile is a set of bounds with a name. The quick
+  profiles take seconds each, the full ones minutes. --list shows all of them.
+  If you check a single profile, the report also says what it has explored and what it has left out.";
+
+pub(crate) const HELP: &str = "\
+Verdicts:
+  COMPLETE     every state was explored and every invariant holds; `liveness` checks the goals
+               (PROBABLY COMPLETE if the chance that two states shared a fingerprint is over 0.1 %)
+  VIOLATED     a property is violated; the output shows a run that leads there
+  UNWITNESSED  something that should be possible never happened, so the check proves too little
+  NOT COVERED  some transition of the protocol never happened
+  INCOMPLETE   a limit or Ctrl-C ended the search early";
+
+/// Models estimate the states of the full search. The reduced search of a large election has about that number to this
+/// power. Other models gain less, so some bounds that don't fit are not refused, and end at the memory limit instead.
+const REDUCED_EXPONENT: f64 = 0.65;
+
+/// Measured like [`Engine::bytes_per_state`], with `replace-one-of-three-two-terms`. Smaller searches need more.
+const REDUCED_BYTES_PER_STATE: f64 = 270.0;
+
+#[derive(Args, Default)]
+pub(crate) struct CheckArgs {
+    /// Models to check [default: all]
+    models: Vec<String>,
+    /// `quick`, `full`, the name of a profile, or bounds as KEY=N,...
+    ///
+    /// If no model is named, models without such a profile or bound are skipped.
+    #[arg(long, default_value = "quick", verbatim_doc_comment)]
+    bounds: String,
+    /// Which search explores the states
+    ///
+    /// `both` runs one search after the other and compares them. If both are complete, their
+    /// states, transitions and verdicts must be the same. If a limit ended one of them, only the
+    /// properties that both have decided are compared. A difference exits with 1.
+    ///
+    /// With --json, each search prints a line of its own, with `agrees` and `differences`. `agrees`
+    /// is null if a limit ended one search and no difference was found.
+    #[cfg_attr(
+        feature = "stateright",
+        arg(long, value_name = "ENGINE", value_enum, default_value_t, verbatim_doc_comment)
+    )]
+    #[cfg_attr(not(feature = "stateright"), arg(skip))]
+    engine: EngineArg,
+    /// Visit every state, also those that another state subsumes
+    ///
+    /// By default, the search skips a state if another has the same nodes and more messages. That
+    /// gives the same verdicts much sooner. The full search counts the same states as other model
+    /// checkers. --spill always uses it, and so does stateright.
+    #[arg(long, verbatim_doc_comment)]
+    full_search: bool,
+    /// Start even if the states will probably not fit into memory
+    ///
+    /// At the memory limit, the check stops, shows what it has found so far, and exits with 3.
+    #[arg(long, verbatim_doc_comment)]
+    force: bool,
+    /// Keep the states in this folder, and resume if it has a checkpoint
+    ///
+    /// For searches that outgrow memory, or that take so long that a crash would hurt. After Ctrl-C,
+    /// a limit, a crash or a full disk, run the same command again. You may change the limits and
+    /// threads, but not the build of the program. Plan for 35 bytes of disk per state, and delete the
+    /// folder when you have the result. Avoid /tmp if your system keeps it in memory.
+    #[arg(long, value_name = "DIR", verbatim_doc_comment)]
+    spill: Option<PathBuf>,
+    #[command(flatten)]
+    symmetry: SymmetryArgs,
+    #[command(flatten)]
+    limits: LimitArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+    /// List the models with their bounds, profiles and mutants
+    #[arg(long)]
+    pub(crate) list: bool,
+}
+
+impl CheckArgs {
+    /// The arguments for the program without a command.
+    pub(crate) fn quick() -> Self {
+        Self { bounds: "quick".into(), ..Self::default() }
+    }
+
+    /// Whether to use the reduced search where it is sound.
+    fn reduces(&self) -> bool {
+        !self.full_search && self.spill.is_none() && matches!(self.engine, EngineArg::Althing)
+    }
+}
+
+#[derive(Clone, Copy, Default, ValueEnum)]
+enum EngineArg {
+    /// Althing's own search
+    #[default]
+    Althing,
+    /// The search of the crate stateright, for reference
+    #[cfg(feature = "stateright")]
+    Stateright,
+    /// Both searches; their results must agree
+    #[cfg(feature = "stateright")]
+    Both,
+}
+
+impl EngineArg {
+    /// The engines to run, in this order.
+    fn engines(self) -> &'static [Engine] {
+        match self {
+            Self::Althing => &[Engine::Althing],
+            #[cfg(feature = "stateright")]
+            Self::Stateright => &[Engine::Stateright],
+            #[cfg(feature = "stateright")]
+            Self::Both => &[Engine::Althing, Engine::Stateright],
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Engine {
+    Althing,
+    #[cfg(feature = "stateright")]
+    Stateright,
+}
+
+impl Engine {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Althing => "althing",
+            #[cfg(feature = "stateright")]
+            Self::Stateright => "stateright",
+        }
+    }
+
+    fn check(self, space: &Space, limits: &Limits, reduces: bool) -> Findings {
+        match self {
+            Self::Althing if reduces => space.verify(limits),
+            Self::Althing => space.verify_in_full(limits),
+            #[cfg(feature = "stateright")]
+            Self::Stateright => space.verify_by_stateright(limits),
+        }
+    }
+
+    /// Bytes of memory per state of a large exploration. This includes the tables, the queue, and the stored
+    /// machines and messages.
+    ///
+    /// Each value is rounded up from measurements: the peak memory of the process (`ru_maxrss`) with two threads,
+    /// divided by the number of states.
+    ///
+    /// | profile | states | althing | stateright |
+    /// |---|---|---|---|
+    /// | `three-terms-check-quorum` | 0.6 M | 68 | 128 |
+    /// | `faults-both` | 0.8 M | 67 | 118 |
+    /// | `five-servers-crash` | 0.9 M | 70 | 117 |
+    /// | `counted-faults-two-terms` | 6.7 M | 56 | 122 |
+    /// | `four-terms` | 19.3 M | 46 | |
+    fn bytes_per_state(self) -> f64 {
+        match self {
+            Self::Althing => 80.0,
+            #[cfg(feature = "stateright")]
+            Self::Stateright => 150.0,
+        }
+    }
+}
+
+/// The results for one profile, from one engine or from two that are compared.
+struct Explored<'a> {
+    selected: &'a Selected<'a>,
+    runs: Vec<(Engine, Findings)>,
+    agreement: Option<Agreement>,
+}
+
+pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, CommandError> {
+    let models = program.models(&args.models)?;
+    if args.list {
+        return list::print(&models, args.output.json).map(|()| Verdict::Good);
+    }
+    let selected = selection::select(&models, !args.models.is_empty(), &args.bounds)?;
+    if selected.is_empty() {
+        let has = |model: &Model| selection::profiles(model, &args.bounds).is_ok_and(|it| !it.is_empty());
+        let what = format!("{} profiles", args.bounds);
+        return program.nothing_to_check(&what, has, "add some with Model::profiles", args.output.json);
+    }
+    if args.spill.is_some() && !matches!(args.engine, EngineArg::Althing) {
+        return Err(CommandError::SpillEngine);
+    }
+    if !args.force && args.spill.is_none() {
+        selected.iter().try_for_each(|selected| refuse_too_large(selected, args))?;
+    }
+    args.output.prepare()?;
+    let session = Session::start(&args.limits);
+    let (mut all, planned) = (Vec::new(), selected.len());
+    let is_quick = args.bounds == "quick" && args.spill.is_none();
+    let at_once = if is_quick { at_once(planned, session.threads(), args.limits.memory()) } else { 1 };
+    let explore = |selected| Explored::new(selected, args, &session, session.threads() / at_once);
+    session.side_by_side(&selected, at_once, explore, |explored| {
+        explored.publish(&args.output)?;
+        all.push(explored);
+        Ok(())
+    })?;
+    if !args.output.json {
+        print::report(&all, planned, session.elapsed(), &args.output)?;
+        if args.bounds == "quick" {
+            summary::print(&program.name, &models, &all)?;
+        }
+        print::how_to_go_on(&all, args.spill.as_deref())?;
+    }
+    // Profiles that were never started make the result incomplete.
+    let least = if all.len() < planned { Verdict::Incomplete } else { Verdict::Good };
+    Ok(all.iter().map(Explored::verdict).fold(least, Verdict::max))
+}
+
+/// How many quick profiles to explore at once. Threads that share a small search get in each other's way, so one search for
+/// each is best. But that takes more memory, and with few profiles, most threads would soon wait for the longest one.
+fn at_once(profiles: usize, threads: usize, memory: Option<u64>) -> usize {
+    const BYTES_EACH: u64 = 1 << 30;
+    let fit = memory.map_or(threads, |bytes| (bytes / BYTES_EACH) as usize);
+    let most = threads.min(profiles / 4).min(fit).max(1);
+    threads / threads.div_ceil(most)
+}
+
+/// Refuses bounds whose states would probably not fit into memory, before the user waits for hours.
+fn refuse_too_large(selected: &Selected, args: &CheckArgs) -> Result<(), CommandError> {
+    let Some(limit) = args.limits.memory() else { return Ok(()) };
+    let Selected { model, bounds, .. } = selected;
+    let is_monotone = || model.space(bounds).is_ok_and(|space| space.scope().network == Network::Monotone);
+    let (exponent, bytes) = match args.reduces() && is_monotone() {
+        true => (REDUCED_EXPONENT, REDUCED_BYTES_PER_STATE),
+        false => {
+            (1.0, args.engine.engines().iter().map(|engine| engine.bytes_per_state()).fold(0.0, f64::max))
+        }
+    };
+    let states = model.estimate(bounds).powf(exponent);
+    let needed = states * bytes;
+    if needed <= limit as f64 {
+        return Ok(());
+    }
+    Err(CommandError::TooLarge {
+        model: model.name,
+        bounds: selection::brief(model, bounds),
+        states,
+        needed: if needed < 1e18 { ByteSize(needed as u64).to_string() } else { "over 1 EB".into() },
+        limit: ByteSize(limit),
+        advice: model.advice(bounds, (limit as f64 / bytes).powf(exponent.recip())),
+    })
+}
+
+/// Each search gets a folder of its own, named after its model and bounds.
+fn spill(folder: &Path, selected: &Selected) -> Spill {
+    let Selected { model, bounds, .. } = selected;
+    let folder = folder.join(file_name(model.name)).join(selection::brief(model, bounds));
+    Spill { folder, name: format!("{} {bounds}", model.name), buffer: None }
+}
+
+impl<'a> Explored<'a> {
+    fn new(
+        selected: &'a Selected<'a>,
+        args: &CheckArgs,
+        session: &Session,
+        threads: usize,
+    ) -> Result<Self, CommandError> {
+        let Selected { model, profile, bounds } = selected;
+        let mut runs = Vec::new();
+        for &engine in args.engine.engines() {
+            let space = model.space(bounds);
+            let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
+            let space = args.symmetry.apply(space);
+            let name = if profile == "custom" || model.keys.is_empty() { model.name } else { profile };
+            let is_default = matches!(args.engine, EngineArg::Althing);
+            let title = if is_default { name.to_owned() } else { format!("{name} ({})", engine.name()) };
+            let report = session.explore(&title, |limits| match &args.spill {
+                Some(folder) => space.verify_on_disk(limits, &spill(folder, selected)),
+                None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() }, args.reduces())),
+            });
+            runs.push((engine, report?));
+        }
+        let agreement = match &runs[..] {
+            [(_, althing), (_, stateright)] => Some(compare(althing, stateright)),
+            _ => None,
+        };
+        Ok(Self { selected, runs, agreement })
+    }
+
+    fn verdict(&self) -> Verdict {
+        let differ = self.agreement.as_ref().is_some_and(|agreement| agreement.agrees == Some(false));
+        let worst = self.runs.iter().map(|(_, report)| verdict(report)).max();
+        if differ { Verdict::Bad } else { worst.unwrap_or(Verdict::Good) }
+    }
+}
+
+fn verdict(report: &Report) -> Verdict {
+    let found = |status| report.properties.iter().any(|property| property.status == status);
+    if found(Status::Violated) || found(Status::Unwitnessed) {
+        Verdict::Bad
+    } else if report.cut.is_some() {
+        Verdict::Incomplete
+    } else if report.is_ok() {
+        Verdict::Good
+    } else {
+        Verdict::Bad
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::at_once;
+
+    #[test]
+    fn profiles_share_the_threads_and_the_memory() {
+        assert_eq!(at_once(141, 8, None), 8);
+        assert_eq!(at_once(141, 8, Some(5 << 30)), 4, "with five, three threads would be idle");
+        assert_eq!(at_once(141, 8, Some(300 << 20)), 1);
+        assert_eq!(at_once(3, 8, None), 1);
+    }
+}

@@ -1,0 +1,79 @@
+//! The last screen of a quick check: what was shown of each model, within which bounds, and what to try next.
+
+use std::io;
+
+use super::Explored;
+use crate::tools::cli::output::stdout;
+use crate::tools::cli::table::table;
+use crate::tools::cli::verdict::Verdict;
+use crate::tools::model::Model;
+use crate::verify::report::Status;
+
+/// Prints nothing unless a model names its [guarantee](Model::guarantees).
+pub(super) fn print(program: &str, models: &[Model], all: &[Explored]) -> io::Result<()> {
+    if models.iter().all(|model| model.guarantee.is_none()) {
+        return Ok(());
+    }
+    let mut table = table(["model", "main guarantee", "verdict", "largest bounds"]);
+    for model in models.iter().filter(|model| !model.quick.is_empty()) {
+        let own: Vec<_> = all.iter().filter(|explored| explored.selected.model.name == model.name).collect();
+        let proofs: Vec<_> = own.iter().copied().filter(|explored| shows_guarantee(explored)).collect();
+        let verdict = match own.iter().map(|explored| explored.verdict()).max() {
+            Some(Verdict::Bad) => "FAILED",
+            Some(Verdict::Good) if own.len() == model.quick.len() && proofs.is_empty() => "NOT CHECKED",
+            Some(Verdict::Good) if own.len() == model.quick.len() => "holds",
+            Some(Verdict::Good | Verdict::Incomplete) | None => "INCOMPLETE",
+        };
+        let words = model.guarantee.map_or(model.about, |guarantee| guarantee.words);
+        let bounds = if verdict == "holds" { largest_bounds(model, &proofs) } else { String::new() };
+        table.add_row([model.name, words, verdict, &bounds]);
+    }
+    let out = stdout();
+    writeln!(out, "\n{}", table.trim_fmt())?;
+    writeln!(out, "Each bound is the largest in any profile; one profile need not reach them all.")?;
+    writeln!(out, "\nTry next:")?;
+    let steps = next_steps(models, all);
+    let width = steps.iter().map(|(arguments, _)| arguments.len()).max().unwrap_or(0);
+    steps.iter().try_for_each(|(arguments, why)| writeln!(out, "  {program} {arguments:width$}  {why}"))
+}
+
+/// Whether the profile passed and includes the invariant behind its model's guarantee.
+fn shows_guarantee(explored: &Explored) -> bool {
+    let mut properties = explored.runs.iter().flat_map(|(_, report)| &report.properties);
+    explored.verdict() == Verdict::Good
+        && explored.selected.model.guarantee.is_none_or(|guarantee| {
+            properties.any(|it| it.name == guarantee.invariant && it.status == Status::Holds)
+        })
+}
+
+/// The largest value of each bound that the guarantee names, or else the largest number of nodes.
+fn largest_bounds(model: &Model, proofs: &[&Explored]) -> String {
+    let keys = model.guarantee.map_or(&[][..], |guarantee| guarantee.bounds);
+    if keys.is_empty() {
+        let nodes = proofs.iter().flat_map(|it| &it.runs).map(|(_, report)| report.scope().nodes);
+        return format!("nodes={}", nodes.max().unwrap_or(0));
+    }
+    let largest = |key: &&str| {
+        let pairs = proofs.iter().flat_map(|it| it.selected.bounds.split(','));
+        let values = pairs.filter_map(|pair| pair.strip_prefix(key)?.strip_prefix('=')?.parse::<u64>().ok());
+        Some(format!("{key}={}", values.max()?))
+    };
+    keys.iter().filter_map(largest).collect::<Vec<_>>().join(" ")
+}
+
+/// Arguments for the program, each with its purpose.
+fn next_steps(models: &[Model], all: &[Explored]) -> Vec<(String, &'static str)> {
+    let first = if let Some(failed) = all.iter().find(|explored| explored.verdict() == Verdict::Bad) {
+        let (model, profile) = (failed.selected.model, &failed.selected.profile);
+        let bounds = if model.keys.is_empty() { String::new() } else { format!(" --bounds {profile}") };
+        Some((format!("check {}{bounds}", model.name), "see the first failure alone"))
+    } else {
+        models.iter().find_map(|model| {
+            let invariant = model.guarantee?.invariant;
+            let mutant = model.mutants.iter().find(|mutant| mutant.expected == invariant)?;
+            Some((format!("mutants {} --mutant {}", model.name, mutant.name), "see a guarantee break"))
+        })
+    };
+    let always = [("check --list".into(), "list bounds and mutants"), ("--help".into(), "list all commands")];
+    first.into_iter().chain(always).collect()
+}

@@ -1,0 +1,279 @@
+//! `liveness`: checks that protocols reach their goals once faults stop, and that no mutant does.
+
+use clap::Args;
+use comfy_table::Cell;
+use serde_json::{Value, json};
+
+use crate::tools::cli::counterexample::OutputArgs;
+use crate::tools::cli::error::CommandError;
+use crate::tools::cli::notes::{Noted, tell_notes, tell_scope};
+use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::session::{LimitArgs, Session};
+use crate::tools::cli::symmetry::SymmetryArgs;
+use crate::tools::cli::table::{right, table};
+use crate::tools::cli::verdict::Verdict;
+use crate::tools::cli::{Program, counterexample, selection};
+use crate::tools::model::{Model, Mutant};
+use crate::trace::Header;
+use crate::verify::findings::Findings;
+use crate::verify::liveness::{GoalReport, LivenessReport};
+use crate::verify::report::Status;
+
+pub(crate) const HELP: &str = "\
+A goal is something that must happen in the end, such as the election of a leader. The check explores every
+state that faults can lead to, and then lets the faults stop: from there, every fair run must reach the goal.
+Each mutant has a broken rule and must miss a goal.
+
+Columns:
+  starts   combinations of node states in which the faults stop
+  states   states after the faults have stopped
+  steps    steps between these states";
+
+#[derive(Args)]
+pub(crate) struct LivenessArgs {
+    /// Models to check [default: all that have goals]
+    models: Vec<String>,
+    /// Check only this mutant, and show a run that never reaches its goal
+    #[arg(long, value_name = "NAME")]
+    mutant: Option<String>,
+    #[command(flatten)]
+    symmetry: SymmetryArgs,
+    #[command(flatten)]
+    limits: LimitArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+/// A profile of the protocol, or a mutant.
+struct Case<'a> {
+    model: &'a Model,
+    name: &'static str,
+    bounds: &'a str,
+    mutant: Option<&'a Mutant>,
+}
+
+pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, CommandError> {
+    let models = program.models(&args.models)?;
+    let cases = cases(program, &models, args.mutant.as_deref())?;
+    if cases.is_empty() {
+        let how =
+            "declare them with Cluster::live, and for a model with bounds add profiles with Model::live";
+        let has = |model: &Model| !model.liveness.is_empty();
+        return program.nothing_to_check("liveness goals", has, how, args.output.json);
+    }
+    args.output.prepare()?;
+    let session = Session::start(&args.limits);
+    let header = ["model", "profile or mutant", "starts", "states", "steps", "seconds", "goals", "verdict"];
+    let mut table = table(header);
+    let (mut worst, mut stories) = (Verdict::Good, Vec::new());
+    let mut passed = Vec::new();
+    for case in &cases {
+        let Case { model, name, bounds, mutant } = case;
+        let space = mutant.map_or_else(|| model.space(bounds), Mutant::space);
+        let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
+        let space = args.symmetry.apply(space);
+        let report = session.explore(name, |limits| space.verify_liveness(limits));
+        let verdict = case.verdict(&report);
+        worst = worst.max(verdict);
+        if args.output.json {
+            writeln!(stdout(), "{}", case.to_json(&report, verdict))?;
+        }
+        table.add_row(case.row(&report, verdict));
+        for goal in &report.goals {
+            let Some(trace) = &goal.trace else { continue };
+            args.output.save(&case.file(goal), trace, &case.header())?;
+        }
+        if verdict != Verdict::Good || cases.len() == 1 {
+            stories.push((case, report));
+        } else if mutant.is_none() {
+            passed.push((case, report.caveats));
+        }
+        if session.is_interrupted() {
+            worst = worst.max(Verdict::Incomplete);
+            break;
+        }
+    }
+    if !args.output.json {
+        writeln!(stdout(), "{table}")?;
+        for (case, report) in &stories {
+            let title =
+                selection::titled(&format!("{} {}", case.model.name, case.name), case.model, case.bounds);
+            for goal in &report.goals {
+                let Some(trace) = &goal.trace else { continue };
+                args.output.tell(&title, &case.file(goal), trace)?;
+            }
+            tell_scope(&title, report)?;
+        }
+        let noted = passed.iter().map(|(case, caveats)| Noted {
+            model: case.model.name,
+            profile: case.name,
+            caveats,
+        });
+        tell_notes(&noted.collect::<Vec<_>>())?;
+    }
+    Ok(worst)
+}
+
+/// For each model, its profiles and then its mutants. If a mutant is named, only that one.
+fn cases<'a>(
+    program: &Program,
+    models: &'a [Model],
+    name: Option<&str>,
+) -> Result<Vec<Case<'a>>, CommandError> {
+    let mutants = program.mutants(models, name, |model| &model.liveness_mutants)?;
+    let mutants = |model: &'a Model| {
+        let of_model = mutants.iter().filter(move |(of, _)| std::ptr::eq(*of, model));
+        of_model.map(move |(_, mutant)| Case {
+            model,
+            name: mutant.name,
+            bounds: &mutant.bounds,
+            mutant: Some(mutant),
+        })
+    };
+    let published = |model: &'a Model| {
+        let profiles = model.liveness.iter().filter(|_| name.is_none());
+        profiles.map(move |(name, bounds)| Case { model, name, bounds, mutant: None })
+    };
+    Ok(models.iter().flat_map(|model| published(model).chain(mutants(model))).collect())
+}
+
+impl Case<'_> {
+    /// A goal that was missed counts as missed even if a limit ended the check later.
+    fn verdict(&self, report: &LivenessReport) -> Verdict {
+        let mut missed = report.goals.iter().filter(|goal| goal.status == Status::Violated);
+        match self.mutant {
+            None if report.is_ok() => Verdict::Good,
+            None if missed.next().is_some() => Verdict::Bad,
+            Some(mutant) if missed.any(|goal| goal.name == mutant.expected) => Verdict::Good,
+            None | Some(_) if report.cut.is_some() => Verdict::Incomplete,
+            None | Some(_) => Verdict::Bad,
+        }
+    }
+
+    /// The name under which a run that misses this goal is saved.
+    fn file(&self, goal: &GoalReport) -> String {
+        format!("{}-{}-{}", self.model.name, self.name, goal.name)
+    }
+
+    fn header(&self) -> Header {
+        self.model.endless_header(self.bounds, self.mutant.map(|mutant| mutant.name))
+    }
+
+    fn row(&self, report: &LivenessReport, verdict: Verdict) -> [Cell; 8] {
+        let goals: Vec<_> = report.goals.iter().map(describe).collect();
+        let is_missed = report.goals.iter().any(|goal| goal.status == Status::Violated);
+        [
+            Cell::new(self.model.name),
+            Cell::new(self.name),
+            right(grouped(report.ends)),
+            right(grouped(report.states)),
+            right(grouped(report.steps)),
+            right(format!("{:.2}", report.elapsed.as_secs_f64())),
+            Cell::new(goals.join("\n")),
+            Cell::new(match (verdict, self.mutant) {
+                (Verdict::Good, None) if report.may_have_collided() => "PROBABLY COMPLETE",
+                (Verdict::Good, None) => "COMPLETE",
+                (Verdict::Good, Some(_)) => "caught",
+                (Verdict::Bad, None) if is_missed => "VIOLATED",
+                (Verdict::Bad, None) => "VACUOUS",
+                (Verdict::Bad, Some(_)) => "NOT CAUGHT",
+                (Verdict::Incomplete, _) => "INCOMPLETE",
+            }),
+        ]
+    }
+
+    fn to_json(&self, report: &Findings<LivenessReport>, verdict: Verdict) -> Value {
+        let goal = |goal: &GoalReport| {
+            let mut value = json!({
+                "name": goal.name, "status": goal.status.name(), "states_without": goal.missing,
+            });
+            if let Some(trace) = &goal.trace {
+                value["steps"] = trace.lines.len().into();
+                value["cycle"] = trace.cycle.into();
+                value["cause"] = trace.cause().into();
+                value["trace"] = counterexample::to_json(trace, &self.header());
+            }
+            value
+        };
+        json!({
+            "model": self.model.name,
+            "profile": self.mutant.is_none().then_some(self.name),
+            "mutant": self.mutant.map(|mutant| mutant.name),
+            "expected": self.mutant.map(|mutant| mutant.expected),
+            "bounds": self.bounds,
+            "explored": report.explored.unique_states,
+            "faults_end_in": report.ends,
+            "unique_states": report.states,
+            "steps": report.steps,
+            "seconds": report.elapsed.as_secs_f64(),
+            "complete": report.cut.is_none(),
+            "incomplete": report.cut.map(|cut| cut.to_string()),
+            "goals": report.goals.iter().map(goal).collect::<Value>(),
+            "scope": report.scope(),
+            "caveats": report.caveats(),
+            "ok": verdict == Verdict::Good,
+        })
+    }
+}
+
+fn describe(goal: &GoalReport) -> String {
+    let name = goal.name;
+    match (goal.status, &goal.trace) {
+        (Status::Violated, _) if goal.missing == 0 => format!("{name} violated"),
+        (Status::Violated, None) => format!("{name} missed"),
+        (Status::Violated, Some(trace)) => match trace.cycle {
+            Some(cycle) => {
+                format!("{name} missed: {cycle} steps, then {} forever", trace.lines.len() - cycle)
+            }
+            None => format!("{name} missed: no further step is possible"),
+        },
+        (Status::Holds, _) if goal.missing == 0 => format!("{name} is never false, or no node may be first"),
+        (status, _) => format!("{name} {}", status.name()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use althing::raft::election::{Config, Election};
+    use althing::{NodeId, NodeSet};
+
+    use super::*;
+    use crate::base::limits::{Cut, Progress};
+    use crate::declare::cluster::Cluster;
+
+    /// Its mutants are never explored.
+    fn model() -> Model {
+        let node = NodeId::default();
+        let cluster = move || Cluster::<Election>::new(Config::new(node, NodeSet::only(node)));
+        let model = Model::of("one", cluster).with_mutant("first", "LeaderEmerges", cluster);
+        model.with_mutant("second", "LeaderStays", cluster)
+    }
+
+    fn verdict_on(mutant: Option<&Mutant>, status: Status, cut: Option<Cut>) -> Verdict {
+        let model = model();
+        let (name, bounds) = &model.quick[0];
+        let goals = vec![GoalReport { name: "LeaderEmerges", status, missing: 1, trace: None }];
+        let (states, elapsed) = (1, Duration::ZERO);
+        let explored = Progress { states, unique_states: states, elapsed, ..Progress::default() };
+        let report = LivenessReport { explored, ends: 1, states, steps: 1, cut, elapsed, goals };
+        Case { model: &model, name, bounds, mutant }.verdict(&report)
+    }
+
+    #[test]
+    fn a_missed_goal_counts_even_if_a_limit_ended_the_check() {
+        let model = model();
+        for cut in [None, Some(Cut::Bounds), Some(Cut::Time)] {
+            assert_eq!(verdict_on(None, Status::Violated, cut), Verdict::Bad);
+            for mutant in &model.mutants {
+                let is_caught = mutant.expected == "LeaderEmerges";
+                let otherwise = if cut.is_some() { Verdict::Incomplete } else { Verdict::Bad };
+                let expected = if is_caught { Verdict::Good } else { otherwise };
+                assert_eq!(verdict_on(Some(mutant), Status::Violated, cut), expected);
+            }
+        }
+        assert_eq!(verdict_on(None, Status::Unknown, Some(Cut::Bounds)), Verdict::Incomplete);
+        assert_eq!(verdict_on(None, Status::Holds, None), Verdict::Good);
+    }
+}

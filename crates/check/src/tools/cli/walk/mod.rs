@@ -1,0 +1,206 @@
+//! `walk`: takes long random walks through clusters that are too large to explore.
+
+mod print;
+mod seeds;
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use clap::Args;
+
+use crate::space::Space;
+use crate::tools::cli::counterexample::OutputArgs;
+use crate::tools::cli::error::CommandError;
+use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::parallel::in_order;
+use crate::tools::cli::session::{LimitArgs, Session, progress_bar};
+use crate::tools::cli::verdict::Verdict;
+use crate::tools::cli::{Program, selection};
+use crate::tools::model::{Model, Mutant};
+use crate::walk::{Kind, Walk};
+use print::Summary;
+use seeds::{Seeds, Shard};
+
+pub(crate) const HELP: &str = "\
+A walk takes one random step after another and checks every invariant after each. Its seed draws the bounds, if
+the model has any, and phases of calm and storm. In a storm the faults that the cluster allows are frequent: nodes
+crash, timers expire late, and the network loses, repeats and delays messages or is cut in two. A walk ends early
+if nothing can change any more.
+
+The same seed and options always give the same walk. Long walks get slower, so rather take more seeds.
+
+Columns:
+  faults   crashes, lost and repeated messages, cuts of the network, and timers that expired late";
+
+#[derive(Args)]
+pub(crate) struct WalkArgs {
+    /// Models to walk [default: all]
+    models: Vec<String>,
+    /// Seeds: a range such as 0..100, which ends with 99, or a single one
+    #[arg(long, value_name = "A..B", default_value = "0..100", value_parser = Seeds::parse)]
+    seeds: Seeds,
+    /// Take only one part of the seeds: 2/5 takes every fifth, beginning with the second
+    #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true, value_parser = Shard::parse)]
+    shard: Shard,
+    /// Most steps of a walk
+    #[arg(long, value_name = "N", default_value_t = 1000)]
+    steps: usize,
+    /// Fix these bounds. Each seed draws the others
+    ///
+    /// If no model is named, models without such a bound are skipped.
+    #[arg(long, value_name = "KEY=N,...", default_value = "", hide_default_value = true, value_parser = parse_bounds, verbatim_doc_comment)]
+    bounds: String,
+    /// Walk this mutant instead of the protocol itself
+    #[arg(long, value_name = "NAME")]
+    mutant: Option<String>,
+    #[command(flatten)]
+    limits: LimitArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+fn parse_bounds(text: &str) -> Result<String, &'static str> {
+    let is_valid = text.is_empty() || text.contains('=');
+    is_valid.then(|| text.to_owned()).ok_or("expected bounds as KEY=N,...")
+}
+
+/// What to walk through: a model, or a mutant of it.
+#[derive(Clone, Copy)]
+struct Course<'a> {
+    model: &'a Model,
+    mutant: Option<&'a Mutant>,
+}
+
+/// What happened on a walk.
+struct Walked {
+    /// The index of the course.
+    course: usize,
+    seed: u64,
+    bounds: String,
+    steps: usize,
+    faults: usize,
+    crashes: usize,
+    /// How often each transition was taken.
+    transitions: Vec<(&'static str, usize)>,
+    /// The invariant that is violated.
+    violated: Option<&'static str>,
+}
+
+pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, CommandError> {
+    let models = program.models(&args.models)?;
+    let courses = courses(program, &models, args)?;
+    args.output.prepare()?;
+    let (session, stop, steps) = (Session::start(&args.limits), AtomicBool::new(false), AtomicUsize::new(0));
+    let seeds = args.seeds.count(args.shard);
+    let walk = |job: u64| {
+        let course = (job / seeds) as usize;
+        let is_stopped = || {
+            steps.fetch_add(1, Ordering::Relaxed);
+            stop.load(Ordering::Relaxed)
+        };
+        let walked = courses[course].walk(args.seeds.get(args.shard, job % seeds), args, is_stopped);
+        walked.map(|walked| Some(Walked { course, ..walked? }))
+    };
+    let (mut summary, bar) = (Summary::new(&courses, seeds), progress_bar());
+    let receive = |walked: Result<Option<Walked>, CommandError>| match walked? {
+        Some(walked) => bar.suspend(|| {
+            let is_news = summary.add(&walked);
+            courses[walked.course].publish(&walked, is_news, args)
+        }),
+        None => Ok(()),
+    };
+    let look = || {
+        bar.set_message(format!("{} steps", grouped(steps.load(Ordering::Relaxed))));
+        bar.tick();
+        !session.is_over()
+    };
+    in_order(seeds.saturating_mul(courses.len() as u64), session.threads(), &stop, walk, receive, look)?;
+    bar.finish_and_clear();
+    if !args.output.json {
+        summary.print()?;
+    }
+    Ok(summary.verdict())
+}
+
+/// The models or mutants that have the fixed bounds.
+fn courses<'a>(
+    program: &Program,
+    models: &'a [Model],
+    args: &WalkArgs,
+) -> Result<Vec<Course<'a>>, CommandError> {
+    let selected = selection::select(models, !args.models.is_empty(), &args.bounds)?;
+    let is_selected = |model: &Model| selected.iter().any(|it| std::ptr::eq(it.model, model));
+    let courses: Vec<_> = match &args.mutant {
+        Some(name) => {
+            let mutants = program.mutants(models, Some(name), |model| &model.mutants)?.into_iter();
+            mutants.map(|(model, mutant)| Course { model, mutant: Some(mutant) }).collect()
+        }
+        None => models.iter().map(|model| Course { model, mutant: None }).collect(),
+    };
+    Ok(courses.into_iter().filter(|course| is_selected(course.model)).collect())
+}
+
+impl Course<'_> {
+    /// Takes the walk with this seed. Returns `None` if it was stopped before it had an end.
+    fn walk(
+        &self,
+        seed: u64,
+        args: &WalkArgs,
+        is_stopped: impl Fn() -> bool,
+    ) -> Result<Option<Walked>, CommandError> {
+        let (bounds, space) = self.draw(seed, args)?;
+        let mut walk = Walk::new(&space);
+        let violated = walk.wander(seed, args.steps, &is_stopped).err().map(|violation| violation.property);
+        if violated.is_none() && is_stopped() {
+            return Ok(None);
+        }
+        let taken = |which: fn(Kind) -> bool| {
+            Kind::ALL.into_iter().filter(|kind| which(*kind)).map(|kind| walk.taken(kind)).sum()
+        };
+        Ok(Some(Walked {
+            course: 0,
+            seed,
+            bounds,
+            steps: walk.actions().len(),
+            faults: taken(Kind::is_fault),
+            crashes: taken(Kind::is_crash),
+            transitions: walk.transitions().collect(),
+            violated,
+        }))
+    }
+
+    fn draw(&self, seed: u64, args: &WalkArgs) -> Result<(String, Space), CommandError> {
+        let drawn = self.model.drawn(seed, self.mutant, &args.bounds);
+        drawn.map_err(|reason| CommandError::Bounds { model: self.model.name, reason })
+    }
+
+    /// Prints or saves what the user wants to know of this walk right away.
+    fn publish(&self, walked: &Walked, is_news: bool, args: &WalkArgs) -> Result<(), CommandError> {
+        if args.output.json {
+            writeln!(stdout(), "{}", self.to_json(walked))?;
+        }
+        let tells = is_news && !args.output.json;
+        if walked.violated.is_none() || !(tells || args.output.saves()) {
+            return Ok(());
+        }
+        // Only now, take the same walk again and look for the steps that matter.
+        let (bounds, space) = self.draw(walked.seed, args)?;
+        let Err(violation) = Walk::new(&space).wander(walked.seed, args.steps, || false) else {
+            return Ok(());
+        };
+        let (trace, mutant) = (violation.trace(&space), self.mutant.map(|mutant| mutant.name));
+        let name = format!("{}-{}", self.name(), walked.seed);
+        args.output.save(&name, &trace, &self.model.header(&bounds, mutant))?;
+        if tells {
+            let title =
+                selection::titled(&format!("{}, seed {}", self.name(), walked.seed), self.model, &bounds);
+            args.output.tell(&title, &name, &trace)?;
+        }
+        Ok(())
+    }
+
+    /// The name of the model and of the mutant.
+    fn name(&self) -> String {
+        let mutant = self.mutant.map_or_else(String::new, |mutant| format!("-{}", mutant.name));
+        format!("{}{mutant}", self.model.name)
+    }
+}

@@ -1,0 +1,140 @@
+//! Prints the results of `walk`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use comfy_table::Cell;
+use serde_json::{Value, json};
+
+use super::{Course, Walked};
+use crate::tools::cli::error::CommandError;
+use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::table::{right, table};
+use crate::tools::cli::verdict::Verdict;
+
+impl Course<'_> {
+    /// The line of a walk. It depends on nothing but the model, the seed and the options that change the walk.
+    pub(super) fn to_json(self, walked: &Walked) -> Value {
+        json!({
+            "model": self.model.name,
+            "mutant": self.mutant.map(|mutant| mutant.name),
+            "seed": walked.seed,
+            "bounds": walked.bounds,
+            "steps": walked.steps,
+            "faults": walked.faults,
+            "crashes": walked.crashes,
+            "transitions": walked.transitions.iter().copied().collect::<BTreeMap<_, _>>(),
+            "property": walked.violated,
+            "ok": walked.violated.is_none(),
+        })
+    }
+}
+
+/// All walks so far.
+pub(super) struct Summary<'a> {
+    /// How many walks each course should have.
+    seeds: u64,
+    totals: Vec<Total<'a>>,
+}
+
+struct Total<'a> {
+    course: &'a Course<'a>,
+    walks: u64,
+    steps: usize,
+    faults: usize,
+    crashes: usize,
+    transitions: BTreeMap<&'static str, usize>,
+    /// The seeds that violate each property.
+    violated: BTreeMap<&'static str, BTreeSet<u64>>,
+}
+
+impl<'a> Summary<'a> {
+    pub(super) fn new(courses: &'a [Course<'a>], seeds: u64) -> Self {
+        let total = |course| Total {
+            course,
+            walks: 0,
+            steps: 0,
+            faults: 0,
+            crashes: 0,
+            transitions: BTreeMap::new(),
+            violated: BTreeMap::new(),
+        };
+        Self { seeds, totals: courses.iter().map(total).collect() }
+    }
+
+    /// Returns whether this walk is the first of its course to violate its property.
+    pub(super) fn add(&mut self, walked: &Walked) -> bool {
+        let total = &mut self.totals[walked.course];
+        total.walks += 1;
+        total.steps += walked.steps;
+        total.faults += walked.faults;
+        total.crashes += walked.crashes;
+        for (name, times) in &walked.transitions {
+            *total.transitions.entry(name).or_default() += times;
+        }
+        let Some(property) = walked.violated else { return false };
+        let seeds = total.violated.entry(property).or_default();
+        seeds.insert(walked.seed);
+        seeds.len() == 1
+    }
+
+    pub(super) fn verdict(&self) -> Verdict {
+        self.totals.iter().map(|total| total.verdict(self.seeds)).max().unwrap_or(Verdict::Good)
+    }
+
+    /// Prints a table, the seeds with violations, and the transitions that no walk took.
+    pub(super) fn print(&self) -> Result<(), CommandError> {
+        let mut table = table(["model", "walks", "steps", "faults", "crashes", "verdict"]);
+        for total in &self.totals {
+            table.add_row([
+                Cell::new(total.course.name()),
+                right(grouped(total.walks as usize)),
+                right(grouped(total.steps)),
+                right(grouped(total.faults)),
+                right(grouped(total.crashes)),
+                Cell::new(match total.verdict(self.seeds) {
+                    Verdict::Good => "no violation",
+                    Verdict::Incomplete => "INCOMPLETE",
+                    Verdict::Bad => "VIOLATED",
+                }),
+            ]);
+        }
+        let out = stdout();
+        writeln!(out, "{table}")?;
+        for total in &self.totals {
+            let name = total.course.name();
+            for (property, seeds) in &total.violated {
+                writeln!(out, "{name}: {property} is violated by {}", listed(seeds))?;
+            }
+            if total.walks > 0 && total.steps == 0 {
+                writeln!(out, "{name}: no walk took a step, so only the initial state was checked")?;
+            }
+            let untaken: Vec<_> =
+                total.transitions.iter().filter(|(_, times)| **times == 0).map(|(name, _)| *name).collect();
+            if !untaken.is_empty() {
+                writeln!(out, "{name}: no walk took these transitions: {}", untaken.join("; "))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Total<'_> {
+    fn verdict(&self, seeds: u64) -> Verdict {
+        if !self.violated.is_empty() {
+            Verdict::Bad
+        } else if self.walks < seeds {
+            Verdict::Incomplete
+        } else {
+            Verdict::Good
+        }
+    }
+}
+
+/// The first few seeds, and how many more there are.
+fn listed(seeds: &BTreeSet<u64>) -> String {
+    const MOST: usize = 10;
+    let first: Vec<_> = seeds.iter().take(MOST).map(u64::to_string).collect();
+    let more = seeds.len().saturating_sub(MOST);
+    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+    format!("{} {}{more}", if seeds.len() == 1 { "seed" } else { "seeds" }, first.join(", "))
+}

@@ -1,0 +1,56 @@
+//! What a check has left out.
+
+use std::sync::atomic::Ordering;
+
+use crate::base::limits::Cut;
+use crate::base::limits::Limits;
+use crate::base::limits::Progress;
+use crate::search::watch::Watcher;
+use crate::space::Space;
+use crate::verify::declaration;
+use crate::verify::digests;
+use crate::verify::report::collision_caveat;
+use crate::verify::vacuity;
+
+/// How the caveat of a safety check about unchecked goals begins.
+pub(crate) const GOALS_UNCHECKED: &str = "the liveness goals were not checked";
+
+/// The caveats of every kind of check.
+pub(crate) fn common_caveats(
+    space: &Space,
+    progress: &Progress,
+    cut: Option<Cut>,
+    watcher: &Watcher,
+) -> Vec<String> {
+    let mut caveats = space.settings.replaced.clone();
+    caveats.extend(space.behaviour.caveats());
+    caveats.extend(digests::digest_caveat(space));
+    if space.beginning().as_ref().is_ok_and(|beginning| beginning.has_used_messages) {
+        caveats.push(
+            "each message of the prologue arrived once, and never again; repeat_prologue() lifts this".into(),
+        );
+    }
+    if space.tables.has_merged.load(Ordering::Relaxed) {
+        let (copies, more) = (space.settings.copies, u16::from(space.settings.copies) + 1);
+        caveats.push(format!(
+            "more equal messages were sent than can be in flight ({copies}), and the others never arrived; \
+             copies({more}) allows one more"
+        ));
+    }
+    caveats.extend(space.overflow().into_iter().chain(space.held_back_time()));
+    caveats.extend(vacuity::limits_met(space));
+    if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
+        caveats.extend(watcher.hint());
+    }
+    caveats.extend(collision_caveat(progress).filter(|_| cut.is_none()));
+    caveats
+}
+
+/// What the user has declared, but a check of safety does not look at.
+pub(super) fn unchecked(space: &Space, limits: &Limits) -> impl Iterator<Item = String> {
+    let goals: Vec<_> = space.settings.goals.iter().map(|(name, _)| *name).collect();
+    let goals = (!goals.is_empty() && space.settings.only.is_none())
+        .then(|| format!("{GOALS_UNCHECKED} ({}); verify_liveness() does that", goals.join(", ")));
+    let until = limits.until.and_then(|name| declaration::unknown_property(space, name));
+    goals.into_iter().chain(until.map(|cause| format!("Limits::until never ends the search: {cause}")))
+}

@@ -1,0 +1,299 @@
+//! The behaviour of a cluster after faults have ended.
+//!
+//! Nothing crashes and no message is lost any more. Messages are faster than timers, and all clocks run
+//! at the same speed. This is partial synchrony after the global stabilisation time (Dwork, Lynch and
+//! Stockmeyer, 1988). Time passes in ticks. It waits until every message has arrived, every write has
+//! been acknowledged and every timer that is due has expired, in any order.
+//!
+//! With [`Cluster::timed`](crate::Cluster::timed), the clocks run on from where they were, and a timer expires anywhere in its
+//! window. Fairness makes one without a deadline expire some time.
+//!
+//! # What this leaves out
+//!
+//! | assumption | what is missed |
+//! |---|---|
+//! | without windows: when faults end, every timer has just been armed | a timer that was armed long before |
+//! | durations are whole ticks | two timers that are due at nearly the same time; if they are due at the same tick, either can be first |
+//! | one node is first from then on, and all others are equally slow | another node that becomes first later |
+//! | equal messages in flight to a node are one message, unless [`copies`](crate::Cluster::copies) allows more | a message that arrives twice |
+//! | messages end at some point | what timers do while nodes keep answering each other; in that case no goal counts as reached |
+//! | the application gives no inputs | inputs |
+//! | the host draws a [choice](crate::Cluster::choices) at once | events that come before the draw |
+//! | at most one node is down, from then on | two nodes that are down; one that comes back |
+//!
+//! The [environment](crate::Cluster::environment) no longer applies. It only bounds the part with
+//! faults.
+
+use althing::node::{NodeId, NodeSet};
+use smallvec::SmallVec;
+
+use crate::faults::network::MAX_NODES;
+use crate::space::Space;
+use crate::space::behaviour::{CalmCell, CalmTimer, Outcome};
+use crate::space::links::Flight;
+use crate::space::state::State;
+
+/// A state of the cluster after faults have ended.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Calm {
+    /// The cells, by number.
+    pub(super) cells: [u32; MAX_NODES],
+    /// For each armed timer, how many ticks ago it was armed. Node by node, in the order of their
+    /// timers.
+    ages: SmallVec<[u8; 16]>,
+    /// The messages in flight, by number. Unless links are ordered, they are in ascending order.
+    pub(super) flight: Flight,
+    /// The node that is first: its timers may be shorter. It is chosen when the messages from before have arrived.
+    first: Option<NodeId>,
+    /// The nodes that run. The others are down for good.
+    pub(super) up: NodeSet,
+}
+
+/// What is left of a state when faults end.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct End {
+    pub(super) cells: [u32; MAX_NODES],
+    /// The messages that will arrive, in the order of [`Calm::flight`].
+    pub(super) flight: Flight,
+}
+
+impl End {
+    pub(super) fn without_messages(cells: [u32; MAX_NODES]) -> Self {
+        Self { cells, flight: SmallVec::new() }
+    }
+}
+
+impl Calm {
+    pub(super) fn has_first(&self) -> bool {
+        self.first.is_some()
+    }
+
+    /// One state for all that differ only in which node is first.
+    pub(super) fn with_any_first(self) -> Self {
+        Self { first: self.first.map(|_| NodeId::default()), ..self }
+    }
+
+    /// Where faults have ended, if this is a state right after that.
+    pub(super) fn end(&self) -> End {
+        End { cells: self.cells, flight: self.flight.clone() }
+    }
+}
+
+/// The number of a stimulus, [`TICK`] or [`SILENT`].
+pub(super) type Happens = u32;
+
+/// A tick of time passes.
+pub(super) const TICK: Happens = u32::MAX;
+
+/// The choice of the first node, or a message to a node that is down. Neither can be part of a cycle.
+pub(super) const SILENT: Happens = u32::MAX - 1;
+
+/// How faults can end in this state. A cut may have delayed the messages across it or, unless links are ordered,
+/// dropped them.
+pub(super) fn ends_in(space: &Space, state: &State) -> impl Iterator<Item = End> {
+    let end = move |is_dropped: bool| {
+        let mut end = End::without_messages(*space.cells(state));
+        let is_kept = |message: &u32| !is_dropped || space.passes(state, *message);
+        if space.settings.keeps_messages() && space.is_ordered() {
+            end.flight = space.flight(&state.network);
+        } else if space.settings.keeps_messages() {
+            let kept = state.network.iter().filter(is_kept);
+            end.flight = kept.map(|message| space.copy(message, 0)).collect();
+            end.flight.sort_unstable();
+        }
+        end
+    };
+    let count = if space.phase(state).is_transient() {
+        0
+    } else {
+        1 + usize::from(state.cut != 0 && !space.is_ordered())
+    };
+    [false, true].into_iter().take(count).map(end)
+}
+
+/// A symmetric cluster keeps no messages, so only the cells are renamed.
+pub(super) fn represented_end(space: &Space, end: End) -> End {
+    End { cells: space.cells_represented(end.cells), ..end }
+}
+
+/// The states right after faults end: every timer has just been armed, and one node may be down. If no message is in
+/// flight, any node that may be first is.
+pub(super) fn calm(space: &Space, end: &End) -> impl Iterator<Item = Calm> {
+    let End { cells, flight } = end;
+    let choices: Vec<_> = match flight.is_empty() {
+        true => up(space, *cells).into_iter().map(|(up, first)| (up, Some(first))).collect(),
+        false => up_sets(space).map(|up| (up, None)).collect(),
+    };
+    choices.into_iter().map(move |(up, first)| {
+        let ages = up.iter().flat_map(|node| timers(space, cells, up, node)).map(|_| 0).collect();
+        Calm { cells: *cells, ages, flight: flight.clone(), first, up }
+    })
+}
+
+/// Which nodes may run after faults have ended.
+fn up_sets(space: &Space) -> impl Iterator<Item = NodeSet> {
+    let all = space.nodes();
+    let down = all.iter().filter(|node| space.behaviour.may_be_down(*node));
+    std::iter::once(all).chain(down.map(move |down| all.without(down))).filter(|up| !up.is_empty())
+}
+
+/// The same, each with a node that may be first.
+pub(super) fn up(space: &Space, cells: [u32; MAX_NODES]) -> Vec<(NodeSet, NodeId)> {
+    let choices = up_sets(space).flat_map(|up| up.iter().map(move |first| (up, first)));
+    choices.filter(|(up, first)| space.behaviour.may_be_first(&cells, *up, *first)).collect()
+}
+
+pub(super) fn calm_cell(space: &Space, cell: u32) -> &CalmCell {
+    space.tables.cells.at(cell).calm.get_or_init(|| space.behaviour.calm(cell))
+}
+
+/// The timers of a node that are armed. None if it is down.
+fn timers<'a>(space: &'a Space, cells: &[u32; MAX_NODES], up: NodeSet, node: NodeId) -> &'a [CalmTimer] {
+    if up.contains(node) { &calm_cell(space, cells[node.index()]).timers } else { &[] }
+}
+
+/// Whether the duration of an armed timer depends on which node is first.
+pub(super) fn favours_first(space: &Space, cells: &[u32; MAX_NODES]) -> bool {
+    let mut timers = cells[..space.settings.nodes].iter().flat_map(|cell| &calm_cell(space, *cell).timers);
+    timers.any(|timer| timer.ticks[0] != timer.ticks[1])
+}
+
+/// Whether runs that reach this state are not followed further.
+pub(super) fn is_beyond(space: &Space, state: &Calm) -> bool {
+    state.cells[..space.settings.nodes].iter().any(|cell| !calm_cell(space, *cell).is_within)
+        || overflows(space, &state.flight)
+}
+
+/// Faults can end while every link is full, whatever the capacity is. So from then on, a link also has room for a reply
+/// to each message from the other nodes, and as much again as its capacity for what timers send.
+pub(super) fn overflows(space: &Space, flight: &Flight) -> bool {
+    let room = |capacity| usize::from(capacity) * (space.settings.nodes + 1);
+    space.settings.link_capacity.is_some_and(|capacity| space.longest_queue(flight) > room(capacity))
+}
+
+/// The timers that have reached their deadline. As with faults, they expire before anything else happens.
+pub(super) fn deadlines<'a>(space: &'a Space, state: &'a Calm) -> impl Iterator<Item = u32> + 'a {
+    let running = if space.settings.is_timed { state.up } else { NodeSet::EMPTY };
+    running.iter().flat_map(|node| &space.offers(state.cells[node.index()]).overdue).copied()
+}
+
+/// The options of the pending random choice, which is made before anything else happens. Empty if there is none.
+pub(super) fn draws<'a>(space: &'a Space, state: &Calm) -> &'a [u32] {
+    let running =
+        state.up.iter().filter(|_| space.settings.has_choices && deadlines(space, state).next().is_none());
+    let mut choices = running.map(|node| &space.offers(state.cells[node.index()]).choices);
+    choices.find(|choices| !choices.is_empty()).map_or(&[], Vec::as_slice)
+}
+
+/// Calls `add` with everything that can happen next, and the state after it. Nothing can if runs are not followed further.
+pub(super) fn go_on(space: &Space, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
+    if is_beyond(space, state) {
+        return;
+    }
+    if state.first.is_none() && state.flight.is_empty() {
+        let may =
+            state.up.iter().filter(|first| space.behaviour.may_be_first(&state.cells, state.up, *first));
+        return may.for_each(|first| add(SILENT, Calm { first: Some(first), ..state.clone() }));
+    }
+    if deadlines(space, state).next().is_some() {
+        return deadlines(space, state).for_each(|timer| add(timer, after(space, state.clone(), timer)));
+    }
+    if let draws @ [_, ..] = draws(space, state) {
+        return draws.iter().for_each(|choice| add(*choice, after(space, state.clone(), *choice)));
+    }
+    deliver_any(space, state, add);
+    let mut is_idle = state.flight.is_empty();
+    for due in state.up.iter().filter_map(|node| space.offers(state.cells[node.index()]).due) {
+        add(due, after(space, state.clone(), due));
+        is_idle = false;
+    }
+    let Some(first) = state.first else { return };
+    let mut ages = state.ages.clone();
+    let timers = state
+        .up
+        .iter()
+        .flat_map(|node| timers(space, &state.cells, state.up, node).iter().map(move |it| (node, it)));
+    for ((node, timer), age) in timers.zip(&mut ages) {
+        if *age < timer.ticks[usize::from(node != first)] {
+            *age += 1;
+        } else if timer.is_open {
+            add(timer.stimulus, after(space, state.clone(), timer.stimulus));
+            is_idle &= !timer.is_punctual;
+        }
+    }
+    if is_idle && !ages.is_empty() {
+        let mut later = Calm { ages, ..state.clone() };
+        for node in state.up.iter().filter(|_| space.settings.is_timed) {
+            later.cells[node.index()] = space.ticked(state.cells[node.index()]);
+        }
+        add(TICK, later);
+    }
+}
+
+/// Calls `add` with each message that can arrive, and the state after it.
+fn deliver_any(space: &Space, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
+    let mut arrive = |message, rest: Calm| match state.up.contains(space.node_of(message)) {
+        true => add(message, after(space, rest, message)),
+        false => add(SILENT, rest),
+    };
+    if space.is_ordered() {
+        for message in space.arrivals(&state.flight) {
+            let mut rest = state.clone();
+            space.take(&mut rest.flight, message);
+            arrive(message, rest);
+        }
+    } else {
+        for place in 0..state.flight.len() {
+            let mut rest = state.clone();
+            arrive(rest.flight.remove(place), rest);
+        }
+    }
+}
+
+/// The state after a stimulus. A message must have been removed from `flight` already.
+fn after(space: &Space, mut state: Calm, stimulus: u32) -> Calm {
+    let node = space.node_of(stimulus);
+    let before = state.cells[node.index()];
+    let outcome = space.step_of(before, stimulus);
+    let armed = space.tables.armed.at(outcome.deed).get_or_init(|| space.behaviour.armed(outcome.deed));
+    let earlier = state.up.iter().filter(|other| *other < node);
+    let start: usize = earlier.map(|other| timers(space, &state.cells, state.up, other).len()).sum();
+    let [old, new] = [before, outcome.after].map(|cell| &calm_cell(space, cell).timers);
+    let ages: SmallVec<[u8; 4]> = new
+        .iter()
+        .map(|timer| match old.iter().position(|other| other.stimulus == timer.stimulus) {
+            Some(place) if !armed.contains(&timer.stimulus) => state.ages[start + place],
+            Some(_) | None => 0,
+        })
+        .collect();
+    let mut others: SmallVec<[u8; 16]> = SmallVec::from_slice(&state.ages[..start]);
+    others.extend_from_slice(&ages);
+    others.extend_from_slice(&state.ages[start + old.len()..]);
+    state.ages = others;
+    state.cells[node.index()] = outcome.after;
+    if space.is_ordered() {
+        space.send_all(&mut state.flight, outcome);
+        state.flight.retain(|message| state.up.contains(space.node_of(*message)));
+        return state;
+    }
+    let sends = outcome.sends.iter().chain(outcome.repeats.iter().copied());
+    for sent in sends.filter(|sent| state.up.contains(space.node_of(*sent))) {
+        let place = state.flight.partition_point(|other| *other < sent);
+        if state.flight.get(place + usize::from(space.settings.copies) - 1) != Some(&sent) {
+            state.flight.insert(place, sent);
+        }
+    }
+    state
+}
+
+/// The steps that were taken after faults had ended.
+pub(super) fn calm_steps(space: &Space) -> impl Iterator<Item = &Outcome> {
+    space.tables.steps().filter(|step| space.tables.armed.at(step.deed).get().is_some())
+}
+
+/// The sets of nodes that may run for ever after faults have ended in a state like this.
+pub(super) fn running(space: &Space, state: &State) -> Vec<NodeSet> {
+    let mut sets: Vec<_> = up(space, *space.cells(state)).into_iter().map(|(up, _)| up).collect();
+    sets.dedup();
+    if sets.is_empty() { vec![space.nodes()] } else { sets }
+}

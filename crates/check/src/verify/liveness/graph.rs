@@ -1,0 +1,78 @@
+//! Builds the graph of everything that can happen after faults have ended.
+
+use std::cell::Cell;
+use std::time::Instant;
+
+use super::LivenessCheck;
+use super::calm::{Calm, End, Happens};
+use super::runs::Runs;
+use super::stale::Stale;
+use crate::base::limits::{Cut, LOOK, Progress, memory_held};
+use crate::verify::liveness::calm;
+
+/// The reductions to try. If one turns out not to apply, the graph is built again without it.
+#[derive(Clone, Copy)]
+pub(super) struct Reductions {
+    /// States that differ only in which node is first count as one.
+    pub(super) merges_firsts: bool,
+    pub(super) drops_stale: bool,
+}
+
+impl LivenessCheck<'_> {
+    /// # Errors
+    /// The limit that was reached.
+    pub(super) fn calm_graph(
+        &self,
+        ends: &[End],
+        reductions: Reductions,
+    ) -> Result<Runs<Calm, Happens>, Cut> {
+        let Self { space, watcher } = *self;
+        let (first_matters, stale) = (Cell::new(false), Stale::new(space));
+        let merged = |state: Calm| {
+            if !reductions.merges_firsts {
+                return state;
+            }
+            first_matters.set(first_matters.get() || calm::favours_first(space, &state.cells));
+            state.with_any_first()
+        };
+        let (mut cut, mut looked) = (None, Instant::now());
+        let go_on = |expanded| {
+            if looked.elapsed() >= LOOK {
+                looked = Instant::now();
+                let (elapsed, memory, states, unique_states) =
+                    (watcher.elapsed(), memory_held(), expanded, expanded);
+                cut = watcher.limits.look(&Progress {
+                    states,
+                    unique_states,
+                    elapsed,
+                    memory,
+                    ..Progress::default()
+                });
+            }
+            cut.is_none() && !first_matters.get()
+        };
+        let starts = ends.iter().flat_map(|end| calm::calm(space, end)).map(merged);
+        let successors = |state: &Calm, next: &mut Vec<_>| {
+            calm::go_on(space, state, &mut |happens, mut state| {
+                if reductions.drops_stale
+                    && !calm::is_beyond(space, &state)
+                    && calm::draws(space, &state).is_empty()
+                    && calm::deadlines(space, &state).next().is_none()
+                {
+                    stale.drop_from(&mut state);
+                }
+                next.push((happens, merged(state)));
+            });
+        };
+        let fewer = match Runs::explore(starts, successors, go_on) {
+            _ if first_matters.get() => Reductions { merges_firsts: false, ..reductions },
+            None => return Err(cut.unwrap_or(Cut::Interrupt)),
+            Some(graph) if stale.were_all_stale() => {
+                let graph = graph.with_urgency(|state| calm::deadlines(space, state).next().is_some());
+                return Ok(graph.with_chance(|state| !calm::draws(space, state).is_empty()));
+            }
+            Some(_) => Reductions { drops_stale: false, ..reductions },
+        };
+        self.calm_graph(ends, fewer)
+    }
+}

@@ -1,0 +1,351 @@
+//! Liveness: what must happen once faults have ended. [`Cluster::live`](crate::Cluster::live) declares
+//! the goals, and [`Space::verify_liveness`] checks them.
+//!
+//! 1. The cluster is explored with all its faults, as for safety.
+//! 2. From every state that was found, it runs on without faults. Messages are faster than timers from then on,
+//!    and all clocks run at the same speed (see `calm.rs`). Everything that can happen then, in every order, is a
+//!    finite graph.
+//! 3. In this graph, no fair endless run may miss a goal (see `runs.rs`). A run that does is a *lasso*:
+//!    some first steps, and then a cycle.
+//!
+//! If the network can lose any number of messages, those in flight are lost when faults end. That is no restriction: if
+//! an old message arrives later, then faults end later. It is only assumed that one day the last old message is gone.
+//! If [`Faults::losses`](crate::Faults::losses) limits the losses of [`Network::InFlight`],
+//! the messages in flight arrive, except that a cut may drop those across it. What a crash loses is lost before
+//! faults end.
+//!
+//! Three reductions change no verdict:
+//!
+//! - With the default network, only the nodes remain when faults end, and the [reduced search](Space::verify) finds all
+//!   their combinations.
+//! - If every timer runs equally long at all nodes, it does not matter which node is first.
+//! - Messages that can no longer matter are dropped (see `stale.rs`).
+
+mod calm;
+mod commutes;
+mod graph;
+mod report;
+mod runs;
+mod stale;
+mod story;
+
+use std::time::Duration;
+
+use althing::node::{NodeId, NodeSet};
+use parking_lot::Mutex;
+use rustc_hash::FxHashSet;
+
+use crate::base::claim::{CONTRACT, How};
+use crate::base::limits::{Cut, Limits, Progress};
+use crate::base::panics::catch;
+use crate::faults::network::Network;
+use crate::record;
+use crate::search::towards::{reduced_towards, towards};
+use crate::search::watch::Watcher;
+use crate::space::Space;
+use crate::space::behaviour::Causes;
+use crate::space::flaw::Flaw;
+use crate::space::state::{Nodes, State};
+use crate::verify::caveats::common_caveats;
+use crate::verify::commutes::Tester;
+use crate::verify::digests::Audited;
+use crate::verify::findings::Findings;
+use crate::verify::liveness::commutes::test_calm;
+use crate::verify::report::Status;
+use crate::verify::revival::revival;
+use crate::verify::standstill::standstill;
+use crate::verify::{declaration, digests, unless_flawed, vacuity};
+use calm::{Calm, End, Happens, TICK};
+use graph::Reductions;
+pub use report::{GoalReport, LivenessReport};
+use runs::{Lasso, Runs};
+
+pub(crate) const INVARIANTS_UNCHECKED: &str =
+    "the invariants and witnesses were not checked; verify() does that";
+
+/// A run that misses a goal, or one to a state where the goal panics, with that panic.
+type Miss = (Lasso<Happens>, Option<String>);
+
+impl Space {
+    /// Explores every reachable state, lets faults end in each of them, and reports which goals of
+    /// [`Cluster::live`](crate::Cluster::live) every fair run reaches from there. Without goals, the
+    /// report is empty and not ok. It checks no invariants, but fails if a step panics or is not deterministic.
+    ///
+    /// It uses a single thread, whatever the limits say. Once faults have ended, timers expire even if
+    /// the environment forbids it. So a run that misses a goal may only be possible in a cluster with a
+    /// more generous environment.
+    pub fn verify_liveness(&self, limits: &Limits) -> Findings<LivenessReport> {
+        judge_liveness(self, limits, true)
+    }
+}
+
+/// One check of liveness: its space, and its limits and clock.
+struct LivenessCheck<'a> {
+    space: &'a Space,
+    watcher: &'a Watcher,
+}
+
+impl<'a> LivenessCheck<'a> {
+    fn new(space: &'a Space, watcher: &'a Watcher) -> Self {
+        Self { space, watcher }
+    }
+
+    /// Fills in the findings.
+    ///
+    /// # Errors
+    /// Why they cannot be trusted.
+    fn explore_calm(&self, findings: &mut Findings<LivenessReport>, is_reduced: bool) -> Result<(), Flaw> {
+        let Self { space, watcher } = *self;
+        let Findings { report, caveats, scope, .. } = findings;
+        let ends = ends(space, report, scope.subsumption, &watcher.limits);
+        *caveats = common_caveats(space, &report.explored, report.cut, watcher);
+        declaration::overspent(space)?;
+        if report.cut.is_some() {
+            return self.breach();
+        }
+        standstill(space, true, watcher)?;
+        caveats.extend(vacuity::unused_events(space));
+        let after_faults =
+            |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
+        let reductions =
+            Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !space.is_ordered() };
+        let graph = match catch(|| self.calm_graph(&ends, reductions)).map_err(after_faults)? {
+            Ok(graph) => graph,
+            Err(cut) => {
+                report.cut = Some(cut);
+                caveats.extend(watcher.hint());
+                return self.breach();
+            }
+        };
+        let more = calm_caveats(space, &graph, &ends, caveats);
+        caveats.extend(more);
+        (report.states, report.steps) = (graph.len(), graph.edge_count());
+        if graph.states().any(|state| calm::is_beyond(space, state)) {
+            report.cut = Some(Cut::Bounds);
+            if space.is_ordered() && graph.states().any(|state| calm::overflows(space, &state.flight)) {
+                caveats.push("no goal counts as reached, because a link overflows after faults have ended; raise the capacity of ordered_links()".into());
+            }
+        } else if graph.goes_round_without(TICK) {
+            // Time stops in this cycle, so nobody knows what timers would do.
+            report.cut = Some(Cut::Restless);
+        }
+        let (mut is_unconfirmed, mut has_panicked) = (false, false);
+        for (index, goal) in report.goals.iter_mut().enumerate() {
+            let miss;
+            (goal.missing, miss) = judge_goal(space, &graph, index);
+            if let Some((lasso, panic)) = miss {
+                goal.status = Status::Violated;
+                goal.trace = self.told_miss(&graph.state(lasso.start).end(), index);
+                is_unconfirmed |= goal.trace.is_none();
+                has_panicked |= panic.is_some();
+            } else if report.cut.is_none() {
+                goal.status = Status::Holds;
+            }
+        }
+        self.breach()?;
+        if space.settings.is_symmetric && !has_panicked {
+            let is_over = || watcher.is_over(&report.explored);
+            let limit = if is_unconfirmed { u64::MAX } else { space.settings.symmetry_tests };
+            let mut tester = Tester::new(space, limit, &is_over);
+            let ends: Vec<_> = ends.iter().map(|end| Nodes::without_history(end.cells)).collect();
+            test_calm(space, &graph, &ends, &mut tester).map_err(Flaw::of_symmetry)?;
+            caveats.extend(tester.caveat());
+        }
+        caveats.extend(revival(space));
+        Ok(())
+    }
+
+    /// Audits the digests after a check of liveness. No goal is reached if a limit ends the audit.
+    fn audit_goals(&self, findings: &mut Findings<LivenessReport>) -> Result<(), Flaw> {
+        let Findings { report, caveats, .. } = findings;
+        match digests::audit_digests(self.space, self.watcher, &report.explored)? {
+            Audited::Needless => {}
+            Audited::Complete(summary) => caveats.push(summary),
+            Audited::Cut(cut) => {
+                for goal in report.goals.iter_mut().filter(|goal| goal.status == Status::Holds) {
+                    goal.status = Status::Unknown;
+                }
+                report.cut = report.cut.or(Some(cut));
+                caveats.push(format!("the audit of the digests is incomplete ({cut})"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a step has panicked or is not deterministic. The search has then gone on as if it had done nothing.
+    fn breach(&self) -> Result<(), Flaw> {
+        let Self { space, watcher } = *self;
+        let flaw = |causes: &Causes| {
+            Flaw::new(space.claims()[CONTRACT].name, causes.of(CONTRACT).unwrap_or_default().into())
+        };
+        if let Some(beginning) = space.beginning().iter().find(|it| it.causes.has_no_outcome) {
+            return Err(flaw(&beginning.causes));
+        }
+        let Some(step) = space.tables.outcomes().find(|outcome| outcome.causes.has_no_outcome) else {
+            return Ok(());
+        };
+        let failing = |state: &State| {
+            let mut actions = Vec::new();
+            space.enabled(state, &mut actions);
+            let mut steps =
+                actions.into_iter().filter_map(|action| Some((action, space.outcome(state, action)?)));
+            steps.find(|(_, outcome)| outcome.causes.has_no_outcome)
+        };
+        let mut search = towards(space, &|state| failing(state).is_some(), &watcher.remaining());
+        let run = search.found.pop().flatten().and_then(|way| space.concrete(&way));
+        Err(match run.and_then(|(actions, end)| Some((actions, failing(&end)?))) {
+            Some((actions, (last, step))) => flaw(&step.causes).after([actions, vec![last]].concat()),
+            // The environment allows no run to this step.
+            None => flaw(&step.causes).with(&space.told_step(step)),
+        })
+    }
+}
+
+pub(crate) fn judge_liveness(
+    declared: &Space,
+    limits: &Limits,
+    is_reduced: bool,
+) -> Findings<LivenessReport> {
+    // The search skips the properties, because they are slow to evaluate.
+    let space = declared.asking(|_| false);
+    let (explored, elapsed) = (Progress::default(), Duration::ZERO);
+    let report =
+        LivenessReport { explored, ends: 0, states: 0, steps: 0, cut: None, elapsed, goals: Vec::new() };
+    let mut findings = Findings::new(report, space.scope(), Vec::new());
+    findings.scope.only = None;
+    findings.scope.subsumption = is_reduced && declared.settings.network == Network::Monotone;
+    if declared.settings.goals.is_empty() {
+        findings.caveats.push("liveness was not checked, because live() declares no goals".into());
+        return findings;
+    }
+    let unknown = |&(name, _)| GoalReport { name, status: Status::Unknown, missing: 0, trace: None };
+    findings.report.goals = declared.settings.goals.iter().map(unknown).collect();
+    let watcher = Watcher::new(&space, limits);
+    let is_of_goal = declared.settings.only.as_deref().is_some_and(|name| declared.is_goal(name));
+    let checked = if is_of_goal { Ok(()) } else { declaration::misnamed(declared) };
+    let checked = checked.and_then(|()| {
+        unless_flawed(&space, limits, || {
+            LivenessCheck::new(&space, &watcher).explore_calm(&mut findings, is_reduced)
+        })
+    });
+    findings.caveats.extend(liveness_caveats(&space, findings.report.cut));
+    if !is_reduced && matches!(findings.report.cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
+        findings
+            .caveats
+            .push("verify_liveness() gives the same verdicts, often from far fewer states".into());
+    }
+    let checked = checked
+        .and_then(|trusted| LivenessCheck::new(&space, &watcher).audit_goals(&mut findings).and(trusted));
+    let report = &mut findings.report;
+    if let Err(flaw) = checked {
+        for goal in report.goals.iter_mut().filter(|goal| goal.trace.is_none()) {
+            goal.status = Status::Unknown;
+        }
+        let (name, trace) = (flaw.property, Some(record::flaw(&space, &flaw)));
+        report.goals.push(GoalReport { name, status: Status::Violated, missing: 0, trace });
+        report.cut = Some(Cut::Found);
+    }
+    report.elapsed = watcher.elapsed();
+    findings
+}
+
+fn liveness_caveats(space: &Space, cut: Option<Cut>) -> impl Iterator<Item = String> {
+    let beginning = space.tables.beginning.get().into_iter().flatten().map(|beginning| &beginning.causes);
+    let mut causes = space.tables.outcomes().map(|outcome| &outcome.causes).chain(beginning);
+    let caveats = [
+        (
+            cut != Some(Cut::Found) && causes.any(|causes| causes.of(CONTRACT).is_some()),
+            "a step violates Contract; verify() shows how",
+        ),
+        ((0..space.claims().len()).any(|index| !space.asks(index)), INVARIANTS_UNCHECKED),
+        (
+            cut == Some(Cut::Restless),
+            "no time passes: either nodes answer each other for ever, or Liveness::expires returns 0, or a timer's deadline is 0",
+        ),
+    ];
+    caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
+}
+
+/// The caveats that only the graph shows, without those that are known.
+fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known: &[String]) -> Vec<String> {
+    let mut caveats = space.behaviour.caveats();
+    caveats.retain(|caveat| !known.contains(caveat));
+    let undecided = graph.states().filter(|state| !state.has_first()).map(Calm::end);
+    if ends
+        .iter()
+        .cloned()
+        .chain(undecided)
+        .any(|end| end.flight.is_empty() && calm::up(space, end.cells).is_empty())
+    {
+        caveats.push(
+            "the goals were not checked from some states, because may_be_first allows no node there".into(),
+        );
+    }
+    caveats
+}
+
+/// Explores the cluster with its faults. Returns where they can end, in order. Under symmetry, one for all that are
+/// alike.
+fn ends(space: &Space, report: &mut LivenessReport, subsumes: bool, limits: &Limits) -> Vec<End> {
+    let ends = Mutex::new((Vec::new(), FxHashSet::default(), FxHashSet::default()));
+    let see = |state: &State| {
+        let (ends, met, nodes) = &mut *ends.lock();
+        if nodes.insert(state.nodes) || space.settings.keeps_messages() {
+            let all = calm::ends_in(space, state).map(|end| calm::represented_end(space, end));
+            ends.extend(all.filter(|end| met.insert(end.clone())));
+        }
+        false
+    };
+    let exploration =
+        if subsumes { reduced_towards(space, &see, limits) } else { towards(space, &see, limits) };
+    let (ends, ..) = ends.into_inner();
+    (report.explored, report.cut, report.ends) = (exploration.progress, exploration.cut, ends.len());
+    ends
+}
+
+/// In how many states a goal is not reached, and a run that misses it.
+fn judge_goal(space: &Space, graph: &Runs<Calm, Happens>, goal: usize) -> (usize, Option<Miss>) {
+    let mut reached = Vec::with_capacity(graph.len());
+    for (number, state) in (0..).zip(graph.states()) {
+        match catch(|| space.behaviour.has_reached(goal, &state.cells, state.up)) {
+            Ok(is_reached) => reached.push(is_reached),
+            Err(panic) => {
+                let (start, before) = graph.way_to(number);
+                return (0, Some((Lasso { start, before, cycle: Vec::new() }, Some(panic))));
+            }
+        }
+    }
+    let missing = |state: u32| !reached[state as usize];
+    let is_end = |state: u32| graph.state(state).has_first() && !calm::is_beyond(space, graph.state(state));
+    let lasso = match space.settings.goals[goal].1 {
+        How::Eventually => graph.lasso(missing, |_| true, is_end),
+        How::AtLast => graph.lasso(|_| true, missing, is_end),
+    };
+    // If no node is ever first, no run was followed to its end.
+    let count =
+        if graph.states().any(Calm::has_first) { reached.iter().filter(|it| !**it).count() } else { 0 };
+    (count, lasso.map(|lasso| (lasso, None)))
+}
+
+/// Whether a run that repeats these states for ever misses the goal with this name.
+pub(crate) fn misses(space: &Space, name: &str, states: &[State]) -> bool {
+    let Some(goal) = space.settings.goals.iter().position(|(goal, _)| *goal == name) else {
+        return false;
+    };
+    let misses = |up: NodeSet| {
+        let reached = |state: &State| space.behaviour.has_reached(goal, space.cells(state), up);
+        match space.settings.goals[goal].1 {
+            How::Eventually => !states.iter().any(reached),
+            How::AtLast => !states.iter().all(reached),
+        }
+    };
+    states.first().is_some_and(|state| calm::running(space, state).into_iter().any(misses))
+}
+
+/// Whether the cluster is quiescent once all messages have arrived: no timer is armed, and no random choice is pending.
+pub(crate) fn stands_still(space: &Space, state: &State) -> bool {
+    let rests =
+        |cell| calm::calm_cell(space, cell).timers.is_empty() && space.offers(cell).choices.is_empty();
+    let is_still = |node: NodeId| rests(space.cell(state, node));
+    calm::running(space, state).into_iter().any(|up| up.iter().all(is_still))
+}

@@ -1,0 +1,60 @@
+//! Looks for a message that was dropped as dead, but would matter again later.
+
+use std::collections::{HashSet, VecDeque};
+
+use rustc_hash::FxBuildHasher;
+
+use crate::base::panics::catch;
+use crate::space::Space;
+use crate::space::behaviour::Life;
+use crate::space::messages::numbers;
+
+/// The maximum number of (cell, message) pairs to visit.
+const MAX_VISITS: usize = 20_000;
+
+/// Follows the receivers of dropped messages through the steps that they are known to take. The rest of the cluster may
+/// never allow these steps in a row, so the result is only a caveat.
+pub(crate) fn revival(space: &Space) -> Option<String> {
+    space.settings.dead_is_dead?;
+    let outcomes = space.tables.outcomes();
+    let mut edges: Vec<_> = outcomes.map(|it| (it.before, it.after)).filter(|(a, b)| a != b).collect();
+    edges.extend(space.tables.cells.iter().filter_map(|(cell, of)| Some((cell, *of.ticked.get()?))));
+    edges.sort_unstable();
+    let mut open: VecDeque<_> =
+        dropped(space).take(MAX_VISITS / 4).map(|(cell, it)| (cell, it, cell)).collect();
+    let mut seen = HashSet::with_hasher(FxBuildHasher);
+    while let Some((cell, message, dropped_at)) = open.pop_front().filter(|_| seen.len() < MAX_VISITS) {
+        if !seen.insert((cell, message)) {
+            continue;
+        }
+        let is_up = space.behaviour.life(cell) == Life::Up;
+        // The cluster may never show this message to this cell, so a panic means nothing.
+        let step =
+            || (is_up && !space.behaviour.is_dead(message, cell)).then(|| space.step_of(cell, message));
+        if let Ok(Some(step)) = catch(step)
+            && !step.is_quiet
+        {
+            let (node, before) = (step.node, space.behaviour.describe(dropped_at));
+            return Some(format!(
+                "dead() may hide runs: it dropped a message when {node} was {before}, but later that message would \
+                 do this\n{}",
+                space.told_step(step)
+            ));
+        }
+        let next = edges[edges.partition_point(|(before, _)| *before < cell)..].iter();
+        open.extend(
+            next.take_while(|(before, _)| *before == cell).map(|(_, after)| (*after, message, dropped_at)),
+        );
+    }
+    None
+}
+
+/// Each cell with the messages that were dropped there.
+fn dropped(space: &Space) -> impl Iterator<Item = (u32, u32)> {
+    space.tables.cells.iter().flat_map(move |(cell, of)| {
+        let node = space.behaviour.owner(cell).unwrap_or_default().index();
+        let words =
+            of.words().map(move |(nth, known)| (nth * space.settings.nodes + node, known.dead.affirmed()));
+        words.flat_map(|(word, bits)| numbers(word, bits)).map(move |message| (cell, message))
+    })
+}

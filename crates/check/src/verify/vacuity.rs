@@ -1,0 +1,213 @@
+//! Caveats for a complete search that has examined less than its declaration suggests.
+//!
+//! They change no verdict, because each can be intended. All of them follow from the tables of the space, so they cost the
+//! search nothing, and every kind of search gives them.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::base::claim::{About, COMES_TO_REST, CONTRACT};
+use crate::base::panics::catch;
+use crate::faults::network::Network;
+use crate::space::Space;
+use crate::space::behaviour::{Life, Offers, Outcome};
+use crate::space::messages::{Messages, numbers};
+use crate::trace::{Event, shortened};
+
+/// How many inputs, timers or properties a caveat names.
+const MAX_NAMED: usize = 3;
+
+/// How many skipped steps are shown to the history.
+const MAX_SKIPPED_STEPS: usize = 1000;
+
+/// Caveats about events and faults that were declared, but never happened.
+pub(crate) fn unused_events(space: &Space) -> Vec<String> {
+    let settings = &space.settings;
+    let cells = || space.tables.cells.iter().filter_map(|(cell, of)| Some((cell, of.offers.get()?)));
+    let is_never = |has: fn(&Offers) -> bool| !cells().any(|(_, offers)| has(offers));
+    let armed: FxHashSet<_> = cells().flat_map(|(cell, _)| space.behaviour.timers_of(cell)).collect();
+    let taken: FxHashSet<_> = space.tables.steps().filter_map(|step| step.stimulus).collect();
+    let is_late = |step: &Outcome| {
+        let offers = space.tables.cells.at(step.before).offers.get();
+        offers.zip(step.stimulus).is_some_and(|(offers, stimulus)| offers.late.contains(&stimulus))
+    };
+    let caveats = [
+        (
+            !space.tables.outcomes().any(|outcome| space.changes_node(outcome)),
+            "no step has changed any node; does the environment forbid the timers and inputs that would?",
+        ),
+        (
+            settings.faults.late_timers > 0 && !space.tables.steps().any(is_late),
+            "no timer ever expired late, although late_timers allows it",
+        ),
+        (settings.is_timed && armed.is_empty(), "no timer was ever armed, so timed() has no effect"),
+        (
+            settings.has_choices && !settings.has_actors && is_never(|offers| !offers.choices.is_empty()),
+            "choices() never returned anything to draw",
+        ),
+        (
+            is_never(|offers| offers.due.is_some())
+                && cells().any(|(cell, _)| space.behaviour.has_writes_behind(cell)),
+            "no write behind was ever acknowledged; acknowledges() tells the node when one is durable",
+        ),
+    ];
+    let mut caveats: Vec<_> =
+        caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, it)| it.to_owned()).collect();
+    caveats.extend(missing_crashes(space));
+    caveats.extend(naming(
+        "these timers were armed, but never allowed to expire",
+        &names(space, &armed) - &names(space, &taken),
+    ));
+    let inputs: BTreeSet<_> = space.behaviour.inputs().iter().filter_map(name).collect();
+    let effective =
+        space.tables.steps().filter(|step| !step.is_quiet).filter_map(|step| step.stimulus).collect();
+    caveats
+        .extend(naming("these inputs were always forbidden or ignored", &inputs - &names(space, &effective)));
+    caveats
+}
+
+/// The names of the timers and inputs among these stimuli, under every renaming.
+fn names(space: &Space, stimuli: &FxHashSet<u32>) -> BTreeSet<String> {
+    let local = stimuli.iter().filter(|stimulus| space.behaviour.sender(**stimulus).is_none());
+    let renamed: FxHashSet<_> =
+        local.flat_map(|it| (0..space.renamings()).map(|r| space.renamed_stimulus(*it, r))).collect();
+    renamed.into_iter().filter_map(|stimulus| name(&space.behaviour.event(stimulus))).collect()
+}
+
+fn missing_crashes(space: &Space) -> Option<String> {
+    if space.settings.faults.crashes == 0 {
+        return None;
+    }
+    if !space.tables.crashes().any(|(_, crash)| space.behaviour.life(crash.before) == Life::Up) {
+        return Some("no crash was possible, because its budget is empty or can_crash() forbids it".into());
+    }
+    let is_spared = |node: &_| !space.can_pay_for_crash(&space.initial(), *node);
+    let spared = space.nodes().iter().filter(is_spared).map(|node| node.to_string());
+    naming("these nodes never crashed, because their budget is empty", spared.collect())
+}
+
+/// Caveats about properties that had little to examine.
+pub(crate) fn weak_properties(space: &Space) -> Vec<String> {
+    let mut caveats = Vec::new();
+    let asked = || space.claims().iter().enumerate().filter(|(index, _)| space.asks(*index));
+    for (index, claim) in asked() {
+        let mut reasons = space.combinations().map(|nodes| space.behaviour.triviality(index, nodes));
+        if let Some(reason) = reasons.next().flatten().filter(|_| reasons.all(|reason| reason.is_some())) {
+            caveats.push(format!("{} shows little, because {reason}", claim.name));
+        }
+        if claim.about == About::Recovery && space.settings.is_timed {
+            caveats.push(format!("{} follows its schedule, and ignores the windows of timed()", claim.name));
+        }
+    }
+    let initial = space.initial();
+    let is_scripted = !space.settings.first.is_empty() || !space.settings.prologue.is_empty();
+    let trivial = asked().filter(|(index, claim)| {
+        claim.is_witness() && claim.name != COMES_TO_REST && !is_scripted && space.is_true(*index, &initial)
+    });
+    caveats.extend(naming(
+        "these witnesses are true before anything happens",
+        trivial.map(|(_, it)| it.name.into()).collect(),
+    ));
+    let skipped =
+        asked().filter(|(index, claim)| claim.about == About::States && is_false_earlier(space, *index));
+    caveats.extend(naming(
+        "these invariants are false before the initial state, where they don't apply",
+        skipped.map(|(_, claim)| claim.name.into()).collect(),
+    ));
+    let is_built_in = |index| index == CONTRACT || space.settings.dead_is_dead == Some(index);
+    if space.claims().iter().enumerate().all(|(index, claim)| claim.is_witness() || is_built_in(index))
+        && space.settings.goals.is_empty()
+    {
+        caveats.push("the cluster declares no invariant, so only Contract was checked".into());
+    }
+    caveats.extend(restless_node(space));
+    caveats.extend(hidden_steps(space));
+    caveats
+}
+
+fn is_false_earlier(space: &Space, index: usize) -> bool {
+    let mut earlier = space.beginning().iter().flat_map(|beginning| &beginning.unjudged);
+    space.settings.of_rest >> index & 1 == 0
+        && earlier.any(|nodes| {
+            space.evaluate(index, space.tables.nodes.get(*nodes), &Messages::default()) != Ok(true)
+        })
+}
+
+/// `NoDeadlock` examines nothing after a node has begun a heartbeat, even if the cluster was at rest before.
+fn restless_node(space: &Space) -> Option<String> {
+    numbers(0, space.settings.of_rest).find(|index| space.asks(*index as usize))?;
+    let alike = |cell| (1..space.renamings()).map(|r| space.renamed_cell(cell, r)).fold(cell, u32::min);
+    let ticks = space.tables.cells.iter().filter_map(|(cell, of)| Some((cell, *of.ticked.get()?)));
+    let mut predecessors = FxHashMap::<u32, Vec<u32>>::default();
+    for (before, after) in space.tables.steps().map(|step| (step.before, step.after)).chain(ticks) {
+        predecessors.entry(alike(after)).or_default().push(alike(before));
+    }
+    let cells: FxHashSet<_> =
+        space.combinations().flat_map(|nodes| &nodes.cells[..space.settings.nodes]).collect();
+    let mut restless: FxHashSet<_> = cells.into_iter().map(|cell| alike(*cell)).collect();
+    let is_end =
+        |cell: &u32| space.behaviour.timers_of(*cell).is_empty() || space.behaviour.life(*cell) != Life::Up;
+    let mut resting: Vec<_> = restless.iter().copied().filter(is_end).collect();
+    while let Some(cell) = resting.pop() {
+        restless.remove(&cell);
+        resting.extend(predecessors.remove(&cell).into_iter().flatten());
+    }
+    let state = shortened(restless.into_iter().map(|cell| space.behaviour.describe(cell)).min()?);
+    Some(format!(
+        "NoDeadlock examines nothing while a timer is armed, so only eventually() can show progress after a node reaches \
+         this state: {state}"
+    ))
+}
+
+/// The default network skips steps that change nothing and emit only notes, which is wrong if the history reacts to them.
+fn hidden_steps(space: &Space) -> Option<String> {
+    if space.settings.network != Network::Monotone {
+        return None;
+    }
+    // Each step is shown to the first history that its cell was met with.
+    let mut histories = FxHashMap::default();
+    for nodes in space.combinations().take(10 * MAX_SKIPPED_STEPS) {
+        nodes.cells[..space.settings.nodes]
+            .iter()
+            .for_each(|cell| _ = histories.entry(*cell).or_insert(nodes.history));
+    }
+    let quiet = space.tables.steps().filter(|step| step.is_quiet);
+    let mut skipped =
+        quiet.filter_map(|step| Some((*histories.get(&step.before)?, step.deed))).take(MAX_SKIPPED_STEPS);
+    skipped.any(|(history, deed)| catch(|| space.behaviour.observe(history, deed)) != Ok(history)).then(|| {
+        "the history depends on notes or on ignored events, but it does not see steps that change nothing and emit nothing else".into()
+    })
+}
+
+/// Caveats about the limits of the model that a search has met, complete or not.
+pub(crate) fn limits_met(space: &Space) -> Vec<String> {
+    let settings = &space.settings;
+    let outcomes = space.tables.outcomes().take_while(|_| !settings.bounds.is_empty());
+    let exceeded = outcomes.filter_map(|outcome| space.exceeded_bound(outcome.after)).map(str::to_owned);
+    let mut caveats =
+        Vec::from_iter(naming("runs were not followed beyond these bounds", exceeded.collect()));
+    if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {
+        caveats.push("some crashes were left out, because a step has more than 254 ways to crash".into());
+    }
+    if settings.faults.crashes > 0 && !settings.prologue.is_empty() {
+        caveats.push("no crash interrupts the prologue, or the first starts before it".into());
+    }
+    caveats
+}
+
+fn name(event: &Event) -> Option<String> {
+    match event {
+        Event::Timer(timer) => Some(format!("timer {timer:?}")),
+        Event::Input(input) => Some(format!("input {input:?}")),
+        Event::Message { .. } => None,
+    }
+}
+
+/// A caveat that ends with the first few of these names. `None` if there are none.
+fn naming(caveat: &str, names: BTreeSet<String>) -> Option<String> {
+    let more = names.len().saturating_sub(MAX_NAMED);
+    let named = shortened(names.into_iter().take(MAX_NAMED).reduce(|all, name| all + "; " + &name)?);
+    Some(if more == 0 { format!("{caveat}: {named}") } else { format!("{caveat}: {named}; and {more} more") })
+}

@@ -168,7 +168,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// Whether there is room for the result of one more task.
     pub(super) fn may_award(&self) -> bool {
-        let (sizes, reserved) = (self.state.sizes(), self.held.len() as u64);
+        let (sizes, reserved) = (self.state.sizes(), self.leases.held().len() as u64);
         let results = sizes.results.saturating_add(reserved.saturating_mul(self.longest_text() as u64));
         self.options
             .limits

@@ -23,7 +23,7 @@ impl<R: Rules> TaskServer<R> {
     ) -> Result<server::Answer, Denial> {
         let (known, (before, priority)) =
             self.ledger().task(task).zip(self.posting_of(task)).ok_or(Refusal::UnknownTask(task))?;
-        if !self.rules().may_edit(known.phase, self.leases.contains_key(&task)) {
+        if !self.rules().may_edit(known.phase, self.leases.get(task).is_some()) {
             return Err(match known.phase {
                 Phase::Done => Refusal::Ended { task, phase: Phase::Done }.into(),
                 _ => Rejection::InProgress(task).into(),
@@ -82,7 +82,7 @@ impl<R: Rules> TaskServer<R> {
             self.end_delay(task, out);
             return Ok(Answer::Posted(Vec::new()));
         }
-        if !self.rules().may_retry(self.leases.contains_key(&task)) {
+        if !self.rules().may_retry(self.leases.get(task).is_some()) {
             return Err(Rejection::InProgress(task).into());
         }
         let failed_dependency = |task: &TaskId| self.ledger().failed_dependency(self.ledger().task(*task)?);

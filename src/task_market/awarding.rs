@@ -16,7 +16,7 @@ use crate::task_market::posting::NO_LIMIT;
 use crate::task_market::queue::{Rank, Sort};
 use crate::task_market::server::{Basis, Change, DEFAULT_KIND, Reason, RequestExtension, State};
 use crate::task_market::team::Bids;
-use crate::task_market::{Ask, Asking, Lease, Out, TaskServer, Text, Timer, Write};
+use crate::task_market::{Ask, Asking, Out, TaskServer, Text, Timer, Write};
 
 /// How many tasks are awarded together at most.
 const LOTS: usize = 1_000;
@@ -29,10 +29,10 @@ impl<R: Rules> TaskServer<R> {
             Err(denial) => return self.deny(request, denial, out),
         };
         let agent = self.join(&ask, out);
-        let held = self.held_by(agent);
+        let held = self.leases.held_by(agent);
         if let Some(&task) = held.iter().find(|task| self.is_award_of(**task, &ask)) {
-            if self.unheard.get(&task).copied() != ask.call {
-                self.unheard.remove(&task);
+            if self.leases.unheard().get(&task).copied() != ask.call {
+                self.leases.mark_heard(task);
             }
             if let Some(Tenure { epoch, .. }) = self.holder(task) {
                 let number = self.numbers_restarts().then_some(request);
@@ -71,16 +71,10 @@ impl<R: Rules> TaskServer<R> {
         agent
     }
 
-    /// The tasks that the agent works on.
-    pub(super) fn held_by(&self, agent: AgentId) -> Vec<TaskId> {
-        let held = self.held.range((agent, TaskId::default())..=(agent, TaskId::new(u64::MAX)));
-        held.map(|(_, task)| *task).collect()
-    }
-
     /// The agent's capabilities or its room may have changed.
     pub(super) fn update_offers(&mut self, agent: AgentId) {
         let offers = self.offers(agent);
-        self.asking.iter_mut().filter(|asking| asking.agent == agent).for_each(|it| it.offers = offers);
+        self.waiters.set_offers(agent, offers);
     }
 
     pub(super) fn offers(&self, agent: AgentId) -> Option<Capabilities> {
@@ -105,8 +99,7 @@ impl<R: Rules> TaskServer<R> {
             self.award_by_expected_cost(out);
         } else if !self.options.list.windows {
             self.award_one_by_one(out);
-        } else if self.first_wanted().is_some() && !self.is_collecting {
-            self.is_collecting = true;
+        } else if self.first_wanted().is_some() && self.award_policy.open_window() {
             self.arm(Timer::Window, out);
         }
     }
@@ -121,7 +114,8 @@ impl<R: Rules> TaskServer<R> {
         let pricing = self.pricing(task);
         let mut bids = self.competing_bids(task, known, pricing);
         // Whoever had the task last gets it only if nobody else wants it.
-        let had_it = |place: AgentId| known.was_last_held_by(self.asking[place.get() as usize].agent);
+        let had_it =
+            |place: AgentId| known.was_last_held_by(self.waiters.asking()[place.get() as usize].agent);
         if bids.iter().any(|(place, _)| !had_it(*place)) {
             bids.retain(|(place, _)| !had_it(*place));
         }
@@ -156,7 +150,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// The first open tasks that agents wait for. With `again`, the agent that had a task last counts, too.
     fn wanted(&mut self, most: usize, again: bool) -> Vec<Rank> {
-        let (rules, asking, state) = (self.rules(), &self.asking, &*self.state);
+        let (rules, asking, state) = (self.rules(), self.waiters.asking(), &*self.state);
         self.queue.update(state, rules);
         if asking.is_empty() || !self.may_award() {
             return Vec::new();
@@ -172,7 +166,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// The first open task of each sort that an agent waits for.
     pub(super) fn first_of_each_sort(&mut self) -> BTreeMap<Sort, Rank> {
-        let (rules, asking, state) = (self.rules(), &self.asking, &*self.state);
+        let (rules, asking, state) = (self.rules(), self.waiters.asking(), &*self.state);
         self.queue.update(state, rules);
         let backlog = self.queue.backlog().filter(|_| !asking.is_empty() && self.may_award());
         let sorts: Vec<_> = backlog.iter().flat_map(|it| it.sorts()).map(|(sort, ..)| sort.clone()).collect();
@@ -202,8 +196,8 @@ impl<R: Rules> TaskServer<R> {
             self.queue.age_reservations(self.rules());
         }
         let (rules, ledger) = (self.rules(), self.state.list().ledger());
-        let waiting = self.asking.iter().map(|asking| (asking.agent, asking.bids.lowest()));
-        let working = self.held.iter().map(|(agent, task)| {
+        let waiting = self.waiters.asking().iter().map(|asking| (asking.agent, asking.bids.lowest()));
+        let working = self.leases.held().iter().map(|(agent, task)| {
             (
                 *agent,
                 ledger.task(*task).and_then(|known| known.award).map(|award| award.price).unwrap_or_default(),
@@ -228,14 +222,15 @@ impl<R: Rules> TaskServer<R> {
         let started = |task| self.state.details(task).map_or(0, |details| details.started);
         let posted = |task| self.state.details(task).map_or(0, |details| details.posted);
         let newest = self.queue.newest().filter(|_| self.now > 0).map(posted);
-        newest.is_some_and(|posted| self.held.iter().any(|(_, task)| started(*task) <= posted))
+        newest.is_some_and(|posted| self.leases.held().iter().any(|(_, task)| started(*task) <= posted))
     }
 
     /// The bids of all who could do the task within its price limit. An agent is known by its place in the queue. So, of
     /// two equal bids, that of the agent that has waited longer wins.
     pub(super) fn bids_for(&self, task: TaskId, known: &Task) -> impl Iterator<Item = (AgentId, Bid)> {
         let rules = self.rules();
-        self.asking
+        self.waiters
+            .asking()
             .iter()
             .zip(0..)
             .filter(move |(asking, _)| asking.could_have(&self.state, rules, task, known))
@@ -247,7 +242,7 @@ impl<R: Rules> TaskServer<R> {
     fn competing_bids(&self, task: TaskId, known: &Task, pricing: Pricing) -> Vec<(AgentId, Bid)> {
         let mut bidders = BTreeSet::new();
         let is_first = |(place, _): &(AgentId, Bid)| {
-            pricing == Pricing::AsBid || bidders.insert(self.asking[place.get() as usize].bidder())
+            pricing == Pricing::AsBid || bidders.insert(self.waiters.asking()[place.get() as usize].bidder())
         };
         self.bids_for(task, known).filter(is_first).collect()
     }
@@ -255,14 +250,16 @@ impl<R: Rules> TaskServer<R> {
     /// The places of the requests that a competing bid stands for.
     fn places_of(&self, bid: AgentId, pricing: Pricing) -> impl Iterator<Item = usize> {
         let first = bid.get() as usize;
-        let end = if pricing == Pricing::AsBid { first + 1 } else { self.asking.len() };
-        (first..end).filter(move |place| self.asking[*place].bidder() == self.asking[first].bidder())
+        let end = if pricing == Pricing::AsBid { first + 1 } else { self.waiters.asking().len() };
+        (first..end).filter(move |place| {
+            self.waiters.asking()[*place].bidder() == self.waiters.asking()[first].bidder()
+        })
     }
 
     /// Gives the task to an agent that waits. The choice names its place in the queue. Returns whether the ledger agrees.
     pub(super) fn award(&mut self, task: TaskId, choice: &Choice, basis: Basis, out: &mut Out<R>) -> bool {
         let place = choice.agent.get() as usize;
-        let (Some(known), Some(asking)) = (self.ledger().task(task), self.asking.get(place)) else {
+        let (Some(known), Some(asking)) = (self.ledger().task(task), self.waiters.asking().get(place)) else {
             return false;
         };
         let Some(epoch) = known.next_epoch(self.rules()) else { return false };
@@ -284,31 +281,20 @@ impl<R: Rules> TaskServer<R> {
         let Some(asking) = self.stop_asking(place, out) else { return false };
         self.begin_attempt(task, Tenure { epoch, agent }, out);
         let number = self.numbers_restarts().then_some(asking.request);
-        self.leases.entry(task).and_modify(|lease| lease.request = number);
-        self.workers.entry(agent).and_modify(|worker| worker.bids = Some(asking.bids));
-        self.unheard.extend(asking.ask.call.map(|call| (task, call)));
+        self.leases.offer(task, number, asking.ask.call);
+        self.award_policy.note_bids(agent, asking.bids);
         self.hand_over(asking.request, task, out);
         true
     }
 
     /// Starts the timers of an award.
     pub(super) fn begin_attempt(&mut self, task: TaskId, Tenure { epoch, agent }: Tenure, out: &mut Out<R>) {
-        self.held.insert((agent, task));
         if self.options.award_wait.is_some() {
-            self.workers.entry(agent).or_default();
+            self.award_policy.add_worker(agent);
         }
         self.update_offers(agent);
         self.queue.lock(task, self.state.list().ledger(), self.options.list.rules);
-        self.leases.insert(
-            task,
-            Lease {
-                claim: Claim::default(),
-                length: self.lease_length(task),
-                renewed: self.now,
-                request: None,
-                repeats: 0,
-            },
-        );
+        self.leases.begin(task, agent, self.lease_length(task), self.now);
         self.arm(Timer::Lease(task, epoch, Claim::default()), out);
         self.time_limit(task, epoch).into_iter().for_each(|timer| self.arm(timer, out));
     }
@@ -336,7 +322,7 @@ impl<R: Rules> TaskServer<R> {
         }
         // The solver gains nothing from a bid that equals the price limit, and may leave it out.
         self.award_one_by_one(out);
-        let impatient = self.asking.iter().filter(|asking| asking.ask.seconds == 0);
+        let impatient = self.waiters.asking().iter().filter(|asking| asking.ask.seconds == 0);
         for request in impatient.map(|asking| asking.request).collect::<Vec<_>>() {
             self.stop_waiting(request, out);
         }
@@ -350,7 +336,7 @@ impl<R: Rules> TaskServer<R> {
         let mut lots: Vec<_> = tasks.into_iter().filter_map(lot).collect();
         lots.iter_mut().for_each(limit_reserve);
         let room = |bid: AgentId| {
-            let agent = self.ledger().agent(self.asking[bid.get() as usize].agent);
+            let agent = self.ledger().agent(self.waiters.asking()[bid.get() as usize].agent);
             let free = agent.map_or(0, |agent| agent.capacity.get().saturating_sub(agent.load));
             free.min(self.places_of(bid, pricing).count() as u32)
         };
@@ -358,7 +344,11 @@ impl<R: Rules> TaskServer<R> {
         let mut taken = BTreeSet::new();
         let mut for_request = |choice: Choice| {
             let place = self.places_of(choice.agent, pricing).find(|place| taken.insert(*place))?;
-            Some(Choice { agent: AgentId::new(place as u32), bid: self.asking[place].ask.id, ..choice })
+            Some(Choice {
+                agent: AgentId::new(place as u32),
+                bid: self.waiters.asking()[place].ask.id,
+                ..choice
+            })
         };
         let mut chosen: Vec<_> = lots
             .iter()

@@ -17,7 +17,7 @@ const MAX_SUMMARY: usize = 1_000;
 impl<R: Rules> TaskServer<R> {
     /// Tells the agent of a task what it needs to know, and for how long the task is its own.
     pub(super) fn hand_over(&self, request: u64, task: TaskId, out: &mut Out<R>) {
-        let Some(((work, briefing), lease)) = self.describe_work(task).zip(self.leases.get(&task)) else {
+        let Some(((work, briefing), lease)) = self.describe_work(task).zip(self.leases.get(task)) else {
             return self.answer(request, Answer::NoWork, out);
         };
         let limit = work.entry.seconds.map_or(Duration::MAX, |limit| Duration::from_secs(limit.get().into()));
@@ -31,7 +31,7 @@ impl<R: Rules> TaskServer<R> {
         let (works, mut bytes) = (held.into_iter().filter_map(|task| self.describe_work(task)), 0);
         let (works, briefings): (Vec<_>, _) =
             works.take_while(|(work, briefing)| self.fits_into_busy(work, briefing, &mut bytes)).unzip();
-        works.iter().for_each(|work| _ = self.unheard.remove(&work.task));
+        works.iter().for_each(|work| self.leases.mark_heard(work.task));
         let mut answer = server::Answer::from(Answer::Busy(works));
         answer.more.briefings = briefings;
         self.answer(request, answer, out);

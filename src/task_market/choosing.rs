@@ -11,12 +11,9 @@ use crate::contract_net::rules::Rules;
 use crate::task_market::delaying::after;
 use crate::task_market::forecast::{self, Demand, Forecast, is_much_better};
 use crate::task_market::queue::{Backlog, Rank, Sort};
-use crate::task_market::server::{self, Basis, Estimate, Outcome, Purpose, Reason};
+use crate::task_market::server::{self, Basis, Estimate, Outcome, Reason};
 use crate::task_market::team::Member;
 use crate::task_market::{Out, TaskServer};
-
-/// After how many milliseconds the forecast is made again, if nothing else happens.
-const REVIEW: u64 = 1_000;
 
 /// The open tasks of one sort.
 struct Lot {
@@ -58,17 +55,17 @@ impl<R: Rules> TaskServer<R> {
                 break;
             }
         }
-        self.time_review(out);
+        self.award_policy.time_review(self.now, out);
     }
 
     /// Finds the next award, and notes which sorts wait for better agents.
     fn next_match(&mut self) -> Option<Match> {
-        self.waits.clear();
+        self.award_policy.set_waits(BTreeMap::new());
         let firsts = self.first_of_each_sort();
         if firsts.is_empty() {
             return None;
         }
-        self.forget_absent_workers();
+        self.award_policy.forget_absent_workers(self.state.list().ledger(), self.now);
         let (team, backlog) = (self.team(), self.queue.backlog()?);
         let lot = |(sort, tasks, oldest): (&Sort, usize, TaskId)| {
             self.lot(sort, firsts.get(sort).copied(), (tasks, oldest), &team, backlog)
@@ -85,7 +82,7 @@ impl<R: Rules> TaskServer<R> {
             }
         }
         let next = self.best_match(matches, backlog);
-        self.waits = waits;
+        self.award_policy.set_waits(waits);
         next
     }
 
@@ -137,10 +134,10 @@ impl<R: Rules> TaskServer<R> {
     fn best_request(&self, lot: &Lot, rank: Rank, forecast: &Forecast, team: &[Member<'_>]) -> Option<Match> {
         let (rules, task) = (self.rules(), rank.task);
         let (known, kind) = (self.ledger().task(task)?, self.state.kind(task));
-        let agent = |bidder: &Bidder| self.asking[bidder.0].agent;
+        let agent = |bidder: &Bidder| self.waiters.asking()[bidder.0].agent;
         let bidders = self.bids_for(task, known).map(|(place, bid)| {
             let place = place.get() as usize;
-            (place, bid, self.estimate(self.asking[place].agent, kind, &bid, lot.samples))
+            (place, bid, self.estimate(self.waiters.asking()[place].agent, kind, &bid, lot.samples))
         });
         let margin = forecast.margin.filter(|_| self.pricing(task) == Pricing::AsBid);
         let is_needed = |bidder: &Bidder| margin.is_none_or(|it| !is_much_better(rules, &it, &bidder.2));
@@ -192,24 +189,9 @@ impl<R: Rules> TaskServer<R> {
         })
     }
 
-    /// While tasks wait, a timer runs that ends no later than the first of their waits.
-    fn time_review(&mut self, out: &mut Out<R>) {
-        let due = self.waits.values().min().map(|until| self.now.saturating_add(REVIEW).min(*until));
-        if due.zip(self.review).is_some_and(|(due, (running, _))| running <= due) {
-            return;
-        }
-        self.review.take().into_iter().for_each(|(_, timer)| out.disarm(timer));
-        if let Some(due) = due {
-            let duration = Duration::from_millis(due.saturating_sub(self.now));
-            let timer = server::Timer { purpose: Purpose::Review(due), duration };
-            self.review = Some((due, timer));
-            out.arm(timer);
-        }
-    }
-
     /// A timer that was stopped may still expire.
     pub(super) fn review_waits(&mut self, timer: server::Timer, out: &mut Out<R>) {
-        if let Some((due, _)) = self.review.take_if(|(_, running)| *running == timer) {
+        if let Some(due) = self.award_policy.take_review(timer) {
             self.now = self.now.max(due);
             self.award_open_tasks(out);
         }
@@ -217,11 +199,11 @@ impl<R: Rules> TaskServer<R> {
 
     /// Until when an open task waits for a better agent at most, if one that asks is passed over now.
     pub(super) fn wait_of(&self, task: TaskId) -> Option<u64> {
-        if self.waits.is_empty() || self.queue.backlog()?.opened(task) == 0 {
+        if self.award_policy.waits().is_empty() || self.queue.backlog()?.opened(task) == 0 {
             return None;
         }
         let sort = (self.ledger().task(task)?.terms.needs, self.state.named_kind(task).cloned());
-        self.waits.get(&sort).copied()
+        self.award_policy.waits().get(&sort).copied()
     }
 }
 

@@ -5,7 +5,6 @@ use core::time::Duration;
 use crate::contract_net::ids::AgentId;
 use crate::contract_net::ledger::Command;
 use crate::contract_net::rules::Rules;
-use crate::node::NodeSet;
 use crate::task_market::admission::Denial;
 use crate::task_market::server::{self, Action, Change, Purpose, Rejection, RequestExtension};
 use crate::task_market::waiting::Outlook;
@@ -80,10 +79,7 @@ impl<R: Rules> TaskServer<R> {
         match timer.purpose {
             Purpose::List(name) if timer == self.timer(name) => self.expire_in_list(name, out),
             Purpose::List(_) => {} // It was restarted since, or the upgrade has made this lease longer.
-            Purpose::Announcement(node) => {
-                self.announced.remove(&node);
-                self.confirmed = NodeSet::EMPTY;
-            }
+            Purpose::Announcement(node) => self.upgrade.expire(node),
             Purpose::Delay(task, _) => self.delay_ran_out(task, timer, out),
             Purpose::Review(_) => self.review_waits(timer, out),
             Purpose::Reservations if was_running => self.review_reservations(out),
@@ -94,7 +90,8 @@ impl<R: Rules> TaskServer<R> {
 
     /// Runs each of these timers for as long as its reason lasts.
     pub(super) fn update_reminders(&mut self, out: &mut Out<R>) {
-        let is_stalled = self.asking.iter().any(|asking| self.outlook(asking) == Some(Outlook::Standstill));
+        let is_stalled =
+            self.waiters.asking().iter().any(|asking| self.outlook(asking) == Some(Outlook::Standstill));
         for (timer, is_needed) in [(RESERVATIONS, self.queue.has_reservations()), (STANDSTILL, is_stalled)] {
             if is_needed && self.reminders.insert(timer) {
                 out.arm(timer);
@@ -111,7 +108,7 @@ impl<R: Rules> TaskServer<R> {
             Timer::Patience(request, _) => self.stop_waiting(request, out),
             Timer::Presence(agent) => self.miss(agent, out),
             Timer::Window => {
-                self.is_collecting = false;
+                self.award_policy.close_window();
                 self.award_together(out);
             }
             Timer::Tidy => self.tidy(out),
@@ -134,10 +131,10 @@ impl<R: Rules> TaskServer<R> {
 
     /// An agent hasn't been heard of for a while. It keeps what it works on.
     fn miss(&mut self, agent: AgentId, out: &mut Out<R>) {
-        if self.asking.iter().any(|asking| asking.agent == agent) {
+        if self.waiters.asking().iter().any(|asking| asking.agent == agent) {
             return self.arm(Timer::Presence(agent), out);
         }
-        self.workers.remove(&agent);
+        self.award_policy.forget_worker(agent);
         let leave = Command::Leave { agent };
         if self.ledger().decide(self.rules(), &leave).is_ok() {
             self.record(Write::Command(leave), out);

@@ -11,7 +11,8 @@ use crate::task_market::{Asking, TaskServer, size};
 impl<R: Rules> TaskServer<R> {
     /// Whether anybody has asked for more than the lowest of plain bids. `bids` name places in the queue.
     fn is_explained(&self, task: TaskId, bids: &[(AgentId, Bid)]) -> bool {
-        let has_bids = |(place, _): &(AgentId, Bid)| self.asking[place.get() as usize].bids.len() > 0;
+        let has_bids =
+            |(place, _): &(AgentId, Bid)| self.waiters.asking()[place.get() as usize].bids.len() > 0;
         self.now > 0
             && self.state.version() > 1
             && (self.award_wait().is_some()
@@ -24,7 +25,7 @@ impl<R: Rules> TaskServer<R> {
         if !self.is_explained(task, bids) {
             return Basis::default();
         }
-        let asking = |place: AgentId| &self.asking[place.get() as usize];
+        let asking = |place: AgentId| &self.waiters.asking()[place.get() as usize];
         let others = bids.iter().filter(|(place, _)| asking(*place).agent != asking(choice.agent).agent);
         let second = self.pricing(task).choose(others.map(|(place, bid)| (*place, bid)), NO_LIMIT);
         let rival = second.map(|second| asking(second.agent));

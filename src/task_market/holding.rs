@@ -18,10 +18,10 @@ impl<R: Rules> TaskServer<R> {
         let task = holding.task;
         let current = self.holder(task);
         let counts = current.is_some_and(|current| self.rules().claim_counts(said, current));
-        let Some(&Lease { claim: running, length, .. }) = self.leases.get(&task).filter(|_| counts) else {
+        let Some(&Lease { claim: running, length, .. }) = self.leases.get(task).filter(|_| counts) else {
             return Err(self.over(holding));
         };
-        self.unheard.remove(&task);
+        self.leases.mark_heard(task);
         if let Some(next) = running.next() {
             self.restart_lease(task, said.epoch, out, |lease| {
                 lease.claim = next;
@@ -40,7 +40,7 @@ impl<R: Rules> TaskServer<R> {
         out: &mut Out<R>,
         change: impl FnOnce(&mut Lease),
     ) {
-        let Some(mut lease) = self.leases.get(&task).copied() else { return };
+        let Some(mut lease) = self.leases.get(task).copied() else { return };
         let limit = self.time_limit(task, epoch).filter(|_| lease.claim == Claim::default());
         let timers = |server: &Self, claim| {
             [Some(Timer::Lease(task, epoch, claim)), limit].map(|name| name.map(|name| server.timer(name)))
@@ -48,7 +48,7 @@ impl<R: Rules> TaskServer<R> {
         let before = timers(self, lease.claim);
         change(&mut lease);
         lease.renewed = self.now;
-        self.leases.insert(task, lease);
+        self.leases.update(task, lease);
         for (old, new) in
             before.into_iter().zip(timers(self, lease.claim)).filter_map(|(old, new)| old.zip(new))
         {
@@ -195,7 +195,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// The task was cancelled. Its agent has room for another one, but the lease runs on, and protects what it touches.
     pub(super) fn begin_stopping(&mut self, task: TaskId, agent: AgentId) {
-        self.held.remove(&(agent, task));
+        self.leases.cancel(task, agent);
         self.update_offers(agent);
         if !self.rules().cancelled_task_keeps_touches() {
             self.queue.unlock(task, &self.state, self.options.list.rules);
@@ -213,7 +213,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// The award that has the active lease.
     pub(super) fn lessee(&self, task: TaskId) -> Option<Tenure> {
-        self.ledger().task(task).filter(|_| self.leases.contains_key(&task))?.tenure()
+        self.ledger().task(task).filter(|_| self.leases.get(task).is_some())?.tenure()
     }
 
     /// The agent has given no sign of life.
@@ -222,7 +222,7 @@ impl<R: Rules> TaskServer<R> {
             && self.rules().expiry_counts((epoch, claim), (current.epoch, running))
         {
             self.now =
-                self.now.max(self.leases.get(&task).map_or(0, |lease| after(lease.renewed, lease.length)));
+                self.now.max(self.leases.get(task).map_or(0, |lease| after(lease.renewed, lease.length)));
             self.take_away(task, ReleaseReason::Expired, "the agent gave no sign of life in time", out);
         }
     }
@@ -240,11 +240,11 @@ impl<R: Rules> TaskServer<R> {
 
     /// A caller is gone. The agent may have asked again with another call, and then it keeps what it has heard of.
     pub(super) fn hang_up(&mut self, call: u64, out: &mut Out<R>) -> Answer {
-        let waits = self.asking.iter().find(|asking| asking.ask.call == Some(call));
+        let waits = self.waiters.asking().iter().find(|asking| asking.ask.call == Some(call));
         if let Some(request) = waits.map(|asking| asking.request) {
             self.stop_waiting(request, out);
         }
-        let unheard = self.unheard.iter().find(|(_, it)| **it == call);
+        let unheard = self.leases.unheard().iter().find(|(_, it)| **it == call);
         if let Some(task) = unheard.map(|(task, _)| *task) {
             self.take_away(task, ReleaseReason::Declined, "the agent was gone before it got the task", out);
         }
@@ -290,10 +290,8 @@ impl<R: Rules> TaskServer<R> {
 
     /// Stops the timers of an award, and unlocks what the task touches.
     fn end_attempt(&mut self, task: TaskId, Tenure { epoch, agent }: Tenure, out: &mut Out<R>) {
-        self.held.remove(&(agent, task));
         self.update_offers(agent);
-        self.workers.entry(agent).and_modify(|worker| worker.ended = self.now);
-        self.unheard.remove(&task);
+        self.award_policy.note_end(agent, self.now);
         self.queue.unlock(task, &self.state, self.options.list.rules);
         if self.ledger().task(task).is_some_and(|known| known.phase.is_terminal()) {
             self.end_delay(task, out);
@@ -302,7 +300,7 @@ impl<R: Rules> TaskServer<R> {
             self.disarm(Timer::Lease(task, epoch, claim), out);
         }
         self.time_limit(task, epoch).into_iter().for_each(|timer| self.disarm(timer, out));
-        self.leases.remove(&task);
+        self.leases.end(task, agent);
     }
 
     /// The award that the agent speaks of. This is a sign of life, too.

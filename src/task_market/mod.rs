@@ -8,35 +8,45 @@
 //! |---|---|
 //! | [`TaskServer`] | the list. `althing-market` runs it as [`Replicated<TaskServer>`](crate::replicated::Replicated) |
 //! | [`Worker`] | an agent's side of a lease: until when its program may run |
-//! | [`TaskMarket`] | the same list with the simpler types of version 1. Its host decides how long leases last |
 //!
 //! ```
-//! use althing::contract_net::ids::Money;
-//! use althing::task_market::{Answer, Ask, Config, Holding, Posting, Request, TaskList, TaskMarket};
-//! use althing::{Event, Machine, Op, Outbox};
+//! use std::time::Duration;
 //!
+//! use althing::contract_net::ids::Money;
+//! use althing::task_market::server::{Announcement, Options, Request, State, VERSION};
+//! use althing::task_market::{Answer, Ask, Config, Holding, Posting, TaskServer};
+//! use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+//!
+//! let node = NodeId::default();
+//! let options = Options::new(node, Config::default(), Duration::from_secs(60));
 //! let mut out = Outbox::new();
-//! let mut market = TaskMarket::restart(Config::default(), TaskList::default(), &mut out);
-//! let mut request = |request| {
-//!     market.step(Event::Input((1, request)), &mut out);
-//!     let answer = |op| if let Op::Output((1, answer)) = op { Some(answer) } else { None };
+//! let mut server = TaskServer::restart(options, State::default(), &mut out);
+//! let mut number = 0;
+//! let mut send = |request| {
+//!     number += 1;
+//!     server.step(Event::Input((number, request)), &mut out);
+//!     // A real host also writes to its disk, and runs the timers.
+//!     let answer = |op| if let Op::Output((_, answer)) = op { Some(answer) } else { None };
 //!     out.drain().filter_map(answer).next().expect("there is an answer")
 //! };
 //!
-//! request(Request::Post(vec![Posting::new("Write the tests", "for src/lib.rs")]));
-//! let Answer::Work(work) = request(Request::Ask(Ask::new("ada", 1))) else { panic!("there is work") };
-//! assert_eq!(&*work.entry.title, "Write the tests");
+//! // A list uses the newest format once all its servers have announced that they can read it.
+//! let post = Request::post([Posting::new("Write the tests", "for src/lib.rs")]);
+//! assert_eq!(send(post.announcing(Announcement::new(&options, NodeSet::only(node)))).version(), VERSION);
 //!
+//! let Answer::Work(work) = send(Request::ask(Ask::new("ada", 1))).answer else { panic!("there is work") };
 //! let holding = Holding { agent: "ada".into(), task: work.task, epoch: work.epoch };
-//! assert_eq!(request(Request::Deliver(holding, "done".into())), Answer::Accepted { paid: Money::new(0) });
+//! assert_eq!(send(Request::deliver(holding, "done")).answer, Answer::Accepted { paid: Money::new(0) });
 //! ```
 //!
 //! # What agents can rely on
 //!
 //! - A task belongs to one agent at a time, until it delivers, gives the task back, or is silent for too long.
-//! - With a [`TaskServer`], no restart and no other leader changes what was promised: see [`server`].
+//! - No restart and no other leader changes what was promised: see [`server`].
 //! - A result counts only while the task belongs to the agent. Each award has a new [`Epoch`], so a late one is noticed.
-//! - Every request can be repeated if its answer was lost. It does no harm, and the answer is the same.
+//! - A repeated request for work gets the same task while that award is in force, and a repeated result is not paid again.
+//!   A repeated post adds its tasks again, unless they have [keys](Posting::key). A repeated retry, edit or cancellation
+//!   applies to the task as it is by then.
 //!
 //! | purpose | file |
 //! |---|---|
@@ -62,13 +72,16 @@
 //! | compares paths and patterns | [`touches`] |
 //! | decides what fits within the limits | `admission` |
 //! | measures tasks and agents | `size` |
-//! | keeps the requests that wait | `waiting` |
+//! | keeps the requests that wait, and answers them | `waiters`, `waiting` |
+//! | keeps the leases, and what the choice of winners remembers | `leases`, `award_policy` |
+//! | the decisions, each with its source | `rules` |
 //! | answers readers and watchers | `reading` |
 //! | switches a cluster to version 2 | `upgrade` |
 //! | says why a task waits | [`why`] |
 
 mod admission;
 mod amending;
+mod award_policy;
 mod awarding;
 mod briefing;
 mod choosing;
@@ -79,11 +92,13 @@ mod forecast;
 mod holding;
 mod kinds;
 mod learning;
+mod leases;
 pub mod list;
 mod posting;
 mod queue;
 mod reading;
 pub mod request;
+pub(crate) mod rules;
 pub mod server;
 mod size;
 mod skills;
@@ -92,30 +107,34 @@ mod team;
 pub mod touches;
 mod upgrade;
 mod version_1;
+mod waiters;
 mod waiting;
 pub mod why;
 pub mod worker;
 
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
 use core::time::Duration;
 
-use crate::capabilities::Capabilities;
 use crate::contract_net::ids::{AgentId, Claim, Epoch, TaskId};
 use crate::contract_net::ledger::{Ledger, Phase};
 use crate::contract_net::message::Pricing;
 use crate::contract_net::rules::{Published, Rules};
 use crate::machine::{Event, Machine};
-use crate::node::{NodeId, NodeSet};
 use crate::outbox::{Outbox, Persistent};
-use queue::{Queue, Sort};
-use server::{Announcement, Change, Options, Purpose, State, Until};
+use award_policy::AwardPolicy;
+use leases::{Lease, Leases};
+use queue::Queue;
+use server::{Change, Options, Purpose, State};
+use upgrade::Upgrade;
+use waiters::{Asking, Waiters};
 use waiting::Outlook;
 
 pub use list::{Entry, TaskList, Write};
 pub use request::{Answer, Ask, Holding, Posting, Refusal, Request, TaskRef, View, Work};
+#[doc(hidden)]
 pub use version_1::TaskMarket;
 pub use why::Why;
 pub use worker::Worker;
@@ -162,9 +181,6 @@ impl Default for Config {
 }
 
 /// The timers. Where one has a number of seconds, that is how long it should run.
-///
-/// A [`TaskMarket`] restarts `Lease` and `Attempt` under the same name. Its host must drop the old expiry then, or the task
-/// can be taken away before its deadline. A [`TaskServer`] tells the two expiries apart.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Timer {
@@ -190,66 +206,18 @@ pub struct TaskServer<R = Published> {
     options: Options<R>,
     state: Persistent<State>,
     queue: Queue,
-    /// The awarded tasks of each agent.
-    held: BTreeSet<(AgentId, TaskId)>,
-    /// The active leases, including those of cancelled tasks that have not stopped yet.
-    leases: BTreeMap<TaskId, Lease>,
+    leases: Leases,
+    waiters: Waiters,
+    award_policy: AwardPolicy,
+    upgrade: Upgrade,
     /// The timers of the tasks that are delayed.
     delays: BTreeMap<TaskId, server::Timer>,
     /// The timers that run while there are reservations, and during a standstill.
     reminders: BTreeSet<server::Timer>,
-    /// The agents that tasks may wait for, although they don't ask now. Empty if the lowest bid wins.
-    workers: BTreeMap<AgentId, team::Worker>,
-    /// The sorts of tasks that wait for better agents, and until when at most.
-    waits: BTreeMap<Sort, u64>,
-    /// The timer that runs while `waits` isn't empty, and when it is due.
-    review: Option<(u64, server::Timer)>,
     /// The latest time that a request has told, or that a timer implies; 0 if there was none since the start.
     now: u64,
-    /// The awarded tasks of which the agent can only know if this call gets its answer.
-    unheard: BTreeMap<TaskId, u64>,
-    /// Those who wait for work, in the order in which they came.
-    asking: VecDeque<Asking>,
-    /// The sum of the sizes of the requests in `asking`.
-    asking_bytes: u64,
-    /// Those who wait until a task changes: their requests, the last change that they know, and the seconds of their timers.
-    watching: BTreeMap<u64, (u64, NonZeroU32)>,
-    /// Whether [`Timer::Window`] is running.
-    is_collecting: bool,
     /// Whether tasks or agents were refused for lack of room since the list was last tidied.
     was_full: bool,
-    /// The servers that can read version 2, while the list is in version 1.
-    announced: BTreeMap<NodeId, Announcement>,
-    /// The servers that have announced themselves again after all members had done so.
-    confirmed: NodeSet,
-}
-
-/// An active lease.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-struct Lease {
-    /// Its latest renewal.
-    claim: Claim,
-    /// What the agent is told. The timer runs longer.
-    length: Duration,
-    /// When it began or was renewed.
-    renewed: u64,
-    /// The number of the latest request for work that got this award; `None` after a restart, and in a [`TaskMarket`].
-    request: Option<u64>,
-    /// How many other requests have restarted the lease since its latest renewal.
-    repeats: u32,
-}
-
-/// An agent that waits for work.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Asking {
-    request: u64,
-    agent: AgentId,
-    ask: Ask,
-    bids: team::Bids,
-    until: Option<Until>,
-    /// What the agent can do according to the ledger, or `None` while it has no room. To look that up for each of a
-    /// thousand agents would take too long.
-    offers: Option<Capabilities>,
 }
 
 type Out<R> = Outbox<TaskServer<R>>;
@@ -267,22 +235,14 @@ impl<R: Rules> Machine for TaskServer<R> {
             options,
             state: Persistent::restored(state),
             queue: Queue::new(options.award_wait.is_some()),
-            held: BTreeSet::new(),
-            leases: BTreeMap::new(),
+            leases: Leases::default(),
+            waiters: Waiters::default(),
+            award_policy: AwardPolicy::default(),
+            upgrade: Upgrade::default(),
             delays: BTreeMap::new(),
             reminders: BTreeSet::new(),
-            workers: BTreeMap::new(),
-            waits: BTreeMap::new(),
-            review: None,
             now: 0,
-            unheard: BTreeMap::new(),
-            asking: VecDeque::new(),
-            asking_bytes: 0,
-            watching: BTreeMap::new(),
-            is_collecting: false,
             was_full: false,
-            announced: BTreeMap::new(),
-            confirmed: NodeSet::EMPTY,
         };
         server.record_policy(out);
         let is_leased = |task, phase| phase == Phase::Awarded || server.state.is_stopping(task);
@@ -332,12 +292,12 @@ impl<R: Rules> TaskServer<R> {
 
     /// The agents that wait for work, what they have asked for, and the number of each request.
     pub fn asking(&self) -> impl Iterator<Item = (AgentId, &Ask, u64)> {
-        self.asking.iter().map(|asking| (asking.agent, &asking.ask, asking.request))
+        self.waiters.asking().iter().map(|asking| (asking.agent, &asking.ask, asking.request))
     }
 
     /// The latest renewal of a task with an active lease.
     pub fn lease(&self, task: TaskId) -> Option<Claim> {
-        self.leases.get(&task).map(|lease| lease.claim)
+        self.leases.get(task).map(|lease| lease.claim)
     }
 
     fn list(&self) -> &TaskList {
@@ -365,11 +325,11 @@ impl<R: Rules> TaskServer<R> {
     /// in the same serialised form.
     fn timer(&self, name: Timer) -> server::Timer {
         let duration = match name {
-            Timer::Lease(task, ..) if let Some(lease) = self.leases.get(&task) => {
+            Timer::Lease(task, ..) if let Some(lease) = self.leases.get(task) => {
                 self.options.with_margin_added(lease.length) + Duration::from_nanos(lease.repeats.into())
             }
             Timer::Attempt(task, ..)
-                if let Some(lease) = self.leases.get(&task)
+                if let Some(lease) = self.leases.get(task)
                     && self.numbers_restarts() =>
             {
                 // Repeats restart the time limit until the first renewal does so for the last time.

@@ -80,7 +80,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// Those who wait may offer what was never needed before.
     pub(super) fn rejoin(&mut self, out: &mut Out<R>) {
-        for ask in self.asking.iter().map(|asking| asking.ask.clone()).collect::<Vec<_>>() {
+        for ask in self.waiters.asking().iter().map(|asking| asking.ask.clone()).collect::<Vec<_>>() {
             if self.admit_agent(&ask).is_ok() {
                 self.join(&ask, out);
             }

@@ -68,7 +68,7 @@ impl<R: Rules> TaskServer<R> {
         let (list, (waiting, open)) = (self.list(), self.queue.waiting_and_open());
         let (cancelled, failed) = list.cancelled_and_failed();
         let done = ((list.len() - list.unfinished()) as u64).saturating_sub(cancelled + failed);
-        Counts { waiting, open, in_progress: self.held.len() as u64, done, cancelled, failed }
+        Counts { waiting, open, in_progress: self.leases.held().len() as u64, done, cancelled, failed }
     }
 
     /// As many of these tasks as fit into an answer. The first one always does.

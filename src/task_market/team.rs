@@ -10,9 +10,6 @@ use crate::task_market::forecast::Supply;
 use crate::task_market::server::{MAX_KINDS, Rejection, State, plain_bid};
 use crate::task_market::{Asking, TaskServer, Text, kinds};
 
-/// For how many milliseconds after its last attempt an agent is expected to ask again.
-const GRACE: u64 = 2_000;
-
 /// What an agent asks for each kind of task.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(super) struct Bids {
@@ -20,15 +17,6 @@ pub(super) struct Bids {
     cost: Money,
     /// Their identifiers are 0.
     kinds: BTreeMap<Text, Bid>,
-}
-
-/// An agent that has a task, or had one a moment ago.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Worker {
-    /// The bids with which it got the task; `None` if that was before a restart.
-    pub bids: Option<Bids>,
-    /// When its latest attempt ended.
-    pub ended: u64,
 }
 
 /// An agent of the team, with its bids if they are known.
@@ -65,19 +53,10 @@ impl Asking {
 }
 
 impl<R: Rules> TaskServer<R> {
-    /// Stops expecting the agents that have no task, and have not asked again in time.
-    pub(super) fn forget_absent_workers(&mut self) {
-        let (ledger, now) = (self.state.list().ledger(), self.now);
-        self.workers.retain(|agent, worker| {
-            ledger.agent(*agent).is_some_and(|known| known.load > 0) || now.abs_diff(worker.ended) < GRACE
-        });
-    }
-
     /// Each agent once, with its latest bids.
     pub(super) fn team(&self) -> Vec<Member<'_>> {
-        let working = self.workers.iter().map(|(agent, worker)| (*agent, worker.bids.as_ref()));
-        let mut team: BTreeMap<_, _> = working.collect();
-        team.extend(self.asking.iter().map(|asking| (asking.agent, Some(&asking.bids))));
+        let mut team: BTreeMap<_, _> = self.award_policy.workers().collect();
+        team.extend(self.waiters.asking().iter().map(|asking| (asking.agent, Some(&asking.bids))));
         team.into_iter().collect()
     }
 
@@ -103,7 +82,7 @@ impl<R: Rules> TaskServer<R> {
         };
         Supply {
             slots: self.ledger().agent(agent).map_or(0, |known| known.capacity.get().into()),
-            busy: self.held_by(agent).into_iter().map(left).fold(0, u64::saturating_add),
+            busy: self.leases.held_by(agent).into_iter().map(left).fold(0, u64::saturating_add),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Switches a cluster to version 2, and records the leader's policy.
 
-use alloc::vec::Vec;
+use alloc::collections::BTreeMap;
 use core::time::Duration;
 
 use crate::contract_net::rules::Rules;
@@ -8,26 +8,46 @@ use crate::node::{NodeId, NodeSet};
 use crate::task_market::server::{self, Announcement, Change, Policy, Purpose, VERSION};
 use crate::task_market::{Out, TaskServer, Timer};
 
-impl<R: Rules> TaskServer<R> {
-    /// A server says what it can read. The leader's own announcement says who the members are.
+/// Who is ready for version 2. Every server in `confirmed` is also in `announced`, and both are empty after the switch.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Upgrade {
+    /// The servers that can read version 2.
+    announced: BTreeMap<NodeId, Announcement>,
+    /// The servers that have announced themselves again after all members had done so.
+    confirmed: NodeSet,
+}
+
+impl Upgrade {
+    /// Returns whether the list may switch. The leader's own announcement says who the members are.
     ///
     /// A member may have been rolled back since it was heard. So once all have announced themselves, each has to do that
     /// again. A list that has never had a task doesn't wait for this.
+    fn count(&mut self, announcement: Announcement, leader: NodeId, is_new: bool, rules: impl Rules) -> bool {
+        self.announced.insert(announcement.node, announcement);
+        let members = self.announced.get(&leader).map_or(NodeSet::EMPTY, |own| own.members);
+        if members.is_empty() || !rules.may_upgrade(self.announced.keys().copied().collect(), members) {
+            self.confirmed = NodeSet::EMPTY;
+            return false;
+        }
+        self.confirmed = self.confirmed.with(announcement.node);
+        is_new || rules.may_upgrade(self.confirmed, members)
+    }
+
+    pub(super) fn expire(&mut self, node: NodeId) {
+        self.announced.remove(&node);
+        self.confirmed = NodeSet::EMPTY;
+    }
+}
+
+impl<R: Rules> TaskServer<R> {
+    /// A server says what it can read.
     pub(super) fn hear(&mut self, announcement: Announcement, out: &mut Out<R>) {
         let Announcement { node, version, .. } = announcement;
         if self.state.version() == VERSION || version < VERSION || node.server().is_err() {
             return;
         }
         out.arm(expiry(node));
-        self.announced.insert(node, announcement);
-        let (rules, own) = (self.rules(), self.announced.get(&self.options.node));
-        let members = own.map_or(NodeSet::EMPTY, |own| own.members);
-        if members.is_empty() || !rules.may_upgrade(self.announced.keys().copied().collect(), members) {
-            self.confirmed = NodeSet::EMPTY;
-            return;
-        }
-        self.confirmed = self.confirmed.with(node);
-        if self.list().version() == 0 || rules.may_upgrade(self.confirmed, members) {
+        if self.upgrade.count(announcement, self.options.node, self.list().version() == 0, self.rules()) {
             self.upgrade(out);
         }
     }
@@ -35,7 +55,7 @@ impl<R: Rules> TaskServer<R> {
     /// Records one policy for everything so far, because replicas must not each guess from their own options.
     fn upgrade(&mut self, out: &mut Out<R>) {
         let mut policy = self.options.policy();
-        for (node, Announcement { policy: theirs, .. }) in core::mem::take(&mut self.announced) {
+        for (node, Announcement { policy: theirs, .. }) in core::mem::take(&mut self.upgrade).announced {
             (policy.lease, policy.keep) = (policy.lease.max(theirs.lease), policy.keep.max(theirs.keep));
             out.disarm(expiry(node));
         }
@@ -43,14 +63,13 @@ impl<R: Rules> TaskServer<R> {
             Change::Upgrade(Policy { lease: self.rules().lease_at_upgrade(policy.lease), ..policy }),
             out,
         );
-        self.confirmed = NodeSet::EMPTY;
         self.record_policy(out);
-        for (task, mut lease) in self.leases.iter().map(|(task, lease)| (*task, *lease)).collect::<Vec<_>>() {
+        for (task, mut lease) in self.leases.active().clone() {
             let Some(tenure) = self.lessee(task) else { continue };
             let timer = Timer::Lease(task, tenure.epoch, lease.claim);
             self.disarm(timer, out);
             lease.length = self.lease_length(task);
-            self.leases.insert(task, lease);
+            self.leases.update(task, lease);
             self.arm(timer, out);
         }
     }

@@ -14,6 +14,10 @@ use crate::task_market::{Answer, Ask, Config, Request, TaskList, TaskServer, Tim
 ///
 /// Its state has no room for promises. So the host must never shorten a lease, also after a restart or on another replica,
 /// and a cancelled task frees what it touches at once.
+///
+/// It restarts the timers `Lease` and `Attempt` under the same name. Its host must drop the old expiry then, or the task can be
+/// taken away before its deadline.
+#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct TaskMarket<R = Published>(TaskServer<R>);
 

@@ -77,7 +77,7 @@ impl<R: Rules> TaskServer<R> {
         if !offers().any(|can| needs.is_subset(can)) {
             return Err(Why::Apart);
         }
-        let able = self.asking.iter().filter(|asking| needs.is_subset(&asking.ask.can));
+        let able = self.waiters.asking().iter().filter(|asking| needs.is_subset(&asking.ask.can));
         able.map(|asking| asking.bids.of(kind).cost).min().ok_or(Why::Busy)
     }
 }

@@ -81,9 +81,9 @@ const SECTIONS: [(&str, &str); 24] = [
 ];
 
 #[derive(Clone)]
-struct Source {
+pub(crate) struct Source {
     /// The path from the root of the repository, with `/` as separator.
-    path: String,
+    pub(crate) path: String,
     text: String,
 }
 
@@ -95,7 +95,7 @@ impl Source {
     }
 
     /// The code in these lines, without comments and blank lines.
-    fn code(&self) -> impl Iterator<Item = (usize, &str)> {
+    pub(crate) fn code(&self) -> impl Iterator<Item = (usize, &str)> {
         let code = self.shipped().map(|(number, line)| (number, line.split("//").next().unwrap_or_default()));
         code.filter(|(_, line)| !line.trim().is_empty())
     }
@@ -106,7 +106,7 @@ impl Source {
     }
 }
 
-fn sources(folder: &str) -> Vec<Source> {
+pub(crate) fn sources(folder: &str) -> Vec<Source> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("`tests` is in the repository");
     let (mut folders, mut found): (Vec<PathBuf>, _) = (vec![root.join(folder)], Vec::new());
     while let Some(folder) = folders.pop() {
@@ -251,6 +251,7 @@ fn every_rule_of_the_contract_net_cites_its_source() {
         "Task list, ",
     ];
     assert!(rules_that_cite("src/contract_net", &sources) >= 19);
+    assert!(rules_that_cite("src/task_market", &sources) >= 34);
 }
 
 #[test]

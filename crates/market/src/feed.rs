@@ -11,7 +11,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
 use crate::backend::Backend;
-use crate::market::LONGEST_WAIT;
+use crate::retry::LONGEST_WAIT;
 use crate::wire::TaskView;
 
 /// How many news a follower may be late before it has to ask the list itself.

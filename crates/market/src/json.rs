@@ -9,10 +9,8 @@ use althing::contract_net::ids::{Money, TaskId};
 use althing::contract_net::ledger::{Phase, ReleaseReason, UnallocatedReason};
 use althing::task_market::{self, Text, View};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
-
-use crate::wire::{Assignment, given};
 
 /// A task to be done.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -133,13 +131,6 @@ impl Deadline {
     pub fn after(start: SystemTime, time: Duration) -> Self {
         let deadline = humantime::format_rfc3339_seconds(start + time).to_string();
         Self { deadline, seconds: time.as_secs() }
-    }
-}
-
-impl Work {
-    /// Describes a task to its agent, with the start and the length of its lease if they are known.
-    pub fn new(work: &task_market::Work, lease: Option<(SystemTime, Duration)>) -> Self {
-        Assignment::new(work, None, lease).into()
     }
 }
 
@@ -317,4 +308,9 @@ impl From<TaskRef> for task_market::TaskRef {
             TaskRef::Key(key) => Self::Key(key),
         }
     }
+}
+
+/// Reads a field that is there. Without this, `null` would be the same as no value.
+pub(crate) fn given<'de, T: Deserialize<'de>, D: Deserializer<'de>>(value: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(value).map(Some)
 }

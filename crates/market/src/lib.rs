@@ -2,8 +2,8 @@
 //!
 //! | file | what it does |
 //! |---|---|
-//! | `replica` | runs the list, or finds the server that leads |
-//! | [`market`], `backend` | the same for a list that stays in version 1, and one interface for both |
+//! | `replica`, `retry` | runs the list, or finds the server that leads |
+//! | `backend` | lets the service also run on the list of release 0.1.0 |
 //! | [`service`] | what users and agents can do, the same for all interfaces |
 //! | `feed`, `withdraw` | tell waiting callers what happens, and notice when they have gone |
 //! | `wire`, [`json`] | what tasks, requests and answers look like, and the released part of that |
@@ -30,6 +30,7 @@ pub mod http;
 pub mod json;
 mod limits;
 mod list_limits;
+#[doc(hidden)]
 pub mod market;
 mod mcp;
 mod payload;
@@ -37,6 +38,7 @@ mod policy;
 mod program;
 mod replica;
 mod report;
+mod retry;
 pub mod serve;
 pub mod service;
 mod stopping;

@@ -12,9 +12,6 @@ use tokio::time::timeout;
 use crate::backend::Backend;
 use crate::wire::Counts;
 
-/// Why an open task waits while no task is awarded.
-pub(crate) const PAUSED: &str = "waits until there is room for its result within --max-bytes";
-
 const UNITS: [(&str, u64); 4] = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
 const DECIMAL_UNITS: [(&str, u64); 6] =
     [("TB", 1_000_000_000_000), ("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1_000), ("B", 1), ("", 1)];

@@ -1,30 +1,20 @@
-//! The task list, as this process sees it: it runs here, or on the server that leads.
+//! The older way to embed a task list, which stays in version 1. [`serve`](crate::serve) is the current one.
 
 use std::io;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use althing::raft;
 use althing::replicated::{self, Replicated, Timer};
-use althing::task_market::server::{self, Options};
-use althing::task_market::{Answer, Ask, Config, Request, TaskMarket};
+use althing::task_market::server::Options;
+use althing::task_market::{Answer, Config, Request, TaskMarket};
 use althing_host::journal::storage::Storage;
 use althing_host::node::{self, AskError, Node};
 use althing_host::{journal, network};
 
 use crate::program::RELEASE;
-
-/// How long a request may wait for a leader.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// The longest time that a caller can wait for work or for news.
-pub const LONGEST_WAIT: Duration = Duration::from_secs(60);
-/// How long the host waits for an answer.
-pub(crate) const REQUEST_TIMEOUT: Duration = LONGEST_WAIT.saturating_add(PATIENCE);
-
-/// How often the list is tidied in this time.
-pub(crate) fn tidyings(time: Duration) -> u32 {
-    u32::try_from(time.as_secs() / server::Timer::TIDY.as_secs()).unwrap_or(u32::MAX)
-}
+pub use crate::retry::LONGEST_WAIT;
+use crate::retry::{REQUEST_TIMEOUT, repeat};
 
 /// How to run the list.
 pub struct Setup {
@@ -98,33 +88,5 @@ impl Market {
     /// The node that runs the list.
     pub fn node(&self) -> &Node<Replicated<TaskMarket>> {
         &self.node
-    }
-}
-
-/// Repeats a request until it has an answer, or there has been no leader for too long.
-pub(crate) async fn repeat<A, F: Future<Output = Result<A, AskError>>>(
-    request: Request,
-    ask: impl Fn(Request) -> F,
-) -> Result<A, AskError> {
-    let wait = match &request {
-        Request::Ask(ask) => ask.seconds,
-        Request::Watch { seconds, .. } => *seconds,
-        _ => 0,
-    };
-    let until = Instant::now() + Duration::from_secs(wait.into()) + PATIENCE;
-    let mut request = request;
-    loop {
-        let left = until.saturating_duration_since(Instant::now());
-        if let Request::Ask(Ask { seconds, .. }) | Request::Watch { seconds, .. } = &mut request {
-            // After a repetition, only the rest of the time is left.
-            *seconds = wait.min(left.saturating_sub(PATIENCE).as_secs_f64().ceil() as u32);
-        }
-        let answer = tokio::time::timeout(left, ask(request.clone())).await;
-        match answer.unwrap_or(Err(AskError::Unknown)) {
-            Err(AskError::Unknown | AskError::NoLeader) if until > Instant::now() => {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-            answer => return answer,
-        }
     }
 }

@@ -9,8 +9,6 @@ use althing::task_market::server::Options;
 use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
 
-use crate::market::tidyings;
-
 #[derive(Args)]
 pub(crate) struct PolicyFlags {
     /// How long an agent may be silent until another one gets its task. Tasks in progress keep their lease
@@ -53,4 +51,9 @@ impl PolicyFlags {
         Options::new(server, Config { pricing, keep: tidyings(self.keep), ..list }, self.lease)
             .with_retry_delay(self.retry_delay)
     }
+}
+
+/// How often the list is tidied in this time.
+fn tidyings(time: Duration) -> u32 {
+    u32::try_from(time.as_secs() / althing::task_market::server::Timer::TIDY.as_secs()).unwrap_or(u32::MAX)
 }

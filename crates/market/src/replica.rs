@@ -16,8 +16,8 @@ use althing_host::operator::{ClusterFlags, Operator};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::market::{REQUEST_TIMEOUT, repeat};
 use crate::program::AlthingMarket;
+use crate::retry::{REQUEST_TIMEOUT, repeat};
 
 /// The version of the messages between servers. Servers of version 1 ignore what it adds.
 const NETWORK_VERSION: u16 = 2;

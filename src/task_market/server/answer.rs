@@ -229,7 +229,7 @@ impl Answer {
 
     /// With [`Work`](task_market::Answer::Work) and [`Renewed`](task_market::Answer::Renewed): the length of the lease,
     /// measured from when the request was sent. The task's time limit may end an attempt
-    /// earlier than a renewal says. A leader that is a [`TaskMarket`](task_market::TaskMarket) doesn't report it.
+    /// earlier than a renewal says. A leader of release 0.1.0 doesn't report it.
     pub fn lease(&self) -> Option<Duration> {
         self.more.lease
     }

@@ -111,8 +111,8 @@
 //!
 //! # Versions
 //!
-//! A list begins in version 1, which records none of this. It then behaves and is encoded like a
-//! [`TaskMarket`](super::TaskMarket), so both can be replicas of one cluster. Each server adds an [`Announcement`] to its
+//! A list begins in version 1, which records none of this. It then behaves and is encoded like that
+//! of release 0.1.0, so both can be replicas of one cluster. Each server adds an [`Announcement`] to its
 //! requests. When the leader has recent ones from every member, it writes [`Change::Upgrade`], and the list is in version 2.
 //!
 //! In version 2, a new variant of [`Change`] or a new last field of a record needs no migration: missing fields get their

@@ -88,7 +88,7 @@ impl<R: Rules> Options<R> {
         Policy { lease: self.lease, pricing: self.list.pricing, keep: self.list.keep }
     }
 
-    /// How long a timer of a [`TaskMarket`](task_market::TaskMarket) runs with these options.
+    /// How long a timer of the list runs with these options.
     pub fn duration(&self, timer: task_market::Timer) -> Duration {
         use task_market::Timer::{Attempt, Lease, Patience, Presence, Tidy, Window};
         match timer {

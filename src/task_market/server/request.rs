@@ -11,15 +11,16 @@ use crate::contract_net::message::Bid;
 use crate::contract_net::rules::Rules;
 use crate::node::{NodeId, NodeSet};
 use crate::task_market::server::{Options, Policy, Status, VERSION};
-use crate::task_market::{self, Holding, Posting, TaskRef, Text};
+use crate::task_market::{self, Ask, Holding, Posting, TaskRef, Text};
 
-/// A request. Make one with `into`, from a request of version 1 or from an [`Action`].
+/// A request. Make one with a constructor such as [`Request::post`], and set its options in [`more`](Self::more).
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Request {
     /// What a server of version 1 sees.
+    #[doc(hidden)]
     pub request: task_market::Request,
-    /// What version 2 adds.
+    /// Its options.
     #[cfg_attr(feature = "serde", serde(default))]
     pub more: RequestExtension,
 }
@@ -40,6 +41,7 @@ pub struct RequestExtension {
     /// With [`List`](task_market::Request::List): only such tasks, unless this is empty.
     pub only: Vec<Status>,
     /// Replaces the request.
+    #[doc(hidden)]
     pub action: Option<Box<Action>>,
     /// With [`Post`](task_market::Request::Post) and [`Action::Split`]: the kind of each task. Missing ones are the
     /// [default](super::DEFAULT_KIND).
@@ -90,7 +92,7 @@ pub struct Merge {
     pub commit: Text,
 }
 
-/// A request that version 1 doesn't have. Each one can be repeated if its answer was lost.
+/// A request that version 1 doesn't have.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
@@ -150,6 +152,90 @@ impl From<Action> for Request {
 }
 
 impl Request {
+    /// Adds these tasks, or none of them if one is refused.
+    pub fn post(tasks: impl IntoIterator<Item = Posting>) -> Self {
+        task_market::Request::Post(tasks.into_iter().collect()).into()
+    }
+
+    /// Asks for work.
+    pub fn ask(ask: Ask) -> Self {
+        task_market::Request::Ask(ask).into()
+    }
+
+    /// Renews a lease.
+    pub fn renew(holding: Holding) -> Self {
+        task_market::Request::Renew(holding).into()
+    }
+
+    /// Delivers a result.
+    pub fn deliver(holding: Holding, result: impl Into<Text>) -> Self {
+        task_market::Request::Deliver(holding, result.into()).into()
+    }
+
+    /// Gives a task back after a failed attempt.
+    pub fn fail(holding: Holding, why: impl Into<Text>) -> Self {
+        task_market::Request::GiveBack { holding, failed: true, why: why.into() }.into()
+    }
+
+    /// Gives a task back without using an attempt.
+    pub fn decline(holding: Holding, why: impl Into<Text>) -> Self {
+        task_market::Request::GiveBack { holding, failed: false, why: why.into() }.into()
+    }
+
+    /// Says that the caller with this [call](Ask::call) has gone without its answer.
+    pub fn hang_up(call: u64) -> Self {
+        task_market::Request::HangUp(call).into()
+    }
+
+    /// Cancels a task and its subtasks.
+    pub fn cancel(task: TaskId) -> Self {
+        task_market::Request::Cancel(task).into()
+    }
+
+    /// Reads a task.
+    pub fn read(task: TaskId) -> Self {
+        task_market::Request::Read(task).into()
+    }
+
+    /// Reads up to `most` tasks with numbers above `after`.
+    pub fn list(after: Option<TaskId>, most: u32) -> Self {
+        task_market::Request::List { after, most }.into()
+    }
+
+    /// Waits for a change after version `since` of the list.
+    pub fn watch(since: u64, seconds: u32) -> Self {
+        task_market::Request::Watch { since, seconds }.into()
+    }
+
+    /// Revives a task: see [`Action::Retry`].
+    pub fn retry(task: TaskId) -> Self {
+        Action::Retry(task).into()
+    }
+
+    /// Changes a task: see [`Action::Edit`].
+    pub fn edit(task: TaskId, edit: Edit) -> Self {
+        Action::Edit(task, edit).into()
+    }
+
+    /// Posts subtasks: see [`Action::Split`].
+    pub fn split(
+        holding: Holding,
+        subtasks: impl IntoIterator<Item = Posting>,
+        note: impl Into<Text>,
+    ) -> Self {
+        Action::Split(holding, subtasks.into_iter().collect(), note.into()).into()
+    }
+
+    /// Reads the head of a branch.
+    pub fn head(branch: impl Into<Text>) -> Self {
+        Action::Head(branch.into()).into()
+    }
+
+    /// Reads what was learnt of the agents with numbers above `after`.
+    pub fn profiles(after: Option<AgentId>) -> Self {
+        Action::Profiles(after).into()
+    }
+
     /// Adds an announcement, which the list handles first.
     #[must_use]
     pub fn announcing(mut self, announcement: Announcement) -> Self {

@@ -14,7 +14,7 @@ use tokio::task::yield_now;
 use tokio::time::timeout;
 
 use super::{PATIENCE, Reading};
-use crate::market::LONGEST_WAIT;
+use crate::retry::LONGEST_WAIT;
 
 /// How long a connection may be idle and still be used. The server closes it after a minute.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(20);

@@ -22,8 +22,8 @@ use serde_json::value::RawValue;
 
 use super::cancellation::{Calls, Ticket};
 use super::{Agents, PATH};
+use crate::json::given;
 use crate::service::{Caller, Service};
-use crate::wire::given;
 
 const SESSION_ID: &str = "mcp-session-id";
 /// What `rmcp` writes where the structured content belongs. Within a string, its quotes would be escaped.

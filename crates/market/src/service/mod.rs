@@ -164,6 +164,7 @@ impl Caller {
 
 impl Service {
     /// Serves this list. Once `stopping` is true, nobody waits any more.
+    #[doc(hidden)]
     pub fn new(market: Market, stopping: watch::Receiver<bool>) -> Self {
         Self::with_backend(Backend::Market(market), stopping)
     }
@@ -174,6 +175,7 @@ impl Service {
     }
 
     /// The list itself.
+    #[doc(hidden)]
     pub fn market(&self) -> &Market {
         match &self.backend {
             Backend::Market(market) => market,

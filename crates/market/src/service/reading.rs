@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use super::{Fault, PAGE, Problem, Service};
 use crate::feed::Follower;
 use crate::json::State;
-use crate::market::LONGEST_WAIT;
+use crate::retry::LONGEST_WAIT;
 use crate::wire::{Experiences, Page, TaskView};
 
 impl Service {

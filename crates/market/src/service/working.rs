@@ -12,7 +12,7 @@ use tokio::task::yield_now;
 use super::managing::{check_kind, kinds, posted, postings};
 use super::{Caller, Fault, Problem, Service, check};
 use crate::json::Deadline;
-use crate::market::LONGEST_WAIT;
+use crate::retry::LONGEST_WAIT;
 use crate::wire::{Ask, Assignment, Delivery, MAX_CONFLICTS, Posted, Return, Splitting};
 use crate::withdraw::Call;
 

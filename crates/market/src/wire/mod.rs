@@ -11,19 +11,12 @@ mod work;
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use serde::{Deserialize, Deserializer};
-
 pub(crate) use bids::{Ask, Award, Bid, Experience, Experiences};
 pub(crate) use invalid::from_json;
 pub(crate) use merge_report::MergeReport;
 pub(crate) use posting::{Changes, Known, NewTask, Posted};
 pub(crate) use task::{Attempt, Counts, Page, TaskView, state};
 pub(crate) use work::{Assignment, Delivery, MAX_CONFLICTS, Return, Splitting};
-
-/// Reads a field that is there. Without this, `null` would be the same as no value.
-pub(crate) fn given<'de, T: Deserialize<'de>, D: Deserializer<'de>>(value: D) -> Result<Option<T>, D::Error> {
-    T::deserialize(value).map(Some)
-}
 
 /// A time of the list in RFC 3339, unless it is unknown or after the year 9999.
 pub(crate) fn timestamp(millis: u64) -> Option<String> {

@@ -7,8 +7,8 @@ use althing::task_market::Text;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{given, is_default};
-use crate::json::{self, State, TaskRef};
+use super::is_default;
+use crate::json::{self, State, TaskRef, given};
 use crate::payload::Payload;
 
 /// A task to be done.

@@ -6,10 +6,12 @@ use althing::task_market::{Text, View, Why};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Award, MergeReport, given, is_default, timestamp};
-use crate::json::{self, State};
-use crate::list_limits;
+use super::{Award, MergeReport, is_default, timestamp};
+use crate::json::{self, State, given};
 use crate::payload::Payload;
+
+/// Why an open task waits while no task is awarded.
+const PAUSED: &str = "waits until there is room for its result within --max-bytes";
 
 /// A task, as everybody can see it.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -166,7 +168,7 @@ impl TaskView {
                 summary.why = Some(format!("the next attempt waits until {until}"))
             }
             (_, Some(Why::Busy)) if usage.is_some_and(|usage| usage.is_paused) => {
-                summary.why = Some(list_limits::PAUSED.into());
+                summary.why = Some(PAUSED.into());
             }
             (Some(Pause::Declined(..)), Some(Why::Busy)) => {
                 summary.why = Some(format!("was declined: waits for another agent, or until {until}"));

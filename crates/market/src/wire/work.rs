@@ -211,3 +211,10 @@ impl From<Assignment> for json::Work {
         Self { task, token, title, input: input.into(), results, price, note, time_limit, until }
     }
 }
+
+impl json::Work {
+    /// Describes a task to its agent, with the start and the length of its lease if they are known.
+    pub fn new(work: &althing::task_market::Work, lease: Option<(SystemTime, Duration)>) -> Self {
+        Assignment::new(work, None, lease).into()
+    }
+}

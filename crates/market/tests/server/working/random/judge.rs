@@ -109,8 +109,14 @@ impl World {
                 require(has_stayed, &format!("nothing lost: the agent did not change {path}"));
             } else {
                 let is_undone = older.iter().flatten().any(|it| it.get(path) == left) && has_stayed;
+                // Nor does a switch undo an accepted `chmod`.
+                let is_program = previous.get(path).is_some_and(|it| it.starts_with("program"));
+                let merged =
+                    left.filter(|_| has_switched && is_program).map(|it| it.replacen("file", "program", 1));
                 require(
-                    head.get(path) == left || is_undone,
+                    head.get(path) == left
+                        || merged.is_some_and(|it| head.get(path) == Some(&it))
+                        || is_undone,
                     &format!("nothing lost: the head lacks the change to {path}"),
                 );
             }

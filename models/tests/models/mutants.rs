@@ -1,7 +1,7 @@
 //! The descriptions of mutants name rules that exist.
 
 /// The files that define all rules, as methods.
-const RULES: [&str; 7] = [
+const RULES: [&str; 8] = [
     include_str!("../../../src/raft/leadership/rules.rs"),
     include_str!("../../../src/contract_net/jobs/rules.rs"),
     include_str!("../../../src/raft/election/rules.rs"),
@@ -9,6 +9,7 @@ const RULES: [&str; 7] = [
     include_str!("../../../src/contract_net/rules.rs"),
     include_str!("../../../src/replicated/rules.rs"),
     include_str!("../../../src/paxos/rules.rs"),
+    include_str!("../../../src/task_market/rules.rs"),
 ];
 
 #[test]

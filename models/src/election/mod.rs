@@ -14,6 +14,7 @@
 //! - **The log.** A credential stands in for it: a number that says how up-to-date a server is.
 //! - **Membership changes.** All servers vote. The model `raft-membership` covers changes.
 
+mod broken;
 pub mod liveness;
 pub mod mutants;
 mod profiles;

@@ -23,10 +23,10 @@
 //! | `TimerRuns`: while an attempt is under way, the timer for the next one runs | Made Simple, 2.4 | both |
 //! | `Chosen`: once faults end and a participant is left alone, its second attempt succeeds at the latest | Made Simple, 2.4 | `paxos` |
 
-mod mutants;
+pub(crate) mod mutants;
 mod proposals;
 mod register;
-mod synod;
+pub(crate) mod synod;
 mod walks;
 
 pub use mutants::Broken;
@@ -65,7 +65,7 @@ bounds! {
 
 bounds! {
     /// Further bounds of both models.
-    struct More {
+    pub(crate) struct More {
         busy: bool = Key::new("1: participants also get requests while they work on another one", 0, 1, 0),
         stranger: bool = Key::new("1: a node of another group proposes to the first participant", 0, 1, 0),
     }

@@ -97,7 +97,7 @@ fn no_answers(mut ops: Vec<Op<OfRegister>>) -> Vec<Op<OfRegister>> {
 /// Which messages are dead depends on the rules.
 const MUTANT: Bounds = Bounds { reduce: false, ..Bounds::DEFAULT };
 
-pub(super) const SYNOD: &[Mutation<Bounds, Broken, OfSynod>] = &[
+pub(crate) const SYNOD: &[Mutation<Bounds, Broken, OfSynod>] = &[
     Mutation::of_host(
         "promise-forgotten",
         "an acceptor forgets its promises in a crash",

@@ -50,7 +50,7 @@ const FULL: Profiles = &[
 
 /// What was proposed, and what participants were told.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Decisions {
+pub(crate) struct Decisions {
     proposals: Proposals<u8>,
     told: BTreeSet<u8>,
 }
@@ -67,7 +67,7 @@ impl<R: Rules> History<Synod<u8, R>> for Decisions {
 }
 
 /// Each proposer wishes for its own number.
-fn extended_cluster<R: Rules>(
+pub(crate) fn extended_cluster<R: Rules>(
     all @ Extended(bounds, _): &Extended<Bounds, More>,
     rules: R,
     tamper: Tamper<Synod<u8, R>>,

@@ -1,0 +1,67 @@
+//! Inputs that can have any value.
+
+use althing::{NodeId, NodeSet};
+
+use crate::ties::Recorder;
+
+/// Stores the input with this name and this many bits.
+pub(crate) type Input = fn(&str, u32, &mut u128);
+pub(crate) type Record = fn(&str, &str, &[u128]);
+
+pub(crate) struct Any {
+    pub(crate) input: Input,
+    pub(crate) record: Record,
+}
+
+/// The value at an index, or the last one. The values are also the patterns of a `match`, so a variant or a field that
+/// is missing does not compile.
+macro_rules! one_of {
+    ($index:expr, [$($case:tt),+ $(,)?]) => {{
+        let cases = [$($case),+];
+        let chosen = cases[usize::min($index, cases.len() - 1)].clone();
+        #[allow(unused, reason = "only the exhaustiveness matters")]
+        match &chosen {
+            $($case => {})+
+        }
+        chosen
+    }};
+}
+pub(crate) use one_of;
+
+impl Any {
+    fn bits(&self, name: &str, width: u32) -> u128 {
+        let mut value = 0;
+        (self.input)(name, width, &mut value);
+        value
+    }
+
+    pub(crate) fn flag(&self, name: &str) -> bool {
+        self.bits(name, 1) == 1
+    }
+
+    pub(crate) fn choice(&self, name: &str) -> usize {
+        self.bits(name, u8::BITS) as usize
+    }
+
+    pub(crate) fn small_number(&self, name: &str) -> u32 {
+        self.bits(name, u32::BITS) as u32
+    }
+
+    pub(crate) fn number(&self, name: &str) -> u64 {
+        self.bits(name, u64::BITS) as u64
+    }
+
+    pub(crate) fn node(&self, name: &str) -> NodeId {
+        NodeId::outside(self.small_number(name))
+    }
+
+    pub(crate) fn nodes(&self, name: &str) -> NodeSet {
+        NodeSet::from_bits(self.bits(name, u128::BITS))
+    }
+}
+
+impl Recorder for Any {
+    fn record(&mut self, verb: &'static str, name: &'static str, values: &[u128]) {
+        (self.record)(verb, name, values);
+    }
+}

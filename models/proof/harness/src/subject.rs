@@ -1,0 +1,26 @@
+//! What the harness can run. The prover fixes the input `subject` to an index of [`Subject::ALL`].
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Subject {
+    Election,
+    ElectionInRaft,
+    ElectionMutant,
+    ElectionBug,
+    Ledger,
+    LedgerBug,
+    Acceptor,
+    AcceptorBug,
+}
+
+impl Subject {
+    pub(crate) const ALL: [Self; 8] = [
+        Self::Election,
+        Self::ElectionInRaft,
+        Self::ElectionMutant,
+        Self::ElectionBug,
+        Self::Ledger,
+        Self::LedgerBug,
+        Self::Acceptor,
+        Self::AcceptorBug,
+    ];
+}

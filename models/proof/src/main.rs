@@ -1,0 +1,93 @@
+//! Runs all proofs and their ties to the code. `docs/proofs.md` says what they mean, and `.ci/prove` starts this.
+
+mod explored;
+#[allow(unused, reason = "the other models use the rest")]
+#[path = "../../src/extended.rs"]
+mod extended;
+mod job;
+mod monitor;
+/// The cluster of Paxos is private to the models, so its source is compiled here too.
+#[allow(unused, unreachable_pub, reason = "the models use the rest")]
+#[path = "../../src/paxos/mod.rs"]
+mod paxos_model;
+mod random;
+mod specs;
+#[path = "../harness/src/subject.rs"]
+mod subject;
+mod symbolic;
+mod ties;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use althing_prover::Backend;
+use anyhow::{Result, ensure};
+use clap::Parser;
+
+/// Proves the specifications for all sizes, and checks that the code keeps to them.
+///
+/// Run it in the root of a checkout. It exits with 1 if anything was not established, and with 2 if it could not begin.
+#[derive(Parser)]
+#[command(name = ".ci/prove")]
+struct Arguments {
+    /// Run only the checks whose names contain one of these, such as `election`, `induction` or `paxos/paths`
+    names: Vec<String>,
+    /// Print the names of the checks
+    #[arg(long)]
+    list: bool,
+    /// The SMT solver
+    #[arg(long, default_value = "z3", value_parser = ["z3", "cvc5"])]
+    solver: String,
+    /// How long the solver may take for one question
+    #[arg(long, default_value_t = 120, value_name = "SECONDS", value_parser = clap::value_parser!(u16).range(1..))]
+    timeout: u16,
+    /// How many random walks to take through each model
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
+    walks: u32,
+    /// Print one JSON object for each check
+    #[arg(long)]
+    json: bool,
+}
+
+fn main() -> ExitCode {
+    match run(&Arguments::parse()) {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("prove: {error:#}");
+            ExitCode::from(2)
+        }
+    }
+}
+
+fn run(arguments: &Arguments) -> Result<bool> {
+    let Arguments { names, list, solver, timeout, walks, json } = arguments;
+    let backend = Backend::new(solver, Duration::from_secs((*timeout).into()))?;
+    let specs = specs::Specs::read()?;
+    let mut jobs = symbolic::jobs(&specs, &backend);
+    jobs.extend(specs.jobs(&backend));
+    jobs.extend(explored::jobs(&specs, (*walks).into()));
+    jobs.extend(explored::mutant_jobs(&specs));
+    jobs.push(random::job(&specs.award, (*walks).into()));
+    let all = jobs.len();
+    for name in names {
+        ensure!(
+            jobs.iter().any(|job| job.name.contains(name)),
+            "no check is called `{name}`; --list shows them"
+        );
+    }
+    jobs.retain(|job| names.is_empty() || names.iter().any(|name| job.name.contains(name)));
+    if *list {
+        jobs.iter().for_each(|job| println!("{}", job.name));
+        return Ok(true);
+    }
+    let chosen = jobs.len();
+    eprintln!("Running {chosen} of {all} checks with {}.", backend.version()?);
+    let failed = job::run_all(jobs, *json);
+    match failed {
+        0 if chosen == all => eprintln!("All checks have passed. docs/proofs.md says what they trust."),
+        0 => eprintln!("These checks have passed. A guarantee needs its other checks too."),
+        _ => eprintln!("{failed} of {chosen} checks have failed."),
+    }
+    Ok(failed == 0)
+}

@@ -240,7 +240,7 @@ fn once_faults_have_ended_timers_need_no_budget() {
 }
 
 #[test]
-#[should_panic(expected = "a cluster has at most 4 budgets")]
-fn more_than_four_budgets_are_refused() {
-    let _ = unlimited::<()>(1).budgets([1; 5], spends);
+#[should_panic(expected = "a cluster has at most 8 budgets")]
+fn more_than_eight_budgets_are_refused() {
+    let _ = unlimited::<()>(1).budgets([1; 9], spends);
 }

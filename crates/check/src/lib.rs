@@ -100,6 +100,7 @@
 //! | combine several types of node | [`althing::roles`] |
 //! | write a property | [`View`], [`Step`](althing::observe::Step), [`History`](althing::observe::History) |
 //! | explore every state | [`Cluster::verify`], [`Limits`], [`Findings`], [`Report`] |
+//! | look for a bug within a time limit | [`Cluster::hunt`] |
 //! | get a test, a proptest strategy or a fuzz target | [`testing`] |
 //! | get a command line | the module `cli`, with the feature `cli` |
 //! | check code that is neither `Clone` nor `Hash` | [`foreign`] |

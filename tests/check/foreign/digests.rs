@@ -125,26 +125,22 @@ fn verify(cluster: Cluster<Node>) -> Findings {
     cluster.verify(&quiet())
 }
 
-/// Asserts that only the property `name` is violated, and returns the cause.
+/// Asserts that only the property `name` is violated, apart from what a bad digest has hidden, and returns the cause.
 #[track_caller]
 fn cause<'a>(report: &'a Report, name: &str) -> &'a str {
-    let violated: Vec<_> = report.properties.iter().filter(|it| it.status == Status::Violated).collect();
+    let violated = report.properties.iter().filter(|it| it.status == Status::Violated);
+    let violated: Vec<_> = violated.filter(|it| name != "Digest" || it.name == name).collect();
     assert!(matches!(violated[..], [only] if only.name == name), "{report}");
     assert!(report.properties.iter().all(|it| it.status != Status::Holds), "{report}");
     violated[0].trace.as_ref().expect("a violation has a trace").cause().unwrap_or_default()
 }
 
-const CHECKS: [fn(&Space, &Limits) -> Findings; 5] = [
-    Space::verify,
-    Space::verify_in_full,
-    Space::verify_by_stateright,
-    |space, limits| space.verify_at_random(20, 10, limits),
-    |space, limits| {
+const CHECKS: [fn(&Space, &Limits) -> Findings; 4] =
+    [Space::verify, Space::verify_in_full, Space::verify_by_stateright, |space, limits| {
         let folder = tempfile::tempdir().expect("there is a folder for temporary files");
         let spill = Spill { folder: folder.path().into(), name: String::new(), buffer: Some(1 << 20) };
         space.verify_on_disk(limits, &spill).expect("the folder is new")
-    },
-];
+    }];
 
 const FLAG_STORY: &str = "\
 two pasts of Registers { program: Flag, is_faithful: false } have the same digest, but the next event tells them apart
@@ -178,7 +174,7 @@ fn every_check_says_that_its_verdict_rests_on_the_digest() {
     let space = || cluster(Program::Fork, true, 2).into_space();
     for check in CHECKS {
         let findings = check(&space(), &quiet());
-        assert!(findings.is_ok() || findings.cut == Some(Cut::Sampled), "{findings}");
+        assert!(findings.is_ok(), "{findings}");
         assert!(findings.to_string().contains("note: the verdict rests on the digest"), "{findings}");
         assert!(findings.to_string().contains("note: the audit of 3 digests and "), "{findings}");
     }
@@ -195,6 +191,29 @@ fn liveness_does_not_hold_with_a_bad_digest() {
     };
     assert_eq!(statuses(true), [("Done", Status::Violated)]);
     assert_eq!(statuses(false), [("Done", Status::Unknown), ("Digest", Status::Violated)]);
+}
+
+fn violated(report: &Report) -> Vec<&'static str> {
+    report.properties.iter().filter(|it| it.status == Status::Violated).map(|it| it.name).collect()
+}
+
+#[test]
+fn the_bug_that_a_digest_hides_is_reported_with_it() {
+    assert_eq!(violated(&verify(cluster(Program::Flag, false, 2))), ["Good", "Digest"]);
+    assert_eq!(violated(&verify(cluster(Program::Panic, false, 2))), ["Contract", "Digest"]);
+}
+
+#[test]
+fn walks_and_the_fuzzer_see_what_even_the_audit_misses() {
+    let space = cluster(Program::Counter(80), false, 2).into_space();
+    cause(&space.verify_at_random(20, 500, &quiet()), "Good");
+    cause(space.hunt(&quiet()).counterexample().expect("it finds the bug"), "Good");
+    let fuzz = |seed| {
+        space.try_fuzz(&althing_check::walk::choices(seed).take(1000).map(|it| it as u8).collect::<Vec<_>>())
+    };
+    let failure = (0..20).find_map(|seed| fuzz(seed).err()).expect("it finds the bug");
+    assert!(failure.to_string().contains("Good is violated"), "{failure}");
+    cause(&cluster(Program::Random, false, 1).into_space().verify_at_random(20, 10, &quiet()), "Contract");
 }
 
 #[test]
@@ -244,8 +263,11 @@ fn a_counterexample_that_borrows_another_past_is_not_reported() {
     let space = |is_faithful| cluster(Program::Fork, is_faithful, 3).budgets([1], spends).into_space();
     assert!(space(true).verify(&quiet()).is_ok());
     for check in CHECKS {
-        cause(&check(&space(false), &quiet()), "Digest");
+        let findings = check(&space(false), &quiet());
+        cause(&findings, "Digest");
+        assert_eq!(violated(&findings), ["Digest"]);
     }
+    assert!(!space(false).verify_at_random(20, 10, &quiet()).is_violated());
 }
 
 #[test]

@@ -1,5 +1,6 @@
-//! Nodes that were not written for the kit: foreign nodes behind a digest, and stateright's actors.
+//! Nodes that were not written for the kit: foreign nodes by their pasts or their digests, and stateright's actors.
 
 mod actors;
 mod digests;
+mod pasts;
 mod wrapped;

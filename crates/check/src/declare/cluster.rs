@@ -9,13 +9,14 @@ use althing::relabel::Relabel;
 
 use crate::base::claim::{COMES_TO_REST, NO_DEADLOCK};
 use crate::base::graph::MAX_PROPERTIES;
+use crate::declare::budgets::NamedBudget;
 use crate::declare::calls::Calls;
 use crate::declare::constraint::Constraint;
 use crate::declare::goal::{Goal, Liveness};
 use crate::declare::linearizable::{Outcomes, Sequential};
 use crate::declare::property::{Condition, Property, Scene, View};
 use crate::declare::recover::Recovery;
-use crate::faults::budget::{Budgets, MOST_BUDGETS};
+use crate::faults::budget::Budgets;
 use crate::faults::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
 use crate::faults::host::Host;
 use crate::faults::network::{Faults, MAX_NODES, MOST_ALIKE};
@@ -69,12 +70,12 @@ const SHORTEST_WITHIN: usize = 10_000_000;
 /// | say what can happen | [`inputs`](Self::inputs), [`choices`](Self::choices), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
 /// | say what can go wrong | [`crashes`](Self::crashes), [`can_crash`](Self::can_crash), [`network`](Self::network), [`ordered_links`](Self::ordered_links), [`breaks`](Self::breaks), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
 /// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`linearizable`](Self::linearizable), [`deadlock_free`](Self::deadlock_free), [`recoverable`](Self::recoverable), [`eventually`](Self::eventually), [`live`](Self::live) |
-/// | keep the search finite | [`environment`](Self::environment), [`budgets`](Self::budgets), [`bound_states`](Self::bound_states), [`bound_messages`](Self::bound_messages) |
+/// | keep the search finite | [`environment`](Self::environment), [`budget`](Self::budget), [`bound_states`](Self::bound_states), [`bound_messages`](Self::bound_messages) |
 /// | have fewer states | [`symmetric`](Self::symmetric), [`dead`](Self::dead), [`notes`](Self::notes) |
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
-/// | explore it | [`verify`](Self::verify), [`world`](Self::world), [`into_space`](Self::into_space) |
+/// | explore it | [`verify`](Self::verify), [`hunt`](Self::hunt), [`world`](Self::world), [`into_space`](Self::into_space) |
 ///
-/// The order of the calls does not matter, and each call that adds a property or a bound adds one more. Otherwise a second call of
+/// The order of the calls does not matter, and each call that adds a property, a budget or a bound adds one more. Otherwise a second call of
 /// a method replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
@@ -98,12 +99,13 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     pub(crate) first: Vec<(NodeId, M::Input)>,
     /// What happens before the initial state.
     pub(crate) prologue: Vec<(NodeId, Event<M>)>,
-    budgets: Budgets,
-    budget_count: usize,
+    pub(super) budgets: Budgets,
+    pub(super) budget_count: usize,
+    pub(super) named_budgets: Vec<NamedBudget<M>>,
     /// Which budget an event spends. `None` if the cluster has no budgets.
     pub(crate) spends: Option<Box<Spends<M>>>,
     /// Which budget a crash of a node spends.
-    crash_spends: fn(NodeId) -> Option<usize>,
+    pub(super) crash_spends: fn(NodeId) -> Option<usize>,
     pub(crate) environment: Box<dyn Fn(&M, &Event<M>) -> bool + Send + Sync>,
     pub(crate) dead: Option<Box<Dead<M>>>,
     pub(crate) is_note: fn(&M::Output) -> bool,
@@ -125,6 +127,8 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     pub(crate) codecs: Codecs<M>,
     /// `None` unless the machines are digests of [foreign](crate::foreign) nodes.
     pub(crate) digests: Option<Arc<dyn Digests>>,
+    /// The configuration of a foreign node that is identified by its past. `None` for other machines.
+    pub(crate) without_digest: Option<fn(&M::Config) -> M::Config>,
 }
 
 type Spends<M> = dyn Fn(&Event<M>) -> Option<usize> + Send + Sync;
@@ -198,6 +202,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             renamer: None,
             codecs: Codecs::words(),
             digests: None,
+            without_digest: None,
+            named_budgets: Vec::new(),
         };
         cluster.property("Contract", Condition::Contract)
     }
@@ -303,36 +309,6 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     #[must_use]
     pub fn repeat_prologue(self) -> Self {
         Self { repeats_prologue: true, ..self }
-    }
-
-    /// Limits how often certain timers and inputs may happen in a run, counted over all nodes. There
-    /// are up to four budgets. `spends` returns the index of the budget that an event uses up by one,
-    /// or `None` if it is free. An event whose budget is empty cannot happen. [`Budgets::ENDLESS`]
-    /// never runs out. A check fails if an event spends a budget that does not exist.
-    ///
-    /// An event uses up its budget even if it changes nothing. Forbid such events in the
-    /// [environment](Self::environment), or they lead to states that differ only in their budgets.
-    /// Messages and the host's acknowledgements are always free. Once faults have ended (see
-    /// [`live`](Self::live)), timers expire whatever the budgets and the environment say.
-    ///
-    /// # Panics
-    /// If there are more than four budgets.
-    #[must_use]
-    pub fn budgets(
-        self,
-        budgets: impl IntoIterator<Item = u8>,
-        spends: impl Fn(&Event<M>) -> Option<usize> + Send + Sync + 'static,
-    ) -> Self {
-        let budgets: Vec<_> = budgets.into_iter().take(MOST_BUDGETS + 1).collect();
-        let (budget_count, budgets) = (budgets.len(), Budgets::new(budgets));
-        Self { budgets, budget_count, spends: Some(Box::new(spends)), ..self.called("budgets") }
-    }
-
-    /// Which of the [budgets](Self::budgets) a crash of this node uses up, if any. It counts towards
-    /// the limit on all [crashes](Self::crashes) too. Use this if nodes have different roles.
-    #[must_use]
-    pub fn crashes_spend(self, crash_spends: fn(NodeId) -> Option<usize>) -> Self {
-        Self { crash_spends, ..self.called("crashes_spend") }
     }
 
     /// Lets the host acknowledge *writes behind*, which no sync follows in their step: those made with
@@ -600,9 +576,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             repeats_prologue: self.repeats_prologue,
             has_environment: self.calls.has("environment"),
             has_notes: self.calls.has("notes"),
-            budgets: self.budgets,
-            budget_count: self.budget_count,
-            has_budgets: self.spends.is_some(),
+            budgets: self.all_budgets(),
+            budget_count: self.budget_count + self.named_budgets.len(),
+            budget_names: self.named_budgets.iter().map(|budget| budget.name).collect(),
+            has_budgets: self.spends.is_some() || !self.named_budgets.is_empty(),
             crash_spends: self.crash_spends,
             dead_is_dead: self.properties.iter().position(is_dead),
             is_timed: self.host.windows.is_some(),
@@ -611,6 +588,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             shortest_within: SHORTEST_WITHIN,
             only: None,
             digests: self.digests.clone(),
+            is_by_past: self.without_digest.is_some() && self.digests.is_none(),
             replaced: self.calls.replaced().to_vec(),
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(Property::claim).collect(),

@@ -1,5 +1,6 @@
 //! [`Cluster`](crate::Cluster), and all that a user says with it.
 
+mod budgets;
 pub(crate) mod calls;
 pub(crate) mod cluster;
 pub(crate) mod constraint;

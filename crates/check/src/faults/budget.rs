@@ -1,26 +1,26 @@
 //! Limits on how often certain events may happen in a run.
 
-pub(crate) const MOST_BUDGETS: usize = 4;
+pub(crate) const MOST_BUDGETS: usize = 8;
 
-/// What is left of up to four budgets. They share one number, to keep states small.
+/// What is left of up to eight budgets. They share one number, to keep states small.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, serde::Serialize, serde::Deserialize,
 )]
-pub struct Budgets(u32);
+pub struct Budgets(u64);
 
 impl Budgets {
     /// A budget that never runs out. It does not count down.
     pub const ENDLESS: u8 = u8::MAX;
 
     /// # Panics
-    /// If there are more than four.
+    /// If there are more than eight.
     pub(crate) fn new(budgets: impl IntoIterator<Item = u8>) -> Self {
         let mut left = [0; MOST_BUDGETS];
         for (i, budget) in budgets.into_iter().enumerate() {
             assert!(i < MOST_BUDGETS, "a cluster has at most {MOST_BUDGETS} budgets");
             left[i] = budget;
         }
-        Self(u32::from_le_bytes(left))
+        Self(u64::from_le_bytes(left))
     }
 
     /// What is left of the budget with this index. 0 if there is no such budget.
@@ -35,7 +35,7 @@ impl Budgets {
         if let Some(left) = left.get_mut(budget).filter(|left| **left != Self::ENDLESS) {
             *left = left.saturating_sub(1);
         }
-        Self(u32::from_le_bytes(left))
+        Self(u64::from_le_bytes(left))
     }
 
     /// Whether at least as much is left of each budget as in `other`.
@@ -52,13 +52,13 @@ impl Budgets {
 
     /// A number to sort by. Different budgets rarely share it.
     pub(crate) fn mixed(self) -> u32 {
-        self.0.wrapping_mul(0x85eb_ca6b)
+        (self.0 as u32 ^ (self.0 >> 28) as u32 & !0xf).wrapping_mul(0x85eb_ca6b)
     }
 }
 
 impl std::fmt::Debug for Budgets {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.0.to_le_bytes().fmt(f)
+        self.0.to_le_bytes()[..if self.0 >> u32::BITS == 0 { 4 } else { MOST_BUDGETS }].fmt(f)
     }
 }
 
@@ -73,6 +73,6 @@ mod tests {
         assert_eq!(left(all), [2, 255, 1, 0, 0]);
         let spent = [0, 1, 2, 2, 3, 4].into_iter().fold(all, Budgets::less);
         assert_eq!((left(spent), spent.finite()), ([1, 255, 0, 0, 0], 1));
-        assert!(std::panic::catch_unwind(|| Budgets::new([0; 5])).is_err());
+        assert!(std::panic::catch_unwind(|| Budgets::new([0; 9])).is_err());
     }
 }

@@ -52,6 +52,8 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     has_looked: Vec<AtomicBool>,
     /// See [`Behaviour::be_thorough`].
     is_thorough: AtomicBool,
+    /// See [`Behaviour::without_digests`].
+    ignores_digests: bool,
     caveats: Mutex<BTreeSet<String>>,
     /// Something that can happen in this cluster, to find out how properties treat a first start.
     any_event: OnceLock<Event<M>>,
@@ -69,6 +71,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             recovers: Memo::new(),
             has_looked,
             is_thorough,
+            ignores_digests: false,
             caveats: Mutex::default(),
             any_event: OnceLock::new(),
         }
@@ -115,7 +118,11 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
 impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn anew(&self) -> Arc<dyn Behaviour> {
-        Arc::new(Self::new(self.cluster.clone()))
+        Arc::new(Self { ignores_digests: self.ignores_digests, ..Self::new(self.cluster.clone()) })
+    }
+
+    fn without_digests(&self) -> Arc<dyn Behaviour> {
+        Arc::new(Self { ignores_digests: true, ..Self::new(self.cluster.clone()) })
     }
 
     fn census(&self) -> u64 {
@@ -264,11 +271,14 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn spends(&self, stimulus: u32) -> Option<usize> {
         match &self.values.stimuli.get(stimulus).event {
             Event::Message { .. } => None,
-            event @ (Event::Timer(_) | Event::Input(_)) => self.cluster.spends.as_ref()?(event),
+            event @ (Event::Timer(_) | Event::Input(_)) => self.cluster.spent_by(event),
         }
     }
 
     fn is_dead(&self, message: u32, cell: u32) -> bool {
+        if self.ignores_digests {
+            return false; // It is dead only for the digest.
+        }
         match (&self.values.stimuli.get(message).event, &self.cluster.dead) {
             (Event::Message { from, message }, Some(dead)) if self.life(cell) == Life::Up => {
                 dead(message, *from, &self.values.cells.get(cell).machine)

@@ -81,7 +81,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let mut after = before.clone();
         self.show(deed, &mut |shown, step| self.observe_step(shown, step, &mut after));
         // An input that the node ignores starts no call.
-        if after.1 != before.1 && self.is_quiet(deed) {
+        if after.1 != before.1 && self.is_ignored(deed) {
             after.1.clone_from(&before.1);
         }
         if after == *before { history } else { self.values.histories.intern(after) }

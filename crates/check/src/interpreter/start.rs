@@ -20,7 +20,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn start_all(&self) -> Result<Started, String> {
         let (mut starts, mut started) = (Vec::new(), Started::default());
         for (node, config) in self.cluster.nodes().iter().zip(&self.cluster.configs) {
-            let start = || self.cluster.host.start(node, config.clone(), M::Durable::default());
+            let convert =
+                self.cluster.without_digest.filter(|_| self.ignores_digests).unwrap_or(Clone::clone);
+            let start = || self.cluster.host.start(node, convert(config), M::Durable::default());
             let (cell, ops) = catch(start).map_err(|panic| format!("the first start of {node} {panic}"))?;
             let mut causes = Causes::default();
             let unsteady = self.repeated(&start).err().map(|cause| format!("the start {cause}"));

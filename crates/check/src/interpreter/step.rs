@@ -145,11 +145,22 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// Whether a step has changed nothing, and has emitted only notes.
     pub(super) fn is_quiet(&self, deed: &Deed<M>) -> bool {
+        deed.before == deed.after && self.is_silent(deed)
+    }
+
+    /// The same, except that a walk by pasts goes by the digest, so that it sees the same calls as the search.
+    pub(super) fn is_ignored(&self, deed: &Deed<M>) -> bool {
+        let digest = |cell| format!("{:?}", self.values.cells.get(cell));
+        self.is_quiet(deed)
+            || self.ignores_digests && self.is_silent(deed) && digest(deed.before) == digest(deed.after)
+    }
+
+    fn is_silent(&self, deed: &Deed<M>) -> bool {
         let is_silent = deed.performed.iter().all(|op| match op {
             Op::Output(output) => (self.cluster.is_note)(output) && self.cluster.ending(output).is_none(),
             Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
         });
-        deed.before == deed.after && is_silent && deed.crashed.is_none()
+        is_silent && deed.crashed.is_none()
     }
 
     fn store(&self, deed: Deed<M>, sends: &[u32], causes: Causes, transitions: u64) -> Outcome {

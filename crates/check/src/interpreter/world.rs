@@ -15,6 +15,7 @@ use crate::interpreter::Interpreter;
 use crate::space::Space;
 use crate::space::state::{Action, State};
 use crate::verify::findings::Findings;
+use crate::walk::Hunt;
 
 /// Explores the cluster.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
@@ -26,6 +27,11 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The states of the cluster, ready to explore step by step, with access to the machines in them.
     pub fn world(self) -> World<M, H> {
         World::new(self)
+    }
+
+    /// Looks for a counterexample within a time limit, without bounds to guess: see [`Space::hunt`].
+    pub fn hunt(self, limits: &Limits) -> Hunt {
+        self.world().hunt(limits)
     }
 
     /// Reports which properties hold in every reachable state: see [`Space::verify`].

@@ -22,6 +22,8 @@ use crate::trace::{Effect, Event, Line};
 pub(crate) trait Behaviour: Send + Sync {
     /// The same cluster with nothing computed yet.
     fn anew(&self) -> Arc<dyn Behaviour>;
+    /// The same, but foreign nodes are identified by their pasts.
+    fn without_digests(&self) -> Arc<dyn Behaviour>;
     /// Changes whenever a value gets a number. A search must make such calls through [`Space::ask`](super::Space::ask).
     fn census(&self) -> u64;
 

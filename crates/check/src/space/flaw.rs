@@ -8,7 +8,7 @@ use crate::space::state::Action;
 const SYMMETRY: &str = "Symmetry";
 
 /// The name in a report if the cluster is declared wrongly.
-const DECLARATION: &str = "Declaration";
+pub(crate) const DECLARATION: &str = "Declaration";
 
 #[derive(Clone)]
 pub(crate) struct Flaw {

@@ -81,7 +81,12 @@ impl Space {
 
     /// The same space with nothing computed yet. States and actions of one mean nothing to the other.
     pub(crate) fn anew(&self) -> Self {
-        Self { asked: self.asked, ..Self::new(self.settings.clone(), self.behaviour.anew()) }
+        self.variant(self.settings.clone(), self.behaviour.anew())
+    }
+
+    /// A new space that checks the same properties.
+    pub(crate) fn variant(&self, settings: Settings, behaviour: Arc<dyn Behaviour>) -> Self {
+        Self { asked: self.asked, ..Self::new(settings, behaviour) }
     }
 
     /// The same space, but it checks only the property with this name, and `Contract` and `DeadIsDead`,

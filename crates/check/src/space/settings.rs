@@ -47,6 +47,8 @@ pub(crate) struct Settings {
     pub(crate) budgets: Budgets,
     /// How many budgets were declared.
     pub(crate) budget_count: usize,
+    /// The names of the last of them.
+    pub(crate) budget_names: Vec<&'static str>,
     /// Whether any event spends a budget.
     pub(crate) has_budgets: bool,
     /// Which budget a crash of a node spends.
@@ -65,6 +67,8 @@ pub(crate) struct Settings {
     pub(crate) only: Option<String>,
     /// `None` unless the machines are digests of [foreign](crate::foreign) nodes.
     pub(crate) digests: Option<Arc<dyn Digests>>,
+    /// Whether the machines are foreign nodes that every event changes, because they are identified by their pasts.
+    pub(crate) is_by_past: bool,
     /// Calls that have replaced what an earlier one declared.
     pub(crate) replaced: Vec<String>,
     pub(crate) transitions: Vec<&'static str>,

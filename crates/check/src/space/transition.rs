@@ -84,7 +84,9 @@ impl Space {
         }
         if self.settings.network == Network::Monotone && state.violated == 0 {
             for (word, bits) in state.network.words() {
-                let restless = bits & !self.quiet(state, word, bits);
+                // No message leaves a past as it is, and trying would use up the live node.
+                let is_restless = self.settings.is_by_past && state.cut == 0;
+                let restless = if is_restless { bits } else { bits & !self.quiet(state, word, bits) };
                 actions.extend(numbers(word, restless).map(Action::Step));
             }
         } else {

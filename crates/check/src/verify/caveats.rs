@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use crate::base::limits::Cut;
 use crate::base::limits::Limits;
 use crate::base::limits::Progress;
+use crate::faults::network::Network;
 use crate::search::watch::Watcher;
 use crate::space::Space;
 use crate::verify::declaration;
@@ -40,17 +41,24 @@ pub(crate) fn common_caveats(
     caveats.extend(space.overflow().into_iter().chain(space.held_back_time()));
     caveats.extend(vacuity::limits_met(space));
     if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
-        caveats.extend(watcher.hint());
+        caveats.extend(endless_pasts(space).or_else(|| watcher.hint()));
     }
     caveats.extend(collision_caveat(progress).filter(|_| cut.is_none()));
     caveats
 }
 
 /// What the user has declared, but a check of safety does not look at.
-pub(super) fn unchecked(space: &Space, limits: &Limits) -> impl Iterator<Item = String> {
+pub(crate) fn unchecked(space: &Space, limits: &Limits) -> impl Iterator<Item = String> {
     let goals: Vec<_> = space.settings.goals.iter().map(|(name, _)| *name).collect();
     let goals = (!goals.is_empty() && space.settings.only.is_none())
         .then(|| format!("{GOALS_UNCHECKED} ({}); verify_liveness() does that", goals.join(", ")));
     let until = limits.until.and_then(|name| declaration::unknown_property(space, name));
     goals.into_iter().chain(until.map(|cause| format!("Limits::until never ends the search: {cause}")))
+}
+
+/// Why no search of this space can end once a message is sent.
+pub(crate) fn endless_pasts(space: &Space) -> Option<String> {
+    let why = "the default network repeats messages for ever, so the pasts of foreign nodes never end; for a search, use \
+               Network::InFlight, ordered_links() or a digest";
+    (space.settings.is_by_past && space.settings.network == Network::Monotone).then(|| why.into())
 }

@@ -4,8 +4,10 @@ use crate::base::limits::{Cut, Limits, Progress, memory_held};
 use crate::base::panics::catch;
 use crate::search::watch::Watcher;
 use crate::space::Space;
-use crate::space::digests::{Effort, SETUP};
+use crate::space::digests::{DIGEST, Effort, SETUP};
 use crate::space::flaw::Flaw;
+use crate::verify::findings::Findings;
+use crate::verify::report::Status;
 
 /// How an audit has ended, if it has found nothing.
 pub(crate) enum Audited {
@@ -58,4 +60,24 @@ pub(crate) fn audit_new_digests(space: &Space) -> Result<(), Flaw> {
     // Without limits it is never cut.
     _ = digests.audit(&Effort { look: &|| None, is_complete: false });
     digests.undisputed()
+}
+
+/// After the audit has failed, looks for what the digest has hidden.
+pub(super) fn add_hidden_violations(space: &Space, findings: &mut Findings, limits: &Limits) {
+    let Findings { report, caveats, .. } = findings;
+    let mut violated = report.properties.iter().filter(|it| it.status == Status::Violated).map(|it| it.name);
+    let Some(digests) = space.settings.digests.as_ref().filter(|_| violated.next() == Some(DIGEST)) else {
+        return;
+    };
+    let traces =
+        digests.search_by_pasts(space, report.progress.states, &limits.after(report.progress.elapsed));
+    let mut caveat = "a short search without the digest found nothing; hunt() looks for longer";
+    for trace in traces {
+        if let Some(property) = report.properties.iter_mut().find(|it| it.name == trace.property) {
+            property.status = Status::Violated;
+            property.trace = Some(trace);
+            caveat = "the counterexample was found without the digest, so it is a real run";
+        }
+    }
+    caveats.push(caveat.into());
 }

@@ -201,7 +201,8 @@ impl<'a> Verifier<'a> {
 
 fn verify_with(space: &Space, limits: &Limits, explore: fn(Verifier<'_>) -> Findings) -> Findings {
     let explore = || Ok::<_, Infallible>(explore(Verifier::new(space, &Watcher::new(space, limits))));
-    let Ok(findings) = guarded(space, limits, explore);
+    let Ok(mut findings) = guarded(space, limits, explore);
+    digests::add_hidden_violations(space, &mut findings, limits);
     let is_counted = findings.is_complete() && !findings.is_violated();
     Findings { combinations: is_counted.then(|| space.combinations().count()), ..findings }
 }

@@ -36,6 +36,9 @@ pub struct Scope {
     pub environment: bool,
     /// The size of each [budget](crate::Cluster::budgets).
     pub budgets: Vec<u8>,
+    /// The names of the last of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub budget_names: Vec<&'static str>,
     /// The names of the bounds on [states](crate::Cluster::bound_states) and messages.
     pub bounds: Vec<&'static str>,
     /// Whether timers expire only within their [windows](crate::Cluster::timed).
@@ -79,6 +82,7 @@ impl Space {
             scripted: settings.first.len() + settings.prologue.len(),
             environment: settings.has_environment,
             budgets: (0..settings.budget_count).map(|budget| settings.budgets.left(budget)).collect(),
+            budget_names: settings.budget_names.clone(),
             bounds: settings.bounds.clone(),
             timed: settings.is_timed,
             symmetry: settings.is_symmetric,
@@ -88,6 +92,17 @@ impl Space {
             left_to_full_search: Vec::new(),
             only: settings.only.clone(),
         }
+    }
+}
+
+impl Scope {
+    pub(crate) fn budget_name(&self, index: usize) -> Option<&'static str> {
+        self.budget_names.get((index + self.budget_names.len()).checked_sub(self.budgets.len())?).copied()
+    }
+
+    fn budget(&self, index: usize) -> String {
+        self.budget_name(index).map_or_else(String::new, |name| format!("{name}: "))
+            + &how_many(self.budgets[index])
     }
 }
 
@@ -133,7 +148,7 @@ impl fmt::Display for Scope {
             list(faults, if self.copies.is_some() { "none" } else { "only those of the network" })
         )?;
         writeln!(f, "  events      {}", list(chosen(events), ""))?;
-        writeln!(f, "  budgets     {}", list(self.budgets.iter().copied().map(how_many), "none"))?;
+        writeln!(f, "  budgets     {}", list((0..self.budgets.len()).map(|it| self.budget(it)), "none"))?;
         if !self.bounds.is_empty() {
             writeln!(f, "  bounds      {}", self.bounds.join("; "))?;
         }

@@ -21,19 +21,26 @@
 
 mod coded;
 mod draw;
+mod hunt;
+mod ladder;
 mod search;
 mod weights;
 
 pub(crate) use coded::CodedWalk;
 pub use draw::Draw;
 pub(crate) use draw::Purpose;
+pub use hunt::Hunt;
+pub(crate) use hunt::walk_briefly;
 pub use weights::{Kind, Weights};
 
+use std::ops::Range;
+
 use althing::node::{NodeId, NodeSet};
+use rustc_hash::FxHashSet;
 
 use crate::base::claim::Claim;
 use crate::faults::crash_point::FIRST_START;
-use crate::faults::network::Faults;
+use crate::faults::network::{Faults, Network};
 use crate::record;
 use crate::space::Space;
 use crate::space::opening::REWIND;
@@ -57,6 +64,11 @@ pub struct Walk<'a> {
     transitions: Vec<usize>,
     /// The steps that are possible now, except crashes.
     possible: Vec<(Kind, Action)>,
+    /// The messages that have arrived since they were last sent, if the network keeps them and each arrival changes a past.
+    /// They count as duplicates, or they would drown the new ones.
+    arrived: FxHashSet<u32>,
+    /// A node that takes no step among these of the walk, unless no other node can.
+    pause: Option<(NodeId, Range<usize>)>,
 }
 
 /// An invariant that a walk violated.
@@ -81,7 +93,17 @@ impl<'a> Walk<'a> {
         let (state, weights) = (space.initial(), Weights::default());
         let (actions, taken, possible) = (Vec::new(), [0; Kind::COUNT], Vec::new());
         let transitions = vec![0; space.settings.transitions.len()];
-        Self { space, state, weights, actions, taken, transitions, possible }
+        Self {
+            space,
+            state,
+            weights,
+            actions,
+            taken,
+            transitions,
+            possible,
+            arrived: FxHashSet::default(),
+            pause: None,
+        }
     }
 
     /// Changes how likely each kind of step is from now on.
@@ -126,7 +148,9 @@ impl<'a> Walk<'a> {
         stop: &mut dyn FnMut(&State, &[Action]) -> bool,
     ) -> Result<(), Violation> {
         let (mut phases, mut choices) = (Draw::new(seed, Purpose::Phases), choices(seed));
-        while self.actions.len() < steps && !self.is_over() {
+        let mut earlier = None;
+        while self.actions.len() < steps && !self.is_over(earlier == Some(self.actions.len())) {
+            earlier = Some(self.actions.len());
             self.set_weights(Weights::drawn(&mut phases));
             let length = phases.within::<u64>(50..=500) as usize;
             for choice in choices.by_ref().take(length) {
@@ -142,9 +166,19 @@ impl<'a> Walk<'a> {
         self.end()
     }
 
-    /// Whether nothing can change the nodes or their messages any more.
-    fn is_over(&self) -> bool {
+    /// Whether nothing can change the nodes or their messages any more. It is stuck if a whole phase has taken no step.
+    fn is_over(&self, is_stuck: bool) -> bool {
         let mut possible = Vec::new();
+        if self.space.settings.is_by_past && !is_stuck {
+            // Every step changes a past, and trying one would use up a live node.
+            self.offered(
+                &State { left: Faults { crashes: 0, ..self.state.left }, ..self.state.clone() },
+                &mut possible,
+            );
+            if possible.drain(..).any(|it| matches!(it, Action::Step(_))) {
+                return false;
+            }
+        }
         self.space.enabled(&self.state, &mut possible);
         possible.retain(|action| *action != REWIND || self.actions.is_empty());
         let changes = |action: &Action| {
@@ -177,10 +211,17 @@ impl<'a> Walk<'a> {
     /// Takes this step, unless it is impossible or changes nothing.
     fn take(&mut self, kind: Kind, action: Action) -> Result<Option<Action>, Violation> {
         let effect = self.space.effect(&self.state, action);
+        // The others may be waiting for room in their links to the paused node.
+        self.pause.take_if(|_| effect.is_none());
         let Some(effect) = effect.filter(|effect| effect.changes(&self.state)) else { return Ok(None) };
         let transitions = self.space.outcome(&self.state, action).map_or(0, |outcome| outcome.transitions);
         for (i, taken) in self.transitions.iter_mut().enumerate() {
             *taken += (transitions >> i & 1) as usize;
+        }
+        if self.space.settings.is_by_past && self.space.settings.network == Network::Monotone {
+            self.arrived.extend(action.stimulus().filter(|id| self.state.network.contains(*id)));
+            let outcome = self.space.outcome(&self.state, action);
+            self.arrived.retain(|id| outcome.is_none_or(|it| !it.sends.contains(*id)));
         }
         self.state = effect.on(&self.state);
         self.actions.push(action);
@@ -255,8 +296,25 @@ impl<'a> Walk<'a> {
     fn list_possible(&mut self) {
         let left = Faults { crashes: 0, ..self.state.left };
         let mut possible = Vec::new();
-        self.space.enabled(&State { left, ..self.state.clone() }, &mut possible);
+        self.offered(&State { left, ..self.state.clone() }, &mut possible);
         self.possible = possible.into_iter().map(|action| (self.kind(action), action)).collect();
+        if let Some((paused, _)) =
+            self.pause.as_ref().filter(|(_, steps)| steps.contains(&self.actions.len()))
+        {
+            let runs = |action: &Action| action.stimulus().is_none_or(|id| self.space.node_of(id) != *paused);
+            if self.possible.iter().any(|(kind, action)| !kind.is_fault() && runs(action)) {
+                self.possible.retain(|(_, action)| runs(action));
+            }
+        }
+    }
+
+    /// To see whether a step fits into its link, a live node would have to take it. So that is left to [`Self::take`].
+    fn offered(&self, state: &State, actions: &mut Vec<Action>) {
+        if self.space.settings.is_by_past {
+            self.space.enabled_with_room(state, actions)
+        } else {
+            self.space.enabled(state, actions)
+        }
     }
 
     fn possible_of(&self, kind: Kind) -> impl Iterator<Item = Action> + Clone {
@@ -331,6 +389,7 @@ impl<'a> Walk<'a> {
                 let node = self.space.cell(&self.state, self.space.node_of(id));
                 if self.space.offers(node).late.contains(&id) { Kind::Late } else { Kind::Timer }
             }
+            Action::Step(id) if self.arrived.contains(&id) => Kind::Duplicate,
             Action::Step(id) if self.space.behaviour.sender(id).is_some() => Kind::Message,
             Action::Step(_) if self.space.acknowledges_in(&self.state, action) => Kind::Message,
             Action::Step(id) if self.space.breaks(&self.state, id) => Kind::Lose,

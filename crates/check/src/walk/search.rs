@@ -30,23 +30,30 @@ impl Space {
     /// an interesting moment. Walks don't use symmetry. They prove no invariant, but they can find witnesses. Each distinct
     /// state takes about 16 bytes.
     pub fn verify_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Findings {
+        if let Some(space) = self.by_pasts() {
+            return space.verify_at_random(walks, steps, limits);
+        }
         let Ok(findings) = guarded(self, limits, || {
             let watcher = Watcher::new(self, limits);
-            Ok::<_, Infallible>(
-                Verifier::new(self, &watcher)
-                    .conclude(sample(self, walks, steps, &watcher), Searched::AtRandom),
-            )
+            Ok::<_, Infallible>(Verifier::new(self, &watcher).conclude(
+                sample(self, (0..walks).map(|seed| (Walk::new(self), seed, steps)), &watcher),
+                Searched::AtRandom,
+            ))
         });
         findings
     }
 }
 
-fn sample(space: &Space, walks: u64, steps: usize, watcher: &Watcher) -> Exploration<Action> {
+/// Takes these walks, each with its seed and its greatest length.
+pub(super) fn sample<'a>(
+    space: &Space,
+    walks: impl Iterator<Item = (Walk<'a>, u64, usize)>,
+    watcher: &Watcher,
+) -> Exploration<Action> {
     let mut found = vec![None; space.claims().len()];
     let (mut seen, mut unwitnessed) = (HashSet::with_hasher(FxBuildHasher), space.witnesses());
     let (mut progress, mut cut, mut next_look) = (Progress::default(), None, Duration::ZERO);
-    for seed in 0..walks {
-        let mut walk = Walk::new(space);
+    for (mut walk, seed, steps) in walks {
         let mut see = |state: &State, way: &[Action]| {
             if seen.insert(FixedState::default().hash_one(state)) {
                 for index in numbers(0, unwitnessed).filter(|index| space.is_true(*index as usize, state)) {

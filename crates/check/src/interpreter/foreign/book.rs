@@ -9,12 +9,13 @@ use parking_lot::Mutex;
 
 use super::audit::Audit;
 use super::dispute::Dispute;
+use super::watchdog::{Note, event_line, start_line};
 use super::{Foreign, Replayed};
 use crate::base::intern::Interner;
 use crate::space::flaw::Flaw;
 
 /// The steps of a node since its last start, by number. The first is that start.
-pub(super) type Past = Arc<[u32]>;
+pub(super) type Steps = Arc<[u32]>;
 
 pub(super) type Ops<F> = Vec<Op<Replayed<F>>>;
 
@@ -49,7 +50,7 @@ pub(super) enum Cause<F: Foreign> {
 /// What came of a step when it was first taken.
 pub(super) struct Recorded<F: Foreign> {
     /// The past of the node before the step.
-    pub(super) past: Past,
+    pub(super) past: Steps,
     /// The next state and the effects. `None` if the node panicked.
     pub(super) result: Option<(u32, Ops<F>)>,
 }
@@ -90,7 +91,7 @@ impl<F: Foreign> Book<F> {
     }
 
     /// Records what came of a step, or compares it with the record.
-    pub(super) fn record(&self, past: &Past, step: u32, result: Option<(u32, Ops<F>)>) {
+    pub(super) fn record(&self, past: &Steps, step: u32, result: Option<(u32, Ops<F>)>) {
         let record = self.steps.derived(step);
         match record.set(Recorded { past: past.clone(), result }) {
             Ok(()) => _ = self.order.push(step),
@@ -119,6 +120,15 @@ impl<F: Foreign> Book<F> {
     /// The state after a recorded step. `None` if the node panicked.
     pub(super) fn target(&self, step: u32) -> Option<u32> {
         self.recorded(step).result.as_ref().map(|(state, _)| *state)
+    }
+
+    /// Notes a step for the watchdog, unless it has been taken before.
+    pub(super) fn note(&self, past: &[u32], step: u32) -> Option<Note> {
+        let line = |step: &u32| match self.cause(*step) {
+            Cause::Start { config, disk } => start_line(config, disk),
+            Cause::Event { event, .. } => event_line(event),
+        };
+        self.steps.derived(step).get().is_none().then(|| Note::new(past.iter().chain([&step]).map(line)))
     }
 
     /// Builds a real node with this past.

@@ -2,13 +2,15 @@
 
 use super::Foreign;
 use super::book::Book;
-use super::dispute::DIGEST;
 use super::replayed::unmerged;
-use crate::base::limits::Cut;
+use crate::base::limits::{Cut, Limits};
 use crate::space::Space;
+use crate::space::digests::DIGEST;
 use crate::space::digests::{Digests, Effort};
 use crate::space::flaw::Flaw;
 use crate::space::state::Action;
+use crate::trace::Trace;
+use crate::walk::walk_briefly;
 
 impl<F: Foreign> Digests for Book<F> {
     fn set_threads(&self, threads: usize) {
@@ -27,6 +29,15 @@ impl<F: Foreign> Digests for Book<F> {
 
     fn summary(&self) -> String {
         self.audit.lock().summary()
+    }
+
+    fn search_by_pasts(&self, space: &Space, effort: usize, limits: &Limits) -> Vec<Trace> {
+        let found = walk_briefly(&space.without_digests(), effort, limits);
+        found
+            .into_iter()
+            .flat_map(|findings| findings.report.properties)
+            .filter_map(|property| property.trace)
+            .collect()
     }
 
     fn rehearse(&self, space: &Space, actions: &[Action]) -> Result<(), Flaw> {

@@ -4,11 +4,9 @@ use super::Foreign;
 use super::book::{Book, Cause, Local, Ops};
 use crate::base::panics::catch;
 use crate::faults::cell::Codecs;
+use crate::space::digests::DIGEST;
 use crate::space::flaw::Flaw;
 use crate::trace::{describe_effects, describe_event};
-
-/// The name in a report if a digest omits something that matters.
-pub(super) const DIGEST: &str = "Digest";
 
 /// How often both pasts are run before the digest gets the blame. A fair coin passes this once in 5·10¹¹ checks.
 const RUNS: usize = 40;

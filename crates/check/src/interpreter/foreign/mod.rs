@@ -1,13 +1,14 @@
 //! Checks code that was not written for this kit, and is neither `Clone`, `Hash` nor `Send`.
 //!
 //! The checker copies and compares the states of a [`Machine`](althing::Machine). It cannot do that with a node that has
-//! an `Rc`, a `HashMap` or private fields. But it can build such a node again: it starts a new one, and repeats the events
-//! that led to the state. These events are the node's *past*. To recognise a state, it uses a *digest*: plain data that
-//! you extract from the node.
+//! an `Rc`, a `HashMap` or private fields. So it identifies such a node by its *past*: its start, and the events since. That
+//! omits nothing, and is enough to build the node again.
 //!
-//! 1. Implement [`Foreign`] for the configuration of a node. It starts the node, passes events to it, and takes its digest.
-//! 2. Declare the cluster with [`Cluster::foreign`]. Its machines have the type [`Replayed`].
-//! 3. Go on as with any [`Cluster`]. Properties see the [digest](Replayed::digest) and the [disk](Replayed::disk).
+//! 1. Implement [`Adapter`] for the configuration of a node. It starts the node, passes events to it, and gives a view of it.
+//!    [`Opaque`] wraps the crate's messages, and [`storage!`](crate::storage!) its storage.
+//! 2. Declare the cluster with [`Cluster::foreign`]. Its machines have the type [`Replayed`], and properties read their
+//!    [views](Replayed::view).
+//! 3. Give each kind of input a generous [budget](Cluster::budget), and [hunt](Cluster::hunt).
 //!
 //! # An example
 //!
@@ -17,8 +18,8 @@
 //! use std::{cell::RefCell, collections::HashSet, rc::Rc};
 //!
 //! use althing::{Event, NodeId, NodeSet, Outbox, outbox::Writes};
-//! use althing_check::foreign::{Foreign, Latest, Replayed};
-//! use althing_check::{Cluster, Limits};
+//! use althing_check::foreign::{Adapter, Latest, Replayed};
+//! use althing_check::{Cluster, Limits, Network};
 //!
 //! /// Somebody else's code.
 //! struct Lock {
@@ -41,9 +42,9 @@
 //! #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 //! struct Config(NodeId);
 //!
-//! impl Foreign for Config {
+//! impl Adapter for Config {
 //!     type Node = Lock;
-//!     type Digest = NodeSet;
+//!     type View = NodeSet;
 //!     type Disk = Latest<Option<NodeId>>;
 //!     type Input = ();
 //!     type Message = Message;
@@ -68,28 +69,45 @@
 //!         }
 //!     }
 //!
-//!     fn digest(&self, lock: &Lock) -> NodeSet {
+//!     fn view(&self, lock: &Lock) -> NodeSet {
 //!         lock.owners.borrow().iter().copied().collect()
 //!     }
 //! }
 //!
-//! let owns = |(id, node): &(NodeId, &Replayed<Config>)| node.digest().contains(*id);
-//! let findings = Cluster::<Replayed<Config>>::foreign(NodeSet::first(3).iter().map(Config))
+//! let owns = |(id, node): &(NodeId, &Replayed<Config>)| node.view().contains(*id);
+//! let hunt = Cluster::<Replayed<Config>>::foreign(NodeSet::first(3).iter().map(Config))
+//!     .network(Network::InFlight)
 //!     .crashes(1)
 //!     .always("OneOwner", move |view| view.nodes().filter(owns).count() <= 1)
 //!     .sometimes("an owner", move |view| view.nodes().any(|node| owns(&node)))
-//!     .verify(&Limits::default());
-//! assert!(findings.is_ok(), "{findings}");
-//! assert!(findings.to_string().contains("the verdict rests on the digest"));
+//!     .hunt(&Limits::default());
+//! assert!(hunt.counterexample().is_none(), "{hunt}");
 //! ```
 //!
-//! # The verdict rests on the digest
+//! # Limits
 //!
-//! Two nodes with the same configuration, disk and digest count as one state, and the search goes on from only one of
-//! them. If the digest omits something that matters, the search misses runs, and an invariant may seem to hold. If it
-//! includes more than necessary, there are only more states. So if in doubt, include a field.
+//! - **The node must be deterministic.** Seed its random numbers, and give it no clock. If it draws a timeout, declare an
+//!   input instead, and call what the timeout would call. A node that does something else after the same past violates
+//!   `Contract`.
+//! - **Every event makes a past longer.** So a search ends only if each run does: use [`Network::InFlight`](crate::Network)
+//!   or [ordered links](Cluster::ordered_links), and budgets for all timers. Liveness goals and [`Cluster::dead`] need a digest.
+//! - **In a search, a step costs as much as the node's past.** Walks and the fuzzer keep two live copies of each node.
+//! - There is no [symmetry](Cluster::symmetric), because the nodes in a past cannot be renamed.
 //!
-//! Every check *audits* the digest, and this cannot be turned off. The search leaves a graph of the states of single nodes,
+//! # If the process ends
+//!
+//! A panic is reported like any violation. An abort, a stack overflow or an endless loop cannot be caught. So each step is first
+//! noted in a temporary file. If the process ends within a step, a small `sh` process prints that node's past to standard error.
+//! This needs Unix, and doesn't cover the audit of digests.
+//!
+//! # Digests
+//!
+//! A [digest](Adapter::DIGEST) is an optimisation for searches. Two nodes with the same configuration, disk, view and digest
+//! count as one state. If the digest omits something that matters, the search misses runs. So if in doubt, include a field.
+//! Walks and the fuzzer never use it, unless you drive a [`Walk`](crate::walk::Walk) yourself and leave out
+//! [`without_digests`](crate::Space::without_digests).
+//!
+//! Every search *audits* the digest, and this cannot be turned off. The search leaves a graph of the states of single nodes,
 //! with the steps between them. The audit tests that real nodes follow this graph:
 //!
 //! - **Every way in, with every way out.** For each step that leads to a state, it builds the node that has come this way,
@@ -102,6 +120,7 @@
 //! If a node does something else than the graph says, the property `Digest` is violated, and no other property counts as
 //! true. The report shows two pasts with one digest, and the event that tells them apart. The audit follows the graph
 //! without asking the rest of the cluster, so these pasts may need more messages or inputs than your bounds allow.
+//! [`verify`](Cluster::verify) then looks by pasts for what the digest has hidden, and reports that property too.
 //!
 //! The audit is a test, not a proof. It can miss omitted state
 //!
@@ -109,23 +128,19 @@
 //! - that shows only after an event which the search never tried with that digest;
 //! - that never changes an effect or a later digest. Properties cannot see such state either.
 //!
-//! A [`Walk`](crate::walk::Walk) that you drive yourself does only the first part, after each step.
-//!
-//! # Limits
-//!
-//! - **The node must be deterministic.** Seed its random numbers, and give it no clock. If it draws a timeout, declare a
-//!   timer instead, and call what the timeout would call. A node that does something else after the same past violates
-//!   `Contract`.
-//! - **A step costs as much as the node's past**, and the audit tries all pairs of steps into and out of a state. Each
-//!   step is computed once for all states of the cluster, so this suits nodes with up to some ten thousand digests.
-//! - **The search uses one thread**, because its order decides which past stands for a digest. The audit uses all threads.
-//! - There is no [symmetry](Cluster::symmetric), because the nodes in a past cannot be renamed.
+//! The audit tries all pairs of steps into and out of a state, so it suits nodes with up to some ten thousand digests. The search
+//! then uses one thread, because its order decides which past stands for a digest.
 
+mod adapter;
 mod audit;
 mod book;
 mod digests;
 mod dispute;
+mod opaque;
+mod past;
 mod replayed;
+mod storage;
+mod watchdog;
 
 use std::sync::Arc;
 
@@ -134,16 +149,14 @@ use althing::observe::History;
 use althing::outbox::Outbox;
 
 use crate::declare::cluster::Cluster;
+pub use adapter::Adapter;
 use book::Book;
+pub use opaque::Opaque;
 pub use replayed::{Replayed, Setup};
+pub use storage::{Storage, Stored};
 
-/// Connects a node to the checker. Implement it for the node's configuration: who it is, and who else takes part.
-///
-/// `start` and `step` are the node's host. They emit what the node wants to do, in the order in which your real host would do
-/// it. Write to the disk with [`out.write`](althing::outbox::Writes::write); later effects wait for that write. A crash can
-/// interrupt the effects, so the checker notices a host that sends before it writes.
-///
-/// All three methods are called many times, on several threads. They may depend only on their arguments.
+/// The older form of [`Adapter`], whose digest is also its view. Every adapter implements it.
+#[doc(hidden)]
 pub trait Foreign: Value {
     /// The node in memory. It needs no traits.
     type Node;
@@ -160,6 +173,9 @@ pub trait Foreign: Value {
     type Timer: Value + Copy + Ord;
     /// Reports to the application.
     type Output: Value;
+
+    /// If not, nodes are always identified by their pasts.
+    const MERGES_BY_DIGEST: bool = true;
 
     /// Starts a node from its disk, which is empty at the first start.
     fn start(&self, disk: &Self::Disk, out: &mut Outbox<Replayed<Self>>) -> Self::Node;
@@ -184,14 +200,15 @@ impl<T: Value + Default> Durable for Latest<T> {
 }
 
 impl<F: Foreign, H: History<Replayed<F>>> Cluster<Replayed<F>, H> {
-    /// A cluster of [foreign](crate::foreign) nodes, one for each configuration. Otherwise like [`new`](Self::new).
+    /// A cluster of [foreign](crate::foreign) nodes, one for each [`Adapter`]. Otherwise like [`new`](Self::new).
     ///
     /// # Panics
     /// If there is no configuration, or more than [`MAX_NODES`](crate::MAX_NODES).
     pub fn foreign(configs: impl IntoIterator<Item = F>) -> Self {
-        let book = Arc::new(Book::new());
+        let book = F::MERGES_BY_DIGEST.then(|| Arc::new(Book::new()));
         let mut cluster = Self::new(configs.into_iter().map(|config| Setup::new(config, book.clone())));
-        cluster.digests = Some(book);
+        cluster.digests = book.map(|book| book as _);
+        cluster.without_digest = Some(Setup::without_digest);
         cluster
     }
 }

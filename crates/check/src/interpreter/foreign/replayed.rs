@@ -10,7 +10,8 @@ use althing::machine::{Event, Machine};
 use althing::outbox::Outbox;
 
 use super::Foreign;
-use super::book::{Book, Cause, Local, Past};
+use super::book::{Book, Cause, Local, Steps};
+use super::past::Past;
 use crate::space::digests::SETUP;
 
 thread_local! {
@@ -18,16 +19,26 @@ thread_local! {
     static IS_UNMERGED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// A [`Foreign`] node as a [`Machine`]: a digest, and the events that rebuild the node.
+/// A foreign node as a [`Machine`]: its view, and the events that rebuild it.
 ///
-/// Two of them are equal if their configurations, digests and disks are. Only
+/// Two of them are equal if their pasts are or, with a digest, if their configurations, digests and disks are. Only
 /// [`Cluster::foreign`](crate::Cluster::foreign) creates them.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Replayed<F: Foreign>(Identity<F>);
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Identity<F: Foreign> {
+    Past(Arc<Past<F>>),
+    Digest(Merged<F>),
+}
+
+/// A node that stands for all with its digest.
 #[derive(Clone)]
-pub struct Replayed<F: Foreign> {
+struct Merged<F: Foreign> {
     book: Arc<Book<F>>,
     /// The number of its [`Local`] state.
     state: u32,
-    past: Past,
+    past: Steps,
     /// Whether it differs from every node with another past.
     is_unmerged: bool,
 }
@@ -43,7 +54,8 @@ pub struct Replayed<F: Foreign> {
 #[derive(Clone)]
 pub struct Setup<F: Foreign> {
     config: F,
-    book: Arc<Book<F>>,
+    /// `None` if the node is identified by its past.
+    book: Option<Arc<Book<F>>>,
 }
 
 impl<F: Foreign> Replayed<F> {
@@ -53,6 +65,7 @@ impl<F: Foreign> Replayed<F> {
     }
 
     /// The node's [digest](Foreign::digest).
+    #[doc(hidden)]
     pub fn digest(&self) -> &F::Digest {
         &self.local().digest
     }
@@ -63,10 +76,15 @@ impl<F: Foreign> Replayed<F> {
     }
 
     fn local(&self) -> &Local<F> {
-        self.book.state(self.state)
+        match &self.0 {
+            Identity::Past(past) => &past.local,
+            Identity::Digest(node) => node.book.state(node.state),
+        }
     }
+}
 
-    fn identity(&self) -> (u32, Option<&Past>) {
+impl<F: Foreign> Merged<F> {
+    fn identity(&self) -> (u32, Option<&Steps>) {
         (self.state, self.is_unmerged.then_some(&self.past))
     }
 }
@@ -80,8 +98,9 @@ impl<F: Foreign> Machine for Replayed<F> {
     type Output = F::Output;
 
     fn restart(Setup { config, book }: Setup<F>, disk: F::Disk, out: &mut Outbox<Self>) -> Self {
-        let (state, past) = extend(&book, &Past::default(), Cause::Start { config, disk }, out);
-        Self { book, state, past, is_unmerged: IS_UNMERGED.get() }
+        let Some(book) = book else { return Self(Identity::Past(Past::start(config, disk, out))) };
+        let (state, past) = extend(&book, &Steps::default(), Cause::Start { config, disk }, out);
+        Self(Identity::Digest(Merged { book, state, past, is_unmerged: IS_UNMERGED.get() }))
     }
 
     fn durable(&self) -> F::Disk {
@@ -89,8 +108,12 @@ impl<F: Foreign> Machine for Replayed<F> {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
-        (self.state, self.past) =
-            extend(&self.book, &self.past, Cause::Event { state: self.state, event }, out);
+        match &mut self.0 {
+            Identity::Past(past) => *past = past.step(event, out),
+            Identity::Digest(Merged { book, state, past, .. }) => {
+                (*state, *past) = extend(book, past, Cause::Event { state: *state, event }, out);
+            }
+        }
     }
 }
 
@@ -99,11 +122,12 @@ impl<F: Foreign> Machine for Replayed<F> {
 /// If the node panics, so does this function, like the step of any other machine.
 fn extend<F: Foreign>(
     book: &Book<F>,
-    past: &Past,
+    past: &Steps,
     cause: Cause<F>,
     out: &mut Outbox<Replayed<F>>,
-) -> (u32, Past) {
+) -> (u32, Steps) {
     let step = book.number(cause);
+    let _note = book.note(past, step);
     let result = catch_unwind(AssertUnwindSafe(|| book.run(past, step)));
     let (local, ops) = result.unwrap_or_else(|panic| {
         book.record(past, step, None);
@@ -123,15 +147,15 @@ pub(super) fn unmerged<T>(run: impl FnOnce() -> T) -> T {
     result.unwrap_or_else(|panic| resume_unwind(panic))
 }
 
-impl<F: Foreign> PartialEq for Replayed<F> {
+impl<F: Foreign> PartialEq for Merged<F> {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.book, &other.book) && self.identity() == other.identity()
     }
 }
 
-impl<F: Foreign> Eq for Replayed<F> {}
+impl<F: Foreign> Eq for Merged<F> {}
 
-impl<F: Foreign> Hash for Replayed<F> {
+impl<F: Foreign> Hash for Merged<F> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.identity().hash(hasher);
     }
@@ -144,14 +168,19 @@ impl<F: Foreign> fmt::Debug for Replayed<F> {
 }
 
 impl<F: Foreign> Setup<F> {
-    pub(super) fn new(config: F, book: Arc<Book<F>>) -> Self {
+    pub(super) fn new(config: F, book: Option<Arc<Book<F>>>) -> Self {
         Self { config, book }
+    }
+
+    pub(super) fn without_digest(&self) -> Self {
+        Self::new(self.config.clone(), None)
     }
 }
 
 impl<F: Foreign> PartialEq for Setup<F> {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.book, &other.book) && self.config == other.config
+        self.book.as_ref().map(Arc::as_ptr) == other.book.as_ref().map(Arc::as_ptr)
+            && self.config == other.config
     }
 }
 
@@ -165,6 +194,6 @@ impl<F: Foreign> Hash for Setup<F> {
 
 impl<F: Foreign> fmt::Debug for Setup<F> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple(SETUP).field(&self.config).finish()
+        f.debug_tuple(if self.book.is_some() { SETUP } else { "Setup" }).field(&self.config).finish()
     }
 }

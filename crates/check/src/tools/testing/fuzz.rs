@@ -46,7 +46,7 @@ pub fn fuzz<M: Machine, H: History<M>, F: Fn() -> Cluster<M, H> + 'static>(clust
     let is_small =
         |space: &Space| space.behaviour.counts().0 < MAX_CELLS && space.tables.nodes.len() < MAX_COMBINATIONS;
     let kept = KEPT.take().filter(|(owner, space)| *owner == TypeId::of::<F>() && is_small(space));
-    let space = kept.map_or_else(|| cluster().into_space(), |(_, space)| space);
+    let space = kept.map_or_else(|| cluster().into_space().without_digests(), |(_, space)| space);
     space.fuzz(bytes);
     KEPT.set(Some((TypeId::of::<F>(), space)));
 }
@@ -91,6 +91,9 @@ impl Space {
     /// # Errors
     /// The story, if an invariant is violated.
     pub fn try_fuzz(&self, bytes: &[u8]) -> Result<(), Failure> {
+        if let Some(space) = self.by_pasts() {
+            return space.try_fuzz(bytes);
+        }
         let codes = codes(bytes);
         run_codes(self, &codes).map(drop).map_err(|defect| {
             let trace = tell(self, &codes, &defect);

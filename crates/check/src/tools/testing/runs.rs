@@ -34,7 +34,7 @@ impl Space {
     /// proptest::proptest!(|(run in cluster().runs(50))| run.check()?);
     /// ```
     pub fn runs(&self, steps: usize) -> impl Strategy<Value = Run> + use<> {
-        let space = Arc::new(self.anew());
+        let space = Arc::new(self.without_digests());
         // A smaller code is no simpler, so only the list shrinks.
         let codes = proptest::collection::vec(any::<u16>().no_shrink(), 0..=steps);
         codes.prop_map(move |codes| Run { space: space.clone(), codes })

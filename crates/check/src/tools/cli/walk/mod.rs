@@ -170,6 +170,7 @@ impl Course<'_> {
 
     fn draw(&self, seed: u64, args: &WalkArgs) -> Result<(String, Space), CommandError> {
         let drawn = self.model.drawn(seed, self.mutant, &args.bounds);
+        let drawn = drawn.map(|(bounds, space)| (bounds, space.by_pasts().unwrap_or(space)));
         drawn.map_err(|reason| CommandError::Bounds { model: self.model.name, reason })
     }
 

@@ -1,0 +1,168 @@
+//! Nodes that are identified by their pasts, and the live nodes that stand behind the latest of them.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::iter::successors;
+use std::sync::Arc;
+
+use althing::machine::{Durable, Event};
+use althing::outbox::{Op, Outbox};
+use foldhash::quality::FixedState;
+
+use super::book::Local;
+use super::watchdog::{Note, event_line, start_line};
+use super::{Foreign, Replayed};
+
+/// How many live nodes a thread keeps. The checker runs each step at least twice, so a walk needs two for each node.
+const MAX_LIVE_NODES: usize = 128;
+
+thread_local! {
+    /// Each is a [`Live`], with the hash of its past. The newest is the last.
+    static LIVE_NODES: RefCell<Vec<(u64, Box<dyn Any>)>> = RefCell::default();
+}
+
+/// A node's last step, and through it all steps since its start.
+pub(super) struct Past<F: Foreign> {
+    earlier: Option<Arc<Self>>,
+    cause: Cause<F>,
+    /// The cause, for the watchdog.
+    line: String,
+    /// Of the configuration and all causes.
+    hash: u64,
+    pub(super) local: Local<F>,
+}
+
+#[derive(PartialEq, Hash)]
+enum Cause<F: Foreign> {
+    Start(F::Disk),
+    Event(Event<Replayed<F>>),
+}
+
+struct Live<F: Foreign> {
+    past: Arc<Past<F>>,
+    node: F::Node,
+}
+
+impl<F: Foreign> Past<F> {
+    pub(super) fn start(config: F, disk: F::Disk, out: &mut Outbox<Replayed<F>>) -> Arc<Self> {
+        let line = start_line(&config, &disk);
+        let _note = Note::new([&line].into_iter());
+        let mut effects = Outbox::new();
+        let node = config.start(&disk, &mut effects);
+        let hash = FixedState::default().hash_one((&config, &disk));
+        let local = Local { digest: config.digest(&node), config, disk: pass_on(effects, disk.clone(), out) };
+        Self { earlier: None, cause: Cause::Start(disk), line, hash, local }.keep(node)
+    }
+
+    pub(super) fn step(
+        self: &Arc<Self>,
+        event: Event<Replayed<F>>,
+        out: &mut Outbox<Replayed<F>>,
+    ) -> Arc<Self> {
+        let line = event_line(&event);
+        let steps: Vec<_> = self.steps().collect();
+        let _note = Note::new(steps.iter().rev().map(|step| &step.line).chain([&line]));
+        let Local { config, disk, .. } = &self.local;
+        let mut node = self.take_live().unwrap_or_else(|| self.rebuild(&steps));
+        let mut effects = Outbox::new();
+        config.step(&mut node, event.clone(), &mut effects);
+        let hash = FixedState::default().hash_one((self.hash, &event));
+        let local = Local {
+            config: config.clone(),
+            digest: config.digest(&node),
+            disk: pass_on(effects, disk.clone(), out),
+        };
+        Self { earlier: Some(self.clone()), cause: Cause::Event(event), line, hash, local }.keep(node)
+    }
+
+    /// From the last step back to the start.
+    fn steps(&self) -> impl Iterator<Item = &Self> {
+        successors(Some(self), |step| step.earlier.as_deref())
+    }
+
+    /// # Panics
+    /// If the new node looks different, which violates `Contract`.
+    fn rebuild(&self, steps: &[&Self]) -> F::Node {
+        let Local { config, digest: expected, .. } = &self.local;
+        let mut node = None;
+        for step in steps.iter().rev() {
+            let ignored = &mut Outbox::new();
+            match &step.cause {
+                Cause::Start(disk) => node = Some(config.start(disk, ignored)),
+                Cause::Event(event) => {
+                    node.iter_mut().for_each(|node| config.step(node, event.clone(), ignored))
+                }
+            }
+        }
+        let node = node.expect("a past begins with a start");
+        let found = config.digest(&node);
+        assert!(
+            found == *expected,
+            "the node is not deterministic: the same past led to {expected:?}, and now to {found:?}"
+        );
+        node
+    }
+
+    fn take_live(&self) -> Option<F::Node> {
+        LIVE_NODES.with_borrow_mut(|nodes| {
+            let is_it = |(hash, live): &(u64, Box<dyn Any>)| {
+                *hash == self.hash && live.downcast_ref::<Live<F>>().is_some_and(|live| *live.past == *self)
+            };
+            let (_, live) = nodes.remove(nodes.iter().rposition(is_it)?);
+            Some(live.downcast::<Live<F>>().ok()?.node)
+        })
+    }
+
+    fn keep(self, node: F::Node) -> Arc<Self> {
+        let past = Arc::new(self);
+        LIVE_NODES.with_borrow_mut(|nodes| {
+            nodes.push((past.hash, Box::new(Live { past: past.clone(), node })));
+            (nodes.len() > MAX_LIVE_NODES).then(|| nodes.remove(0))
+        });
+        past
+    }
+}
+
+/// Moves effects to the host's outbox, and returns the disk after them.
+fn pass_on<F: Foreign>(
+    mut effects: Outbox<Replayed<F>>,
+    mut disk: F::Disk,
+    out: &mut Outbox<Replayed<F>>,
+) -> F::Disk {
+    for op in effects.drain() {
+        if let Op::Write(write) = &op {
+            disk.apply(write);
+        }
+        out.push(op);
+    }
+    disk
+}
+
+/// A past determines its view, unless the node is not deterministic. Comparing the views lets `Contract` notice that.
+impl<F: Foreign> PartialEq for Past<F> {
+    fn eq(&self, other: &Self) -> bool {
+        let mut distinct =
+            self.steps().zip(other.steps()).take_while(|(own, other)| !std::ptr::eq(*own, *other));
+        self.hash == other.hash
+            && self.local == other.local
+            && distinct.all(|(own, other)| own.cause == other.cause)
+    }
+}
+
+impl<F: Foreign> Eq for Past<F> {}
+
+impl<F: Foreign> Hash for Past<F> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hash.hash(hasher);
+    }
+}
+
+/// Recursion would overflow the stack after a long walk.
+impl<F: Foreign> Drop for Past<F> {
+    fn drop(&mut self) {
+        while let Some(mut earlier) = self.earlier.take().and_then(Arc::into_inner) {
+            self.earlier = earlier.earlier.take();
+        }
+    }
+}

@@ -12,24 +12,24 @@ use crate::verify::liveness;
 use crate::verify::liveness::LivenessReport;
 use crate::verify::report::Report;
 
-#[doc(hidden)]
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Like [`Space::verify_in_full`], but returns only the report. Caveats go to standard error.
     /// [`verify`](Self::verify) is much faster.
+    #[doc(hidden)]
     pub fn check(self, limits: &Limits) -> Report {
         self.into_space().check(limits)
     }
 }
 
-/// The same checks, but they return only the report. Caveats go to standard error.
-#[doc(hidden)]
 impl Space {
     /// See [`verify_in_full`](Self::verify_in_full).
+    #[doc(hidden)]
     pub fn check(&self, limits: &Limits) -> Report {
         self.verify_in_full(limits).warn()
     }
 
     /// See [`verify_at_random`](Self::verify_at_random).
+    #[doc(hidden)]
     pub fn check_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Report {
         self.verify_at_random(walks, steps, limits).warn()
     }
@@ -38,17 +38,20 @@ impl Space {
     ///
     /// # Errors
     /// [`SpillError`] if the folder cannot be used.
+    #[doc(hidden)]
     pub fn check_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Report, SpillError> {
         Ok(self.verify_on_disk(limits, spill)?.warn())
     }
 
     /// See [`verify_by_stateright`](Self::verify_by_stateright).
     #[cfg(feature = "stateright")]
+    #[doc(hidden)]
     pub fn check_by_stateright(&self, limits: &Limits) -> Report {
         self.verify_by_stateright(limits).warn()
     }
 
     /// Like [`verify_liveness`](Self::verify_liveness), but without its reductions, so it can be far slower.
+    #[doc(hidden)]
     pub fn check_liveness(&self, limits: &Limits) -> LivenessReport {
         liveness::judge_liveness(self, limits, false).warn()
     }

@@ -1,5 +1,7 @@
 //! Hunts in one crate for a minute: `cargo run -- omnipaxos`. A property's name after it looks past other bugs.
 
+mod cola;
+mod kcp;
 mod omnipaxos;
 mod yrs;
 
@@ -7,8 +9,14 @@ use std::process::ExitCode;
 
 use althing_check::{Limits, Space};
 
-const CRATES: &[(&str, fn() -> Space)] =
-    &[("omnipaxos", || omnipaxos::cluster().into_space()), ("yrs", || yrs::cluster().into_space())];
+type Declaration = fn() -> Space;
+
+const CRATES: &[(&str, Declaration)] = &[
+    ("cola", || cola::cluster().into_space()),
+    ("kcp", || kcp::cluster().into_space()),
+    ("omnipaxos", || omnipaxos::cluster().into_space()),
+    ("yrs", || yrs::cluster().into_space()),
+];
 
 fn main() -> ExitCode {
     let arguments: Vec<_> = std::env::args().skip(1).collect();

@@ -6,7 +6,7 @@ use std::hash::{Hash, Hasher};
 
 use althing::outbox::Writes;
 use althing::{Event, NodeId, Outbox};
-use althing_check::foreign::{Foreign, Latest, Replayed};
+use althing_check::foreign::{Adapter, Latest, Replayed};
 use raft::prelude::{Config, Entry, HardState, Message, RawNode, Ready};
 use raft::storage::MemStorage;
 use raft::{ProgressState, StateRole, Storage};
@@ -92,14 +92,17 @@ pub struct Election;
 #[derive(Clone, PartialEq)]
 pub struct Wire(Message);
 
-impl Foreign for Host {
+impl Adapter for Host {
     type Node = Node;
-    type Digest = Digest;
+    type View = Digest;
     type Disk = Latest<Stored>;
     type Input = Read;
     type Message = Wire;
     type Timer = Election;
     type Output = ReadAt;
+
+    /// The view omits nothing, so nodes with equal views count as one.
+    const DIGEST: Option<fn(&Node) -> String> = Some(|_| String::new());
 
     fn start(&self, Latest(stored): &Latest<Stored>, out: &mut Outbox<Server>) -> Node {
         let Stored { term, vote, commit, ref log } = *stored;
@@ -142,7 +145,7 @@ impl Foreign for Host {
     }
 
     /// The term, the vote and the log are on the disk after each step.
-    fn digest(&self, Node { raw: RawNode { raft, .. }, has_read }: &Node) -> Digest {
+    fn view(&self, Node { raw: RawNode { raft, .. }, has_read }: &Node) -> Digest {
         let role = match raft.state {
             StateRole::Follower => Role::Follower { leader: raft.leader_id },
             StateRole::Candidate | StateRole::PreCandidate => {

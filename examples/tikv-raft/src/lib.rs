@@ -23,7 +23,7 @@ pub fn safety(sends_early: bool) -> Cluster<Server, Seen> {
         .sometimes("two terms have different leaders", |view| {
             view.history().leaders.iter().map(|(_, leader)| leader).collect::<BTreeSet<_>>().len() == 2
         })
-        .sometimes("all servers commit two entries", |view| view.machines().all(|it| it.digest().commit == 2))
+        .sometimes("all servers commit two entries", |view| view.machines().all(|it| it.view().commit == 2))
         .sometimes("logs conflict", |view| {
             view.machines().filter_map(|it| it.disk().0.log.first()).collect::<BTreeSet<_>>().len() == 2
         })
@@ -36,9 +36,7 @@ pub fn reads(followers_read: bool) -> Cluster<Server, Reads> {
         .prologue([(NodeId::default(), Event::Timer(Election))])
         .inputs([Read])
         .environment(move |server, event| match event {
-            Event::Input(Read) => {
-                !server.digest().has_read && (followers_read || server.digest().is_leader())
-            }
+            Event::Input(Read) => !server.view().has_read && (followers_read || server.view().is_leader()),
             _ => server.disk().0.term < TERMS,
         })
         .always("FreshReads", |view| !view.history().is_stale)
@@ -65,7 +63,7 @@ pub struct Seen {
 
 impl History<Server> for Seen {
     fn observe(&mut self, step: &Step<'_, Server>) {
-        let (digest, stored) = (step.after.digest(), &step.after.disk().0);
+        let (digest, stored) = (step.after.view(), &step.after.disk().0);
         if digest.is_leader() {
             self.leaders.insert((stored.term, step.node));
         }
@@ -89,7 +87,7 @@ impl History<Server> for Reads {
         if let Cause::Event(Event::Input(Read)) = step.cause {
             self.floors.insert(step.node, self.committed);
         }
-        self.committed = self.committed.max(step.after.digest().commit);
+        self.committed = self.committed.max(step.after.view().commit);
         for op in step.performed {
             if let Op::Output(ReadAt(index)) = op {
                 self.is_served = true;

@@ -75,7 +75,9 @@ impl Adapter for Lock {
                 digits.push(digit);
                 (0..2).filter(|_| self.stores).for_each(|_| Disk::clone(disk).put(digit));
                 disk.0.flush(out);
-                self.peer.into_iter().for_each(|peer| out.send(peer, Opaque::new(digit.into())));
+                self.peer
+                    .into_iter()
+                    .for_each(|peer| out.send(peer, Opaque::with_text(digit.into(), "a digit")));
             }
             Event::Message { message, .. } => digits.push(message.get() as u8),
             Event::Timer(()) => {}
@@ -116,6 +118,19 @@ proptest! {
         let hunt = space.hunt(&quiet());
         prop_assert_eq!(hunt.counterexample().is_some(), fits, "{}", hunt);
         prop_assert!(fits || hunt.completed() == [space.scope()] && !hunt.to_string().contains("holds"), "{}", hunt);
+    }
+}
+
+#[test]
+fn messages_with_the_same_text_stay_apart() {
+    for (secret, fits) in [([1, 0], true), ([0, 1], true), ([0, 0], false), ([1, 1], false)] {
+        let sender = Lock { peer: Some(NodeId::outside(1)), ..Lock::default() };
+        let pair = cluster([sender, Lock { secret: secret.into(), ..Lock::default() }], &[1, 1]);
+        let findings = pair
+            .network(Network::InFlight)
+            .environment(|lock, _| lock.config().peer.is_some())
+            .verify(&quiet());
+        assert_eq!((findings.is_violated(), findings.is_ok()), (fits, !fits), "{findings}");
     }
 }
 

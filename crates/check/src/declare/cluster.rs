@@ -35,6 +35,9 @@ const SYMMETRY_TESTS: u64 = 1_000_000;
 /// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
 const SHORTEST_WITHIN: usize = 10_000_000;
 
+/// The minimum of [`Cluster::copies`] for foreign nodes without a digest, whose runs end anyway.
+const COPIES_WITH_PASTS: u8 = 8;
+
 /// A cluster to check: its nodes, what may happen to them, and what must hold. All nodes run the same machine; for
 /// several types of node, combine them with [`roles`](althing::roles).
 ///
@@ -231,7 +234,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// With [`Network::InFlight`], how many equal messages can be in flight, so that a message that is sent twice can
-    /// arrive twice. The default and the minimum is 1. The [caveats](crate::Findings::caveats) of a check say if it has
+    /// arrive twice. The default and the minimum is 1, but [foreign](crate::foreign) nodes without a digest
+    /// get at least 8. The [caveats](crate::Findings::caveats) of a check say if it has
     /// met this limit. With the default network, every message can arrive any number of times anyway.
     #[must_use]
     pub fn copies(mut self, copies: u8) -> Self {
@@ -551,6 +555,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         assert!(self.renamer.is_none() || is_even, "a symmetric cluster needs Network::Monotone and no cuts");
         let is_dead = |property: &Property<M, H>| matches!(property.condition, Condition::DeadIsDead);
         let goals = self.liveness.iter().flat_map(|liveness| &liveness.goals);
+        let is_by_past = self.without_digest.is_some() && self.digests.is_none();
         Settings {
             nodes: self.configs.len(),
             network,
@@ -558,7 +563,13 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
                 losses: self.breaks.map_or(self.faults.losses, |(breaks, _)| breaks),
                 ..self.faults
             },
-            copies: if network == Network::InFlight { self.copies } else { 1 },
+            copies: match network {
+                Network::InFlight if is_by_past && self.link_capacity.is_none() => {
+                    self.copies.max(COPIES_WITH_PASTS)
+                }
+                Network::InFlight => self.copies,
+                Network::Monotone => 1,
+            },
             link_capacity: self.link_capacity,
             has_breaks: self.breaks.is_some(),
             has_actors: self.has_actors,
@@ -588,7 +599,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             shortest_within: SHORTEST_WITHIN,
             only: None,
             digests: self.digests.clone(),
-            is_by_past: self.without_digest.is_some() && self.digests.is_none(),
+            is_by_past,
             replaced: self.calls.replaced().to_vec(),
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(Property::claim).collect(),

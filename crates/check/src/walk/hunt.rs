@@ -41,6 +41,7 @@ pub struct Hunt {
     counterexample: Option<Findings>,
     completed: Vec<Scope>,
     declared: Scope,
+    invariants: Vec<&'static str>,
     unwitnessed: Vec<&'static str>,
     caveats: Vec<String>,
     walks: u64,
@@ -63,6 +64,8 @@ impl Space {
     /// other half goes to random walks, each with some of the budgets and faults turned off, and often with a slow node.
     /// It ends early at a counterexample, or
     /// when it has searched all that was declared.
+    ///
+    /// `Contract` is always checked, so a panic ends any hunt.
     ///
     /// It never says that a property holds, and it checks no liveness goals. Which counterexample comes first can depend on the
     /// speed of the machine. To look past a known bug, hunt for [one property](Self::only).
@@ -100,16 +103,19 @@ pub(crate) fn walk_briefly(space: &Space, steps: usize, limits: &Limits) -> Opti
 impl Hunter {
     fn new(space: &Space, limits: &Limits) -> Self {
         let space = space.anew();
-        let witnesses = space
-            .claims()
-            .iter()
-            .enumerate()
-            .filter(|(index, claim)| claim.is_witness() && space.asks(*index));
+        let names = |are_witnesses| {
+            let asked = space.claims().iter().enumerate().filter(|(index, _)| space.asks(*index));
+            asked
+                .filter(|(_, claim)| claim.is_witness() == are_witnesses)
+                .map(|(_, claim)| claim.name)
+                .collect()
+        };
         let hunt = Hunt {
             counterexample: None,
             completed: Vec::new(),
             declared: space.scope(),
-            unwitnessed: witnesses.map(|(_, claim)| claim.name).collect(),
+            unwitnessed: names(true),
+            invariants: names(false),
             caveats: unchecked(&space, limits).collect(),
             walks: 0,
             progress: Progress::default(),
@@ -241,6 +247,9 @@ fn draw_walk<'a>(space: &'a Space, ladder: &Ladder, seed: u64) -> (Walk<'a>, u64
     let [later, length] = [steps / 2, steps].map(|most| draw.within::<u64>(0..=most) as usize);
     let start = draw.one_of([0, later]);
     walk.pause = paused.map(|node| (node, start..start + length));
+    walk.max_repeats = draw.one_of([0, 0, 0, 1, 2, 5, 50]);
+    // The same goes for many messages that arrive in reverse.
+    walk.sent = draw.one_in(3).then(Vec::new);
     (walk, seed, steps as usize)
 }
 
@@ -265,7 +274,7 @@ impl fmt::Display for Hunt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Progress { elapsed, states, .. } = self.progress;
         if let Some(findings) = &self.counterexample {
-            return write!(f, "The hunt has found a counterexample after {elapsed:.1?}.\n{findings}");
+            return write!(f, "The hunt has ended after {elapsed:.1?}.\n{findings}");
         }
         writeln!(
             f,
@@ -273,7 +282,7 @@ impl fmt::Display for Hunt {
             self.walks
         )?;
         match &self.completed[..] {
-            [] => writeln!(f, "No search was completed.")?,
+            [] => writeln!(f, "No search was completed. Does every timer and input have a budget?")?,
             [all] if *all == self.declared => {
                 writeln!(f, "Every run within the declared bounds was searched; verify() gives a verdict.")?
             }
@@ -285,7 +294,7 @@ impl fmt::Display for Hunt {
                 }
             }
         }
-        write!(f, "\nDeclared:\n{}", self.declared)?;
+        write!(f, "\nDeclared:\n{}\n  invariants  {}", self.declared, self.invariants.join(", "))?;
         self.unwitnessed.iter().try_for_each(|name| write!(f, "\nnote: no run has reached `{name}`"))?;
         self.caveats.iter().try_for_each(|caveat| write!(f, "\nnote: {caveat}"))
     }

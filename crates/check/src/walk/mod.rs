@@ -67,6 +67,10 @@ pub struct Walk<'a> {
     /// The messages that have arrived since they were last sent, if the network keeps them and each arrival changes a past.
     /// They count as duplicates, or they would drown the new ones.
     arrived: FxHashSet<u32>,
+    /// How often those may arrive again, in all.
+    max_repeats: usize,
+    /// All messages in the order in which they were sent, if the newest should usually arrive first.
+    sent: Option<Vec<u32>>,
     /// A node that takes no step among these of the walk, unless no other node can.
     pause: Option<(NodeId, Range<usize>)>,
 }
@@ -102,6 +106,8 @@ impl<'a> Walk<'a> {
             transitions,
             possible,
             arrived: FxHashSet::default(),
+            max_repeats: usize::MAX,
+            sent: None,
             pause: None,
         }
     }
@@ -150,20 +156,34 @@ impl<'a> Walk<'a> {
         let (mut phases, mut choices) = (Draw::new(seed, Purpose::Phases), choices(seed));
         let mut earlier = None;
         while self.actions.len() < steps && !self.is_over(earlier == Some(self.actions.len())) {
-            earlier = Some(self.actions.len());
+            if earlier.replace(self.actions.len()) == Some(self.actions.len()) {
+                // A pause, or the limit on repeats, may be all that holds the walk up.
+                self.pause = None;
+                self.max_repeats = usize::MAX;
+            }
             self.set_weights(Weights::drawn(&mut phases));
             let length = phases.within::<u64>(50..=500) as usize;
             for choice in choices.by_ref().take(length) {
                 if stop(&self.state, &self.actions) {
                     return Ok(());
                 }
-                self.step(choice)?;
+                if self.step(choice)?.is_none() && self.has_run_dry() {
+                    return self.end();
+                }
                 if self.actions.len() == steps {
                     break;
                 }
             }
         }
         self.end()
+    }
+
+    /// Whether a walk by pasts had nothing to choose from. Repeats could change its pasts for ever.
+    fn has_run_dry(&self) -> bool {
+        self.space.settings.is_by_past
+            && self.space.phase(&self.state) == Phase::Running
+            && self.possible.is_empty()
+            && self.mortal().is_empty()
     }
 
     /// Whether nothing can change the nodes or their messages any more. It is stuck if a whole phase has taken no step.
@@ -223,6 +243,9 @@ impl<'a> Walk<'a> {
             let outcome = self.space.outcome(&self.state, action);
             self.arrived.retain(|id| outcome.is_none_or(|it| !it.sends.contains(*id)));
         }
+        if let Some(sent) = &mut self.sent {
+            sent.extend(self.space.outcome(&self.state, action).iter().flat_map(|it| it.sends.iter()));
+        }
         self.state = effect.on(&self.state);
         self.actions.push(action);
         self.taken[kind as usize] += 1;
@@ -273,6 +296,12 @@ impl<'a> Walk<'a> {
         let action = match kind {
             Kind::Restart => self.restart(fraction.one_of(mortal.iter())?, &mut fraction),
             Kind::Crash => self.crash(fraction.one_of(self.steps_in(mortal))?, &mut fraction),
+            Kind::Message
+                if let Some(newest) = self.newest()
+                    && fraction.pick(8) != Some(0) =>
+            {
+                Some(newest)
+            }
             Kind::Timer => self.timer(&mut fraction),
             _ => fraction.one_of(self.possible_of(kind)),
         };
@@ -298,6 +327,9 @@ impl<'a> Walk<'a> {
         let mut possible = Vec::new();
         self.offered(&State { left, ..self.state.clone() }, &mut possible);
         self.possible = possible.into_iter().map(|action| (self.kind(action), action)).collect();
+        if self.taken(Kind::Duplicate) >= self.max_repeats && !self.arrived.is_empty() {
+            self.possible.retain(|(kind, _)| *kind != Kind::Duplicate);
+        }
         if let Some((paused, _)) =
             self.pause.as_ref().filter(|(_, steps)| steps.contains(&self.actions.len()))
         {
@@ -315,6 +347,11 @@ impl<'a> Walk<'a> {
         } else {
             self.space.enabled(state, actions)
         }
+    }
+
+    fn newest(&self) -> Option<Action> {
+        let mut arrivals = self.sent.iter().flatten().map(|message| Action::Step(*message));
+        arrivals.rfind(|action| self.possible.contains(&(Kind::Message, *action)))
     }
 
     fn possible_of(&self, kind: Kind) -> impl Iterator<Item = Action> + Clone {

@@ -85,6 +85,6 @@ impl<A: Adapter> Replayed<A> {
 impl<V: fmt::Debug> fmt::Debug for Extract<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.view.fmt(f)?;
-        self.digest.iter().try_for_each(|digest| write!(f, ", digest {digest}"))
+        self.digest.iter().filter(|it| !it.is_empty()).try_for_each(|digest| write!(f, ", digest {digest}"))
     }
 }

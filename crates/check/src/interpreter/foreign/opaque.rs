@@ -1,20 +1,34 @@
-//! Lets values without `Eq` and `Hash` be messages, inputs or views.
+//! Lets values without `Eq` and `Hash` be messages.
 
+use std::cell::Cell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Any value that is `Send` and `Sync`, compared by its text. It dereferences to the value.
+thread_local! {
+    /// The origin of the next value, while a node that is identified by its past takes a step.
+    static NEXT_ORIGIN: Cell<Option<Origin>> = const { Cell::new(None) };
+}
+
+/// The hash of the past that ends with a step, and the number of a value within that step.
+type Origin = (u64, u32);
+
+/// A message of any type that is `Send` and `Sync`. It dereferences to the value, and prints as a text.
 ///
-/// Two values with the same text count as one, so the text must omit nothing that matters. A derived `Debug` or `Serialize`
-/// is fine, except that JSON writes `Some(None)`, `Some(())` and NaN like `None`.
+/// It is identified by the step that has made it, so its text may omit anything. In a property, compare the values and not
+/// their wrappers.
+///
+/// In a search with a [digest](super#digests), and outside of `start` and `step`, two values with the same text count as one. Then
+/// the text must omit nothing, not even in a nested type.
 pub struct Opaque<T> {
     value: Arc<T>,
     text: Arc<str>,
+    origin: Option<Origin>,
 }
 
 impl<T> Opaque<T> {
@@ -23,7 +37,8 @@ impl<T> Opaque<T> {
     where
         T: fmt::Debug,
     {
-        Self { text: format!("{value:?}").into(), value: value.into() }
+        let text = format!("{value:?}");
+        Self::with_text(value, text)
     }
 
     /// Uses its JSON, with sorted keys. If JSON cannot express it, it uses a binary encoding.
@@ -41,12 +56,14 @@ impl<T> Opaque<T> {
             }
             Err(_) => format!("{:?}", postcard::to_stdvec(&value).expect("the value must be serialisable")),
         };
-        Self { text: text.into(), value: value.into() }
+        Self::with_text(value, text)
     }
 
     /// Uses a text of your own, for example a sorted one.
     pub fn with_text(value: T, text: impl Into<Arc<str>>) -> Self {
-        Self { value: value.into(), text: text.into() }
+        let origin = NEXT_ORIGIN.get();
+        NEXT_ORIGIN.set(origin.map(|(step, number)| (step, number + 1)));
+        Self { value: value.into(), text: text.into(), origin }
     }
 
     /// A clone of the value.
@@ -71,6 +88,14 @@ impl<T> Opaque<T> {
     }
 }
 
+/// Runs the step that ends the past with this hash.
+pub(super) fn within_step<T>(past: u64, step: impl FnOnce() -> T) -> T {
+    let outer = NEXT_ORIGIN.replace(Some((past, 0)));
+    let result = catch_unwind(AssertUnwindSafe(step));
+    NEXT_ORIGIN.set(outer);
+    result.unwrap_or_else(|panic| resume_unwind(panic))
+}
+
 impl<T> Deref for Opaque<T> {
     type Target = T;
 
@@ -81,13 +106,13 @@ impl<T> Deref for Opaque<T> {
 
 impl<T> Clone for Opaque<T> {
     fn clone(&self) -> Self {
-        Self { value: self.value.clone(), text: self.text.clone() }
+        Self { value: self.value.clone(), text: self.text.clone(), origin: self.origin }
     }
 }
 
 impl<T> PartialEq for Opaque<T> {
     fn eq(&self, other: &Self) -> bool {
-        self.text == other.text
+        self.origin == other.origin && self.text == other.text
     }
 }
 
@@ -95,7 +120,10 @@ impl<T> Eq for Opaque<T> {}
 
 impl<T> Hash for Opaque<T> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.text.hash(hasher);
+        match self.origin {
+            Some(origin) => origin.hash(hasher),
+            None => self.text.hash(hasher),
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use althing::outbox::{Op, Outbox};
 use foldhash::quality::FixedState;
 
 use super::book::Local;
+use super::opaque::within_step;
 use super::watchdog::{Note, event_line, start_line};
 use super::{Foreign, Replayed};
 
@@ -49,8 +50,8 @@ impl<F: Foreign> Past<F> {
         let line = start_line(&config, &disk);
         let _note = Note::new([&line].into_iter());
         let mut effects = Outbox::new();
-        let node = config.start(&disk, &mut effects);
         let hash = FixedState::default().hash_one((&config, &disk));
+        let node = within_step(hash, || config.start(&disk, &mut effects));
         let local = Local { digest: config.digest(&node), config, disk: pass_on(effects, disk.clone(), out) };
         Self { earlier: None, cause: Cause::Start(disk), line, hash, local }.keep(node)
     }
@@ -66,8 +67,8 @@ impl<F: Foreign> Past<F> {
         let Local { config, disk, .. } = &self.local;
         let mut node = self.take_live().unwrap_or_else(|| self.rebuild(&steps));
         let mut effects = Outbox::new();
-        config.step(&mut node, event.clone(), &mut effects);
         let hash = FixedState::default().hash_one((self.hash, &event));
+        within_step(hash, || config.step(&mut node, event.clone(), &mut effects));
         let local = Local {
             config: config.clone(),
             digest: config.digest(&node),
@@ -88,12 +89,12 @@ impl<F: Foreign> Past<F> {
         let mut node = None;
         for step in steps.iter().rev() {
             let ignored = &mut Outbox::new();
-            match &step.cause {
+            within_step(step.hash, || match &step.cause {
                 Cause::Start(disk) => node = Some(config.start(disk, ignored)),
                 Cause::Event(event) => {
                     node.iter_mut().for_each(|node| config.step(node, event.clone(), ignored))
                 }
-            }
+            });
         }
         let node = node.expect("a past begins with a start");
         let found = config.digest(&node);

@@ -9,12 +9,14 @@ use althing::machine::Durable;
 use althing::outbox::Writes;
 use parking_lot::Mutex;
 
+use super::Opaque;
+
 /// A disk that holds a crate's in-memory storage. It is identified by the calls that have changed it, so the storage needs
 /// no `Eq` or `Debug`. It dereferences to the storage, and prints as its last call.
 #[derive(Clone, Default)]
 pub struct Stored<S> {
     storage: Arc<S>,
-    calls: Arc<[Arc<str>]>,
+    calls: Arc<[Opaque<()>]>,
 }
 
 /// The storage of a running node. Clones share it. [`storage!`](crate::storage!) implements a crate's trait with it.
@@ -96,11 +98,11 @@ impl<S: Clone> Storage<S> {
         self.versions.lock().0.clone()
     }
 
-    /// Makes one atomic write. `call` must tell it from every other write.
+    /// Makes one atomic write. `call` describes it, like the text of an [`Opaque`].
     pub fn write<T>(&self, call: String, change: impl FnOnce(&mut S) -> T) -> T {
         let (latest, unflushed) = &mut *self.versions.lock();
         let result = change(Arc::make_mut(&mut latest.storage));
-        latest.calls = latest.calls.iter().cloned().chain([call.into()]).collect();
+        latest.calls = latest.calls.iter().cloned().chain([Opaque::with_text((), call)]).collect();
         unflushed.push(latest.clone());
         result
     }
@@ -143,6 +145,9 @@ impl<S> Hash for Stored<S> {
 
 impl<S> fmt::Debug for Stored<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.calls.last().map_or("empty", |call| call))
+        match self.calls.last() {
+            Some(call) => call.fmt(f),
+            None => f.write_str("empty"),
+        }
     }
 }

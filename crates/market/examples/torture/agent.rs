@@ -12,8 +12,9 @@ use crate::Bug;
 use crate::api::{Answer, Api};
 use crate::notes::{Award, GOAL, Posted, RETRY_AFTER, Tenure, Time};
 
-/// With the bug `long-deadlines`, agents believe that they have this much more time.
-const LONGER: Duration = Duration::from_secs(4);
+/// With the bug `long-deadlines`, agents believe that they have this much more time. Each new leader starts the leases anew,
+/// which would hide an error of a few seconds.
+const LONGER: Duration = Duration::from_secs(60);
 
 pub(crate) struct Agent {
     api: Api,
@@ -183,7 +184,7 @@ impl Agent {
     async fn work(&mut self, award: Award) -> Result<()> {
         let plan = match self.api.shared.bug {
             _ if self.is_calm() => Plan::Deliver,
-            Some(Bug::LateResults) if self.api.random.bool() => Plan::DeliverLate,
+            Some(Bug::LateResults | Bug::LongDeadlines) if self.api.random.bool() => Plan::DeliverLate,
             _ => PLANS[self.api.random.usize(..PLANS.len())],
         };
         // Sometimes longer than a lease. Then it has to be renewed.

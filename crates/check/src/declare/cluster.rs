@@ -35,7 +35,7 @@ const SYMMETRY_TESTS: u64 = 1_000_000;
 /// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
 const SHORTEST_WITHIN: usize = 10_000_000;
 
-/// The minimum of [`Cluster::copies`] for foreign nodes without a digest, whose runs end anyway.
+/// The default of [`Cluster::copies`] for foreign nodes without a digest, whose runs end anyway.
 const COPIES_WITH_PASTS: u8 = 8;
 
 /// A cluster to check: its nodes, what may happen to them, and what must hold. All nodes run the same machine; for
@@ -78,8 +78,8 @@ const COPIES_WITH_PASTS: u8 = 8;
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
 /// | explore it | [`verify`](Self::verify), [`hunt`](Self::hunt), [`world`](Self::world), [`into_space`](Self::into_space) |
 ///
-/// The order of the calls does not matter, and each call that adds a property, a budget or a bound adds one more. Otherwise a second call of
-/// a method replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
+/// The order of the calls does not matter. Properties, budgets and bounds add up. A second call of any other method
+/// replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
 /// of your own and use `Cluster::<YourMachine, YourHistory>::new`. The default remembers nothing.
@@ -87,7 +87,7 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     pub(crate) configs: Vec<M::Config>,
     network: Network,
     faults: Faults,
-    copies: u8,
+    copies: Option<u8>,
     /// `None` unless links are ordered.
     pub(crate) link_capacity: Option<u8>,
     /// How often a connection may break, and the input that tells a node so.
@@ -173,7 +173,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             configs,
             network: Network::default(),
             faults: Faults::default(),
-            copies: 1,
+            copies: None,
             link_capacity: None,
             breaks: None,
             can_crash: None,
@@ -234,12 +234,12 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// With [`Network::InFlight`], how many equal messages can be in flight, so that a message that is sent twice can
-    /// arrive twice. The default and the minimum is 1, but [foreign](crate::foreign) nodes without a digest
-    /// get at least 8. The [caveats](crate::Findings::caveats) of a check say if it has
+    /// arrive twice. The minimum is 1. So is the default, except that [foreign](crate::foreign) nodes without a
+    /// digest get 8. The [caveats](crate::Findings::caveats) of a check say if it has
     /// met this limit. With the default network, every message can arrive any number of times anyway.
     #[must_use]
     pub fn copies(mut self, copies: u8) -> Self {
-        self.calls.set("copies", "copies", &mut self.copies, copies.max(1));
+        self.calls.set("copies", "copies", self.copies.get_or_insert(1), copies.max(1));
         self
     }
 
@@ -565,9 +565,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             },
             copies: match network {
                 Network::InFlight if is_by_past && self.link_capacity.is_none() => {
-                    self.copies.max(COPIES_WITH_PASTS)
+                    self.copies.unwrap_or(COPIES_WITH_PASTS)
                 }
-                Network::InFlight => self.copies,
+                Network::InFlight => self.copies.unwrap_or(1),
                 Network::Monotone => 1,
             },
             link_capacity: self.link_capacity,
@@ -609,7 +609,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// Two calls that contradict each other.
     fn conflict(&self) -> Option<&'static str> {
-        let is_unordered = self.copies > 1 || self.calls.has("network") && self.network == Network::Monotone;
+        let is_unordered =
+            self.copies > Some(1) || self.calls.has("network") && self.network == Network::Monotone;
         if self.link_capacity.is_some() && is_unordered {
             return Some("ordered_links() cannot be combined with copies() or Network::Monotone");
         }

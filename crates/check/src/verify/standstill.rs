@@ -1,4 +1,4 @@
-//! Declarations that stop a run where a real cluster would go on, so that everything later would hold.
+//! Finds declarations that stop a run where a real cluster would continue. They would hide every later violation.
 
 use crate::base::limits::Limits;
 use crate::search::towards::run_to;

@@ -65,11 +65,11 @@ pub struct Walk<'a> {
     /// The steps that are possible now, except crashes.
     possible: Vec<(Kind, Action)>,
     /// The messages that have arrived since they were last sent, if the network keeps them and each arrival changes a past.
-    /// They count as duplicates, or they would drown the new ones.
+    /// They count as duplicates, so that new messages stay likely.
     arrived: FxHashSet<u32>,
     /// How often those may arrive again, in all.
     max_repeats: usize,
-    /// All messages in the order in which they were sent, if the newest should usually arrive first.
+    /// The messages in the order in which they were sent, if the newest should usually arrive first.
     sent: Option<Vec<u32>>,
     /// A node that takes no step among these of the walk, unless no other node can.
     pause: Option<(NodeId, Range<usize>)>,
@@ -178,7 +178,7 @@ impl<'a> Walk<'a> {
         self.end()
     }
 
-    /// Whether a walk by pasts had nothing to choose from. Repeats could change its pasts for ever.
+    /// Whether a walk by pasts has nothing left but repeats beyond its limit, which could change its pasts for ever.
     fn has_run_dry(&self) -> bool {
         self.space.settings.is_by_past
             && self.space.phase(&self.state) == Phase::Running
@@ -244,6 +244,7 @@ impl<'a> Walk<'a> {
             self.arrived.retain(|id| outcome.is_none_or(|it| !it.sends.contains(*id)));
         }
         if let Some(sent) = &mut self.sent {
+            sent.retain(|id| self.state.network.contains(*id) || self.space.is_ordered());
             sent.extend(self.space.outcome(&self.state, action).iter().flat_map(|it| it.sends.iter()));
         }
         self.state = effect.on(&self.state);

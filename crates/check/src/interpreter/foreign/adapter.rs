@@ -45,6 +45,7 @@ pub trait Adapter: Value {
 }
 
 /// What the checker extracts from an adapter's node.
+#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Extract<V> {
     view: V,

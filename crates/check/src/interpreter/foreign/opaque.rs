@@ -20,8 +20,8 @@ type Origin = (u64, u32);
 
 /// A message of any type that is `Send` and `Sync`. It dereferences to the value, and prints as a text.
 ///
-/// It is identified by the step that has made it, so its text may omit anything. In a property, compare the values and not
-/// their wrappers.
+/// It is identified by its text and a 64-bit hash of the past that has made it, so the text may omit anything. In a
+/// property, compare the values and not their wrappers.
 ///
 /// In a search with a [digest](super#digests), and outside of `start` and `step`, two values with the same text count as one. Then
 /// the text must omit nothing, not even in a nested type.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::spec::{Action, Formula, Parameters, Predicate, Spec};
 
-/// What the solver calls each name of the specification in some state.
+/// Maps each name of the specification to its SMT-LIB symbol in one state.
 pub(super) type Names = BTreeMap<String, String>;
 
 const MAJORITIES: &str = "(declare-fun member (Node Set) Bool)\n(declare-fun majority (Set) Bool)\n\

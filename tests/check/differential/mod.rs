@@ -77,10 +77,7 @@ fn agrees(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
         return Err(TestCaseError::reject("too large"));
     }
     compare(case, &explored, Space::verify_in_full, count)?;
-    if case.faults.copies.is_none() {
-        compare(case, &explored, Space::verify, &|_| ())?;
-    }
-    Ok(())
+    compare(case, &explored, Space::verify, &|_| ())
 }
 
 /// Runs a test that counts the kinds of its cases. Each of these `kinds` must be common enough. A quick run has `quick`

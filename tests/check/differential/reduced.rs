@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use althing_check::cell::Cell;
 use althing_check::property::Scene;
 
+use super::machine::{EVENTS, Effect, Rule};
 use super::*;
 
 /// The most states of a case. Many small ones find more mistakes in the same time than a few large ones.
@@ -18,20 +19,60 @@ fn the_reduced_search_agrees_with_the_full_one() {
         ["fewer states", "fewer with symmetry", "fewer with crashes", "shrunk", "left to the full search"];
     for_random_cases(25, &kinds, |case, count| {
         let mut case = case.clone();
-        (case.faults.copies, case.links, case.faults.cuts, case.search.is_exhaustive) = (None, None, 0, true);
-        // The comparison with the naive explorer covers false symmetries.
-        case.search.symmetry &= !case.names_a_node();
-        let size = cluster::<Senders>(&case)
-            .into_space()
-            .symmetry_tests(1)
-            .verify_in_full(&limits_within(&case, max_states(MAX_STATES)));
-        if size.progress.unique_states > max_states(MAX_STATES) {
-            count("too large, and replaced");
-            return Err(TestCaseError::reject("too large"));
-        }
-        same_combinations(&case, count)?;
-        same_verdicts(&case, count)
+        (case.faults.copies, case.links, case.faults.cuts) = (None, None, 0);
+        agrees_with_full_search(case, count)
     });
+}
+
+/// Few of the other cases have a draw that undoes a step. Here, input 0 waits for one that leads back.
+#[test]
+fn saturation_across_draws_agrees_with_the_full_search() {
+    for_random_cases(15, &["fewer states"], |case, count| {
+        let mut case = case.clone();
+        (case.faults.copies, case.links, case.faults.cuts) = (None, None, 0);
+        case.events.choice_phase = Some(1);
+        case.events.budgets = case.events.budgets.map(|[_, timers]| [case::ENDLESS, timers]);
+        case.events.crashes_spend = false;
+        case.table.rules[0] = Some(Rule { phase: 1, effects: Vec::new() });
+        case.table.rules[EVENTS] =
+            Some(Rule { phase: 0, effects: vec![Effect::Broadcast(case.phases[0] % 2)] });
+        agrees_with_full_search(case, count)
+    });
+}
+
+#[test]
+fn deferral_agrees_with_the_full_search() {
+    for_random_cases(60, &["fewer states", "fewer in order", "shrunk"], |case, count| {
+        let mut case = case.clone();
+        let is_ordered = case.phases[0] > 1;
+        let links = case.links.unwrap_or(case::Links { capacity: case.phases[1], breaks: false });
+        case.links = is_ordered.then_some(links);
+        case.faults.copies = Some(if is_ordered { 1 } else { case.phases[1] });
+        case.events.repeats_prologue &= !is_ordered;
+        case.search.dead &= !is_ordered;
+        // Without this, a node that ignores a message emits an output.
+        case.search.notes = true;
+        if case.phases[2] > 1 {
+            case.faults = case::Faults { crashes: 0, losses: 0, duplicates: 0, cuts: 0, ..case.faults };
+        }
+        agrees_with_full_search(case, count)
+    });
+}
+
+fn agrees_with_full_search(mut case: Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
+    case.search.is_exhaustive = true;
+    // The comparison with the naive explorer covers false symmetries.
+    case.search.symmetry &= !case.names_a_node();
+    let size = cluster::<Senders>(&case)
+        .into_space()
+        .symmetry_tests(1)
+        .verify_in_full(&limits_within(&case, max_states(MAX_STATES)));
+    if size.progress.unique_states > max_states(MAX_STATES) {
+        count("too large, and replaced");
+        return Err(TestCaseError::reject("too large"));
+    }
+    same_combinations(&case, count)?;
+    same_verdicts(&case, count)
 }
 
 /// The nodes that have sent a 1. So a step may change the history without changing its node.
@@ -50,11 +91,16 @@ fn same_combinations(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResul
     let (full, all) = combinations(case, Space::verify_in_full);
     let (reduced, reached) = combinations(case, Space::verify);
     prop_assert_eq!(reduced.combinations(), full.combinations(), "{}\n{}", reduced, full);
+    let meets = |findings: &Findings| {
+        ["capacity", "copies("].map(|limit| findings.caveats().iter().any(|it| it.contains(limit)))
+    };
+    prop_assert_eq!(meets(&reduced), meets(&full), "{}\n{}", reduced, full);
     // The tests of symmetry show the invariant every renaming, and by chance some states within the script too.
     let is_scripted = !case.events.first.is_empty() || !case.events.prologue.is_empty();
     prop_assert!(reached == all || case.is_symmetric() && is_scripted, "{reduced}\n{full}");
     if reduced.progress.unique_states < full.progress.unique_states {
         count("fewer states");
+        case.links.inspect(|_| count("fewer in order"));
         case.is_symmetric().then(|| count("fewer with symmetry"));
         (case.faults.crashes > 0).then(|| count("fewer with crashes"));
     }

@@ -192,3 +192,11 @@ fn a_message_that_is_ignored_now_may_matter_later() {
     let findings = space.verify_liveness(&quiet());
     assert_eq!(findings.goals[0].status, Status::Violated, "{findings}");
 }
+
+#[test]
+fn a_missed_goal_ends_a_check_that_has_no_end() {
+    let endless = toys(3, COUNT).inputs([()]).eventually("Moved", |toys| toys[0].x != 2);
+    let findings = live(endless.eventually("Small", |toys| toys[0].x < 1000));
+    assert_eq!(missed(&findings, "Moved", "violated").lines.len(), 2);
+    assert_eq!(findings.goals[1].status, Status::Unknown);
+}

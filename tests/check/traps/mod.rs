@@ -5,6 +5,7 @@ mod calls;
 mod contract;
 mod crashes;
 mod declaration;
+mod deferral;
 mod liveness;
 mod network;
 mod protocols;

@@ -102,3 +102,19 @@ fn saturation_without_an_end_hides_neither_a_violation_nor_a_limit() {
     let findings = echoes().verify(&Limits { time: Some(Duration::from_millis(100)), ..quiet() });
     assert_eq!(findings.cut, Some(Cut::Time));
 }
+
+#[test]
+fn a_draw_does_not_defeat_saturation() {
+    let gossip = toys(3, |toy, event, out| match event {
+        Some(Event::Timer(())) => toy.x = 1,
+        None | Some(Event::Input(())) => {
+            CHATTER(toy, event, out);
+            toy.x = 0;
+            out.arm(());
+        }
+        Some(Event::Message { .. }) => {}
+    });
+    let findings = verify(gossip.choices(|toy| vec![(); toy.x as usize]));
+    assert_eq!((findings.progress.unique_states, findings.combinations()), (8, Some(8)));
+    assert!(findings.to_string().contains("saturation across draws"), "{findings}");
+}

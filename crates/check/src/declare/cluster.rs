@@ -1,5 +1,6 @@
 //! Declares a cluster: its nodes, what can go wrong, and what must hold.
 
+use std::any::TypeId;
 use std::sync::Arc;
 
 use althing::machine::{Event, Machine, WriteOf};
@@ -578,6 +579,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
             conflict: self.conflict(),
             spares_nodes: self.can_crash.is_some(),
             has_choices: self.choices.is_some(),
+            has_history: TypeId::of::<H>() != TypeId::of::<()>() || self.specification.is_some(),
             of_rest: self.properties.iter().enumerate().fold(0, |bits, (index, property)| {
                 bits | u64::from(matches!(property.condition, Condition::DoneAtRest(_))) << index
             }),

@@ -9,7 +9,7 @@ use crate::declare::cluster::Cluster;
 /// Links that keep messages in order, as TCP does.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Messages from one node to another arrive in the order in which they were sent, each of them once. This implies
-    /// [`Network::InFlight`](crate::Network::InFlight), so the search is not reduced and cannot use symmetry.
+    /// [`Network::InFlight`](crate::Network::InFlight), so the search cannot use symmetry.
     ///
     /// A link holds `capacity` messages, from 1 to 100. A step that would send more must wait, and the
     /// [caveats](crate::Findings::caveats) of a check say if that has happened. A check fails if some step never fits. With

@@ -55,6 +55,8 @@ impl<M: Machine, H: History<M>> Property<M, H> {
 pub struct View<'a, M: Machine, H: History<M>> {
     cells: Cells<'a, M, H>,
     history: &'a H,
+    /// Set when someone looks at the nodes.
+    has_looked: Option<&'a AtomicBool>,
 }
 
 /// Where the nodes are.
@@ -91,15 +93,25 @@ impl<'a, M: Machine, H: History<M>> Cells<'a, M, H> {
 
 impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
     pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes) -> Self {
-        Self { cells: Cells::Explored(values, nodes), history: &values.histories.get(nodes.history).0 }
+        Self {
+            cells: Cells::Explored(values, nodes),
+            history: &values.histories.get(nodes.history).0,
+            has_looked: None,
+        }
     }
 
     pub(crate) fn of_running(cells: &'a [Cell<M>], history: &'a H) -> Self {
-        Self { cells: Cells::Running(cells), history }
+        Self { cells: Cells::Running(cells), history, has_looked: None }
+    }
+
+    /// The same, but it sets this flag when someone looks at the nodes.
+    pub(crate) fn watched(self, has_looked: &'a AtomicBool) -> Self {
+        Self { has_looked: Some(has_looked), ..self }
     }
 
     /// The nodes, each with its machine, disk and timers.
     pub fn cells(&self) -> impl Iterator<Item = &'a Cell<M>> + Clone + use<'a, M, H> {
+        raise(self.has_looked);
         let cells = self.cells;
         (0..cells.count()).map(move |place| cells.get(place))
     }
@@ -146,9 +158,7 @@ impl<'a, M: Machine, H: History<M>> Scene<'a, M, H> {
 
     /// The messages in the network, each with its receiver.
     pub fn network(&self) -> impl Iterator<Item = &'a Stimulus<M>> + use<'a, M, H> {
-        if let Some(flag) = self.has_looked.filter(|flag| !flag.load(Ordering::Relaxed)) {
-            flag.store(true, Ordering::Relaxed);
-        }
+        raise(self.has_looked);
         let values = self.values;
         self.network.iter().map(|message| values.stimuli.get(message))
     }
@@ -167,5 +177,12 @@ impl<'a, M: Machine, H: History<M>> Deref for Scene<'a, M, H> {
 
     fn deref(&self) -> &View<'a, M, H> {
         &self.view
+    }
+}
+
+/// It reads first, because a write would take the flag out of the other threads' caches.
+fn raise(flag: Option<&AtomicBool>) {
+    if let Some(flag) = flag.filter(|flag| !flag.load(Ordering::Relaxed)) {
+        flag.store(true, Ordering::Relaxed);
     }
 }

@@ -16,7 +16,7 @@ pub(crate) mod world;
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::mem::discriminant;
-use std::sync::atomic::{self, AtomicBool};
+use std::sync::atomic::{self, AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
 use althing::machine::{Event, Machine};
@@ -26,7 +26,7 @@ use althing::outbox::Op;
 use althing::relabel::{Relabel, Renaming};
 use parking_lot::Mutex;
 
-use crate::base::intern::Memo;
+use crate::base::intern::{Memo, Places};
 use crate::base::panics::catch;
 use crate::declare::cluster::Cluster;
 use crate::declare::linearizable::Monitor;
@@ -48,7 +48,9 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) values: Values<M, H>,
     /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
-    /// For each property, whether it has looked at the network.
+    /// For each history, the invariants that are true of it without a look at the nodes, as bits.
+    true_of_history: Places<AtomicU64, 32>,
+    /// For each witness, whether it has looked at the network. For each invariant, whether it has looked at the nodes.
     has_looked: Vec<AtomicBool>,
     /// See [`Behaviour::be_thorough`].
     is_thorough: AtomicBool,
@@ -69,6 +71,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             cluster,
             settings,
             recovers: Memo::new(),
+            true_of_history: Places::default(),
             has_looked,
             is_thorough,
             ignores_digests: false,

@@ -1,5 +1,7 @@
 //! Evaluates the properties of states.
 
+use std::sync::atomic::Ordering;
+
 use althing::machine::Machine;
 use althing::observe::History;
 
@@ -18,7 +20,23 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             // These are checked when a step is computed.
             Condition::Contract | Condition::DeadIsDead => true,
             Condition::Step(_) | Condition::Node(_) => true,
-            Condition::Always(holds) => holds(&view),
+            Condition::Always(holds)
+                if size_of::<H>() == 0 || self.has_looked[property].load(Ordering::Relaxed) =>
+            {
+                holds(&view)
+            }
+            // A tester of consistency is slow, and many combinations share each history.
+            Condition::Always(holds) => {
+                let known = self.true_of_history.at(nodes.history as usize);
+                if known.load(Ordering::Relaxed) >> property & 1 == 1 {
+                    return true;
+                }
+                let is_true = holds(&view.watched(&self.has_looked[property]));
+                if is_true && !self.has_looked[property].load(Ordering::Relaxed) {
+                    known.fetch_or(1 << property, Ordering::Relaxed);
+                }
+                is_true
+            }
             Condition::DoneAtRest(is_done) => !self.is_at_rest(&view, network) || is_done(&view),
             Condition::AtRest => self.is_at_rest(&view, network),
             Condition::Linearizable => self.monitor(nodes).violation().is_none(),

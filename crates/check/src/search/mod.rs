@@ -31,6 +31,9 @@ use parking_lot::Mutex;
 
 pub use crate::base::graph::{Graph, MAX_PROPERTIES, Successors};
 use crate::base::limits::{Cut, Limits, Progress};
+use crate::space::Space;
+use crate::space::deferral::Deferral;
+use crate::space::state::Action;
 use level::Level;
 pub(crate) use reduced::{search_reduced, search_reduced_towards};
 pub use spill::{Spill, SpillError};
@@ -82,6 +85,15 @@ pub(crate) fn search_until<G: Graph>(
         found: level.tally.into_inner().found.into_iter().map(|place| place.map(way)).collect(),
         table_bytes: (level.table.bytes() + progress.unique_states * size_of::<Reached>()) as u64,
     }
+}
+
+/// Like [`search`], with [deferral](crate::space::deferral). `None` if the history turns out not to allow that.
+pub(crate) fn search_deferring(space: &Space, limits: &Limits) -> Option<Exploration<Action>> {
+    let graph = Deferral::new(space);
+    let Exploration { progress, cut, found, table_bytes } =
+        search_until(&graph, limits, |_, _| graph.is_observed());
+    let found = found.into_iter().map(|way| Some(graph.run(&way?))).collect();
+    (!graph.is_observed()).then_some(Exploration { progress, cut, found, table_bytes })
 }
 
 /// Explores one level after another. Returns how the states of each level were reached.

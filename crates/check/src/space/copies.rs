@@ -17,28 +17,37 @@ pub(crate) fn repeats(sends: &[u32]) -> Box<[u32]> {
 
 impl Space {
     /// The number of a copy of a message. Copy 0 is the message itself.
+    #[inline]
     pub(crate) fn copy(&self, message: u32, nth: u16) -> u32 {
-        if self.settings.copies == 1 && !self.is_ordered() {
+        if nth == 0 && !self.has_copies() {
             return message;
         }
-        let ask = || self.ask(Question::Copy { message, nth }, || self.behaviour.copy(message, nth));
-        self.tables.copies.answer((message, nth), ask)
+        self.tables.copies.at(nth.into()).of(message, || {
+            self.tables.has_copies.store(true, Ordering::Release);
+            self.ask(Question::Copy { message, nth }, || self.behaviour.copy(message, nth))
+        })
+    }
+
+    /// Most clusters never have two equal messages in flight, although they may.
+    #[inline]
+    fn has_copies(&self) -> bool {
+        self.tables.has_copies.load(Ordering::Acquire)
     }
 
     /// The messages in the network, without their extra copies. With ordered links, the oldest of each link.
     pub(super) fn distinct<'a>(&'a self, state: &'a State) -> impl Iterator<Item = u32> + 'a {
-        let is_first =
-            |copy: &u32| self.copy(*copy, 0) == *copy || self.is_ordered() && self.place(*copy) == 0;
-        state
-            .network
-            .iter()
-            .filter(is_first)
-            .map(|copy| self.copy(copy, 0))
-            .filter(|message| !self.is_reset(*message))
+        state.network.iter().filter_map(|copy| {
+            let message = self.copy(copy, 0);
+            let is_first = message == copy || self.is_ordered() && self.slot(copy).place == 0;
+            (is_first && !self.is_reset(message)).then_some(message)
+        })
     }
 
     /// The copy that leaves the network if this message arrives or is lost.
     pub(super) fn last_copy(&self, state: &State, message: u32) -> u32 {
+        if !self.has_copies() {
+            return message;
+        }
         self.copy(message, self.count(&state.network, message).saturating_sub(1))
     }
 

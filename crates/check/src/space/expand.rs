@@ -136,13 +136,16 @@ impl Expansion {
         self.sums.clear();
         let (index, nothing) = begin_effect(&mut self.effects, first);
         let own = self.sums.add(space, first, index, nothing);
-        space.enabled(&all, &mut self.actions);
-        for (number, action) in (0..).zip(self.actions.drain(..)) {
+        space.enabled_with_room(&all, &mut self.actions);
+        let mut enabled = 0;
+        for action in self.actions.drain(..) {
             let needs = action.stimulus().filter(|it| varying.contains(*it)).map_or((0, 0), split);
             let (index, effect) = begin_effect(&mut self.effects, first);
-            if space.work_out(&all, action, effect).is_some()
-                && (effect.changes(first) || effect.network.touches(&varying))
-            {
+            let is_possible = space.work_out(&all, action, effect).is_some();
+            let number = enabled;
+            // `Space::enabled` leaves out what does not fit into its link.
+            enabled += u32::from(is_possible || !space.is_ordered());
+            if is_possible && (effect.changes(first) || effect.network.touches(&varying)) {
                 let (sums, changes_more) =
                     (self.sums.add(space, first, index, effect), !effect.after.is_like(first));
                 self.moves.push(Move { number, needs, effect: index as u32, sums, changes_more });

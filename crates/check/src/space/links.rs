@@ -27,6 +27,16 @@ pub(crate) type Flight = SmallVec<[u32; 6]>;
 /// A receiver and a sender.
 type Link = (NodeId, NodeId);
 
+/// Where a copy of a message or of a reset is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Slot {
+    /// `None` for other stimuli.
+    link: Option<Link>,
+    pub(super) place: u8,
+    /// Its copy 0, with its marks.
+    entry: u32,
+}
+
 impl Space {
     /// Whether the messages of each link arrive in order.
     #[inline]
@@ -48,9 +58,20 @@ impl Space {
 
     /// The link of a message or a reset. `None` for other stimuli.
     pub(super) fn link(&self, entry: u32) -> Option<Link> {
-        let stimulus = unmarked(entry);
-        let of_reset = || self.resets().iter().find(|(reset, _)| *reset == stimulus).map(|(_, link)| *link);
-        self.behaviour.sender(stimulus).map(|from| (self.node_of(stimulus), from)).or_else(of_reset)
+        self.slot(unmarked(entry)).link
+    }
+
+    #[inline]
+    pub(super) fn slot(&self, copy: u32) -> Slot {
+        *self.tables.slots.at(copy as usize).get_or_init(|| {
+            let message = self.copy(copy, 0);
+            let [place, marks] = self.behaviour.nth(copy).to_le_bytes();
+            let of_reset =
+                || self.resets().iter().find(|(reset, _)| *reset == message).map(|(_, link)| *link);
+            let link =
+                self.behaviour.sender(message).map(|from| (self.node_of(message), from)).or_else(of_reset);
+            Slot { link, place, entry: message | u32::from(marks) << MARK_SHIFT }
+        })
     }
 
     fn reset(&self, link: Link) -> Option<u32> {
@@ -67,20 +88,10 @@ impl Space {
         self.marked_flight(network).into_iter().map(unmarked).collect()
     }
 
-    /// The place of a copy in its link.
-    pub(super) fn place(&self, copy: u32) -> u8 {
-        self.behaviour.nth(copy).to_le_bytes()[0]
-    }
-
     pub(super) fn marked_flight(&self, network: &Messages) -> Flight {
-        let entry = |copy| {
-            let message = self.copy(copy, 0);
-            let [place, marks] = self.behaviour.nth(copy).to_le_bytes();
-            (self.link(message), place, message | u32::from(marks) << MARK_SHIFT)
-        };
-        let mut entries: SmallVec<[_; 8]> = network.iter().map(entry).collect();
-        entries.sort_unstable();
-        entries.into_iter().map(|(.., message)| message).collect()
+        let mut slots: SmallVec<[_; 16]> = network.iter().map(|copy| self.slot(copy)).collect();
+        slots.sort_unstable();
+        slots.iter().map(|slot| slot.entry).collect()
     }
 
     fn network(&self, flight: &Flight) -> Messages {
@@ -143,8 +154,7 @@ impl Space {
 
     /// Adds what a step has sent, and ends the connections of a node that has crashed. Returns whether the links had room.
     pub(crate) fn send_all(&self, flight: &mut Flight, outcome: &Outcome) -> bool {
-        let Sends { before_crash, at_restart } =
-            self.tables.sends.at(outcome.deed).get_or_init(|| self.behaviour.sends(outcome.deed));
+        let Sends { before_crash, at_restart } = self.sends(outcome);
         let had_room = self.send(flight, before_crash);
         let Some(at_restart) = at_restart else { return had_room };
         for peer in self.nodes().without(outcome.node) {
@@ -155,6 +165,10 @@ impl Space {
             }
         }
         self.send(flight, at_restart) && had_room
+    }
+
+    pub(super) fn sends(&self, outcome: &Outcome) -> &Sends {
+        self.tables.sends.at(outcome.deed).get_or_init(|| self.behaviour.sends(outcome.deed))
     }
 
     fn send(&self, flight: &mut Flight, messages: &[u32]) -> bool {

@@ -7,6 +7,7 @@
 pub(crate) mod behaviour;
 pub(crate) mod copies;
 mod crashes;
+pub(crate) mod deferral;
 pub(crate) mod digests;
 mod expand;
 mod fingerprints;
@@ -18,6 +19,7 @@ pub(crate) mod messages;
 pub(crate) mod numbering;
 pub(crate) mod opening;
 pub(crate) mod phase;
+mod round_trips;
 mod runs;
 mod saturation;
 pub(crate) mod settings;
@@ -125,7 +127,7 @@ impl Space {
     /// The representative combinations of nodes and history in which the invariants have been judged so far.
     pub(crate) fn combinations(&self) -> impl Iterator<Item = &Nodes> {
         let nodes = &self.tables.nodes;
-        let judged = (0..nodes.len() as u32).filter(|number| nodes.derived(*number).violated.get().is_some());
+        let judged = (0..nodes.len() as u32).filter(|number| nodes.derived(*number).is_judged());
         let representatives = judged.filter(|number| self.nodes_represented(*number).0 == *number);
         representatives.map(|number| nodes.get(number)).filter(|nodes| !self.phase_of(nodes).is_transient())
     }
@@ -204,7 +206,7 @@ impl Space {
     /// that differ only in their networks.
     pub(crate) fn nodes_violate(&self, state: &State) -> u64 {
         let ask = || self.false_of(self.tables.nodes.get(state.nodes), self.invariants());
-        let violated = *self.tables.nodes.derived(state.nodes).violated.get_or_init(ask);
+        let violated = self.tables.violated(state.nodes, ask);
         let is_busy = violated != 0 && self.settings.keeps_messages() && !state.network.is_empty();
         if is_busy { violated & !self.settings.of_rest } else { violated }
     }

@@ -30,6 +30,7 @@ impl Space {
                 return false;
             }
             let round = std::mem::take(&mut stimuli);
+            let before = state.network.clone();
             let sending = |(word, bits)| numbers(word, self.only_send(&nodes.cells, word, bits));
             for stimulus in round.words().flat_map(sending) {
                 let outcome = self.step(state, stimulus);
@@ -41,13 +42,16 @@ impl Space {
                 if new.is_empty() || self.observed(nodes.history, outcome.deed) != nodes.history {
                     continue;
                 }
-                for (word, bits) in new.words() {
-                    state.network.add(word, bits);
-                    stimuli.add(word, bits);
-                    added += bits.count_ones();
-                }
+                new.words().for_each(|(word, bits)| state.network.add(word, bits));
                 taken(stimulus);
             }
+            if self.settings.has_choices {
+                self.take_round_trips(state, &round, &mut taken);
+            }
+            before.compare(&state.network, |word, bits| {
+                stimuli.add(word, bits);
+                added += bits.count_ones();
+            });
         }
         true
     }

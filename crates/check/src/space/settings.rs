@@ -33,6 +33,8 @@ pub(crate) struct Settings {
     /// Whether some nodes may be unable to crash.
     pub(crate) spares_nodes: bool,
     pub(crate) has_choices: bool,
+    /// Whether a history or a specification observes the steps.
+    pub(crate) has_history: bool,
     /// Bit `i`: property `i` speaks only of a cluster at rest.
     pub(crate) of_rest: u64,
     /// How many inputs the application may give.

@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use althing::node::{NodeId, NodeSet};
 use althing::relabel::Renaming;
 
-use crate::base::intern::Numbers;
+use crate::base::intern::{Numbers, Places};
 use crate::faults::network::MAX_NODES;
 use crate::space::Space;
 use crate::space::messages::Messages;
@@ -29,7 +29,12 @@ pub(crate) struct Symmetry {
     keys: Numbers,
     /// See [`Self::sorting`].
     sorting: Vec<OnceLock<Vec<u16>>>,
+    /// By the number of a combination of nodes.
+    representatives: Places<OnceLock<Representative>, 32>,
 }
+
+/// The nodes that represent others, and the renamings that lead there.
+type Representative = (u32, Box<[u16]>);
 
 #[derive(Default)]
 struct Renamed {
@@ -45,6 +50,7 @@ impl Symmetry {
             renamed: renamings.iter().map(|_| Renamed::default()).collect(),
             renamings,
             keys: Numbers::default(),
+            representatives: Places::default(),
             sorting: vec![OnceLock::new(); nodes.pow(nodes as u32)],
         }
     }
@@ -109,8 +115,8 @@ impl Space {
 
     /// The nodes that represent these, and the renamings that lead there. There are several if some
     /// nodes differ only in their names.
-    fn represented(&self, symmetry: &Symmetry, nodes: u32) -> &(u32, Box<[u16]>) {
-        self.tables.nodes.derived(nodes).representative.get_or_init(|| {
+    fn represented<'a>(&self, symmetry: &'a Symmetry, nodes: u32) -> &'a Representative {
+        symmetry.representatives.at(nodes as usize).get_or_init(|| {
             // The steps of the opening go by name.
             if self.tables.nodes.get(nodes).opening > 0 {
                 return (nodes, Box::new([IDENTITY]));

@@ -8,7 +8,9 @@ use althing::node::NodeId;
 use crate::base::intern::{Boxes, Interner, Memo, Numbers, Places, Row};
 use crate::space::behaviour::{CalmCell, Crashes, Offers, Outcome, Sends};
 use crate::space::initial::Beginning;
+use crate::space::links::Slot;
 use crate::space::messages::Answers;
+use crate::space::round_trips::RoundTrip;
 use crate::space::state::Nodes;
 
 /// What follows from a cell alone.
@@ -48,25 +50,33 @@ pub(crate) struct Known {
     pub(crate) quiet: Answers,
     /// Whether a step sends something and leaves the cell as it is.
     pub(crate) only_sends: Answers,
+    /// Whether a step begins a [round trip](super::round_trips).
+    pub(crate) returns: Answers,
     /// Whether a message is dead.
     pub(crate) dead: Answers,
     /// The messages that were declared dead but would still change something.
     pub(crate) undead: AtomicU64,
 }
 
-/// What follows from the nodes alone. Many states differ only in their networks.
+/// Whether the invariants hold in a combination of nodes. There are millions, so it takes only two bytes.
 #[derive(Default)]
 pub(crate) struct OfNodes {
-    /// Bit `i`: the nodes violate property `i`.
-    pub(crate) violated: OnceLock<u64>,
-    /// The nodes that represent these under symmetry, and the renamings that lead there.
-    pub(crate) representative: OnceLock<(u32, Box<[u16]>)>,
+    holds: AtomicBool,
+    violates: AtomicBool,
+}
+
+impl OfNodes {
+    pub(crate) fn is_judged(&self) -> bool {
+        self.holds.load(Ordering::Relaxed) || self.violates.load(Ordering::Acquire)
+    }
 }
 
 pub(crate) struct Tables {
     /// The cause instead, if a node panics at its first start.
     pub(crate) beginning: OnceLock<Result<Beginning, String>>,
     pub(crate) nodes: Interner<Nodes, OfNodes>,
+    /// For the nodes that violate invariants, those as bits.
+    violations: Memo<u32, u64>,
     pub(crate) cells: Boxes<OfCell>,
     /// For each history, the deeds that do not change it.
     pub(crate) histories: Boxes<Places<Answers>>,
@@ -83,10 +93,16 @@ pub(crate) struct Tables {
     outcomes: boxcar::Vec<Outcome>,
     /// The history after a deed, where the deed changes it.
     pub(crate) observed: Memo<(u32, u32), u32>,
+    /// The round trips that begin with a deed.
+    pub(crate) round_trips: Boxes<OnceLock<Vec<RoundTrip>>>,
     /// The timers that a deed armed, as stimuli.
     pub(crate) armed: Boxes<OnceLock<Vec<u32>>>,
-    /// The numbers of the [copies](super::copies) of messages.
-    pub(crate) copies: Memo<(u32, u16), u32>,
+    /// The numbers of the [copies](super::copies) of messages, by the index of the copy.
+    pub(crate) copies: Boxes<Numbers>,
+    /// Whether any copy but the first has a number.
+    pub(crate) has_copies: AtomicBool,
+    /// With ordered links, what each stimulus stands for.
+    pub(crate) slots: Places<OnceLock<Slot>, 32>,
     /// Whether a message was not added because enough equal ones were in flight.
     pub(crate) has_merged: AtomicBool,
     /// With ordered links, the messages of each deed.
@@ -104,6 +120,7 @@ impl Tables {
         Self {
             beginning: OnceLock::new(),
             nodes: Interner::new(),
+            violations: Memo::new(),
             cells: Boxes::default(),
             histories: Boxes::default(),
             has_observable: Boxes::default(),
@@ -113,8 +130,11 @@ impl Tables {
             spends: Numbers::default(),
             outcomes: boxcar::Vec::new(),
             observed: Memo::new(),
+            round_trips: Boxes::default(),
             armed: Boxes::default(),
-            copies: Memo::new(),
+            copies: Boxes::default(),
+            has_copies: AtomicBool::new(false),
+            slots: Places::default(),
             has_merged: AtomicBool::new(false),
             sends: Boxes::default(),
             resets: OnceLock::new(),
@@ -123,6 +143,26 @@ impl Tables {
         }
     }
 
+    /// The invariants that these nodes violate, as bits. `judge` is called unless they are known.
+    pub(crate) fn violated(&self, nodes: u32, judge: impl FnOnce() -> u64) -> u64 {
+        let known = self.nodes.derived(nodes);
+        if known.holds.load(Ordering::Relaxed) {
+            return 0;
+        }
+        if known.violates.load(Ordering::Acquire) {
+            return self.violations.answer(nodes, judge);
+        }
+        let violated = judge();
+        if violated == 0 {
+            known.holds.store(true, Ordering::Relaxed);
+        } else {
+            self.violations.answer(nodes, || violated);
+            known.violates.store(true, Ordering::Release);
+        }
+        violated
+    }
+
+    #[inline]
     pub(crate) fn outcome(&self, number: u32) -> &Outcome {
         &self.outcomes[number as usize]
     }

@@ -284,7 +284,7 @@ impl Space {
                 after.violated |= self.settings.dead_is_dead.map_or(0, |property| 1 << property);
             }
         }
-        if outcome.before != outcome.after {
+        if outcome.before != outcome.after && self.settings.dead_is_dead.is_some() {
             let mut word = outcome.node.index();
             while let Some(present) = state.network.as_words().get(word) {
                 network.remove(word, self.deaths(&nodes.cells, word, *present).0);
@@ -346,6 +346,7 @@ impl Space {
     }
 
     /// The node that a stimulus is for. The nodes take turns, one word of numbers each.
+    #[inline]
     pub(crate) fn node_of(&self, stimulus: u32) -> NodeId {
         let (word, _) = split(stimulus);
         NodeId::new(self.locate(word).0 as u8).unwrap_or_default()
@@ -368,7 +369,7 @@ impl Space {
 
     /// The node that the stimuli of a word are for, and how many words before it are for the same node.
     #[inline]
-    fn locate(&self, word: usize) -> (usize, usize) {
+    pub(super) fn locate(&self, word: usize) -> (usize, usize) {
         let nodes = self.settings.nodes;
         // A division is slow, and most nodes have only one word.
         if word < nodes { (word, 0) } else { (word % nodes, word / nodes) }
@@ -376,7 +377,7 @@ impl Space {
 
     /// What is known about a cell and a word of its stimuli.
     #[inline]
-    fn known(&self, cell: u32, word: usize) -> &Known {
+    pub(super) fn known(&self, cell: u32, word: usize) -> &Known {
         self.tables.cells.at(cell).known(self.locate(word).1)
     }
 

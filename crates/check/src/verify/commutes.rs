@@ -71,9 +71,9 @@ impl<'a> Tester<'a> {
         self.each(count, pairs, |(history, source), r| history_commutes(space, history, source, r))?;
         self.each(nodes.len(), nodes.iter(), |nodes, r| {
             let own = *tables.nodes.get(*nodes);
-            let known =
-                tables.nodes.derived(*nodes).violated.get().filter(|_| properties & space.witnesses() == 0);
-            let failing = known.map_or_else(|| space.false_of(&own, properties), |known| known & properties);
+            let is_known = tables.nodes.derived(*nodes).is_judged() && properties & space.witnesses() == 0;
+            let ask = || space.false_of(&own, properties);
+            let failing = if is_known { tables.violated(*nodes, ask) & properties } else { ask() };
             let differ = failing ^ space.false_of(&space.renamed_nodes(&own, r), properties);
             numbers(0, differ).next().map_or(Ok(()), |index| Err(names_nodes(space, index as usize, &own, r)))
         })

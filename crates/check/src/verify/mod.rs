@@ -56,13 +56,15 @@ impl Space {
     /// Reports which properties hold in every reachable state. Counterexamples are the same in every run, unless a limit
     /// ends the search early. Each is replayed with the nodes' own names before it is reported.
     ///
-    /// With [`Network::Monotone`], it uses the *reduced search*, which skips a state if another has the same nodes and more
-    /// messages. That reaches the same combinations of nodes and the same steps, in far fewer states. The
+    /// It uses a *reduced search*. With [`Network::Monotone`], that skips a state if another has the same nodes and more
+    /// messages (*subsumption*). With other networks, it puts off the delivery of messages that would be ignored (*deferral*).
+    /// That reaches the same combinations of nodes and the same steps, in far fewer states. The
     /// [full search](Self::verify_in_full) takes over where that is not enough, and the [scope](Findings::scope) says so:
     ///
     /// - After a violation, it finds the shortest counterexample, unless that takes [too many](Self::shortest_within) states.
     /// - It looks for a missing witness that reads the network.
-    /// - It explores clusters with [`Network::InFlight`].
+    /// - It explores ordered links with [`dead`](crate::Cluster::dead), and unordered ones with limited losses and
+    ///   [`deadlock_free`](crate::Cluster::deadlock_free). It also replaces deferral if the history reacts to ignored messages.
     ///
     /// Three more properties appear in the report only if they are violated. Then no other property counts as true.
     ///
@@ -75,8 +77,10 @@ impl Space {
     /// A property that panics is violated. [`Trace::cause`] says what has happened.
     pub fn verify(&self, limits: &Limits) -> Findings {
         match self.settings.network {
-            Network::Monotone => verify_with(self, limits, |verifier| verifier.explore_reduced()),
-            Network::InFlight => self.verify_in_full(limits),
+            Network::InFlight if !self.can_defer() => self.verify_in_full(limits),
+            Network::Monotone | Network::InFlight => {
+                verify_with(self, limits, |verifier| verifier.explore_reduced())
+            }
         }
     }
 
@@ -126,7 +130,8 @@ impl<'a> Verifier<'a> {
         let Self { space, watcher } = *self;
         let (mut report, mut scope) = (report(space, &exploration), space.scope());
         scope.symmetry &= searched != Searched::AtRandom;
-        scope.subsumption = searched == Searched::Reduced;
+        scope.deferral = searched == Searched::Reduced && space.can_defer();
+        scope.subsumption = searched == Searched::Reduced && !scope.deferral;
         report.symmetry = scope.symmetry;
         let mut caveats = common_caveats(space, &exploration.progress, exploration.cut, watcher);
         caveats.extend(caveats::unchecked(space, &watcher.limits));
@@ -204,7 +209,8 @@ fn verify_with(space: &Space, limits: &Limits, explore: fn(Verifier<'_>) -> Find
     let Ok(mut findings) = guarded(space, limits, explore);
     digests::add_hidden_violations(space, &mut findings, limits);
     let is_counted = findings.is_complete() && !findings.is_violated();
-    Findings { combinations: is_counted.then(|| space.combinations().count()), ..findings }
+    let count = || findings.combinations.unwrap_or_else(|| space.combinations().count());
+    Findings { combinations: is_counted.then(count), ..findings }
 }
 
 /// Runs a check unless the cluster is declared wrongly. A panic of the user's code becomes a report.

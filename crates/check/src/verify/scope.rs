@@ -49,10 +49,12 @@ pub struct Scope {
     pub dead: bool,
     /// Whether steps that only emit [notes](crate::Cluster::notes) are skipped.
     pub notes: bool,
-    /// Whether the [reduced search](Space::verify) gave the verdicts and the counts. If not, no state was skipped because
-    /// another has more messages.
+    /// Whether the [reduced search](Space::verify) of the default network gave the verdicts and the counts. If not,
+    /// no state was skipped because another has more messages.
     pub subsumption: bool,
-    /// With `subsumption`, the witnesses that it left to the full search.
+    /// Whether the reduced search of the other networks did, which puts off deliveries that would be ignored.
+    pub deferral: bool,
+    /// With `subsumption` or `deferral`, the witnesses that it left to the full search.
     pub left_to_full_search: Vec<&'static str>,
     /// The [only](Space::only) property that is checked.
     pub only: Option<String>,
@@ -89,6 +91,7 @@ impl Space {
             dead: settings.dead_is_dead.is_some(),
             notes: settings.has_notes,
             subsumption: false,
+            deferral: false,
             left_to_full_search: Vec::new(),
             only: settings.only.clone(),
         }
@@ -136,6 +139,8 @@ impl fmt::Display for Scope {
         ];
         let reductions = [
             (self.subsumption, "subsumption".into()),
+            (self.subsumption && self.choices, "saturation across draws".into()),
+            (self.deferral, "deferral of ignored messages".into()),
             (self.symmetry, "symmetry".into()),
             (self.dead, "dead messages are dropped, and assumed to stay dead".into()),
             (self.notes, "steps that only emit notes are skipped".into()),

@@ -2,7 +2,7 @@
 
 use crate::base::limits::{Cut, Limits, Progress};
 use crate::search::watch::Watcher;
-use crate::search::{Exploration, search, search_reduced, search_until};
+use crate::search::{Exploration, search, search_deferring, search_reduced, search_until};
 use crate::space::Space;
 use crate::space::messages::numbers;
 use crate::space::state::Action;
@@ -34,7 +34,13 @@ impl Verifier<'_> {
     }
 
     pub(crate) fn explore_reduced(&self) -> Findings {
-        let reduced = search_reduced(self.space, &self.watcher.limits);
+        let Some(reduced) = reduced_search(self.space, &self.watcher.limits) else {
+            // The tables may have steps that no run takes.
+            let anew = self.alone().0;
+            let findings =
+                Verifier::new(&anew, &Watcher::new(&anew, &self.watcher.remaining())).explore_in_full();
+            return Findings { combinations: Some(anew.combinations().count()), ..findings };
+        };
         if !has_violation(self.space, &reduced) {
             return self.conclude_reduced(reduced);
         }
@@ -62,7 +68,7 @@ impl Verifier<'_> {
     /// Repeats the reduced search in the same way. `None` if a limit ends it.
     fn repeat_alone(&self) -> Option<Findings> {
         let (anew, limits) = self.alone();
-        let again = timed(search_reduced(&anew, &limits), self.watcher);
+        let again = timed(reduced_search(&anew, &limits)?, self.watcher);
         matches!(again.cut, None | Some(Cut::Found))
             .then(|| Verifier::new(&anew, self.watcher).conclude_reduced(again))
     }
@@ -104,6 +110,10 @@ impl Verifier<'_> {
         anew.behaviour.be_thorough();
         (anew, Limits { threads: 1, ..self.watcher.remaining() })
     }
+}
+
+fn reduced_search(space: &Space, limits: &Limits) -> Option<Exploration<Action>> {
+    if space.can_defer() { search_deferring(space, limits) } else { Some(search_reduced(space, limits)) }
 }
 
 fn has_violation(space: &Space, exploration: &Exploration<Action>) -> bool {

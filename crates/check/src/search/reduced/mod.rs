@@ -4,7 +4,8 @@
 //! least its messages, and at least as much left of every fault and budget.
 //!
 //! - **Subsumption:** a state is not explored if one that was kept subsumes it.
-//! - **Saturation:** before a state is kept, it takes every step that only adds messages.
+//! - **Saturation:** before a state is kept, it takes every step that only adds messages, and every
+//!   round trip through random draws that does (see `space/round_trips.rs`).
 //!
 //! # Why it is sound
 //!

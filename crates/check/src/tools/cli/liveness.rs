@@ -4,6 +4,7 @@ use clap::Args;
 use comfy_table::Cell;
 use serde_json::{Value, json};
 
+use crate::base::limits::Limits;
 use crate::tools::cli::counterexample::OutputArgs;
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{Noted, tell_notes, tell_scope};
@@ -72,7 +73,9 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
         let space = mutant.map_or_else(|| model.space(bounds), Mutant::space);
         let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
         let space = args.symmetry.apply(space);
-        let report = session.explore(name, |limits| space.verify_liveness(limits));
+        let until = mutant.map(|mutant| mutant.expected);
+        let report =
+            session.explore(name, |limits| space.verify_liveness(&Limits { until, ..limits.clone() }));
         let verdict = case.verdict(&report);
         worst = worst.max(verdict);
         if args.output.json {

@@ -68,7 +68,7 @@
 //! - A crashed actor restarts at once. For safety, that is like staying down while its messages are delayed. As in
 //!   stateright, its crash loses no message in flight, not even with ordered links.
 //! - With [`Delivery::NonDuplicating`], a message is used up even if the actor ignores it; stateright leaves it in the network.
-//!   The actors reach the same states, but the search can be many times larger.
+//!   The actors reach the same states, but [the full search](crate::Space::verify_in_full) can be many times larger.
 //! - A message to an actor that does not exist violates `Contract`. Stateright ignores it.
 //! - A message to the actor itself is delayed, reordered and repeated as the [`Delivery`] says, and survives a crash. It is
 //!   not in the cluster's network, so [`Faults`](crate::Faults) do not apply. It arrives as a [`Choice`], so
@@ -115,7 +115,7 @@ impl<A> Checkable for A where
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Delivery {
-    /// `Network::new_unordered_duplicating`, stateright's default. This is [`Network::Monotone`], and by far the fastest.
+    /// `Network::new_unordered_duplicating`, stateright's default. This is [`Network::Monotone`].
     Duplicating,
     /// `Network::new_unordered_nonduplicating`. This is [`Network::InFlight`] with so many [copies](Cluster::copies) of equal
     /// messages.

@@ -20,11 +20,12 @@ pub(super) struct Reductions {
 
 impl LivenessCheck<'_> {
     /// # Errors
-    /// The limit that was reached.
+    /// The limit that was reached, or [`Cut::Found`] if `stop` has returned true. That is called once for each state.
     pub(super) fn calm_graph(
         &self,
         ends: &[End],
         reductions: Reductions,
+        stop: &mut dyn FnMut() -> bool,
     ) -> Result<Runs<Calm, Happens>, Cut> {
         let Self { space, watcher } = *self;
         let (first_matters, stale) = (Cell::new(false), Stale::new(space));
@@ -49,6 +50,7 @@ impl LivenessCheck<'_> {
                     ..Progress::default()
                 });
             }
+            cut = cut.or_else(|| stop().then_some(Cut::Found));
             cut.is_none() && !first_matters.get()
         };
         let starts = ends.iter().flat_map(|end| calm::calm(space, end)).map(merged);
@@ -73,6 +75,6 @@ impl LivenessCheck<'_> {
             }
             Some(_) => Reductions { drops_stale: false, ..reductions },
         };
-        self.calm_graph(ends, fewer)
+        self.calm_graph(ends, fewer, stop)
     }
 }

@@ -24,6 +24,7 @@
 mod calm;
 mod commutes;
 mod graph;
+mod probe;
 mod report;
 mod runs;
 mod stale;
@@ -57,6 +58,7 @@ use crate::verify::standstill::standstill;
 use crate::verify::{declaration, digests, unless_flawed, vacuity};
 use calm::{Calm, End, Happens, TICK};
 use graph::Reductions;
+use probe::Probe;
 pub use report::{GoalReport, LivenessReport};
 use runs::{Lasso, Runs};
 
@@ -70,6 +72,9 @@ impl Space {
     /// Explores every reachable state, lets faults end in each of them, and reports which goals of
     /// [`Cluster::live`](crate::Cluster::live) every fair run reaches from there. Without goals, the
     /// report is empty and not ok. It checks no invariants, but fails if a step panics or is not deterministic.
+    ///
+    /// Once it has 100,000 states, it also looks for a counterexample on the way, and ends at the first. The other goals may then
+    /// be unknown. If [`Limits::until`] or [`only`](Self::only) names a goal, no other one ends it.
     ///
     /// It uses a single thread, whatever the limits say. Once faults have ended, timers expire even if
     /// the environment forbids it. So a run that misses a goal may only be possible in a cluster with a
@@ -97,19 +102,21 @@ impl<'a> LivenessCheck<'a> {
     fn explore_calm(&self, findings: &mut Findings<LivenessReport>, is_reduced: bool) -> Result<(), Flaw> {
         let Self { space, watcher } = *self;
         let Findings { report, caveats, scope, .. } = findings;
-        let ends = ends(space, report, scope.subsumption, &watcher.limits);
-        *caveats = common_caveats(space, &report.explored, report.cut, watcher);
-        declaration::overspent(space)?;
-        if report.cut.is_some() {
-            return self.breach();
-        }
-        standstill(space, true, watcher)?;
-        caveats.extend(vacuity::unused_events(space));
-        let after_faults =
-            |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
         let reductions =
             Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !space.is_ordered() };
-        let graph = match catch(|| self.calm_graph(&ends, reductions)).map_err(after_faults)? {
+        let mut probe = Probe::new(self, reductions, is_reduced);
+        let mut ends = ends(space, report, scope.subsumption, &watcher.limits, &mut probe);
+        *caveats = common_caveats(space, &report.explored, report.cut, watcher);
+        declaration::overspent(space)?;
+        if report.cut.is_none() {
+            standstill(space, true, watcher)?;
+            caveats.extend(vacuity::unused_events(space));
+        } else if probe.enough.is_none() {
+            return self.breach();
+        }
+        let after_faults =
+            |panic| Flaw::of_declaration(format!("after faults have ended, the cluster {panic}"));
+        let graph = match catch(|| probe.graph(&mut ends)).map_err(after_faults)? {
             Ok(graph) => graph,
             Err(cut) => {
                 report.cut = Some(cut);
@@ -120,7 +127,9 @@ impl<'a> LivenessCheck<'a> {
         let more = calm_caveats(space, &graph, &ends, caveats);
         caveats.extend(more);
         (report.states, report.steps) = (graph.len(), graph.edge_count());
-        if graph.states().any(|state| calm::is_beyond(space, state)) {
+        if probe.enough.is_some() {
+            report.cut = Some(Cut::Found);
+        } else if graph.states().any(|state| calm::is_beyond(space, state)) {
             report.cut = Some(Cut::Bounds);
             if space.is_ordered() && graph.states().any(|state| calm::overflows(space, &state.flight)) {
                 caveats.push("no goal counts as reached, because a link overflows after faults have ended; raise the capacity of ordered_links()".into());
@@ -286,15 +295,21 @@ fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known:
 
 /// Explores the cluster with its faults. Returns where they can end, in order. Under symmetry, one for all that are
 /// alike.
-fn ends(space: &Space, report: &mut LivenessReport, subsumes: bool, limits: &Limits) -> Vec<End> {
-    let ends = Mutex::new((Vec::new(), FxHashSet::default(), FxHashSet::default()));
+fn ends(
+    space: &Space,
+    report: &mut LivenessReport,
+    subsumes: bool,
+    limits: &Limits,
+    probe: &mut Probe<'_>,
+) -> Vec<End> {
+    let ends = Mutex::new((Vec::new(), FxHashSet::default(), FxHashSet::default(), probe));
     let see = |state: &State| {
-        let (ends, met, nodes) = &mut *ends.lock();
+        let (ends, met, nodes, probe) = &mut *ends.lock();
         if nodes.insert(state.nodes) || space.settings.keeps_messages() {
             let all = calm::ends_in(space, state).map(|end| calm::represented_end(space, end));
             ends.extend(all.filter(|end| met.insert(end.clone())));
         }
-        false
+        probe.has_found(ends)
     };
     let exploration =
         if subsumes { reduced_towards(space, &see, limits) } else { towards(space, &see, limits) };

@@ -38,7 +38,7 @@ impl LivenessCheck<'_> {
         let (mut before, mut state) = run_to(space, &is_there, &limits)?;
         // From here on with the nodes' own names.
         let every_message = Reductions { merges_firsts: true, drops_stale: false };
-        let graph = self.calm_graph(&[end_in(&state)?], every_message).ok()?;
+        let graph = self.calm_graph(&[end_in(&state)?], every_message, &mut || false).ok()?;
         let (lasso, panic) = judge_goal(space, &graph, goal).1?;
         if state.cut != 0 {
             state = space.apply(&state, Action::Heal)?;

@@ -203,6 +203,12 @@ fn the_bug_that_a_digest_hides_is_reported_with_it() {
     assert_eq!(violated(&verify(cluster(Program::Panic, false, 2))), ["Contract", "Digest"]);
 }
 
+/// One in 10,000 walks would meet it.
+#[test]
+fn the_disputed_past_leads_to_a_bug_that_walks_miss() {
+    assert_eq!(violated(&verify(cluster(Program::Needle, false, 100))), ["Good", "Digest"]);
+}
+
 #[test]
 fn walks_and_the_fuzzer_see_what_even_the_audit_misses() {
     let space = cluster(Program::Counter(80), false, 2).into_space();

@@ -76,7 +76,7 @@ pub(super) fn add_hidden_violations(space: &Space, findings: &mut Findings, limi
         if let Some(property) = report.properties.iter_mut().find(|it| it.name == trace.property) {
             property.status = Status::Violated;
             property.trace = Some(trace);
-            caveat = "the counterexample was found without the digest, so it is a real run";
+            caveat = "the counterexample was run without the digest, so it is a real run";
         }
     }
     caveats.push(caveat.into());

@@ -1,9 +1,12 @@
 //! Lets a check audit a [`Book`].
 
+use std::time::Instant;
+
 use super::Foreign;
 use super::book::Book;
-use super::replayed::unmerged;
+use super::replayed::{Pasts, unmerged};
 use crate::base::limits::{Cut, Limits};
+use crate::base::panics::catch;
 use crate::space::Space;
 use crate::space::digests::DIGEST;
 use crate::space::digests::{Digests, Effort};
@@ -32,7 +35,11 @@ impl<F: Foreign> Digests for Book<F> {
     }
 
     fn search_by_pasts(&self, space: &Space, effort: usize, limits: &Limits) -> Vec<Trace> {
-        let found = walk_briefly(&space.without_digests(), effort, limits);
+        let start = Instant::now();
+        if let Ok(Some(trace)) = catch(|| self.follow_dispute(space, effort, limits)) {
+            return vec![trace];
+        }
+        let found = walk_briefly(&space.without_digests(), effort, &limits.after(start.elapsed()));
         found
             .into_iter()
             .flat_map(|findings| findings.report.properties)
@@ -43,7 +50,7 @@ impl<F: Foreign> Digests for Book<F> {
     fn rehearse(&self, space: &Space, actions: &[Action]) -> Result<(), Flaw> {
         // The same behaviour gives the same numbers to events, so the actions keep their meaning.
         let twin = Space::new(space.settings.clone(), space.behaviour.clone());
-        let end = unmerged(|| {
+        let end = unmerged(Pasts::All, || {
             twin.beginning().as_ref().ok()?;
             let end = actions.iter().try_fold(twin.initial(), |state, action| twin.apply(&state, *action))?;
             // Recoverability takes further steps.

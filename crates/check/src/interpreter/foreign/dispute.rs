@@ -88,7 +88,7 @@ impl<F: Foreign> Book<F> {
     }
 
     /// Leaves out detours that return to the same digest, as long as the step still comes out differently.
-    fn shortened(&self, mut past: Vec<u32>, step: u32) -> Vec<u32> {
+    pub(super) fn shortened(&self, mut past: Vec<u32>, step: u32) -> Vec<u32> {
         let mut start = 1;
         while start < past.len() && past.len() <= MAX_SHORTENED {
             let returns = |end: &usize| self.target(past[*end]) == self.source(past[start]);

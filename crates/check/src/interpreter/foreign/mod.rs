@@ -138,6 +138,7 @@ mod digests;
 mod dispute;
 mod opaque;
 mod past;
+mod refine;
 mod replayed;
 mod storage;
 mod watchdog;

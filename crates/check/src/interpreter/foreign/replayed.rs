@@ -1,6 +1,6 @@
 //! A foreign node as a machine.
 
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -15,8 +15,15 @@ use super::past::Past;
 use crate::space::digests::SETUP;
 
 thread_local! {
-    /// Whether this thread is inside [`unmerged`].
-    static IS_UNMERGED: Cell<bool> = const { Cell::new(false) };
+    /// The argument of [`unmerged`], while this thread is inside it.
+    static UNMERGED: RefCell<Option<Pasts>> = const { RefCell::new(None) };
+}
+
+#[derive(Clone)]
+pub(super) enum Pasts {
+    All,
+    /// This one and its prefixes.
+    Along(Steps),
 }
 
 /// A foreign node as a [`Machine`]: its view, and the events that rebuild it.
@@ -39,8 +46,8 @@ struct Merged<F: Foreign> {
     /// The number of its [`Local`] state.
     state: u32,
     past: Steps,
-    /// Whether it differs from every node with another past.
-    is_unmerged: bool,
+    /// With one of these pasts, it differs from every node with another.
+    unmerged: Option<Pasts>,
 }
 
 /// The configuration of a [`Replayed`] node. It has no constructor, so that no cluster can skip the audit:
@@ -85,7 +92,11 @@ impl<F: Foreign> Replayed<F> {
 
 impl<F: Foreign> Merged<F> {
     fn identity(&self) -> (u32, Option<&Steps>) {
-        (self.state, self.is_unmerged.then_some(&self.past))
+        let is_unmerged = self.unmerged.as_ref().is_some_and(|pasts| match pasts {
+            Pasts::All => true,
+            Pasts::Along(past) => past.starts_with(&self.past),
+        });
+        (self.state, is_unmerged.then_some(&self.past))
     }
 }
 
@@ -100,7 +111,7 @@ impl<F: Foreign> Machine for Replayed<F> {
     fn restart(Setup { config, book }: Setup<F>, disk: F::Disk, out: &mut Outbox<Self>) -> Self {
         let Some(book) = book else { return Self(Identity::Past(Past::start(config, disk, out))) };
         let (state, past) = extend(&book, &Steps::default(), Cause::Start { config, disk }, out);
-        Self(Identity::Digest(Merged { book, state, past, is_unmerged: IS_UNMERGED.get() }))
+        Self(Identity::Digest(Merged { book, state, past, unmerged: UNMERGED.with_borrow(Clone::clone) }))
     }
 
     fn durable(&self) -> F::Disk {
@@ -139,11 +150,11 @@ fn extend<F: Foreign>(
     (state, past.iter().copied().chain([step]).collect())
 }
 
-/// Nodes that start during this call are equal only if their pasts are. So the checker never replaces one by another.
-pub(super) fn unmerged<T>(run: impl FnOnce() -> T) -> T {
-    let outer = IS_UNMERGED.replace(true);
+/// The checker never replaces a node that starts during this call by another, as long as it has one of these pasts.
+pub(super) fn unmerged<T>(pasts: Pasts, run: impl FnOnce() -> T) -> T {
+    let outer = UNMERGED.replace(Some(pasts));
     let result = catch_unwind(AssertUnwindSafe(run));
-    IS_UNMERGED.set(outer);
+    UNMERGED.set(outer);
     result.unwrap_or_else(|panic| resume_unwind(panic))
 }
 

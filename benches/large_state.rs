@@ -183,7 +183,8 @@ fn main() {
         }
         replicas.feed_slow();
         turns += 1;
-        if replicas.commit(SLOW) == replicas.commit(0) {
+        // The follower learns of each commit with the next entries, so its own index always lags.
+        if replicas.cluster.machines[SLOW].raft().log().last().index >= replicas.commit(0) {
             caught_up = caught_up.or(Some(thread_time() - begin));
         }
     }

@@ -47,10 +47,10 @@ use criterion::{BenchmarkGroup, Criterion, SamplingMode, Throughput};
 use stateright::{Checker, Model};
 
 #[allow(dead_code, reason = "shared with the tests")]
-#[path = "../models/tests/models/oracle/spin.rs"]
+#[path = "../../models/tests/models/oracle/spin.rs"]
 mod spin;
 #[allow(dead_code, reason = "shared with the tests")]
-#[path = "../models/tests/models/twins/mod.rs"]
+#[path = "../../models/tests/models/twins/mod.rs"]
 mod twins;
 
 use spin::{Mutant, Verifier};
@@ -58,7 +58,7 @@ use twins::actors::{Stripped, actors};
 use twins::plain::Plain;
 use twins::{Bounds, ours, ours_without_dead};
 
-fn main() {
+pub(crate) fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let spin = has_spin();
     if !spin {

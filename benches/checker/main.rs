@@ -1,0 +1,12 @@
+//! Compares the kit with other model checkers: on the election or, with the argument `actors`, on stateright's actors.
+
+mod actors;
+mod election;
+
+fn main() {
+    if std::env::args().nth(1).is_some_and(|word| word == "actors") {
+        actors::main()
+    } else {
+        election::main()
+    }
+}

@@ -124,7 +124,9 @@ impl Case {
         let Table { starts, rules, exception, .. } = &self.table;
         let mut effects = rules.iter().flatten().chain(starts).flat_map(|rule| &rule.effects);
         let names = effects.any(|effect| matches!(effect, Effect::SendTo(..)));
-        names || exception.is_some() || self.watched.is_some() || self.events.closed_node.is_some()
+        // A broadcast goes out by name. If its sender cannot crash afterwards, a crash never follows its last message.
+        let splits = self.events.safe_phase.is_some() && self.faults.crashes > 0 && self.table.nodes > 2;
+        names || splits || exception.is_some() || self.watched.is_some() || self.events.closed_node.is_some()
     }
 
     pub(super) fn allows(&self, machine: &Node) -> bool {

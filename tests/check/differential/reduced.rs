@@ -50,6 +50,15 @@ fn deferral_agrees_with_the_full_search() {
         case.faults.copies = Some(if is_ordered { 1 } else { case.phases[1] });
         case.events.repeats_prologue &= !is_ordered;
         case.search.dead &= !is_ordered;
+        // A message to oneself violates `Contract` in both searches, but they count its copies differently.
+        let table = &mut case.table;
+        let rules = table
+            .rules
+            .iter_mut()
+            .flatten()
+            .chain(&mut table.starts)
+            .chain(table.exception.iter_mut().map(|it| &mut it.2));
+        rules.for_each(|rule| rule.effects.retain(|effect| *effect != Effect::SendToItself));
         // Without this, a node that ignores a message emits an output.
         case.search.notes = true;
         if case.phases[2] > 1 {

@@ -263,7 +263,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// Which nodes can [crash](Self::crashes). The default is all. With several [roles](althing::roles), for example,
     /// `|node| node.as_replica().is_some()` spares the clients. It is asked about the machine before a step, and
-    /// about the one that a start returns.
+    /// about the one that a start returns. A broadcast after which a node can no longer crash is not
+    /// [symmetric](Self::symmetric), because no crash can follow its last message.
     #[must_use]
     pub fn can_crash(self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
         Self { can_crash: Some(Box::new(can_crash)), ..self.called("can_crash") }

@@ -21,8 +21,8 @@ pub enum Network {
     /// is in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more. A crash can lose the message
     /// that its node is handling, but no other.
     ///
-    /// This has far more states than `Monotone`, and fewer behaviours. Its use is to check that
-    /// the reductions of `Monotone` hide nothing.
+    /// This has more states than `Monotone`, and fewer behaviours. Use it if your protocol relies on
+    /// messages that arrive only once.
     InFlight,
 }
 

@@ -1,7 +1,10 @@
 //! Formats names and numbers for output.
 
+use std::io::{self, Write};
+
 pub use althing_table::text::one_line;
-use althing_table::text::shortened;
+use althing_table::text::{escaped_json, shortened};
+use serde_json::Value;
 
 /// A name in quotation marks, shortened to 60 characters.
 pub fn quoted(name: &str) -> String {
@@ -26,4 +29,9 @@ pub fn figure(value: f64, digits: usize) -> String {
     } else {
         format!("{value:.*e}", digits - 1)
     }
+}
+
+/// Prints a line of JSON, in which characters that would control a terminal are escaped.
+pub fn print_json(line: &Value) -> io::Result<()> {
+    writeln!(io::stdout(), "{}", escaped_json(&line.to_string()))
 }

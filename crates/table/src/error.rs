@@ -90,6 +90,10 @@ pub enum Error {
     NoParameter,
     #[error("row {row}: {} and {} were measured with the same k; export one command at a time", quoted(.one), quoted(.other))]
     SeveralCommands { row: usize, one: String, other: String },
+    #[error("hyperfine has varied several parameters: {}; scan only the number of agents", listed(.columns))]
+    SeveralParameters { columns: Vec<String> },
+    #[error("a run has failed in every row: {failures}")]
+    AllFailed { failures: String },
 }
 
 impl Error {

@@ -156,6 +156,12 @@ impl Table {
         }
     }
 
+    /// Keeps the rows for whose index `is_kept` returns true. The [`notes`](Self::notes) don't mention the others.
+    pub fn retain(&mut self, is_kept: impl Fn(usize) -> bool) {
+        let mut indices = 0..;
+        self.rows.retain(|_| indices.next().is_some_and(&is_kept));
+    }
+
     /// Leaves out the last row, such as a total. The [`notes`](Self::notes) mention it.
     pub fn skip_last(&mut self) {
         self.skipped.extend(self.rows.pop());

@@ -175,7 +175,7 @@ fn short(name: &str, letters: f64) -> String {
     if fits || kept.is_empty() { escape(&kept) } else { escape(&kept) + "\u{2026}" }
 }
 
-/// Escapes text for XML, and replaces characters that XML does not allow. O(n).
+/// Escapes text for XML, and replaces characters that XML does not allow or that change the writing direction. O(n).
 pub fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -186,6 +186,10 @@ pub fn escape(text: &str) -> String {
             '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&#39;"),
             '\u{fffe}' | '\u{ffff}' => out.push('\u{fffd}'),
+            // Unicode's Bidi_Control characters, and its separators of lines and paragraphs.
+            '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
+                out.push('\u{fffd}')
+            }
             c if c.is_control() => out.push(' '),
             c => out.push(c),
         }

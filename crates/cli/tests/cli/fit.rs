@@ -274,3 +274,33 @@ fn the_plot_is_complete() {
         assert_eq!((svg.matches("<svg").count(), svg.matches("</svg>").count()), (1, 1));
     }
 }
+
+/// An export of hyperfine, with this exit code in the last run and `others` in the rest.
+fn scan(others: u8, last: &Value) -> Output {
+    let times = [(1, 100), (2, 53), (4, 29), (8, 18), (16, 15), (32, 17), (64, 25)];
+    let results = times.map(|(j, time)| {
+        let codes = if j == 64 { json!([others, last]) } else { json!([others]) };
+        json!({"command": "make", "mean": time, "exit_codes": codes, "parameters": {"j": j, "cc": "gcc"}})
+    });
+    fit(json!({"results": results}).to_string().as_bytes(), &["--json"])
+}
+
+#[test]
+fn a_run_that_failed_is_no_measurement() {
+    for code in [json!(1), json!(137), json!(null)] {
+        let it = fitted(&scan(0, &code));
+        assert_near(number(&it["peak"], "k"), 17.17, 1e-3);
+        assert!(it["warnings"].to_string().contains("left out: row 7"), "{it}");
+    }
+    assert_eq!(fitted(&scan(0, &json!(0)))["rows"], 7);
+    assert!(fitted(&scan(1, &json!(1)))["warnings"].to_string().contains("every run has the exit code 1"));
+    assert!(refused(&scan(137, &json!(137))).contains("failed in every row: row 1 (exit code 137)"));
+}
+
+#[test]
+fn a_scan_over_two_parameters_is_refused() {
+    let rows =
+        [1, 2, 4, 8].map(|j| format!("make,{},{j},gcc\nmake,{},{j},clang\n", 80 / j, 160 / j)).concat();
+    let said = refused(&fit(format!("command,mean,parameter_j,parameter_cc\n{rows}").as_bytes(), &[]));
+    assert!(said.contains("several parameters: `parameter_j`, `parameter_cc`"), "{said}");
+}

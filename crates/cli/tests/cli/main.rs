@@ -11,6 +11,7 @@ mod limits;
 mod liveness;
 mod plan;
 mod plan_advice;
+mod plan_outlines;
 mod plan_tables;
 mod spill;
 mod summary;

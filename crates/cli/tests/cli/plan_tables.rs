@@ -4,7 +4,7 @@ use std::process::Output;
 
 use serde_json::{Value, json};
 
-use crate::command::{althing, lines, number, printed, refused};
+use crate::command::{althing, folder, lines, number, printed, refused};
 
 fn plan(table: &str, arguments: &[&str]) -> Output {
     althing(&[&["plan", "-", "--json"], arguments].concat(), table.as_bytes())
@@ -128,4 +128,20 @@ fn errors_name_the_row_the_cause_and_the_flag() {
         1.0
     );
     assert!(refused(&plan("{}", &["--decimal", "comma"])).contains("--decimal applies only to a table"));
+}
+
+#[test]
+fn control_and_direction_characters_reach_neither_json_nor_charts() {
+    const NAME: &str = "a\u{1b}\u{7f}\u{9b}\u{200f}\u{202e}\u{2066}b";
+    let [gantt, plot] = ["gantt", "plot"]
+        .map(|it| folder(&format!("direction-{it}")).join("chart.svg").display().to_string());
+    let tasks = json!({"agents": [{"name": NAME}], "tasks": [{"name": NAME, "time": 1}]});
+    let planned = plan(&tasks.to_string(), &["--gantt", &gantt]);
+    assert_eq!(lines(&planned, "problem")[0]["critical_path"][0], NAME);
+    let data = format!("k,{NAME}\n1,10\n2,19\n4,30\n8,40\n16,41\n");
+    let fitted = althing(&["fit", "-", "--json", "--plot", &plot], data.as_bytes());
+    let charts = [gantt, plot].map(|it| std::fs::read_to_string(it).expect("a chart"));
+    for text in [printed(&planned), printed(&fitted)].into_iter().chain(charts) {
+        assert!(!text.contains(|it: char| NAME.contains(it) && !it.is_alphabetic()), "{text:?}");
+    }
 }

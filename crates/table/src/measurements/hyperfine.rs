@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::json::{self, JsonError};
 use crate::records::{Kind, Row};
 use crate::text::words;
-use crate::{Error, MAX_COLUMNS, Table};
+use crate::{Error, MAX_COLUMNS, Note, Table};
 
 /// The columns of the CSV export with times in seconds. The JSON export has the same fields.
 pub(super) const TIMES: [&str; 4] = ["mean", "median", "min", "max"];
@@ -19,8 +19,8 @@ struct Export {
     results: Vec<BTreeMap<String, Value>>,
 }
 
-/// Converts the JSON export to the table of the CSV export. Its rows are numbered from 1.
-pub(super) fn table(bytes: &[u8]) -> Result<Table, Error> {
+/// Converts the JSON export to the table of the CSV export. Its rows are numbered from 1. The warning is about failed runs.
+pub(super) fn table(bytes: &[u8]) -> Result<(Table, Option<Note>), Error> {
     let Export { results } = json::read(bytes, "`results`").map_err(|error| match error {
         JsonError::Text(error) => error,
         other => Error::Json { reason: other.to_string() },
@@ -42,7 +42,39 @@ pub(super) fn table(bytes: &[u8]) -> Result<Table, Error> {
         Row::new(number, cells.iter().map(String::as_str), Kind::Plain)
     };
     let names = fields().map(String::from).chain(parameters.iter().map(|name| format!("parameter_{name}")));
-    Table::new(names.collect(), results.iter().zip(1..).take(crate::MAX_ROWS + 2).map(row).collect())
+    let mut table =
+        Table::new(names.collect(), results.iter().zip(1..).take(crate::MAX_ROWS + 2).map(row).collect())?;
+    let codes = results
+        .iter()
+        .map(|it| it.get("exit_codes").and_then(Value::as_array).map_or(&[][..], Vec::as_slice));
+    let warning = drop_failures(&mut table, &codes.collect::<Vec<_>>())?;
+    Ok((table, warning))
+}
+
+/// A run that fails usually ends early, and would pass for the fastest. `codes` has the exit codes of each row.
+fn drop_failures(table: &mut Table, codes: &[&[Value]]) -> Result<Option<Note>, Error> {
+    const SHOWN: usize = 5;
+    let failure = |index: usize| codes[index].iter().find(|code| code.as_f64() != Some(0.0));
+    let failures: Vec<_> = (0..codes.len()).filter_map(|index| Some((index + 1, failure(index)?))).collect();
+    let Some(&(_, first)) = failures.first() else { return Ok(None) };
+    // Some programs, such as `diff`, give their answer as a small exit code. Larger ones come from a shell or a signal.
+    if matches!(first.as_u64(), Some(..126)) && codes.iter().copied().flatten().all(|code| code == first) {
+        return Ok(Some(Note::new(
+            format!("every run has the exit code {first}; if that is a failure, the times mean nothing"),
+            None,
+        )));
+    }
+    let told = failures.iter().take(SHOWN).map(|(row, code)| match code.as_i64() {
+        Some(code) => format!("row {row} (exit code {code})"),
+        None => format!("row {row} (no exit code)"),
+    });
+    let more = (failures.len() > SHOWN).then(|| format!("and {} more", failures.len() - SHOWN));
+    let failures = told.chain(more).collect::<Vec<_>>().join(", ");
+    table.retain(|index| failure(index).is_none());
+    if table.rows().is_empty() {
+        return Err(Error::AllFailed { failures });
+    }
+    Ok(Some(Note::new(format!("rows with a failed run were left out: {failures}"), None)))
 }
 
 /// The column with this name, in any letter case.
@@ -52,8 +84,22 @@ pub(super) fn column(table: &Table, name: &str) -> Option<usize> {
 
 pub(super) fn is_export(table: &Table) -> bool {
     let has = |name| column(table, name).is_some();
-    let is_parameter = |column: usize| words(table.name(column)).first().is_some_and(|it| it == "parameter");
-    has("mean") && ((has("command") && has("median")) || table.columns().into_iter().any(is_parameter))
+    has("mean") && ((has("command") && has("median")) || parameters(table).next().is_some())
+}
+
+fn parameters(table: &Table) -> impl Iterator<Item = usize> {
+    table
+        .columns()
+        .into_iter()
+        .filter(|column| words(table.name(*column)).first().is_some_and(|it| it == "parameter"))
+}
+
+/// Refuses a scan over several parameters. Their commands may look the same, if they were given a name.
+pub(super) fn check_parameters(table: &Table) -> Result<(), Error> {
+    let varies =
+        |column: &usize| table.rows().windows(2).any(|pair| pair[0].cell(*column) != pair[1].cell(*column));
+    let varied: Vec<_> = parameters(table).filter(varies).collect();
+    if varied.len() > 1 { Err(Error::SeveralParameters { columns: table.labels(&varied) }) } else { Ok(()) }
 }
 
 /// Refuses an export in which different commands have the same number of agents: no one law describes them.

@@ -74,7 +74,7 @@ pub struct Measurements {
     pub unit: Option<String>,
     /// What was left out or assumed.
     pub notes: Vec<Note>,
-    /// Reasons to doubt that the meaning is right.
+    /// Reasons to doubt that the meaning is right, and runs that have failed.
     pub warnings: Vec<Note>,
 }
 
@@ -84,13 +84,17 @@ impl Measurements {
     /// # Errors
     /// [`Error`] if the table cannot be read, or if a column, the meaning or a number is ambiguous.
     pub fn read(bytes: &[u8], options: &Options) -> Result<Self, Error> {
-        let mut table = table(bytes, options)?;
+        let (mut table, failures) =
+            if json::is_json(bytes) { hyperfine::table(bytes)? } else { (table(bytes, options)?, None) };
         while table.rows().len() > 1 && table.rows().last().is_some_and(is_footer) {
             table.skip_last();
         }
+        let is_hyperfine = hyperfine::is_export(&table);
+        if is_hyperfine {
+            hyperfine::check_parameters(&table)?;
+        }
         let Columns { agents: (agents, agents_kind), value: (value, kind) } =
             Columns::choose(&table, options)?;
-        let is_hyperfine = hyperfine::is_export(&table);
         if is_hyperfine {
             hyperfine::check_commands(&table, agents)?;
         }
@@ -124,7 +128,7 @@ impl Measurements {
             meaning,
             unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
             notes,
-            warnings: warning.into_iter().collect(),
+            warnings: warning.into_iter().chain(failures).collect(),
         })
     }
 
@@ -151,9 +155,6 @@ impl Measurements {
 }
 
 fn table(bytes: &[u8], options: &Options) -> Result<Table, Error> {
-    if json::is_json(bytes) {
-        return hyperfine::table(bytes);
-    }
     let chosen: Vec<_> =
         [&options.agents, &options.value].into_iter().flatten().map(|it| words(it)).collect();
     let knows = |name: &str| {

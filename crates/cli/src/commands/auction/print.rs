@@ -11,6 +11,7 @@ use super::{AuctionArgs, Cleared};
 use crate::error::CommandError;
 use crate::table::{align_right, table};
 use crate::text::one_line;
+use crate::text::print_json;
 
 /// Prints on standard error which tasks cannot be placed, and why.
 pub fn unplaced(outcome: &MarketOutcome) {
@@ -32,16 +33,15 @@ pub fn json(
         #[serde(flatten)]
         of: &'a T,
     }
-    let mut out = stdout();
     for (number, task) in outcome.tasks.iter().enumerate() {
         let mut line = json!(Line { kind: "task", of: task });
         if let Some(price) = cleared.and_then(|it| it.clearing.prices[number]) {
             line["clearing_price"] = json!(price);
         }
-        writeln!(out, "{line}")?;
+        print_json(&line)?;
     }
     for agent in &outcome.agents {
-        writeln!(out, "{}", json!(Line { kind: "agent", of: agent }))?;
+        print_json(&json!(Line { kind: "agent", of: agent }))?;
     }
     let MarketOutcome { done, value, cost, paid, surplus, makespan, .. } = outcome;
     let mut market = json!({
@@ -55,7 +55,7 @@ pub fn json(
         market["sequential_efficiency"] = json!(efficiency(it));
         market["contract_net_surplus"] = json!(contract_net.surplus);
     }
-    writeln!(out, "{market}")?;
+    print_json(&market)?;
     Ok(())
 }
 

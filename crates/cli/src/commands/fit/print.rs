@@ -11,7 +11,7 @@ use super::{FLAGS, FitArgs};
 use crate::choices::with_flags;
 use crate::error::CommandError;
 use crate::table::{align_right, table};
-use crate::text::{figure, one_line};
+use crate::text::{figure, one_line, print_json};
 
 pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), CommandError> {
     let fit = &fitted.fit;
@@ -43,7 +43,7 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
         "warnings": fitted.warnings, "notes": with_flags(&data.notes, FLAGS), "times": times,
         "columns": {"k": data.agents_column, "value": data.value_column, "meaning": data.meaning.name(), "unit": data.unit},
     });
-    writeln!(stdout(), "{line}")?;
+    print_json(&line)?;
     Ok(())
 }
 

@@ -1,7 +1,5 @@
 //! Prints a plan as lines of JSON.
 
-use std::io::{Write, stdout};
-
 use althing::coordination::Count;
 use althing::coordination::advisor::{Pattern, Rejected, Why, WorkAs};
 use althing::coordination::article;
@@ -11,20 +9,20 @@ use serde_json::{Value, json};
 
 use super::{Report, regime_name, why};
 use crate::error::CommandError;
+use crate::text::print_json;
 
 impl Report<'_> {
     pub fn print_json(&self) -> Result<(), CommandError> {
-        let (mut out, workload, (work, span)) =
-            (stdout(), self.problem.workload(), self.problem.work_and_span());
+        let (workload, (work, span)) = (self.problem.workload(), self.problem.work_and_span());
         let problem = json!({
             "kind": "problem", "tasks": workload.job.tasks().get(), "agents": workload.k_max.get(),
             "work": work, "span": span, "parallelism": workload.job.load().parallelism(),
             "critical_path": self.problem.critical_path(), "price": workload.sync.price.get(),
             "unit": self.problem.unit, "notes": self.problem.notes,
         });
-        writeln!(out, "{problem}")?;
+        print_json(&problem)?;
         for row in &self.plan.rows {
-            writeln!(out, "{}", json_of(row, self.reason(row)))?;
+            print_json(&json_of(row, self.reason(row)))?;
         }
         let (regime, point) = self.plan.by_formula;
         let formula = json!({
@@ -34,15 +32,15 @@ impl Report<'_> {
             let (agents, batch) = (row.point.agents.get(), row.point.batch.get());
             json!({"regime": regime_name(row.regime), "agents": agents, "batch": batch, "time": time})
         });
-        writeln!(out, "{}", json!({"kind": "best", "by_formula": formula, "by_schedule": schedule}))?;
+        print_json(&json!({"kind": "best", "by_formula": formula, "by_schedule": schedule}))?;
         for row in self.article.iter().flatten() {
             let best = self.article.as_ref().map(article::best) == Some(row.regime);
             let line = json!({
                 "kind": "article", "regime": regime_name(row.regime), "time": row.time, "overhead": row.overhead, "best": best,
             });
-            writeln!(out, "{line}")?;
+            print_json(&line)?;
         }
-        writeln!(out, "{}", self.json_of_advice())?;
+        print_json(&self.json_of_advice())?;
         Ok(())
     }
 

@@ -47,6 +47,7 @@ The simplest problem is a table, in CSV or Markdown:
 
   Columns are found by their names, in any order; others are ignored. If there is a column of IDs,
   predecessors may be listed by ID. Separate them with semicolons, commas or spaces.
+  With outline levels or numbers such as 1.2, summary rows are not work: they stand for their tasks.
 
 In JSON, you can also describe the agents and the cost of coordination. Only `tasks` is required:
   {

@@ -9,6 +9,7 @@ pub const NAME: &str = "name";
 pub const DURATION: &str = "duration";
 pub const AFTER: &str = "predecessors";
 pub const ID: &str = "ID";
+pub const OUTLINE: &str = "outline";
 
 /// For each role, the names of its column: the preferred ones first. They are compared without spaces,
 /// punctuation and [`FILLERS`].

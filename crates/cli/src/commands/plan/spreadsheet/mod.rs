@@ -1,11 +1,12 @@
 //! Reads tasks from a table with a name, a duration and predecessors in each row.
 
 mod columns;
+mod outline;
 mod references;
 
 use std::num::NonZeroU64;
 
-use althing::coordination::dag::{Edge, GraphError, Task, TaskGraph};
+use althing::coordination::dag::{GraphError, Task, TaskGraph};
 use althing_table::text::quoted;
 use althing_table::{Choice, Error, Numbers, Row, Table};
 use clap::Args;
@@ -13,11 +14,17 @@ use clap::Args;
 use super::problem::{PlanError, PlanProblem, Team};
 use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
 use crate::text::listed;
-use columns::{AFTER, Columns, DURATION, ID, NAME};
+use columns::{AFTER, Columns, DURATION, ID, NAME, OUTLINE};
+use outline::{MAX_DEPENDENCIES, Outline};
 use references::References;
 
-const FLAGS: ColumnFlags =
-    &[(NAME, "--name-column"), (DURATION, "--time-column"), (AFTER, "--after-column"), (ID, "--id-column")];
+const FLAGS: ColumnFlags = &[
+    (NAME, "--name-column"),
+    (DURATION, "--time-column"),
+    (AFTER, "--after-column"),
+    (ID, "--id-column"),
+    (OUTLINE, "--outline-column"),
+];
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Tables")]
@@ -34,6 +41,9 @@ pub struct TableArgs {
     /// The column with the IDs by which predecessors are listed
     #[arg(long, value_name = "COLUMN")]
     id_column: Option<String>,
+    /// The column with outline levels, or numbers such as 1.2; `none` if every row is a task
+    #[arg(long, value_name = "COLUMN")]
+    outline_column: Option<String>,
     /// The decimal mark, if the numbers leave it open
     #[arg(long, value_name = "MARK")]
     decimal: Option<Decimal>,
@@ -46,7 +56,12 @@ impl TableArgs {
 
     /// The first of these flags that is given.
     pub fn any(&self) -> Option<&'static str> {
-        let column = self.columns().into_iter().zip(FLAGS).find(|(given, _)| given.is_some());
+        let column = self
+            .columns()
+            .into_iter()
+            .chain([&self.outline_column])
+            .zip(FLAGS)
+            .find(|(given, _)| given.is_some());
         column.map(|(_, (_, flag))| *flag).or(self.decimal.map(|_| "--decimal"))
     }
 }
@@ -66,6 +81,12 @@ pub enum SpreadsheetError {
     UnreadReferences(String),
     #[error("row {row}: the dependencies form a cycle: {}", listed(.names))]
     Cycle { row: usize, names: Vec<String> },
+    #[error("row {row}: the outline level must be a whole number, not {}; --outline-column none ignores it", quoted(.text))]
+    NoLevel { row: usize, text: String },
+    #[error(
+        "the summary rows stand for {0} dependencies, but the limit is {MAX_DEPENDENCIES}; link them through a milestone"
+    )]
+    TooManyDependencies(usize),
     #[error(transparent)]
     Graph(GraphError),
 }
@@ -87,15 +108,25 @@ impl Tasks {
     fn read(bytes: &[u8], args: &TableArgs) -> Result<Self, SpreadsheetError> {
         let mut table = columns::table(bytes, args)?;
         let columns = Columns::choose(&table, args)?;
-        let (durations, doubt) = durations(&mut table, &columns, args)?;
+        let outline = Outline::read(&table, &columns, args)?;
+        let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
+        let mut work = table.clone();
+        work.retain(|row| outline.is_task(row));
+        let with_total = work.rows().len();
+        let (durations, doubt) = durations(&mut work, &columns, args)?;
+        if work.rows().len() < with_total {
+            table.skip_last();
+        }
         let references = References::new(&table, &columns)?;
-        let mut edges = Vec::new();
+        let mut links = Vec::new();
         for (to, row) in table.rows().iter().enumerate() {
             let from = references.resolve(columns.after.map_or("", |it| row.cell(it)), row.line())?;
-            edges.extend(from.into_iter().map(|from| Edge { from, to, delay: 0 }));
+            links.extend(from.into_iter().map(|from| (from, to)));
         }
+        let mut edges = outline.edges(&links)?;
+        edges.retain(|edge| edge.from.max(edge.to) < work.rows().len());
         if columns.after.is_none() && args.after_column.is_none() {
-            let mut unused = table.columns().into_iter().filter(|it| !columns.used().contains(it));
+            let mut unused = table.columns().into_iter().filter(|it| !used.contains(it));
             if let Some(column) = unused.find(|it| references.occur_in(*it)) {
                 return Err(SpreadsheetError::UnreadReferences(table.label(column)));
             }
@@ -104,17 +135,18 @@ impl Tasks {
             let name = Some(row.cell(columns.name)).filter(|it| !it.is_empty());
             name.or(columns.id.map(|id| row.cell(id))).unwrap_or_default().to_owned()
         };
-        let names: Vec<_> = table.rows().iter().map(name).collect();
-        let (tasks, ticks) = in_ticks(&durations.values, table.rows())?;
+        let names: Vec<_> = work.rows().iter().map(name).collect();
+        let (tasks, ticks) = in_ticks(&durations.values, work.rows())?;
         let graph = TaskGraph::new(tasks, &edges).map_err(|error| match error {
             GraphError::Cycle(cycle) => SpreadsheetError::Cycle {
-                row: cycle.0.first().map_or(0, |task| table.rows()[*task].line()),
+                row: cycle.0.first().map_or(0, |task| work.rows()[*task].line()),
                 names: cycle.0.iter().map(|task| names[*task].clone()).collect(),
             },
             other => SpreadsheetError::Graph(other),
         })?;
         let mut notes = vec![columns.reading(&table)];
-        notes.extend(with_flags(&table.notes(&columns.used()), FLAGS));
+        notes.extend(outline.note);
+        notes.extend(with_flags(&table.notes(&used), FLAGS));
         notes.extend(with_flags(durations.note.as_slice(), FLAGS).into_iter().chain(doubt));
         Ok(Self { graph, names, ticks, unit: durations.unit, notes })
     }

@@ -1,0 +1,88 @@
+//! The summary rows of an outline are not work.
+
+use althing_test_size::sized;
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use crate::command::{althing, lines, number, refused};
+
+const BY_LEVEL: &str = "ID,Name,Duration,Predecessors,Outline Level\n\
+    1,Server,6 days,,1\n2,Schema,2 days,,2\n3,Routes,4 days,2,2\n4,Release,1 day,1,1\n";
+
+fn plan(table: &str, flags: &[&str], kind: &str) -> Value {
+    lines(&althing(&[&["plan", "-", "--json"], flags].concat(), table.as_bytes()), kind).remove(0)
+}
+
+#[test]
+fn seven_days_of_work_need_one_agent() {
+    for table in [
+        BY_LEVEL,
+        &BY_LEVEL.replace("Outline Level", "Level"),
+        &BY_LEVEL.replace("6 days", "1.2 weeks"),
+        &format!("{BY_LEVEL},Total,7 days,,\n"),
+        "#,task,days,after\n1.0,Server,,\n1.1,Schema,2,\n1.2,Routes,4,1.1\n2.0,Release,1,1.0\n",
+        "Outline number,task,days,after\n0,All,7,\n1.2,Routes,4,Schema\n2,Release,1,Server\n1,Server,6,\n1.1,Schema,2,\n",
+    ] {
+        let problem = plan(table, &[], "problem");
+        assert_eq!(
+            ["tasks", "work", "span", "agents"].map(|it| number(&problem, it)),
+            [3.0, 7.0, 7.0, 1.0],
+            "{table}"
+        );
+        assert!(problem["notes"].to_string().contains("summary rows"), "{problem}");
+    }
+}
+
+#[test]
+fn other_columns_are_no_outline() {
+    assert_eq!(plan(BY_LEVEL, &["--outline-column", "none"], "problem")["work"], 13.0);
+    for table in [
+        "task,days,level\na,1,1\nb,5,2\n",
+        "task,days,level\na,1,low\nb,5,high\n",
+        "WBS,task,days\n1,a,5\n2,b,1\n",
+    ] {
+        assert_eq!(plan(table, &[], "problem")["work"], 6.0, "{table}");
+    }
+}
+
+#[test]
+fn a_broken_outline_is_refused_with_its_row() {
+    for (new, cause) in
+        [("2 days,,x", "row 3: the outline level"), ("2 days,1,2", "the dependencies form a cycle")]
+    {
+        let said = refused(&althing(&["plan", "-"], BY_LEVEL.replace("2 days,,2", new).as_bytes()));
+        assert!(said.contains(cause), "{said}");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(sized(12, 500)))]
+
+    #[test]
+    fn an_outline_has_the_plan_of_its_tasks(rows in prop::collection::vec((1..5_usize, 1..9_u8, 0..9_usize), 1..9)) {
+        let mut numbers: Vec<Vec<String>> = Vec::new();
+        for (row, (level, ..)) in rows.iter().enumerate() {
+            let above = numbers.last().into_iter().flatten().take(level - 1).cloned();
+            numbers.push(above.chain([(row + 1).to_string()]).collect());
+        }
+        let all = || 0..rows.len();
+        let is_within = |row: usize, outer: usize| numbers[row].starts_with(&numbers[outer]);
+        let after = |row: usize| Some(rows[row].2).filter(|it| *it < row && !is_within(row, *it));
+        let tasks = || all().filter(|row| all().all(|it| it == *row || !is_within(it, *row)));
+        let waits = |task, other| all().any(|it| is_within(task, it) && after(it).is_some_and(|it| is_within(other, it)));
+        let flat = tasks().map(|task| {
+            let after: Vec<_> = tasks().filter(|it| waits(task, *it)).map(|it| format!("t{it}")).collect();
+            json!({"name": format!("t{task}"), "time": rows[task].1, "after": after})
+        });
+        let expected = plan(&json!({"tasks": flat.collect::<Vec<_>>()}).to_string(), &[], "advice");
+        for header in ["Outline_Level", "WBS"] {
+            let mut table = format!("name,time,after,{header}\n");
+            for (row, number) in numbers.iter().enumerate() {
+                let place = if header == "WBS" { number.join(".") } else { number.len().to_string() };
+                let after = after(row).map(|it| format!("t{it}")).unwrap_or_default();
+                table += &format!("t{row},{},{after},{place}\n", rows[row].1);
+            }
+            prop_assert_eq!(&plan(&table, &[], "advice")["schedule"], &expected["schedule"], "{}", table);
+        }
+    }
+}

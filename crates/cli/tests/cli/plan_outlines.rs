@@ -19,6 +19,7 @@ fn seven_days_of_work_need_one_agent() {
         BY_LEVEL,
         &BY_LEVEL.replace("Outline Level", "Level"),
         &BY_LEVEL.replace("6 days", "1.2 weeks"),
+        &format!("{BY_LEVEL},Total,,,6\n"),
         &format!("{BY_LEVEL},Total,7 days,,\n"),
         "#,task,days,after\n1.0,Server,,\n1.1,Schema,2,\n1.2,Routes,4,1.1\n2.0,Release,1,1.0\n",
         "Outline number,task,days,after\n0,All,7,\n1.2,Routes,4,Schema\n2,Release,1,Server\n1,Server,6,\n1.1,Schema,2,\n",

@@ -54,7 +54,7 @@ pub(super) fn table(bytes: &[u8]) -> Result<(Table, Option<Note>), Error> {
 /// A run that fails usually ends early, and would pass for the fastest. `codes` has the exit codes of each row.
 fn drop_failures(table: &mut Table, codes: &[&[Value]]) -> Result<Option<Note>, Error> {
     const SHOWN: usize = 5;
-    let failure = |index: usize| codes[index].iter().find(|code| code.as_f64() != Some(0.0));
+    let failure = |index: usize| codes[index].iter().find(|code| code.as_f64() != Some(0.0) && **code != "0");
     let failures: Vec<_> = (0..codes.len()).filter_map(|index| Some((index + 1, failure(index)?))).collect();
     let Some(&(_, first)) = failures.first() else { return Ok(None) };
     // Some programs, such as `diff`, give their answer as a small exit code. Larger ones come from a shell or a signal.

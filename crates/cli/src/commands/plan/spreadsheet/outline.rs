@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::ops::Range;
 
 use althing::coordination::dag::Edge;
-use althing_table::text::{is_among, quoted, words};
+use althing_table::text::{is_among, normalised, quoted, words};
 use althing_table::{Row, Table};
 
 use super::columns::{Columns, DURATION, OUTLINE};
@@ -133,13 +133,14 @@ fn parents(table: &Table, column: usize) -> Result<Parents, SpreadsheetError> {
     let mut parents = Parents::new();
     for (index, row) in table.rows().iter().enumerate() {
         let text = row.cell(column);
-        let Ok(level) = bare(text).parse() else {
-            if text.is_empty() && row.is_total() {
-                parents.push(None);
-                continue;
-            }
-            return Err(SpreadsheetError::NoLevel { row: row.line(), text: text.into() });
-        };
+        let level = bare(&normalised(text)).parse::<u32>().ok();
+        // A row of totals has no level, or the sum of all levels.
+        let deepest = open.last().map_or(u32::MAX, |(_, above)| above.saturating_add(1));
+        if row.is_total() && level.is_none_or(|level| level > deepest) {
+            parents.push(None);
+            continue;
+        }
+        let level = level.ok_or_else(|| SpreadsheetError::NoLevel { row: row.line(), text: text.into() })?;
         open.truncate(open.partition_point(|(_, above)| *above < level));
         parents.push(open.last().map(|(parent, _)| *parent));
         open.push((index, level));

@@ -2,14 +2,15 @@ use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
-use axum::http::Method;
+use althing_table::text::quoted;
+use anyhow::{Context, Error, Result, bail, ensure};
+use axum::http::{Method, StatusCode};
 use clap::Args;
 use tokio::time::{Instant, sleep};
 
 use super::fields::Fields;
 use super::{plan, print, print_json, tasks, warn};
-use crate::client::{Client, Unavailable};
+use crate::client::{Client, Refused, Unavailable};
 use crate::json::State;
 use crate::wire::{Known, NewTask, Page, Posted, TaskView};
 
@@ -19,8 +20,10 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const EXAMPLES: &str = r#"Examples:
   althing-market post --title "Write the tests" --needs python --touches tests/
   echo '{"title": "Review the tests", "input": {"pages": [1, 2]}, "after": [1]}' | althing-market post --wait | jq .result
+  althing-market post plan.md
 
-Each task is a JSON object with these fields, of which only `title` is needed:
+In a Markdown list, each item is a task. Its first line is the title, and the text below it is the input.
+In JSON, each task is an object with these fields, of which only `title` is needed:
   title, input (any JSON), needs, after (numbers or keys of other tasks), touches, priority, kind, price_limit, attempts,
   time_limit (seconds), key (a name of your choice: posting the same key again changes nothing)
 A file may list its tasks in any order."#;
@@ -29,7 +32,7 @@ A file may list its tasks in any order."#;
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub struct Post {
-    /// Read tasks from this file: JSON objects, one after another or in an array [default: standard input]
+    /// Read tasks from this file: a Markdown list, or JSON objects, one after another or in an array [default: standard input]
     #[arg(conflicts_with = "title", value_name = "FILE")]
     file: Option<String>,
     /// Wait until the tasks have ended, and print them with their results. The exit code is 1 if one has no result
@@ -85,7 +88,13 @@ impl Post {
         if self.file.is_none() && io::stdin().is_terminal() {
             bail!("there is no task: say at least --title, or name a file. `--help` has examples");
         }
-        plan::parse(&plan::read_text(self.file.as_deref().unwrap_or("-"))?)
+        let plan = plan::parse(&plan::read_text(self.file.as_deref().unwrap_or("-"))?)?;
+        plan.notes.iter().for_each(|note| warn(note));
+        ensure!(
+            !plan.tasks.is_empty(),
+            "there is no task in the input: tasks must be JSON objects, or the open items of a Markdown list"
+        );
+        Ok(plan.tasks)
     }
 
     /// Each request is added completely or not at all. The numbers are in the order of `tasks`.
@@ -100,7 +109,8 @@ impl Post {
         }
         let (mut numbers, mut known) = (Vec::new(), Vec::new());
         for part in parts {
-            let posted: Posted = match self.client.call_raw(Method::POST, "/v1/tasks", part.body).await {
+            let answer = self.client.call_raw(Method::POST, "/v1/tasks", part.body).await;
+            let posted: Posted = match answer.map_err(|error| name_largest(error, tasks, &part.indexes)) {
                 Err(error) if !numbers.is_empty() => {
                     numbers
                         .iter()
@@ -136,6 +146,22 @@ impl Post {
                 Err(error) => return Err(error),
             }
         }
+    }
+}
+
+/// The server doesn't say which task of a request is too large.
+fn name_largest(error: Error, tasks: &[NewTask], sent: &[usize]) -> Error {
+    let is_too_large =
+        error.downcast_ref::<Refused>().is_some_and(|it| it.status == StatusCode::PAYLOAD_TOO_LARGE);
+    let size = |task: &NewTask| {
+        let texts = [&task.title, &task.input.0].into_iter().chain(&task.needs).chain(&task.touches);
+        texts.map(|text| text.len()).sum::<usize>()
+    };
+    match sent.iter().max_by_key(|index| size(&tasks[**index])) {
+        Some(&index) if is_too_large && tasks.len() > 1 => {
+            error.context(format!("task {} of the plan ({})", index + 1, quoted(&tasks[index].title)))
+        }
+        _ => error,
     }
 }
 

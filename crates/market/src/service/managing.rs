@@ -15,7 +15,7 @@ use crate::wire::{Changes, Known, NewTask, Posted, TaskView, state};
 impl Service {
     /// Adds all of these tasks, or none of them.
     pub(crate) async fn post_tasks(&self, tasks: Vec<NewTask>) -> Result<Posted, Fault> {
-        let kinds = kinds(&tasks)?;
+        let kinds = kinds(&tasks);
         let (tasks, priorities, keys) = postings(tasks)?;
         let mut request = server::Request::from(Request::Post(tasks));
         (request.more.priorities, request.more.kinds) = (priorities, kinds);
@@ -87,12 +87,11 @@ pub(super) fn postings(tasks: Vec<NewTask>) -> Result<(Vec<Posting>, Vec<i32>, K
 }
 
 /// The kind of each task, unless none has one.
-pub(super) fn kinds(tasks: &[NewTask]) -> Result<Vec<Text>, Problem> {
+pub(super) fn kinds(tasks: &[NewTask]) -> Vec<Text> {
     if tasks.iter().all(|task| task.kind.is_none()) {
-        return Ok(Vec::new());
+        return Vec::new();
     }
-    let kinds = tasks.iter().map(|task| task.kind.clone().unwrap_or_else(|| DEFAULT_KIND.into()));
-    kinds.map(|kind| check_kind(&kind).map(|()| kind)).collect()
+    tasks.iter().map(|task| task.kind.clone().unwrap_or_else(|| DEFAULT_KIND.into())).collect()
 }
 
 pub(super) fn check_kind(kind: &str) -> Result<(), Problem> {
@@ -102,11 +101,17 @@ pub(super) fn check_kind(kind: &str) -> Result<(), Problem> {
     check("name of a kind", kind)
 }
 
+/// Checks the title and the names of a task.
+pub(crate) fn check_task(task: &NewTask) -> Result<(), Problem> {
+    check("title", &task.title)?;
+    check_names(Some(&task.needs), Some(&task.touches))?;
+    task.key.iter().try_for_each(|key| check("key", key))?;
+    task.kind.iter().try_for_each(|kind| check_kind(kind))
+}
+
 fn posting(task: NewTask) -> Result<Posting, Problem> {
+    check_task(&task)?;
     let NewTask { title, input, needs, after, touches, price_limit, attempts, time_limit, key, .. } = task;
-    check("title", &title)?;
-    check_names(Some(&needs), Some(&touches))?;
-    key.iter().try_for_each(|key| check("key", key))?;
     Ok(Posting {
         title,
         input: input.0,

@@ -21,6 +21,7 @@ use crate::market::Market;
 use crate::stopping::stopped;
 use crate::wire::Assignment;
 
+pub(crate) use managing::check_task;
 pub(crate) use working::Offer;
 
 /// The longest name, in bytes.

@@ -226,7 +226,7 @@ impl Service {
         splitting: Splitting,
     ) -> Result<Posted, Fault> {
         let Splitting { agent, token, tasks, note, stdout, stderr, cost } = splitting;
-        let kinds = kinds(&tasks)?;
+        let kinds = kinds(&tasks);
         let (tasks, priorities, keys) = postings(tasks)?;
         let action = Action::Split(holding(caller.agent(agent)?, task, token), tasks, note);
         let mut request = reporting(action.into(), report(stdout, stderr, cost));

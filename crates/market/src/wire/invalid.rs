@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 #[derive(Debug, thiserror::Error)]
 pub(crate) struct Invalid {
     /// What is wrong, with the field but without the position.
-    pub(crate) cause: String,
+    cause: String,
     line: usize,
     column: usize,
 }

@@ -67,6 +67,29 @@ fn files_may_be_saved_on_windows_and_mistakes_have_a_line() {
 }
 
 #[test]
+fn a_markdown_list_is_posted_and_the_rest_is_reported() {
+    let server = Server::start(&[]);
+    let plan = b"# Plan\n\n1. [x] Design\n2. **Build**\n   - in Rust\n3. Test\n";
+    let (code, text) = post_file(&server, plan);
+    assert!(code == Some(0) && text.starts_with("1\n2\n"), "{text}");
+    for words in ["line 1 (not part of a list item): `# Plan`", "line 3 (checked off)", "no dependencies"] {
+        assert!(text.contains(words), "{text}");
+    }
+    let work = server.work("ada");
+    assert_eq!([&work["title"], &work["input"]], ["Build", "- in Rust"]);
+    let (code, text) = post_file(&server, b"Only prose.");
+    assert!(code == Some(2) && text.contains("there is no task"), "{text}");
+}
+
+#[test]
+fn a_task_that_is_too_large_is_named() {
+    let server = Server::start(&[]);
+    let plan = json!([{ "title": "a" }, { "title": "b", "input": "x".repeat(300_000) }, { "title": "c" }]);
+    let (code, text) = post_file(&server, plan.to_string().as_bytes());
+    assert!(code == Some(2) && text.contains("task 2 of the plan (`b`)"), "{text}");
+}
+
+#[test]
 fn a_known_key_is_reported_with_its_state() {
     let server = Server::start(&[]);
     let (same, other) = (br#"{"title": "a", "key": "k"}"#, br#"{"title": "a", "key": "k", "priority": 1}"#);

@@ -1,17 +1,32 @@
 //! Reads a file of tasks, and cuts it into requests.
 
+mod json;
+mod markdown;
+mod outline;
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Read};
 
 use althing::contract_net::plan::{PlanError, in_order};
 use althing::contract_net::{Money, TaskId, Terms};
-use anyhow::{Context, Result, anyhow, bail, ensure};
-use serde_json::value::RawValue;
+use althing_table::json::is_json;
+use althing_table::text::quoted;
+use anyhow::{Context, Result, bail};
 
 use crate::http::BODY;
 use crate::json::TaskRef;
-use crate::wire::{NewTask, from_json};
+use crate::wire::NewTask;
+
+/// What a file says.
+#[derive(Default)]
+pub(super) struct Plan {
+    pub(super) tasks: Vec<NewTask>,
+    /// What the user should know about how it was read.
+    pub(super) notes: Vec<String>,
+}
 
 /// The tasks of one request.
 pub(super) struct Part {
@@ -36,24 +51,19 @@ pub(super) fn read_text(file: &str) -> Result<String> {
     }
 }
 
-/// Reads JSON objects that come one after another, or in arrays.
-pub(super) fn parse(text: &str) -> Result<Vec<NewTask>> {
-    let mut tasks = Vec::new();
-    for value in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
-        let value = value.context("the tasks must be JSON")?;
-        let several =
-            if value.get().starts_with('[') { serde_json::from_str(value.get())? } else { vec![value] };
-        for task in several {
-            let task = from_json(task.get().as_bytes()).map_err(|error| {
-                // The position would count from the beginning of this task.
-                let before = &text[..task.get().as_ptr().addr() - text.as_ptr().addr()];
-                anyhow!("the task in line {}: {}", before.matches('\n').count() + 1, error.cause)
-            });
-            tasks.push(task?);
-        }
+/// Reads JSON or a Markdown list. The content decides which, because standard input has no name.
+pub(super) fn parse(text: &str) -> Result<Plan> {
+    if is_json(text.trim_start().as_bytes()) {
+        Ok(Plan { tasks: json::parse(text)?, notes: Vec::new() })
+    } else {
+        markdown::parse(text)
     }
-    ensure!(!tasks.is_empty(), "there is no task in the input");
-    Ok(tasks)
+}
+
+/// Names a task for an error message. Its index and its line count from 0.
+fn place(index: usize, title: &str, line: usize) -> String {
+    let title = if title.trim().is_empty() { String::new() } else { format!(" ({})", quoted(title)) };
+    format!("task {} of the plan{title}, in line {}", index + 1, line + 1)
 }
 
 /// As few requests as the limit on a body allows. The server sorts the tasks within a request, so only a plan that needs

@@ -8,11 +8,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::script::{LEADER, Member};
+use super::script::{LEADER, LEADERS_TASK, Member};
 use crate::client::{Client, Refused};
 use crate::commands::print;
 
 const RENEWAL_INTERVAL: Duration = Duration::from_millis(500);
+const TIME_TO_FAIL: Duration = Duration::from_millis(300);
 
 #[derive(Deserialize)]
 struct Assignment {
@@ -57,10 +58,15 @@ struct Attempt<'a> {
 
 impl Attempt<'_> {
     async fn pretend(&self) {
-        if self.member.name == LEADER.name && !self.work.subtasks.is_empty() {
+        if self.member.name == LEADER.name && self.work.task == LEADERS_TASK {
             std::future::pending::<()>().await; // The demo kills it here.
         }
-        sleep(Duration::from_millis(self.work.input["millis"].as_u64().unwrap_or(0))).await;
+        let time = Duration::from_millis(self.work.input["millis"].as_u64().unwrap_or(0));
+        sleep(if self.fails() { TIME_TO_FAIL } else { time }).await;
+    }
+
+    fn fails(&self) -> bool {
+        self.work.input["fails_once"] == true && self.work.attempt == 1
     }
 
     /// Keeps the lease, and ends only with an error.
@@ -72,11 +78,11 @@ impl Attempt<'_> {
     }
 
     async fn finish(&self) -> Result<()> {
-        let Assignment { input, subtasks, attempt, price, token, .. } = &self.work;
+        let Assignment { input, subtasks, price, token, .. } = &self.work;
         if let Some(tasks) = input["subtasks"].as_array().filter(|_| subtasks.is_empty()) {
             self.send("split", json!({ "tasks": tasks })).await?;
             self.say("splits", &format!(" into {} subtasks", tasks.len()))
-        } else if input["fails_once"] == true && *attempt == 1 {
+        } else if self.fails() {
             self.send("give-back", json!({ "failed": true, "why": "a scripted failure" })).await?;
             self.say("fails at", ", which is tried again after a delay")
         } else {

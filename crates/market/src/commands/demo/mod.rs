@@ -19,7 +19,7 @@ use crate::client::Client;
 use crate::json::State;
 use crate::wire::TaskView;
 use processes::Processes;
-use script::{CODERS, LEADER, SUCCESSOR};
+use script::{CODERS, GOAL, LEADER, LEADERS_TASK, SUCCESSOR};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -79,40 +79,41 @@ async fn play(processes: &mut Processes, url: &str) -> Result<()> {
     CODERS.iter().chain([&LEADER]).try_for_each(|member| processes.start_agent(member.name, url))?;
     client.call::<serde_json::Value>(Method::POST, "/v1/tasks", Some(&script::goal())).await?;
 
-    let is_continued = |goal: &TaskView| goal.summary.state == State::InProgress && !goal.subtasks.is_empty();
-    wait_for_goal(processes, &client, is_continued).await?;
+    wait_for(processes, &client, GOAL, |goal| !goal.subtasks.is_empty()).await?;
+    wait_for(processes, &client, LEADERS_TASK, |task| task.summary.state == State::InProgress).await?;
     processes.kill_agents(|name| name == LEADER.name).await?;
     print(&format!(
-        "  {} continues the goal and is killed. {} takes over when the lease expires",
+        "  {} begins a subtask and is killed. The coders go on, and {} takes over when the lease expires",
         LEADER.name, SUCCESSOR.name
     ))?;
     processes.start_agent(SUCCESSOR.name, url)?;
-    wait_for_goal(processes, &client, |goal| goal.summary.state == State::Done).await?;
+    wait_for(processes, &client, GOAL, |goal| goal.summary.state == State::Done).await?;
 
     sleep(POLL_INTERVAL).await; // Lets the successor print its last line.
     processes.kill_agents(|_| true).await?;
     print("\n$ althing-market agents")?;
     agents::show(&client, false).await?;
     let report = client.call(Method::GET, "/v1/report", None).await?;
-    Ok(print(&format!("\n$ althing-market report\n{}", describe(&report)))?)
+    print(&format!("\n$ althing-market report\n{}", describe(&report)))?;
+    Ok(print(
+        "\nThese times were measured, but the agents and their plan are scripted. A plan with longer chains gains less.",
+    )?)
 }
 
-async fn wait_for_goal(
+async fn wait_for(
     processes: &mut Processes,
     client: &Client,
+    number: u64,
     is_so: impl Fn(&TaskView) -> bool,
 ) -> Result<()> {
     loop {
         processes.check()?;
-        let goal: TaskView = client.call(Method::GET, "/v1/tasks/1", None).await?;
-        if is_so(&goal) {
+        let task: TaskView = client.call(Method::GET, &format!("/v1/tasks/{number}"), None).await?;
+        if is_so(&task) {
             return Ok(());
         }
-        ensure!(
-            !goal.summary.state.has_ended(),
-            "the goal has ended early: it is {}",
-            goal.summary.state.name()
-        );
+        let state = task.summary.state;
+        ensure!(!state.has_ended(), "task {number} has ended early: it is {}", state.name());
         sleep(POLL_INTERVAL).await;
     }
 }

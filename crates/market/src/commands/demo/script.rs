@@ -4,7 +4,11 @@ use serde_json::{Value, json};
 
 /// The options of the demo's server. The short lease lets it notice a dead agent within seconds.
 pub(super) const SERVER_OPTIONS: &[&str] =
-    &["--lease", "2s", "--retry-delay", "500ms", "--award", "expected-cost", "--award-wait", "1s"];
+    &["--lease", "2s", "--retry-delay", "500ms", "--award", "expected-cost", "--award-wait", "200ms"];
+
+pub(super) const GOAL: u64 = 1;
+/// The first subtask, which needs a leader.
+pub(super) const LEADERS_TASK: u64 = 2;
 
 /// A scripted agent.
 pub(super) struct Member {
@@ -17,7 +21,7 @@ pub(super) struct Member {
     pub(super) cost: u64,
 }
 
-/// Splits the goal, and is killed while it continues it.
+/// Splits the goal, and is killed during its own subtask.
 pub(super) const LEADER: Member = Member { name: "ada", can: "lead", bid: 8, cost: 8 };
 /// Starts when the leader is dead.
 pub(super) const SUCCESSOR: Member = Member { name: "eir", can: "lead", bid: 9, cost: 9 };
@@ -31,7 +35,7 @@ pub(super) const CODERS: [Member; 3] = [
 impl Member {
     /// The body of its requests for work.
     pub(super) fn ask(&self) -> Value {
-        json!({ "agent": self.name, "can": [self.can], "bids": { self.can: { "cost": self.bid, "match": 90, "seconds": 1 } }, "wait": 30 })
+        json!({ "agent": self.name, "can": [self.can], "bids": { self.can: { "cost": self.bid, "match": 90, "seconds": 3 } }, "wait": 30 })
     }
 
     /// The body with which it delivers a result.
@@ -47,13 +51,13 @@ pub(super) fn goal() -> Value {
         json!({ "key": key, "title": title, "input": input, "kind": "code", "needs": ["code"], "after": after, "touches": touches })
     };
     let subtasks = [
-        task("schema", "Design the schema", 800, &[], &["schema.sql"]),
-        task("login", "Add the login route", 1000, &["schema"], &["src/routes.rs"]),
-        task("logout", "Add the logout route", 700, &["schema"], &["src/routes.rs"]),
-        task("reset", "Add the password reset", 900, &["schema"], &["src/routes.rs"]),
-        task("form", "Build the login form", 1500, &[], &["web/"]),
-        task("manual", "Write the manual", 1200, &[], &["docs/"]),
-        task("tests", "Test the login", 700, &["login", "form"], &["tests/"]),
+        json!({ "title": "Plan the rollout", "kind": "lead", "needs": ["lead"], "input": { "millis": 4000 } }),
+        task("login", "Add the login route", 3400, &[], &["src/routes.rs"]),
+        task("form", "Build the login form", 3200, &[], &["web/"]),
+        task("mail", "Send the welcome mail", 3800, &[], &["src/mail.rs"]),
+        task("tests", "Test the form", 3200, &["form"], &["tests/"]),
+        task("reset", "Add the password reset", 3800, &[], &["src/routes.rs"]),
+        task("manual", "Write the manual", 3600, &["login"], &["docs/"]),
     ];
-    json!({ "title": "Add user accounts", "kind": "lead", "needs": ["lead"], "input": { "millis": 500, "subtasks": subtasks } })
+    json!({ "title": "Add user accounts (scripted demo)", "kind": "lead", "needs": ["lead"], "input": { "millis": 300, "subtasks": subtasks } })
 }

@@ -135,11 +135,11 @@ function attempts(task, now) {
     return html('li', { class: outcomeColour(outcome), 'data-key': omitted + at },
       html('p', { class: 'row' }, html('b', {}, `${omitted + at + 1}. `, html('bdi', {}, agent)), pill(outcome, outcomeColour(outcome))),
       started && html('p', { class: 'small' }, moment(started), !Number.isNaN(time) && ` · ${duration(Math.max(time, 0))}`),
-      award && html('p', { class: 'small' }, html('bdi', {}, award.why)),
-      cost !== undefined && html('p', { class: 'small' }, `The agent reported a cost of ${cost}.`),
       note && html('p', { class: 'note' }, note),
       output('Standard output', stdout),
-      output('Standard error', stderr));
+      output('Standard error', stderr),
+      award && html('p', { class: 'small' }, html('bdi', {}, award.why)),
+      cost !== undefined && html('p', { class: 'small' }, `The agent reported a cost of ${cost}.`));
   };
   return [
     all.length ? html('ol', { id: 'attempts' }, all.map(item).reverse()) : html('p', { class: 'small' }, 'The server has none on record.'),

@@ -177,10 +177,10 @@ test('an attempt shows why its agent won and what it cost, if the server says so
   const server = await start(context);
   await runGoal(server);
   const task = await read(server, 3);
-  Object.assign(task.history[1], { award: { why: '<b>ada</b> won because it was cheap' }, cost: 0 });
+  Object.assign(task.history[1], { award: { why: '<b>ada</b> won because it was cheap' }, cost: 0, note: 'the check failed' });
   await page.route(({ origin, pathname }) => origin === server.url && pathname === '/v1/tasks/3', (route) => route.fulfill({ json: task }));
   await open('tasks?task=3', server);
-  await sees('#attempts li', /^2\. ada.*<b>ada<\/b> won because it was cheap.*a cost of 0/s);
+  await sees('#attempts li', /^2\. ada.*the check failed.*<b>ada<\/b> won because it was cheap.*a cost of 0/s);
   assert.doesNotMatch(await text('#attempts li:last-child'), /won|cost/);
 });
 

@@ -19,6 +19,7 @@ use super::fields::{Fields, items, quote, unquote};
 use super::schema::is_any;
 use super::shorten::abbreviate;
 use crate::payload::Payload;
+use crate::wire::whole_number;
 
 /// How much of a wrong value or name an error repeats.
 const QUOTED_BYTES: usize = 100;
@@ -132,18 +133,6 @@ fn integer(json: &str, schema: &Value, path: &str) -> Result<String, String> {
         Some(number) => Ok(number.to_string()),
         None => Err(wrong(path, &format!("a whole number from {least} to {most}"), json)),
     }
-}
-
-/// Reads a decimal number exactly. A float would round large ones.
-fn whole_number(text: &str) -> Option<i128> {
-    let (digits, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
-    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-    let fraction = fraction.trim_end_matches('0');
-    if !whole.ends_with(|last: char| last.is_ascii_digit()) {
-        return None;
-    }
-    let zeros = exponent.parse::<u32>().ok()?.checked_sub(fraction.len().try_into().ok()?)?;
-    format!("{whole}{fraction}").parse::<i128>().ok()?.checked_mul(10_i128.checked_pow(zeros)?)
 }
 
 /// The content of a string without surrounding white space, or any other JSON as it is.

@@ -4,6 +4,7 @@
 mod bids;
 mod invalid;
 mod merge_report;
+mod number;
 mod posting;
 pub(crate) mod report;
 mod task;
@@ -14,6 +15,7 @@ use std::time::{Duration, UNIX_EPOCH};
 pub(crate) use bids::{Ask, Award, Bid, Experience, Experiences};
 pub(crate) use invalid::from_json;
 pub(crate) use merge_report::MergeReport;
+pub(crate) use number::whole_number;
 pub(crate) use posting::{Changes, Known, NewTask, Posted};
 pub(crate) use task::{Attempt, Counts, Page, TaskView, state};
 pub(crate) use work::{Assignment, Delivery, MAX_CONFLICTS, Return, Splitting};

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 
-use crate::wire::Bid;
+use crate::wire::{Bid, whole_number};
 
 /// The variable that tells a program the file's path.
 pub(super) const VARIABLE: &str = "ALTHING_COST";
@@ -44,5 +44,16 @@ pub(super) fn read_cost(file: &Path) -> Result<Option<u64>> {
     }
     let text = io::read_to_string(File::open(file)?.take(MAX_BYTES))?;
     let number = Some(text.trim()).filter(|text| !text.is_empty());
-    number.map(|text| text.parse().map_err(|_| anyhow!("`{text}` is not a whole number"))).transpose()
+    number.map(parse_cost).transpose()
+}
+
+/// Reads a whole number, which may be written as `12.0` or `1.2e1`.
+pub(super) fn parse_cost(text: &str) -> Result<u64> {
+    let cost = whole_number(text).and_then(|number| number.try_into().ok());
+    cost.with_context(|| {
+        format!(
+            "`{text}` is not a whole number from 0 to {}. For fractions, use a smaller unit, such as cents",
+            u64::MAX
+        )
+    })
 }

@@ -21,7 +21,7 @@ use super::lease::{self, Lease, Permit, Stopped};
 use super::link::{Link, is_refused};
 use super::merge::Integration;
 use super::streams::Output;
-use super::{INTERRUPTED, children, stop_on_signal, warn};
+use super::{INTERRUPTED, bids, children, stop_on_signal, warn};
 use crate::client::Client;
 use crate::commands::print;
 
@@ -58,6 +58,9 @@ pub(crate) struct Finish {
         value_name = "TEXT"
     )]
     result: String,
+    /// What the attempt has cost, in the unit of your bids
+    #[arg(long, value_parser = bids::parse_cost, value_name = "NUMBER")]
+    cost: Option<u64>,
     #[command(flatten)]
     holding: Holding,
 }
@@ -127,6 +130,7 @@ impl Finish {
             }
             lease => {
                 let attempt = Attempt::new(lease?);
+                attempt.cost.set(self.cost);
                 let mut worktree =
                     worktree.context("this attempt has no worktree: run `althing-market worktree` first, with the same --branch")?;
                 let mut output = Output::default();

@@ -35,19 +35,12 @@ pub(crate) use transport::{is_finishing, router};
 
 pub(crate) const PATH: &str = "/mcp";
 
-/// What every agent is told at the beginning.
+/// What every agent is told at the beginning. Codex repeats it for each tool, so most advice is in `next`. The commands
+/// belong here: Gemini CLI treats a tool's answer as untrusted, and refuses a command with flags from there.
 const INSTRUCTIONS: &str = "\
-A list of tasks that several agents work on. Each task belongs to one agent at a time.
-To work: call ask_for_work, do the task, then call deliver_result. Repeat this until all tasks have ended.
-If you can't finish a task, call give_task_back: with `failed` if you have tried, or with `later` if you have hit a usage limit. \
-If it is too large, call split_task.
-To have something done by others: call post_tasks, then read_task to wait for the results. list_tasks shows failures, and \
-edit_task changes or retries a task.
-Choose a name that no other agent has, such as your role and a random number, and keep it. Follow `next` in each answer.
-If a task has `touches`, change only those files.
-In a git repository, give each task a worktree of its own: `althing-market worktree TASK TOKEN --name NAME` prints the directory \
-to work in. Then run `althing-market merge TASK TOKEN --name NAME --check COMMAND --result TEXT` instead of deliver_result: it \
-merges, checks and delivers your work.";
+A task list that agents share. To work, call ask_for_work, and follow `next` in each answer until all tasks have ended. \
+To change files in a git repository, work in the directory that `althing-market worktree TASK TOKEN --name NAME` prints, and \
+deliver with `althing-market merge TASK TOKEN --name NAME --check COMMAND --result TEXT`.";
 
 static TOOLS: LazyLock<[Tool; 9]> = LazyLock::new(|| {
     [

@@ -89,6 +89,10 @@ fn collapse(schema: &mut Map<String, Value>) {
 fn restrict(schema: &mut Map<String, Value>, direction: Direction) {
     let default = schema.remove("default").filter(|it| it.as_u64() > Some(0));
     schema.retain(|keyword, _| KEYWORDS.contains(&&**keyword));
+    // Codex shows models the schemas of answers, too. Their comments would take more tokens than all arguments.
+    if matches!(direction, Direction::Output) {
+        schema.remove("description");
+    }
     if let Some(Value::String(text)) = schema.get_mut("description") {
         *text = text.replace('\n', " ");
         text.extend(default.map(|default| format!(" The default is {default}.")));

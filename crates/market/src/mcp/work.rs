@@ -20,7 +20,7 @@ use crate::wire::{Ask, Assignment, Bid, Counts, Delivery, NewTask, Page, Posted,
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct AskForWork {
-    /// Your name, which no other agent may have. Only needed if you have no access token.
+    /// A name that you keep and no other agent has, such as your role and a random number. Only needed if you have no access token.
     agent: Option<Text>,
     /// What you can do, for example `["python", "review"]`. You only get tasks that need nothing else.
     #[serde(default)]
@@ -137,8 +137,11 @@ fn assign(work: Assignment) -> Reply<Found> {
     ];
     let hints: String = hints.iter().filter(|(applies, _)| *applies).map(|(_, hint)| *hint).collect();
     let next = format!(
-        "Do this task.{hints} Then call deliver_result with task {task} and token {token}. If you need more time than \
-         `seconds`, call still_working before they are over. If you can't do the task, call give_task_back."
+        "Do this task.{hints} If it changes files in a git repository, work in the directory that `althing-market worktree \
+         {task} {token}` prints, and deliver with `althing-market merge {task} {token}`, both with the options in this server's \
+         instructions. For any other task, call deliver_result with \
+         task {task} and token {token}. Then call ask_for_work again. If you need more time than `seconds`, call still_working \
+         before they are over. If the task is too large, call split_task. If you can't do it, call give_task_back."
     );
     Reply::new(next, Found { work: Some(work), unfinished: None, counts: None }).or_read_on(format!(
         "First read each such field: call read_task with task {task} and its name as `part`, or `history` for `previous`. \
@@ -173,7 +176,8 @@ impl Arguments for StillWorking {
     }
 }
 
-/// Deliver the result of your task. Call this as soon as you are done. If you get no answer, call it again: that does no harm.
+/// Deliver the result of your task. If you get no answer, call it again: that does no harm. If you have a worktree, run
+/// `althing-market merge` instead.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct DeliverResult {

@@ -14,7 +14,7 @@ fn check(schema: &Value, place: &str, is_input: bool) {
     assert!(keywords.keys().all(|keyword| KEYWORDS.contains(&&**keyword)), "{place}: {schema}");
     // Gemini refuses a list of types, and OpenAI a field without any.
     assert_ne!(schema["type"].is_string(), schema["anyOf"].is_array(), "{place}: {schema}");
-    // Both refuse a list without `items`. Models never get the schemas of answers.
+    // Both refuse a list without `items`. These APIs never get the schemas of answers.
     assert!(!is_input || (schema["type"] == "array") == schema["items"].is_object(), "{place}: {schema}");
     assert!(schema.get("properties").is_none() || schema["type"] == "object", "{place}: {schema}");
     for value in schema["enum"].as_array().into_iter().flatten() {
@@ -25,7 +25,8 @@ fn check(schema: &Value, place: &str, is_input: bool) {
     }
     for (name, field) in schema["properties"].as_object().into_iter().flatten() {
         let place = format!("{place}.{name}");
-        assert!(field["description"].as_str().is_some_and(|text| !text.contains('\n')), "{place}: {field}");
+        let is_described = field["description"].as_str().is_some_and(|text| !text.contains('\n'));
+        assert_eq!(is_described, is_input, "{place}: {field}");
         check(field, &place, is_input);
     }
     for part in schema["anyOf"].as_array().into_iter().flatten().chain(schema.get("items")) {

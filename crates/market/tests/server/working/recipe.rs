@@ -125,6 +125,20 @@ fn unmerged_work_is_kept_however_the_attempt_ends_and_whoever_tidies_up() {
 }
 
 #[test]
+fn next_names_the_recipe_and_merge_takes_a_cost() {
+    let repository = start(1);
+    let ada = Agent::new(&repository, "ada");
+    assert_contains(&ada.task["next"], "`althing-market worktree 1 1`");
+    assert_contains(&ada.task["next"], "`althing-market merge 1 1`");
+    assert!(!ada.task["next"].to_string().contains("--"), "Gemini CLI would refuse these flags");
+    ada.write("a.txt", "ada");
+    let refusal = repository.sh("! $MARKET merge 1 1 --name ada --cost 12.5 2>&1");
+    assert_contains(&refusal.into(), "`12.5` is not a whole number");
+    repository.sh("$MARKET merge 1 1 --name ada --cost 12.0");
+    assert_eq!(repository.bench.task(1)["history"][0]["cost"], 12);
+}
+
+#[test]
 fn merged_work_is_not_taken_for_unmerged() {
     let repository = start(1);
     let ada = Agent::new(&repository, "ada");

@@ -9,7 +9,8 @@ use crate::wire::{Experience, Experiences};
 
 const EXPLANATION: &str = "\
 COST, SUCCESS and SECONDS are what the server expects of the next attempt. SPENT is the sum of the costs that the agent has
-reported, and the server trusts these reports. Until an agent reports a cost, its bid counts as its cost.";
+reported, and the server trusts these reports. Until an agent reports a cost, its bid counts as its cost.
+For Claude Code, Codex and Gemini CLI, `work` reports tokens: input and output, without input that came from a cache.";
 
 const NOTHING: &str = "Nothing was learnt yet. The server learns from tasks that have a kind, a bid for a kind or a \
                        reported cost, and from all tasks with `serve --award expected-cost`.";

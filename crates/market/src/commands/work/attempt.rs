@@ -1,6 +1,7 @@
 //! One attempt at a task, and the ways to tell the server how it has ended.
 
 use std::cell::{Cell, RefCell};
+use std::time::Duration;
 
 use althing::task_market::worker::Ending;
 use anyhow::{Result, bail, ensure};
@@ -39,8 +40,12 @@ pub(super) struct Failed(pub(super) String);
 
 /// The program cannot work now.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(super) struct Later(pub(super) String);
+#[error("{why}")]
+pub(super) struct Later {
+    pub(super) why: String,
+    /// The time until its usage limit ends. Only this agent waits for that: others may have another account.
+    pub(super) reset: Option<Duration>,
+}
 
 /// Other tasks have got in the way, so the attempt doesn't count.
 #[derive(Debug, thiserror::Error)]
@@ -62,6 +67,8 @@ pub(super) enum Verdict {
     Success,
     /// It has failed, or said "later".
     Setback,
+    /// It has hit a usage limit that ends after this time.
+    Limited(Duration),
     /// Something else has come between.
     Interrupted,
 }
@@ -195,6 +202,9 @@ impl<'a> Attempt<'a> {
         }
         if !is_expected {
             return Err(error);
+        }
+        if let Some(Later { reset: Some(wait), .. }) = error.downcast_ref() {
+            return Ok(Verdict::Limited(*wait));
         }
         Ok(if failed || later { Verdict::Setback } else { Verdict::Interrupted })
     }

@@ -3,7 +3,8 @@
 //! | file | what it does |
 //! |---|---|
 //! | `agent`, `backoff` | ask for tasks, and pause after failures |
-//! | `job`, `task`, `subtasks`, `result` | run the program for a task: its input and what it leaves |
+//! | `job`, `task`, `next`, `subtasks`, `result` | run the program for a task: its input and what it leaves |
+//! | `clients` | reads the usage limits and the tokens of Claude Code, Codex and Gemini CLI |
 //! | `bids` | reads bids, and the costs that the program reports |
 //! | `attempt`, `link` | tell the server |
 //! | `lease` | renews a lease, as the host of the checked `Worker` |
@@ -19,11 +20,13 @@ mod bids;
 mod cache;
 mod check;
 mod children;
+mod clients;
 mod git;
 mod job;
 mod lease;
 mod link;
 mod merge;
+mod next;
 mod program;
 mod proposal;
 mod result;
@@ -53,6 +56,7 @@ use crate::wire::{Bid, Counts, Page};
 use agent::{Agent, Offer};
 use backoff::Backoff;
 use check::{Commands, DEFAULT_TIME_LIMIT};
+use clients::CodingClient;
 use git::{DEFAULT_BRANCH, Repository};
 use job::Job;
 use lease::{Permit, Stopped};
@@ -63,7 +67,8 @@ pub(crate) use steps::{Finish, Prepare};
 /// How long an idle worker still waits for the verdict of its first check.
 const FIRST_CHECK_GRACE: Duration = Duration::from_secs(2);
 
-const EXAMPLES: &str = r#"The program gets the task as a JSON object on standard input. Its exit code says how the attempt went:
+const EXAMPLES: &str = r#"The program gets the task as a JSON object on standard input, where `next` tells a model what to do.
+Its exit code says how the attempt went:
   0      success: what it has printed is the result
   75     later: the task is handed out again after a delay, and no attempt is used
   other  failure: the next attempt sees the end of its output in `previous`
@@ -72,10 +77,16 @@ To report what the attempt has cost, it writes a whole number to the file $ALTHI
 
 Examples:
   althing-market work -- ./agent.py
-  althing-market work --can python,review --capacity 4 -- claude -p "Do the task that you get on standard input"
+  althing-market work --can python,review --capacity 4 -- ./agent.py
   althing-market work --until-idle -- jq .input.pages
   althing-market work --worktree --check 'cargo test' -- ./agent.py
   althing-market work --worktree --setup 'cp "$ALTHING_CHECKOUT/.env" . && npm ci' --check 'npm test' -- ./agent.py
+
+Coding clients need your permission to change files:
+  althing-market work --worktree --check 'cargo test' -- claude --permission-mode acceptEdits --output-format json -p "Do the task in this JSON, and follow its field next"
+  althing-market work --worktree --check 'cargo test' -- codex exec --sandbox workspace-write "Do the task in this JSON, and follow its field next"
+  althing-market work --worktree --check 'cargo test' -- gemini --skip-trust --approval-mode auto_edit --output-format json -p "Do the task in this JSON, and follow its field next"
+Their usage limit counts as "later", and this agent waits for the reset if they name one. Their cost is recorded in tokens.
 
 The program runs for as long as the task belongs to you. Then it gets SIGTERM, and SIGKILL at most 5 seconds later. This also
 happens if you stop this command. On Linux, the signals reach everything that the program has started. On other systems, they
@@ -120,6 +131,9 @@ pub struct Work {
     /// The integration branch. If it doesn't exist, it starts at HEAD
     #[arg(long, requires = "worktree", default_value = DEFAULT_BRANCH, value_name = "NAME")]
     branch: String,
+    /// The coding client whose output the program passes on, if it is a wrapper [default: the program's name]
+    #[arg(long = "client", value_parser = CodingClient::parser(), value_name = "NAME")]
+    coding_client: Option<&'static CodingClient>,
     #[command(flatten)]
     client: Client,
     /// The program and its arguments
@@ -151,6 +165,7 @@ impl Work {
             ..
         } = self;
         let first = program.first_mut().context("there is no program")?;
+        let coding_client = self.coding_client.or_else(|| CodingClient::of_program(first));
         if name.is_none() && !client.has_token() {
             let program = Path::new(first).file_name().unwrap_or_default();
             name = Some(format!("{}-{:012x}", program.to_string_lossy(), fastrand::u64(..1 << 48)));
@@ -175,7 +190,8 @@ impl Work {
             }
         }
         let can = can.iter().map(|name| name.trim().into()).collect();
-        let (job, offer) = (Job { program, integration }, Offer { can, cost, bids, capacity, until_idle });
+        let job = Job { program, client: coding_client, integration };
+        let offer = Offer { can, cost, bids, capacity, until_idle };
         let agent = Agent { link, job, offer, backoff: Backoff::new(), knows_idle: false.into() };
         work_and_check(&agent, &stop).await?;
         let is_unfinished = until_idle && *stop.borrow();

@@ -81,11 +81,11 @@ fn remark<'a>(text: &str, changes: impl Iterator<Item = &'a Change>) -> Option<S
     (!files.is_empty()).then(|| format!("{text}: {files}"))
 }
 
-/// The agent's output as a paragraph, or nothing. If it is a JSON object, its `summary` or `result` is preferred.
+/// The agent's output as a paragraph, or nothing. If it is a JSON object, its `summary`, `result` or `response` is preferred.
 fn summary(output: &Output) -> String {
     let text = String::from_utf8_lossy(&output.start);
     let json: Value = serde_json::from_str(&text).unwrap_or_default();
-    let text = [&json["summary"], &json["result"], &json]
+    let text = [&json["summary"], &json["result"], &json["response"], &json]
         .into_iter()
         .find_map(Value::as_str)
         .unwrap_or(&text)

@@ -1,15 +1,27 @@
 //! The file in which a program can leave subtasks.
 
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use crate::http::BODY;
 use serde_json::Deserializer;
 use serde_json::value::RawValue;
+use tempfile::{NamedTempFile, TempPath};
 
 /// The variable that tells a program the file's path.
 pub(super) const VARIABLE: &str = "ALTHING_SUBTASKS";
+
+/// Chooses the file, which is removed with the returned value. A coding client may write only in its `workspace`. There, the
+/// file exists only once the client writes it, so that it cannot slip into a commit.
+pub(super) fn file(workspace: Option<&Path>) -> io::Result<TempPath> {
+    match workspace {
+        Some(folder) => {
+            TempPath::try_from_path(folder.join(format!("althing-subtasks-{:08x}.json", fastrand::u32(..))))
+        }
+        None => NamedTempFile::with_prefix("althing-subtasks-").map(NamedTempFile::into_temp_path),
+    }
+}
 
 /// Reads JSON objects one after another, or arrays of them. The server judges their fields.
 pub(super) fn read(file: &Path) -> Result<Vec<Box<RawValue>>, String> {

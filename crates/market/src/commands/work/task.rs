@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result};
 use axum::http::StatusCode;
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::value::{RawValue, to_raw_value};
 
 use super::attempt::Failed;
@@ -22,6 +23,13 @@ pub(super) struct Task {
     /// The length of its lease.
     pub(super) seconds: u64,
     pub(super) time_limit: Option<u64>,
+    #[serde(default)]
+    pub(super) touches: Vec<IgnoredAny>,
+    #[serde(default)]
+    pub(super) subtasks: Vec<IgnoredAny>,
+    #[serde(default)]
+    pub(super) results: BTreeMap<u64, IgnoredAny>,
+    pub(super) previous: Option<IgnoredAny>,
     /// A server that doesn't tell this doesn't name omitted results either.
     attempt: Option<u64>,
     #[serde(default)]
@@ -61,6 +69,12 @@ impl Task {
         fields.insert("results".into(), to_raw_value(&results)?);
         Ok(serde_json::to_string(&fields)?.replace('\n', " "))
     }
+}
+
+/// Adds the field `next` at the end of a program's input, and leaves the rest as it was written.
+pub(super) fn with_next(input: &str, next: &str) -> Result<String> {
+    let fields = input.trim_end().strip_suffix('}').context("the server's task is not a JSON object")?;
+    Ok(format!("{fields},\"next\":{}}}", to_raw_value(next)?))
 }
 
 /// A task that the list has forgotten has no fields.

@@ -1,6 +1,7 @@
 //! `althing-market work` with real agents' troubles: retries, signals, large data, and git.
 
 mod bids;
+mod coding;
 mod connections;
 mod crashes;
 mod data;

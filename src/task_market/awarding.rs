@@ -244,7 +244,9 @@ impl<R: Rules> TaskServer<R> {
         let is_first = |(place, _): &(AgentId, Bid)| {
             pricing == Pricing::AsBid || bidders.insert(self.waiters.asking()[place.get() as usize].bidder())
         };
-        self.bids_for(task, known).filter(is_first).collect()
+        let mut bids = self.bids_for(task, known).filter(is_first).collect();
+        self.retain_next_in_turn(task, &mut bids, |(place, _)| place.get() as usize);
+        bids
     }
 
     /// The places of the requests that a competing bid stands for.

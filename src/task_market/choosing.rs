@@ -139,16 +139,18 @@ impl<R: Rules> TaskServer<R> {
             let place = place.get() as usize;
             (place, bid, self.estimate(self.waiters.asking()[place].agent, kind, &bid, lot.samples))
         });
-        let margin = forecast.margin.filter(|_| self.pricing(task) == Pricing::AsBid);
+        let may_wait = rules.may_wait_for_better(self.postponements(task));
+        let margin = forecast.margin.filter(|_| may_wait && self.pricing(task) == Pricing::AsBid);
         let is_needed = |bidder: &Bidder| margin.is_none_or(|it| !is_much_better(rules, &it, &bidder.2));
         let mut bidders: Vec<_> = bidders.filter(|it| is_needed(it) || self.is_newcomer(agent(it))).collect();
+        self.retain_next_in_turn(task, &mut bidders, |bidder| bidder.0);
         if bidders.iter().any(|it| !known.was_last_held_by(agent(it))) {
             bidders.retain(|it| !known.was_last_held_by(agent(it)));
         }
         let newcomer = lowest_score(bidders.iter().filter(|it| self.is_newcomer(agent(it))));
         let winner @ &(place, bid, estimate) = newcomer.or_else(|| lowest_score(bidders.iter()))?;
         let better = lot.demand.offers.iter().filter(|(index, it)| {
-            is_much_better(rules, it, &estimate) && !known.was_last_held_by(team[*index].0)
+            may_wait && is_much_better(rules, it, &estimate) && !known.was_last_held_by(team[*index].0)
         });
         let better = better.min_by_key(|(_, it)| it.score).and_then(|(index, estimate)| {
             Some(self.candidate(team[*index].0, self.expected_bid(team[*index], task)?, Some(*estimate)))

@@ -65,6 +65,7 @@
 //! | handles an award until it ends | `holding` |
 //! | tells an agent about its task | `briefing` |
 //! | holds a task back between attempts | `delaying` |
+//! | passes on a task that agents put off | `turns` |
 //! | hands requests and timers to their handlers | `dispatch` |
 //! | adds tasks | `posting` |
 //! | edits and retries tasks | `amending` |
@@ -105,6 +106,7 @@ mod skills;
 mod splitting;
 mod team;
 pub mod touches;
+mod turns;
 mod upgrade;
 mod version_1;
 mod waiters;

@@ -98,6 +98,16 @@ define! {
         !has_declined
     }
 
+    /// Task list, Attempts: a task that was declined or postponed goes to the other waiting agents before it returns.
+    fn passes_task_on(&self, postponements: u32) -> bool {
+        postponements > 0
+    }
+
+    /// Task list, Bids: such a task no longer waits for a better agent, which may be the one that puts it off.
+    fn may_wait_for_better(&self, postponements: u32) -> bool {
+        postponements == 0
+    }
+
     /// Task list, Retry and edit: a cancelled task is revived only when its agent has stopped.
     fn may_retry(&self, has_lease: bool) -> bool {
         !has_lease

@@ -26,6 +26,9 @@
 //! The delay begins at [`Options::with_retry_delay`], and doubles with each failure, or each postponement, up to five
 //! minutes. It survives a restart. The task's [`Details`] record each attempt.
 //!
+//! A task that was declined or postponed goes to a waiting agent that has not put it off, under every award rule. If there
+//! is none, or the task's history is incomplete, the waiting agents take turns.
+//!
 //! # Retry and edit
 //!
 //! [`Action::Retry`] revives a task that has failed or was cancelled, and the dependents that have failed because of it.
@@ -73,6 +76,7 @@
 //! 3. An agent is passed over if much better ones are expected to start all open tasks of that kind and with those needs
 //!    in time. Only agents count that ask, have a task, or had one in the last two seconds.
 //!    A task's last attempt doesn't wait for the agent that has just failed at it.
+//!    A task that was declined or postponed waits for no agent.
 //! 4. That ends when the oldest of these tasks has been open for the longest wait. A task opens when it is posted, or when
 //!    an attempt at it, a dependency or a subtask ends. These times are in the state, so a restart extends no wait.
 //! 5. Of tasks with the same priority that opened within the longest wait, an agent gets the kind on which its time

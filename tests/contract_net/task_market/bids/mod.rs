@@ -3,6 +3,7 @@
 mod bench;
 mod storage;
 mod teams;
+mod turns;
 
 use std::time::Duration;
 

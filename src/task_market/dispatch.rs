@@ -6,7 +6,7 @@ use crate::contract_net::ids::AgentId;
 use crate::contract_net::ledger::Command;
 use crate::contract_net::rules::Rules;
 use crate::task_market::admission::Denial;
-use crate::task_market::server::{self, Action, Change, Purpose, Rejection, RequestExtension};
+use crate::task_market::server::{self, Action, Purpose, Rejection, RequestExtension};
 use crate::task_market::waiting::Outlook;
 use crate::task_market::{Answer, Out, Request, TaskServer, Timer, Write};
 
@@ -112,20 +112,6 @@ impl<R: Rules> TaskServer<R> {
                 self.award_together(out);
             }
             Timer::Tidy => self.tidy(out),
-        }
-    }
-
-    fn tidy(&mut self, out: &mut Out<R>) {
-        let (keep, was_paused) = (self.options.list.keep, !self.may_award());
-        let is_full = core::mem::take(&mut self.was_full) || was_paused || self.is_full();
-        if self.state.version() > 1 && self.rules().may_evict(is_full) {
-            self.record(Change::Evict(keep), out);
-        } else {
-            self.record(Write::Tidy { keep }, out);
-        }
-        self.arm(Timer::Tidy, out);
-        if was_paused {
-            self.award_open_tasks(out);
         }
     }
 

@@ -70,6 +70,7 @@
 //! | adds tasks | `posting` |
 //! | edits and retries tasks | `amending` |
 //! | posts subtasks, and continues their parent | `splitting` |
+//! | forgets ended tasks | `tidying` |
 //! | compares paths and patterns | [`touches`] |
 //! | decides what fits within the limits | `admission` |
 //! | measures tasks and agents | `size` |
@@ -105,6 +106,7 @@ mod size;
 mod skills;
 mod splitting;
 mod team;
+mod tidying;
 pub mod touches;
 mod turns;
 mod upgrade;
@@ -130,7 +132,7 @@ use award_policy::AwardPolicy;
 use leases::{Lease, Leases};
 use queue::Queue;
 use server::{Change, Options, Purpose, State};
-use upgrade::Upgrade;
+use upgrade::{Forgetters, Upgrade};
 use waiters::{Asking, Waiters};
 use waiting::Outlook;
 
@@ -212,6 +214,7 @@ pub struct TaskServer<R = Published> {
     waiters: Waiters,
     award_policy: AwardPolicy,
     upgrade: Upgrade,
+    forgetters: Forgetters,
     /// The timers of the tasks that are delayed.
     delays: BTreeMap<TaskId, server::Timer>,
     /// The timers that run while there are reservations, and during a standstill.
@@ -241,6 +244,7 @@ impl<R: Rules> Machine for TaskServer<R> {
             waiters: Waiters::default(),
             award_policy: AwardPolicy::default(),
             upgrade: Upgrade::default(),
+            forgetters: Forgetters::default(),
             delays: BTreeMap::new(),
             reminders: BTreeSet::new(),
             now: 0,

@@ -69,6 +69,11 @@ define! {
         ready.intersection(members) == members
     }
 
+    /// Task list, Retention: the leader names tasks to forget only if all members can read that write.
+    fn may_forget_by_number(&self, all_can_read: bool) -> bool {
+        all_can_read
+    }
+
     /// Task list, Versions: version 1 doesn't record leases. So the tasks that are held at the switch get the longest
     /// lease that a member is configured with, and at least the default, in case that the flags were changed before.
     fn lease_at_upgrade(&self, longest: Duration) -> Duration {

@@ -17,6 +17,33 @@ pub(super) struct Upgrade {
     confirmed: NodeSet,
 }
 
+/// Who can read [`Change::Forget`], according to the announcements since this leader's start.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Forgetters {
+    ready: NodeSet,
+    /// Empty until the leader's own announcement tells them.
+    members: NodeSet,
+}
+
+impl Forgetters {
+    /// A server of release 0.2.0 announces itself when it starts, so a rollback is noticed.
+    fn count(&mut self, announcement: Announcement, leader: NodeId) {
+        let Announcement { node, version, members, .. } = announcement;
+        if version < Announcement::FORGETTING {
+            self.ready = self.ready.without(node);
+            return;
+        }
+        self.ready = self.ready.with(node);
+        if node == leader {
+            self.members = members;
+        }
+    }
+
+    pub(super) fn has_all_members(&self) -> bool {
+        !self.members.is_empty() && self.ready.intersection(self.members) == self.members
+    }
+}
+
 impl Upgrade {
     /// Returns whether the list may switch. The leader's own announcement says who the members are.
     ///
@@ -43,7 +70,11 @@ impl<R: Rules> TaskServer<R> {
     /// A server says what it can read.
     pub(super) fn hear(&mut self, announcement: Announcement, out: &mut Out<R>) {
         let Announcement { node, version, .. } = announcement;
-        if self.state.version() == VERSION || version < VERSION || node.server().is_err() {
+        if version < VERSION || node.server().is_err() {
+            return;
+        }
+        self.forgetters.count(announcement, self.options.node);
+        if self.state.version() == VERSION {
             return;
         }
         out.arm(expiry(node));

@@ -329,25 +329,9 @@ impl TaskList {
     /// because they usually depend on earlier ones. Then forgets the agents that have left, unless a task still names them.
     /// `keep` returns a task's retention in tidy intervals, or `None` to keep it regardless. Returns the forgotten tasks.
     pub(super) fn tidy(&mut self, keep: impl Fn(TaskId) -> Option<u32>) -> Vec<TaskId> {
-        let mut forgotten = Vec::new();
         self.tidied += 1;
-        let is_old = |task, since: u64| keep(task).is_some_and(|keep| self.tidied - since > u64::from(keep));
-        let old = self.ended.iter().rev().filter(|(task, since)| is_old(**task, **since));
-        for task in old.map(|(task, _)| *task).collect::<Vec<_>>() {
-            let (size, phase) = (self.size_of(task), self.ledger.task(task).map(|known| known.phase));
-            if self.ledger.apply(Command::Forget { task }).is_ok() {
-                forgotten.push(task);
-                phase.into_iter().for_each(|phase| self.losses.remove(phase));
-                self.sizes = self.sizes.minus(size);
-                self.ended.remove(&task);
-                let Some(entry) = self.entries.remove(&task) else { continue };
-                self.changes.remove(&entry.changed);
-                self.skills.forget(&entry.needs);
-                if let Some(key) = &entry.key {
-                    self.keys.remove(key);
-                }
-            }
-        }
+        let mut forgotten: Vec<_> = self.expired(keep).collect();
+        forgotten.retain(|task| self.forget(*task));
         let named: BTreeSet<_> =
             self.ledger.tasks().filter_map(|(_, task)| task.award).map(|it| it.agent).collect();
         self.ledger.forget_agents(&named);
@@ -356,6 +340,31 @@ impl TaskList {
         self.sizes = gone.fold(self.sizes, |sizes, (_, member)| sizes.minus(member.size()));
         self.names.retain(|_, agent| agents.contains_key(agent));
         forgotten
+    }
+
+    /// The ended tasks whose retention is over, from the highest number down.
+    pub(super) fn expired(&self, keep: impl Fn(TaskId) -> Option<u32>) -> impl Iterator<Item = TaskId> {
+        let is_old =
+            move |task, since: u64| keep(task).is_some_and(|keep| self.tidied - since > u64::from(keep));
+        self.ended.iter().rev().filter(move |(task, since)| is_old(**task, **since)).map(|(task, _)| *task)
+    }
+
+    /// Returns `false` if the task stays, because it has not ended or has a dependent.
+    pub(super) fn forget(&mut self, task: TaskId) -> bool {
+        let (size, phase) = (self.size_of(task), self.ledger.task(task).map(|known| known.phase));
+        if self.ledger.apply(Command::Forget { task }).is_err() {
+            return false;
+        }
+        phase.into_iter().for_each(|phase| self.losses.remove(phase));
+        self.sizes = self.sizes.minus(size);
+        self.ended.remove(&task);
+        let Some(entry) = self.entries.remove(&task) else { return true };
+        self.changes.remove(&entry.changed);
+        self.skills.forget(&entry.needs);
+        if let Some(key) = &entry.key {
+            self.keys.remove(key);
+        }
+        true
     }
 }
 

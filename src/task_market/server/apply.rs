@@ -94,6 +94,9 @@ impl Promises {
                 details.attempts.last_mut().into_iter().for_each(|attempt| attempt.cost = Some(*cost));
             }),
             Change::Learn(agent, kind, experience) => self.profiles.set(*agent, kind, experience),
+            Change::Forget(tasks) => {
+                tasks.iter().filter(|task| list.forget(**task)).for_each(|task| self.details.remove(*task));
+            }
         }
     }
 

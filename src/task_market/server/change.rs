@@ -98,6 +98,8 @@ pub enum Change {
     Cost(TaskId, Money),
     /// An agent's experience with a kind. It is the result and not the report, so replicas need not compute alike.
     Learn(AgentId, Text, Box<Experience>),
+    /// These ended tasks are forgotten, in this order. Release 0.2.0 cannot read this: see [Retention](super#retention).
+    Forget(Vec<TaskId>),
 }
 
 /// All that a poster decides about a task.
@@ -147,7 +149,7 @@ impl crate::raft::Command for Write {
             Change::Post(definition) | Change::Edit(definition) => defined(definition),
             Change::Release(_, _, why) => why.len() as u64,
             Change::Pause(_, Pause::Declined(_, agents)) => 8 * agents.len() as u64,
-            Change::Retry(tasks) => 8 * tasks.len() as u64,
+            Change::Retry(tasks) | Change::Forget(tasks) => 8 * tasks.len() as u64,
             Change::Output(_, stdout, stderr) => length(stdout) + length(stderr),
             Change::Merge { result, branch, commit, .. } => {
                 (result.len() + branch.len() + commit.len()) as u64

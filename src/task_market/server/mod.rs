@@ -108,6 +108,15 @@
 //! have up to 4 MiB with all their names and dependencies, no text more than 2 MiB, and the name of an agent or a needed
 //! capability up to 4 KiB. [`Busy`](super::Answer::Busy) lists as many tasks as fit.
 //!
+//! # Retention
+//!
+//! An ended task stays for its [`Policy::keep`], and for as long as its dependents and its parents stay. When all of
+//! them have expired, they are forgotten within one more [tidy interval](Timer::TIDY), in whatever order they were posted.
+//!
+//! For nested subtasks, and for a chain of tasks that depend on later ones, that takes a [`Change::Forget`]. The leader
+//! writes one only if every member has [announced](Announcement::with_forgetting) that it can read it. Otherwise, such a
+//! plan loses one level in each interval.
+//!
 //! # Restoring a backup
 //!
 //! A backup doesn't know the awards that came after it, but their agents may still report. So [`State::restored`] ends all

@@ -275,9 +275,19 @@ pub struct Announcement {
 impl Announcement {
     /// How often to repeat an announcement.
     pub const INTERVAL: Duration = Duration::from_millis(100);
+    /// The `version` of a server that reads version 2 and [`Change::Forget`](super::Change::Forget). Release 0.2.0 takes it
+    /// for version 2. The next version of the data must announce a higher number.
+    pub(in crate::task_market) const FORGETTING: u32 = 3;
 
     /// The announcement of the server with these options. `members` are the voters and learners that it knows.
     pub fn new<R: Rules>(options: &Options<R>, members: NodeSet) -> Self {
         Self { node: options.node, version: VERSION, members, policy: options.policy() }
+    }
+
+    /// Also says that the server reads [`Change::Forget`](super::Change::Forget). A leader keeps this only in memory, so go
+    /// on repeating it a few times a minute. See [Retention](super#retention).
+    #[must_use]
+    pub fn with_forgetting(self) -> Self {
+        Self { version: Self::FORGETTING, ..self }
     }
 }

@@ -7,6 +7,7 @@ mod limits;
 mod plans;
 mod queue;
 mod restore;
+mod retention;
 mod server;
 mod touches;
 mod worker;

@@ -28,8 +28,8 @@
 //! | `AttemptsEnd` | a task is awarded no more often than its poster allows |
 //! | `TouchesApart` | no two tasks in progress touch the same thing |
 //! | `NobodyWaitsInVain` | no agent waits while there is a task that it could be given |
-//! | `Answered` | every request has an answer, or waits for one |
-//! | `TimersRun` | an agent that is silent or takes too long loses its task, and whoever waits gets an answer |
+//! | `Answered` | every request has an answer, or waits for one; a hang-up ends only a request of its own call |
+//! | `TimersRun` | an agent that is silent or takes too long loses its task, an absent one leaves, and whoever waits gets an answer |
 //! | `ViewsTrue` | readers and watchers see the tasks that they have asked for as they are, and a true reason why one waits |
 //! | `WatchersTold` | no watcher waits after a task has changed |
 //! | `MistakesRefused` | a request that is beyond a limit or makes no sense is refused, and writes nothing |
@@ -100,12 +100,15 @@ bounds! {
         readers: bool = Key::new("1: tasks are read, listed and watched", 0, 1, 0),
         mistakes: bool = Key::new("1: some requests are beyond a limit or make no sense", 0, 1, 0),
         parts: u8 = Key::new("1: a restart puts the list together from its parts; 2: and each task fills a part", 0, 2, 0),
+        unnamed: bool = Key::new("1: agents also ask in a call that has no number, and so cannot hang up", 0, 1, 0),
     }
 }
 extends!(More, Bounds);
 
 /// The size of a task that fills a part of the state.
 const PART_BYTES: usize = 1 << 20;
+/// Stands for a call whose number the list is not told.
+const UNNAMED_CALL: u8 = 9;
 /// The capability that all tasks need.
 const SHARED: &str = "shared";
 /// The thing that all tasks touch.
@@ -224,6 +227,7 @@ fn requests(bounds: &Bounds, more: &More) -> Vec<(u64, Request)> {
     let mut requests = Vec::new();
     for agent in 1..=bounds.agents {
         let calls = if bounds.calls > 0 { 1..=bounds.calls } else { 0..=0 };
+        let calls = calls.chain(more.unnamed.then_some(UNNAMED_CALL));
         for (id, call) in (1..=bounds.asks).flat_map(|id| calls.clone().map(move |call| (id, call))) {
             let ask = Ask {
                 id: BidId::new(id.into()),
@@ -231,7 +235,7 @@ fn requests(bounds: &Bounds, more: &More) -> Vec<(u64, Request)> {
                 cost: cost(bounds, &name(agent)),
                 capacity: NonZeroU32::new(bounds.capacity.into()).unwrap_or(NonZeroU32::MIN),
                 seconds: u32::from(!more.impatient || agent < bounds.agents),
-                call: (call > 0).then(|| name_of_call(agent.into(), call.into())),
+                call: (call > 0 && call != UNNAMED_CALL).then(|| name_of_call(agent.into(), call.into())),
                 ..Ask::new(&name(agent), 0)
             };
             requests.push(numbered(2, agent, call, id, Request::Ask(ask)));

@@ -11,7 +11,7 @@ use althing::outbox::Op;
 use althing::task_market::{Answer, Request, Timer, Write};
 
 use super::readers::WATCH;
-use super::{DELIVER, List, name_of_call};
+use super::{DELIVER, List, UNNAMED_CALL, name_of_call};
 
 /// What has happened.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -72,6 +72,9 @@ impl<R: Rules> History<List<R>> for Outside {
                 Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => {}
             }
         }
+        // The calls of an award that is over no longer matter, and would only multiply the states.
+        self.heard
+            .retain(|(task, epoch), _| self.held.get(task).is_some_and(|(current, _)| current == epoch));
     }
 }
 
@@ -103,6 +106,8 @@ impl Outside {
         }
         let (task, epoch) = (TaskId::new(number / 10 % 10), Epoch::new(number % 10));
         if let Answer::Renewed = answer {
+            // A renewal shows that the agent knows of its task, whichever call hangs up.
+            self.heard.entry((task, epoch)).and_modify(|calls| *calls = [UNNAMED_CALL.into()].into());
             self.is_taken |= self.held.get(&task).is_none_or(|(current, _)| *current != epoch);
             self.is_taken |= self.told.get(&(task, epoch)).is_some_and(|told| *told != agent);
         }

@@ -59,6 +59,11 @@ const MORE_QUICK: &[(&str, Bounds, More)] = &[
         Bounds { agents: 1, tasks: 2, chain: true, tidy: 2, crashes: 1, ..ONCE },
         More { keys: false, parts: 1, ..More::DEFAULT },
     ),
+    (
+        "old-calls",
+        Bounds { agents: 1, calls: 1, renewals: 1, ..Bounds::DEFAULT },
+        More { unnamed: true, ..More::DEFAULT },
+    ),
     ("impatient", Bounds { tasks: 2, windows: true, ..ONCE }, More { impatient: true, ..More::DEFAULT }),
     ("readers", Bounds { tasks: 2, costs: true, touches: true, ..ONCE }, More { impatient: true, ..READERS }),
     (

@@ -40,7 +40,7 @@ pub(super) fn invariants<R: Rules>(mut cluster: Model<R>, bounds: Bounds) -> Mod
         .each_node("NobodyWaitsInVain", |node| {
             node.timers.contains(&Timer::Window) || nobody_waits_in_vain(&node.machine)
         })
-        .each_step("Answered", is_answered)
+        .each_step("Answered", |step| is_answered(step) && ends_own_call(step))
         .each_node("TimersRun", timers_run)
         .each_step("ViewsTrue", readers::views_true)
         .always("WatchersTold", |view| {
@@ -135,6 +135,17 @@ fn is_answered<R: Rules>(step: &Step<'_, List<R>>) -> bool {
         || step.after.asking().any(|(_, _, request)| request == *number)
 }
 
+/// A hang-up dismisses one request if its call waits, and none of another call.
+fn ends_own_call<R: Rules>(step: &Step<'_, List<R>>) -> bool {
+    let Cause::Event(Event::Input((_, Request::HangUp(call)))) = step.cause else { return true };
+    let own = step.before.asking().find(|(_, ask, _)| ask.call == Some(*call)).map(|(.., number)| number);
+    let dismissed = step.performed.iter().filter_map(|op| match op {
+        Op::Output((number, Answer::NoWork)) => Some(*number),
+        _ => None,
+    });
+    step.crashed || dismissed.eq(own)
+}
+
 fn timers_run<R: Rules>(node: &Cell<List<R>>) -> bool {
     let (list, runs) = (&node.machine, |timer: &Timer| node.timers.contains(timer));
     let waits =
@@ -145,6 +156,7 @@ fn timers_run<R: Rules>(node: &Cell<List<R>>) -> bool {
             && limit.is_none_or(|seconds| runs(&Timer::Attempt(id, task.epoch, seconds)))
     };
     runs(&Timer::Tidy)
+        && list.list().ledger().agents().all(|(id, agent)| !agent.is_member || runs(&Timer::Presence(id)))
         && in_progress(list.list()).all(lease)
         && list
             .asking()

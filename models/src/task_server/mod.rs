@@ -12,6 +12,7 @@
 //! - **The switch to version 2**, while tasks are in progress.
 //! - **Restores** of a backup from any moment, also twice, and **limits** on bytes. These two are explored on one server
 //!   without clocks, with agents that report about any award that they were ever told.
+//! - **A worker alone**, whose grants may be shorter or longer than it expects, and which may be interrupted at any moment.
 //!
 //! # What it leaves out
 //!
@@ -34,6 +35,9 @@
 //! | `RestoreKeeps` | a restore keeps the tasks, attempts, results and payments of its backup |
 //! | `BytesBounded` | tasks, results and agents stay within their limits, and the server counts them correctly |
 //! | `FullListDrains` | a task in progress can always report, and an open one only waits for room for its result |
+//! | `RunsWithinGrant` | a program runs under a timer that began with its renewal, and is no longer than the grant |
+//! | `StopIsFinal` | a worker that has to stop kills its program, neither renews nor runs it again, and reports once it is dead |
+//! | `KeepsRenewing` | any other worker waits for an answer or for its next renewal, which expects the latest length |
 
 mod agent;
 mod clocks;
@@ -43,6 +47,7 @@ mod profiles;
 mod properties;
 mod server;
 mod single;
+mod worker;
 
 pub use profiles::model;
 
@@ -103,6 +108,7 @@ bounds! {
         duplicates: u8 = surroundings::DUPLICATES,
         cuts: u8 = surroundings::CUTS,
         late_timers: u8 = surroundings::LATE_TIMERS,
+        worker: bool = Key::new("1: only a worker without clocks, which may get any answer at any moment", 0, 1, 0),
     }
 }
 
@@ -131,6 +137,9 @@ fn space<R: Rules>(
     tamper: Tamper<Member<R>>,
     bug: Option<single::RestoreBug>,
 ) -> Result<Space, BoundsError> {
+    if bounds.worker {
+        return worker::space(bounds, rules, Tamper::default());
+    }
     if bounds.room > 0 || bounds.restores > 0 {
         return single::space(bounds, rules, bug);
     }

@@ -6,11 +6,12 @@ use althing_check::walk::Draw;
 use althing_check::{Faults, Model, Tamper};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, space};
+use super::{Bounds, space, worker};
+use crate::extended::add_mutants;
 
 /// The model `task-server`.
 pub fn model() -> Model {
-    Model::new(
+    let model = Model::new(
         "task-server",
         "the replicated task list and its workers, as `althing-market` runs them",
         |bounds| space(bounds, Published, Tamper::default(), None),
@@ -18,7 +19,8 @@ pub fn model() -> Model {
     .profiles(QUICK, FULL)
     .walks(draw)
     .guarantees("DeadlineKept", "no task changes hands during a lease", &["replicas", "agents", "tasks"])
-    .mutants(|bounds, broken, tamper| space(bounds, broken, tamper, broken.restore_bug()), MUTANTS, &[])
+    .mutants(|bounds, broken, tamper| space(bounds, broken, tamper, broken.restore_bug()), MUTANTS, &[]);
+    add_mutants(model, |model| model.mutants(worker::space, worker::MUTANTS, &[]))
 }
 
 type Profiles = &'static [(&'static str, Bounds)];
@@ -54,6 +56,7 @@ const QUICK: Profiles = &[
     ("attempt-limits", Bounds { timed: true, renewals: 2, ..RESTART }),
     ("late-time-limit", Bounds { begin: 1, renewals: 2, timed: true, late_timers: 1, ..ALONE }),
     ("late-lease", Bounds { begin: 1, repeats: 1, late_timers: 1, ..ALONE }),
+    ("worker", worker::BOUNDS),
     ("keep", Bounds { agents: 1, attempts: 1, tidy: 2, log: 1, ..RESTART }),
     ("full-list", Bounds { agents: 1, attempts: 1, tidy: 2, full: true, ..RESTART }),
     ("upgrade", Bounds { announcements: 1, renewals: 3, late_timers: 1, ..ALONE }),
@@ -118,5 +121,6 @@ fn draw(draw: &mut Draw) -> Bounds {
         duplicates: Faults::ENDLESS,
         cuts: Faults::ENDLESS,
         late_timers: Faults::ENDLESS,
+        worker: false,
     }
 }

@@ -100,15 +100,17 @@ pub(super) fn delay_kept(turn: &Turn<'_>) -> bool {
     lasts && turn.each_award(|_, task, agent| !task.is_delayed_for(agent))
 }
 
-/// Exactly the delayed tasks have a timer for that, and each lease has one.
+/// Exactly the delayed tasks have a timer for that, and each lease has one. The timer for tidying always runs.
 pub(super) fn delays_end(now: &Moment<'_>) -> bool {
-    now.tasks.all().all(|task| {
-        let count =
-            |is_own: &dyn Fn(Purpose) -> bool| now.timers.iter().filter(|it| is_own(it.purpose())).count();
-        let delays = count(&|it| matches!(it, Purpose::Delay(id, _) if id == task.id));
-        let leases = count(&|it| matches!(it, Purpose::List(Timer::Lease(id, ..)) if id == task.id));
-        (delays, leases) == (task.is_delayed().into(), task.is_leased().into())
-    })
+    now.is_running(Purpose::List(Timer::Tidy))
+        && now.tasks.all().all(|task| {
+            let count = |is_own: &dyn Fn(Purpose) -> bool| {
+                now.timers.iter().filter(|it| is_own(it.purpose())).count()
+            };
+            let delays = count(&|it| matches!(it, Purpose::Delay(id, _) if id == task.id));
+            let leases = count(&|it| matches!(it, Purpose::List(Timer::Lease(id, ..)) if id == task.id));
+            (delays, leases) == (task.is_delayed().into(), task.is_leased().into())
+        })
 }
 
 /// The head moves only with an accepted result whose base it is. An old base is refused, and changes nothing.

@@ -11,7 +11,7 @@
 //! # What it leaves out
 //!
 //! - **Prices and windows.** [`task-list`](crate::task_list) has them.
-//! - **Most patterns.** The model has five paths and one glob, and a table that says which of them overlap.
+//! - **Most patterns.** The model has seven paths and three globs, and a table that says which of them overlap.
 //! - **The passing of time.** All requests tell the same time.
 //!
 //! # Invariants
@@ -26,12 +26,17 @@
 //! | `order` | `DependenciesFirst`, `AwardsInOrder`, `PathsApart`, `NoStarvation`, and the four about agents that wait |
 //! | `subtasks` | `SplitOnce`, `ParentWaits`, `NoDeadlock`, `CancelsSubtasks` |
 //! | `records` | `RecordsTrue`, `ViewsTrue`, `BytesBounded` |
+//!
+//! With `team=1`, the model has the goals in `liveness` instead.
 
 mod amendments;
 mod attempts;
+mod broken;
 mod facts;
+mod liveness;
 mod mutants;
 mod order;
+mod parts;
 mod plan;
 mod profiles;
 mod records;
@@ -39,15 +44,16 @@ mod requests;
 mod subtasks;
 mod witnesses;
 
+pub(crate) use parts::from_parts;
 pub use profiles::model;
 
 use std::time::Duration;
 
 use althing::contract_net::Rules;
 use althing::contract_net::award::Pricing;
-use althing::task_market::server::{Announcement, Limits, Options, State};
+use althing::task_market::server::{Announcement, Limits, Options};
 use althing::task_market::{Config, TaskServer};
-use althing::{Durable, NodeId, NodeSet};
+use althing::{NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::surroundings::{self, ENDLESS};
@@ -58,12 +64,13 @@ use order::Overtaking;
 
 bounds! {
     /// The bounds of the model.
+    #[derive(Hash)]
     struct Bounds {
         agents: u8 = Key::new("agents that ask for work", 1, 3, 1),
         capacity: u8 = Key::new("tasks that an agent can work on at the same time", 1, 2, 1),
         tasks: u8 = Key::new("tasks in the plan", 1, 5, 1),
         shape: u8 = Key::new("dependencies; 0: none; 1: each task on the one before; 2: on the next one; 3: the first on all others", 0, 3, 0),
-        paths: u8 = Key::new("0: tasks touch nothing; 1: the second one touches the folder with the others' files; 2: the third one does; 3: the second one has a glob", 0, 3, 0),
+        paths: u8 = Key::new("0: tasks touch nothing; 1: the second one touches the folder with the others' files; 2: the third one does; 3: the second one has a glob; 4: two globs share a folder; 5: names share a prefix", 0, 5, 0),
         priorities: bool = Key::new("1: the last task has a higher priority", 0, 1, 0),
         skills: bool = Key::new("1: the second task needs a capability that only the second agent has", 0, 1, 0),
         attempts: u8 = Key::new("attempts that each task may use up", 1, 4, 1),
@@ -91,6 +98,9 @@ bounds! {
         tidy: u8 = Key::new("times that the list is tidied; no task is kept for longer than it must be", 0, 9, 0),
         crashes: u8 = surroundings::CRASHES,
         late_timers: u8 = surroundings::LATE_TIMERS,
+        team: u8 = Key::new("1: agents act on their own, for liveness; 2: and all timers may expire, to replay such a run", 0, 2, 0),
+        refusers: bool = Key::new("1: all agents of a team but the first are cheaper, and put off every task", 0, 1, 0),
+        award: u8 = Key::new("a team gets its tasks by 0: the lowest bid; 1: expected cost; 2: windows", 0, 2, 0),
     }
 }
 
@@ -131,6 +141,12 @@ const OF_STATES: [(&str, OfState); 6] = [
 ];
 
 fn space<R: Rules>(bounds: &Bounds, rules: R, tamper: Tamper<TaskServer<R>>) -> Result<Space, BoundsError> {
+    if bounds.team > 0 {
+        return liveness::space(bounds, rules, Tamper::default());
+    }
+    if bounds.refusers || bounds.award > 0 {
+        return Err(BoundsError::Contradiction("refusers and award need team=1"));
+    }
     if bounds.full && (bounds.tasks > 1 || bounds.subtasks > 0 || bounds.edits > 0 || bounds.parts > 1) {
         return Err(BoundsError::Contradiction("full=1 needs tasks=1, subtasks=0, edits=0 and parts=0 or 1"));
     }
@@ -174,12 +190,4 @@ fn invariants<R: Rules>(mut cluster: Plan<R>, bounds: &Bounds) -> Plan<R> {
         .each_step("DismissedWhenIdle", move |step| {
             until.zip(Turn::of(step)).is_none_or(|(until, turn)| order::dismissed_when_idle(&turn, until))
         })
-}
-
-/// The state as a replica would receive it. If it differs from the disk, the restart violates `Contract`.
-pub(crate) fn from_parts(disk: State) -> State {
-    let mut state = State::default();
-    let parts = std::iter::successors(disk.part_after(None), |part| disk.part_after(Some(part)));
-    parts.for_each(|part| state.add_part(part));
-    state
 }

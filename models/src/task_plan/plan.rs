@@ -14,23 +14,32 @@ const SAME_FILE: &str = "./src/a.rs";
 const OTHER_FILE: &str = "src/b.rs";
 const GLOB: &str = "*.rs";
 const UNRELATED: &str = "README.md";
+/// Two globs with the same stem.
+const SOURCES: &str = "src/*.rs";
+const NOTES: &str = "src/*.md";
+const DEEP_FILE: &str = "src/a/b.c";
+/// `src` and `src/a/b.c` begin with this name, but it is another folder.
+const PREFIX: &str = "sr";
 /// The different names that overlap.
-const OVERLAPS: [(&str, &[&str]); 3] = [
+const OVERLAPS: [(&str, &[&str]); 4] = [
     (FILE, &[SAME_FILE]),
-    (FOLDER, &[FILE, SAME_FILE, OTHER_FILE]),
+    (FOLDER, &[FILE, SAME_FILE, OTHER_FILE, SOURCES, NOTES, DEEP_FILE]),
+    (SOURCES, &[FILE, SAME_FILE, OTHER_FILE]),
     (GLOB, &[FILE, SAME_FILE, OTHER_FILE, FOLDER]),
 ];
 /// What each task touches, for each value of the bound `paths`.
-const PATHS: [&[&str]; 4] = [
+const PATHS: [&[&str]; 6] = [
     &[],
     &[FILE, FOLDER, SAME_FILE, OTHER_FILE, FOLDER],
     &[FILE, OTHER_FILE, FOLDER, SAME_FILE, OTHER_FILE],
     &[FILE, GLOB, UNRELATED, OTHER_FILE, FOLDER],
+    &[NOTES, SOURCES, FILE, OTHER_FILE, FOLDER],
+    &[FOLDER, PREFIX, DEEP_FILE, FILE, OTHER_FILE],
 ];
 
 const SKILL: &str = "skill";
 /// The size of a task that fills a part of the state.
-const PART_BYTES: usize = 1 << 20;
+pub(super) const PART_BYTES: usize = 1 << 20;
 
 pub(super) fn overlap(ours: &BTreeSet<Text>, theirs: &BTreeSet<Text>) -> bool {
     let is_listed =

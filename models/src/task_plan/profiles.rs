@@ -5,17 +5,21 @@ use althing_check::walk::Draw;
 use althing_check::{Faults, Model, Tamper};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, space};
+use super::{Bounds, liveness, space};
+use crate::extended::add_mutants;
 
 /// The model `task-plan`.
 pub fn model() -> Model {
-    Model::new("task-plan", "a plan whose tasks fail, wait, change, split and merge", |bounds| {
+    let model = Model::new("task-plan", "a plan whose tasks fail, wait, change, split and merge", |bounds| {
         space(bounds, Published, Tamper::default())
     })
     .profiles(QUICK, FULL)
     .walks(draw)
     .guarantees("FinishedOnce", "no task is finished twice", &["agents", "tasks", "crashes"])
     .mutants(space, MUTANTS, &[])
+    .live(liveness::PROFILES)
+    .endless(|bounds: Bounds| Bounds { team: 2, ..bounds });
+    add_mutants(model, |model| model.mutants(liveness::space, &[], liveness::MUTANTS))
 }
 
 type Profiles = &'static [(&'static str, Bounds)];
@@ -58,6 +62,8 @@ const QUICK: Profiles = &[
     ),
     ("promised-merges", Bounds { promises: true, crashes: 1, ..MERGES }),
     ("glob", Bounds { tasks: 3, paths: 3, capacity: 2, until: 1, ..ONE }),
+    ("globs-in-one-folder", Bounds { tasks: 3, paths: 4, capacity: 2, ..ONE }),
+    ("shared-prefix", Bounds { tasks: 3, paths: 5, capacity: 2, ..ONE }),
     ("starvation", WIDE),
     ("reservations", RESERVES),
     ("lapses", LAPSES),
@@ -143,5 +149,6 @@ fn draw(draw: &mut Draw) -> Bounds {
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: Faults::ENDLESS,
         promises: draw.one_in(8),
+        ..ONE
     }
 }

@@ -210,7 +210,7 @@ fn may_come(bounds: &Bounds, tasks: Tasks<'_>, request: &server::Request) -> boo
     }
 }
 
-fn may_expire(bounds: &Bounds, tasks: Tasks<'_>, purpose: Purpose) -> bool {
+pub(super) fn may_expire(bounds: &Bounds, tasks: Tasks<'_>, purpose: Purpose) -> bool {
     match purpose {
         Purpose::List(Timer::Lease(task, epoch, _)) => {
             let is_current = tasks.get(task).is_some_and(|it| it.is_in_progress() && it.known.epoch == epoch);
@@ -223,7 +223,7 @@ fn may_expire(bounds: &Bounds, tasks: Tasks<'_>, purpose: Purpose) -> bool {
 }
 
 /// Whether another award may end without a result.
-fn has_setbacks(bounds: &Bounds, tasks: Tasks<'_>) -> bool {
+pub(super) fn has_setbacks(bounds: &Bounds, tasks: Tasks<'_>) -> bool {
     let ended = tasks.all().map(|it| it.known.epoch.get() - u64::from(it.is_in_progress() || it.is_done()));
     ended.sum::<u64>() < bounds.setbacks.into()
 }

@@ -27,8 +27,17 @@ const SLOW_MUTANTS: [&str; 10] = [
 ];
 
 /// Mutants with a run that ends because no timer is left. The runs of all others end in a cycle.
-const STANDSTILLS: [&str; 4] =
-    ["nobody-times-out", "lease-never-renewed", "payment-never-confirmed", "slot-never-freed"];
+const STANDSTILLS: [&str; 9] = [
+    "nobody-times-out",
+    "lease-never-renewed",
+    "payment-never-confirmed",
+    "slot-never-freed",
+    "plan-stays-with-refusers",
+    "plan-waits-for-refuser",
+    "plan-delays-for-ever",
+    "plan-locks-for-ever",
+    "plan-forgets-one-by-one",
+];
 
 fn check(space: &Space, threads: usize) -> LivenessReport {
     space.check_liveness(&Limits { threads, ..quiet() })

@@ -197,8 +197,12 @@ fn each_award<R: Rules>(
     step: &Step<'_, TaskServer<R>>,
     is_right: impl Fn(&State, TaskId, AgentId) -> bool,
 ) -> bool {
+    let is_award = |op: &Op<TaskServer<R>>| {
+        matches!(op, Op::Write(Write::List(task_market::Write::Command(Command::Award { .. }))))
+    };
+    let Some(last) = step.performed.iter().rposition(is_award) else { return true };
     let mut state = step.disk.clone();
-    step.performed.iter().all(|op| {
+    step.performed[..=last].iter().all(|op| {
         let Op::Write(write) = op else { return true };
         let mut is_fair = true;
         if let Write::List(task_market::Write::Command(Command::Award { task, agent, .. })) = write {

@@ -6,12 +6,15 @@ use crate::contract_net::ids::{Money, TaskId};
 use crate::contract_net::rules::Rules;
 use crate::task_market::admission::Denial;
 use crate::task_market::server::{self, Counts, Status};
+use crate::task_market::touches::Effort;
 use crate::task_market::why::Supplies;
 use crate::task_market::{Answer, Refusal, TaskServer, View, size};
 
 impl<R: Rules> TaskServer<R> {
     pub(super) fn read(&self, task: TaskId) -> Result<server::Answer, Denial> {
-        let view = self.view(task, &mut Supplies::new()).ok_or(Refusal::UnknownTask(task))?;
+        let view = self
+            .view(task, &mut Supplies::new(), &mut Effort::default())
+            .ok_or(Refusal::UnknownTask(task))?;
         let mut answer = server::Answer::from(Answer::Task(view.into()));
         answer.more.usage = Some(self.usage().into());
         answer.more.details = alloc::vec![self.state.details(task).cloned()];
@@ -23,9 +26,10 @@ impl<R: Rules> TaskServer<R> {
         Some(self.visible_phase(task, self.ledger().task(task)?.phase).into())
     }
 
-    fn view(&self, task: TaskId, supplies: &mut Supplies) -> Option<View> {
+    fn view(&self, task: TaskId, supplies: &mut Supplies, effort: &mut Effort) -> Option<View> {
         let (entry, known) = (self.list().entry(task)?.clone(), self.ledger().task(task)?);
         let holder = known.award.and_then(|award| self.list().name_of(award.agent));
+        effort.add(known.terms.touches.len() + known.terms.after.len());
         Some(View {
             task,
             entry,
@@ -35,7 +39,7 @@ impl<R: Rules> TaskServer<R> {
             terms: known.terms.clone(),
             agent: holder.cloned(),
             price: known.award.map_or(Money::default(), |award| award.price),
-            why: self.why(task, supplies),
+            why: self.why(task, supplies, effort),
         })
     }
 
@@ -71,7 +75,7 @@ impl<R: Rules> TaskServer<R> {
         Counts { waiting, open, in_progress: self.leases.held().len() as u64, done, cancelled, failed }
     }
 
-    /// As many of these tasks as fit into an answer. The first one always does.
+    /// As many of these tasks as fit into an answer and into a step. The first one always does.
     fn views(&self, tasks: impl Iterator<Item = TaskId>) -> Vec<View> {
         const MOST: usize = 4 << 20;
         let (mut bytes, mut supplies) = (0, Supplies::new());
@@ -81,6 +85,8 @@ impl<R: Rules> TaskServer<R> {
                 + self.state.details(view.task).map_or(0, |it| size::encoded_details(it));
             is_first || bytes <= MOST
         };
-        tasks.filter_map(|task| self.view(task, &mut supplies)).take_while(fits).collect()
+        let mut effort = Effort::default();
+        let view = |task| (!effort.is_spent()).then(|| self.view(task, &mut supplies, &mut effort));
+        tasks.map_while(view).flatten().take_while(fits).collect()
     }
 }

@@ -8,6 +8,7 @@ use crate::contract_net::ledger::Phase;
 use crate::contract_net::rules::Rules;
 use crate::task_market::queue::Sort;
 use crate::task_market::server::Pause;
+use crate::task_market::touches::Effort;
 use crate::task_market::{TaskServer, Text};
 
 /// Why nobody works on a task that has not ended.
@@ -39,7 +40,7 @@ pub enum Why {
 pub(super) type Supplies = BTreeMap<Sort, Result<Money, Why>>;
 
 impl<R: Rules> TaskServer<R> {
-    pub(super) fn why(&self, task: TaskId, supplies: &mut Supplies) -> Option<Why> {
+    pub(super) fn why(&self, task: TaskId, supplies: &mut Supplies, effort: &mut Effort) -> Option<Why> {
         let (ledger, known) = (self.ledger(), self.ledger().task(task)?);
         let is_open = |task: &&TaskId| ledger.task(**task).is_some_and(|it| it.phase != Phase::Done);
         match known.phase {
@@ -52,12 +53,16 @@ impl<R: Rules> TaskServer<R> {
             Some(Pause::Backoff(_)) => return None, // Its details say why.
             Some(Pause::Declined(..)) | None => {}
         }
-        if let Some(conflict) = self.queue.conflict(task, known, self.rules()) {
+        if let Some(conflict) = self.queue.conflict(task, known, self.rules(), effort) {
             return Some(Why::Touched { thing: conflict.name.clone(), by: conflict.by });
         }
         let needs = &self.list().entry(task)?.needs;
         let sort = (known.terms.needs, self.state.named_kind(task).cloned());
-        Some(match supplies.entry(sort).or_insert_with(|| self.supply(needs, self.state.kind(task))) {
+        let supply = supplies.entry(sort).or_insert_with(|| {
+            effort.add((ledger.agents().count() + self.waiters.asking().len()) * (1 + needs.len()));
+            self.supply(needs, self.state.kind(task))
+        });
+        Some(match supply {
             Ok(cost) if *cost > known.reserve => Why::TooExpensive,
             Ok(_) => Why::Busy,
             Err(why) => why.clone(),

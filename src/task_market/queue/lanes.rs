@@ -55,6 +55,11 @@ impl Lanes {
         self.awake.iter()
     }
 
+    /// How many classes have a lane that is awake.
+    pub(super) fn classes(&self) -> usize {
+        self.awake.len()
+    }
+
     pub(super) fn tasks(&self, lane: &Lane) -> impl Iterator<Item = Rank> + use<'_> {
         self.lanes.get(lane).into_iter().flat_map(|members| &members.tasks).copied()
     }

@@ -9,20 +9,25 @@
 
 mod backlog;
 mod lanes;
+mod search;
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
 use crate::capabilities::Capabilities;
-use crate::contract_net::ids::{Money, TaskId};
+use crate::contract_net::ids::TaskId;
 use crate::contract_net::ledger::{Ledger, Phase, Task};
 use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
 use crate::task_market::server::{Pause, State};
-use crate::task_market::touches::{Conflict, Locks};
+use crate::task_market::touches::{Conflict, Effort, Locks};
 pub(super) use backlog::{Backlog, Sort};
-use lanes::{Class, Lane, Lanes, Obstacle};
+use lanes::{Class, Lane, Lanes};
+use search::Pace;
+
+/// While this many patterns are reserved, only the first of the tasks that an attempt has blocked gets a reservation.
+const MAX_RESERVED: usize = 2_000;
 
 /// The tasks that have not started, and the locks that they wait for. It is rebuilt after a restart.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -40,6 +45,7 @@ pub(super) struct Queue {
     waiting: usize,
     /// The latest change of the list that this includes.
     version: u64,
+    pace: Pace,
 }
 
 /// Tasks are awarded in this order.
@@ -61,19 +67,10 @@ struct Place {
     reviews: u32,
 }
 
-/// The result of a search, and the obstacles that it has met.
-#[derive(Default)]
-struct Search {
-    /// In ascending order.
-    found: Vec<Rank>,
-    blocked_lanes: Vec<(Lane, TaskId)>,
-    /// Tasks for another lane, each with the task that blocks it, unless it pays too little.
-    moves: Vec<(Rank, Lane, Option<TaskId>)>,
-}
-
 impl Queue {
-    pub(super) fn new(has_backlog: bool) -> Self {
-        Self { backlog: has_backlog.then(Backlog::default), ..Self::default() }
+    pub(super) fn new(has_backlog: bool, may_suspend: bool) -> Self {
+        let pace = if may_suspend { Pace::Running(Effort::default()) } else { Pace::Unlimited };
+        Self { backlog: has_backlog.then(Backlog::default), pace, ..Self::default() }
     }
 
     /// Takes up the changes of the list.
@@ -149,9 +146,10 @@ impl Queue {
         task: TaskId,
         known: &'a Task,
         rules: R,
+        effort: &mut Effort,
     ) -> Option<Conflict<'a>> {
         let touches = Some(&known.terms.touches).filter(|touches| !touches.is_empty())?;
-        self.locks.conflict(self.rank(task)?, touches, rules)
+        self.locks.conflict(self.rank(task)?, touches, rules, effort)
     }
 
     /// An attempt begins.
@@ -166,14 +164,24 @@ impl Queue {
         self.update(state, rules);
         self.locks.unlock(task);
         let reserves = state.version() > 1 && rules.waiting_task_reserves();
-        for lane in self.lanes.wake(task).iter().filter(|_| reserves) {
-            let is_paused =
-                |rank: &Rank| state.details(rank.task).is_some_and(|details| details.pause.is_some());
-            let first = self.lanes.tasks(lane).find(|rank| !is_paused(rank));
-            if let Some((rank, known)) =
-                first.and_then(|rank| Some((rank, state.list().ledger().task(rank.task)?)))
+        let lanes = self.lanes.wake(task);
+        if !reserves || lanes.is_empty() {
+            return;
+        }
+        let is_paused = |rank: &Rank| state.details(rank.task).is_some_and(|details| details.pause.is_some());
+        let firsts = lanes.iter().filter_map(|lane| self.lanes.tasks(lane).find(|rank| !is_paused(rank)));
+        let mut firsts: Vec<_> = firsts.collect();
+        firsts.sort_unstable();
+        let mut reserved: usize = self.locks.reservations().map(|task| self.locks.count(task)).sum();
+        for rank in firsts {
+            if !self.locks.is_reservation(rank.task)
+                && let Some(known) = state.list().ledger().task(rank.task)
             {
                 self.locks.lock(rank.task, &known.terms.touches, Some(rank), rules);
+                reserved += self.locks.count(rank.task);
+            }
+            if reserved >= MAX_RESERVED {
+                break;
             }
         }
     }
@@ -209,91 +217,6 @@ impl Queue {
         if self.locks.is_reservation(task) {
             self.locks.unlock(task);
             self.lanes.wake(task);
-        }
-    }
-
-    /// The first tasks that could be awarded now and are wanted, in the order of their ranks. `lowest` is the lowest cost
-    /// of the agents that meet some needs, for a kind, if there are any.
-    pub(super) fn first<R: Rules>(
-        &mut self,
-        most: usize,
-        (ledger, rules): (&Ledger, R),
-        lowest: impl Fn(Capabilities, Option<&Text>) -> Option<Money>,
-        is_wanted: impl Fn(TaskId, &Task) -> bool,
-    ) -> Vec<Rank> {
-        let mut search = Search::default();
-        let is_late = |search: &Search, rank| search.found.get(most - 1).is_some_and(|last| *last < rank);
-        for (class, lanes) in self.lanes.awake() {
-            let may_pay = |cost: &Money| class.below.is_none_or(|below| *cost < below);
-            let Some(cost) = lowest(class.needs, class.kind.as_ref()).filter(may_pay) else { continue };
-            for (first, obstacle) in lanes {
-                if is_late(&search, *first) {
-                    break;
-                }
-                let lane = Lane { class: class.clone(), obstacle: obstacle.clone() };
-                if let Some(blocker) = self.blocker(&lane, *first, rules) {
-                    search.blocked_lanes.push((lane, blocker));
-                    continue;
-                }
-                for rank in self.lanes.tasks(&lane) {
-                    if is_late(&search, rank) {
-                        break;
-                    }
-                    let Some(known) = ledger.task(rank.task) else { continue };
-                    match self.detour(&lane, (rank, known), cost, rules) {
-                        Some((lane, blocker)) => search.moves.push((rank, lane, blocker)),
-                        None if is_wanted(rank.task, known) => {
-                            search.found.insert(search.found.partition_point(|it| *it < rank), rank);
-                            search.found.truncate(most);
-                        }
-                        None => {}
-                    }
-                }
-            }
-        }
-        search.blocked_lanes.iter().for_each(|(lane, blocker)| self.lanes.sleep(lane, *blocker));
-        for (rank, lane, blocker) in search.moves {
-            self.park(rank, lane, blocker);
-        }
-        search.found
-    }
-
-    /// A task that blocks the whole lane.
-    fn blocker<R: Rules>(&self, lane: &Lane, first: Rank, rules: R) -> Option<TaskId> {
-        match lane.obstacle.as_ref()? {
-            Obstacle::Touch(pattern) => self.locks.overlapping(pattern, first, rules),
-            Obstacle::Overlap(pattern) => self.locks.owner(pattern, first, rules),
-        }
-    }
-
-    /// The lane for a task that cannot start at this cost, and the task that blocks it.
-    fn detour<R: Rules>(
-        &self,
-        lane: &Lane,
-        (rank, known): (Rank, &Task),
-        cost: Money,
-        rules: R,
-    ) -> Option<(Lane, Option<TaskId>)> {
-        if !rules.is_affordable(cost, known.reserve) {
-            // A round number near its limit keeps the lanes few, and the task in place while bids fall.
-            let round = known.reserve.get().saturating_add(1).checked_next_power_of_two();
-            let below = Some(round.map_or(cost, |round| cost.min(Money::new(round))));
-            return Some((Lane { class: Class { below, ..lane.class.clone() }, obstacle: None }, None));
-        }
-        let Conflict { by, theirs, ours, .. } = self.locks.conflict(rank, &known.terms.touches, rules)?;
-        // The wider pattern gathers more tasks, and stays an obstacle for longer.
-        let is_wider = theirs.stem().len() < ours.stem().len();
-        let obstacle = if is_wider { Obstacle::Overlap(theirs.clone()) } else { Obstacle::Touch(ours) };
-        Some((Lane { class: lane.class.clone(), obstacle: Some(obstacle) }, Some(by)))
-    }
-
-    fn park(&mut self, rank: Rank, lane: Lane, blocker: Option<TaskId>) {
-        let Some(place) = self.places.get_mut(&rank.task) else { return };
-        place.lane.replace(lane.clone()).iter().for_each(|before| self.lanes.remove(before, rank));
-        self.lanes.insert(&lane, rank);
-        // A reservation that blocks the first task blocks all later ones, but not the other way round.
-        if let Some(blocker) = blocker.filter(|_| self.lanes.tasks(&lane).next() == Some(rank)) {
-            self.lanes.sleep(&lane, blocker);
         }
     }
 }

@@ -1,18 +1,13 @@
 //! What tasks in progress touch, and what waiting tasks have reserved.
 
-use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
-use core::ops::Bound::{Excluded, Included, Unbounded};
 
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
 use crate::task_market::queue::Rank;
-use crate::task_market::touches::Pattern;
-
-/// After this many comparisons for one task, the next pattern counts as overlapping. Only thousands of globs get there.
-const MAX_COMPARISONS: usize = 200_000;
+use crate::task_market::touches::{Effort, Index, Pattern};
 
 /// The locked patterns. A lock blocks all other tasks, and a reservation only those that rank after its owner.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -20,8 +15,8 @@ pub(in crate::task_market) struct Locks {
     owners: BTreeMap<TaskId, Vec<Pattern>>,
     /// The owners that are not in progress yet.
     reservations: BTreeMap<TaskId, Rank>,
-    /// The contents of `owners`, by [stem](Pattern::stem). No set is empty.
-    by_stem: BTreeMap<Box<str>, BTreeSet<(Pattern, TaskId)>>,
+    /// The contents of `owners`.
+    index: Index<TaskId>,
 }
 
 /// Why a task cannot start.
@@ -48,9 +43,7 @@ impl Locks {
         }
         self.unlock(task);
         let patterns: Vec<_> = touches.iter().flat_map(|name| Pattern::parse(name, rules)).collect();
-        for pattern in &patterns {
-            self.by_stem.entry(pattern.stem().into()).or_default().insert((pattern.clone(), task));
-        }
+        patterns.iter().for_each(|pattern| self.index.insert(pattern, task));
         self.owners.insert(task, patterns);
         self.reservations.extend(reservation.map(|rank| (task, rank)));
     }
@@ -58,12 +51,13 @@ impl Locks {
     pub(in crate::task_market) fn unlock(&mut self, task: TaskId) {
         self.reservations.remove(&task);
         for pattern in self.owners.remove(&task).unwrap_or_default() {
-            let Some(locks) = self.by_stem.get_mut(pattern.stem()) else { continue };
-            locks.remove(&(pattern.clone(), task));
-            if locks.is_empty() {
-                self.by_stem.remove(pattern.stem());
-            }
+            self.index.remove(&pattern, task);
         }
+    }
+
+    /// How many patterns a task has locked or reserved.
+    pub(in crate::task_market) fn count(&self, task: TaskId) -> usize {
+        self.owners.get(&task).map_or(0, Vec::len)
     }
 
     pub(in crate::task_market) fn is_reservation(&self, task: TaskId) -> bool {
@@ -74,26 +68,32 @@ impl Locks {
         self.reservations.keys().copied()
     }
 
-    /// A conflict that keeps the task of this rank from starting.
+    /// A conflict that keeps the task of this rank from starting. If the comparisons take too long, the next candidate
+    /// counts as overlapping. Only hundreds of globs that the index cannot tell apart get there.
     pub(in crate::task_market) fn conflict<'a, R: Rules>(
         &'a self,
         rank: Rank,
         touches: &'a BTreeSet<Text>,
         rules: R,
+        effort: &mut Effort,
     ) -> Option<Conflict<'a>> {
         if self.owners.is_empty() {
             return None;
         }
-        let mut comparisons = 0;
+        let mut comparisons = Effort::default();
         let mut patterns =
             touches.iter().flat_map(|name| Pattern::parse(name, rules).into_iter().map(move |it| (name, it)));
-        patterns.find_map(|(name, ours)| {
-            let (theirs, by) = self.candidates(&ours).find(|(theirs, by)| {
-                comparisons += 1;
-                self.blocks(*by, rank, rules) && (comparisons > MAX_COMPARISONS || ours.overlaps(theirs))
+        let conflict = patterns.find_map(|(name, ours)| {
+            effort.add(ours.effort());
+            let (theirs, by) = self.index.find(&ours, effort, |theirs, by| {
+                comparisons.add(1);
+                self.blocks(by, rank, rules)
+                    && (comparisons.is_spent() || ours.overlaps(theirs, &mut comparisons))
             })?;
             Some(Conflict { by: *by, theirs, ours, name })
-        })
+        });
+        effort.add(comparisons.units());
+        conflict
     }
 
     /// A task that keeps this rank, and all later ones, from touching the pattern.
@@ -102,9 +102,15 @@ impl Locks {
         ours: &Pattern,
         rank: Rank,
         rules: R,
+        effort: &mut Effort,
     ) -> Option<TaskId> {
-        let mut candidates = self.candidates(ours);
-        candidates.find(|(theirs, by)| self.blocks(*by, rank, rules) && ours.overlaps(theirs)).map(|it| it.1)
+        let mut comparisons = Effort::default();
+        let found = self.index.find(ours, effort, |theirs, by| {
+            comparisons.add(1);
+            self.blocks(by, rank, rules) && ours.overlaps(theirs, &mut comparisons)
+        });
+        effort.add(comparisons.units());
+        found.map(|(_, by)| *by)
     }
 
     /// The same for a task that has exactly this pattern.
@@ -114,31 +120,12 @@ impl Locks {
         rank: Rank,
         rules: R,
     ) -> Option<TaskId> {
-        let mut locks = self.by_stem.get(pattern.stem())?.iter();
-        locks.find(|(theirs, by)| theirs == pattern && self.blocks(*by, rank, rules)).map(|it| it.1)
+        self.index.owners(pattern, TaskId::default()).find(|by| self.blocks(*by, rank, rules))
     }
 
     fn blocks<R: Rules>(&self, owner: TaskId, rank: Rank, rules: R) -> bool {
         owner != rank.task
             && self.reservations.get(&owner).is_none_or(|reserved| *reserved < rank)
             && !rules.may_touch(Some(owner))
-    }
-
-    /// The locks above and below a pattern's stem, and those whose root is of the other kind.
-    fn candidates<'a>(&'a self, pattern: &Pattern) -> impl Iterator<Item = &'a (Pattern, TaskId)> {
-        let (stem, is_absolute) = (pattern.stem(), pattern.is_absolute());
-        let ends = [0].into_iter().chain(stem.match_indices('/').map(|(slash, _)| slash + 1));
-        let above =
-            ends.filter(move |end| *end < stem.len()).filter_map(move |end| self.by_stem.get(&stem[..end]));
-        let range = move |from, to| self.by_stem.range::<str, _>((from, to));
-        let below = range(Included(stem), Unbounded).take_while(move |(key, _)| key.starts_with(stem));
-        // Absolute stems begin with `/`, and `0` is the next character.
-        let others = if is_absolute {
-            [Some((Unbounded, Excluded("/"))), Some((Included("0"), Unbounded))]
-        } else {
-            [Some((Included("/"), Excluded("0"))), None]
-        };
-        let others = others.into_iter().flatten().flat_map(move |(from, to)| range(from, to));
-        above.chain(below.chain(others).map(|(_, locks)| locks)).flatten()
     }
 }

@@ -23,10 +23,16 @@
 //! assert!(!overlap("*.rs", "README.md"));
 //! ```
 
+mod effort;
+mod index;
 mod locks;
 mod pattern;
 mod readings;
 
+use alloc::vec::Vec;
+
+pub(super) use effort::Effort;
+use index::Index;
 pub(super) use locks::{Conflict, Locks};
 pub(super) use pattern::Pattern;
 
@@ -35,5 +41,37 @@ use crate::contract_net::Published;
 /// Whether tasks that touch these two names exclude each other.
 pub fn overlap(one: &str, other: &str) -> bool {
     let others = Pattern::parse(other, Published);
-    Pattern::parse(one, Published).iter().any(|one| others.iter().any(|other| one.overlaps(other)))
+    Pattern::parse(one, Published)
+        .iter()
+        .any(|one| others.iter().any(|other| one.overlaps(other, &mut Effort::default())))
+}
+
+/// Answers [`overlap`] for many names at once. It serves the reports of `althing-market`, and is not a stable interface.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct NameIndex(Index<usize>);
+
+impl NameIndex {
+    /// Numbers the names from 0.
+    pub fn new(names: &[&str]) -> Self {
+        let mut index = Index::default();
+        for (place, name) in names.iter().enumerate() {
+            Pattern::parse(name, Published).iter().for_each(|pattern| index.insert(pattern, place));
+        }
+        Self(index)
+    }
+
+    /// The numbers of the names that overlap this one, in ascending order.
+    pub fn overlapping(&self, name: &str) -> Vec<usize> {
+        let mut places = Vec::new();
+        for ours in Pattern::parse(name, Published) {
+            self.0.find(&ours, &mut Effort::default(), |theirs, place| {
+                places.extend(ours.overlaps(theirs, &mut Effort::default()).then_some(place));
+                false
+            });
+        }
+        places.sort_unstable();
+        places.dedup();
+        places
+    }
 }

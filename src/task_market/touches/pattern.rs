@@ -5,9 +5,11 @@ use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
 
+use smallvec::SmallVec;
+
 use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
-use crate::task_market::touches::readings;
+use crate::task_market::touches::{Effort, readings};
 
 // A name beyond these limits is widened to the folder that contains it.
 const MAX_SEGMENTS: usize = 32;
@@ -32,12 +34,30 @@ impl Pattern {
         if !rules.touches_are_paths() {
             return vec![Self { text: format!("{}/", name.replace(['/', '*'], "\0")).into(), is_file: true }];
         }
+        if let Some(plain) = Self::plain(name) {
+            return vec![plain];
+        }
         let name = name.trim().to_lowercase().replace('\\', "/");
         let patterns = |name: &str| {
             let is_bare = !name.trim_end_matches('/').contains('/');
             expand(name.into()).into_iter().map(move |path| Self::normalize(&path, is_bare))
         };
         [&*name].into_iter().chain(readings::others(&name)).flat_map(patterns).collect()
+    }
+
+    /// The fast path for the usual name, which only needs lower case and a final slash.
+    fn plain(name: &str) -> Option<Self> {
+        let is_literal = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
+        let segments = name.strip_prefix('/').unwrap_or(name).as_bytes().split(|byte| *byte == b'/');
+        let is_plain = segments.enumerate().all(|(place, segment)| {
+            place < MAX_SEGMENTS && !matches!(segment, [] | [.., b'.']) && segment.iter().all(is_literal)
+        });
+        is_plain.then(|| {
+            let mut text = [name, "/"].concat();
+            text.make_ascii_lowercase();
+            let is_file = text[..name.len()].rsplit('/').next().is_some_and(has_extension);
+            Self { text: text.into(), is_file }
+        })
     }
 
     /// As in `.gitignore`, a glob without a slash matches in every folder.
@@ -75,19 +95,56 @@ impl Pattern {
         self.text.starts_with('/')
     }
 
-    /// The segments before the first wildcard. If two relative or two absolute patterns overlap, then one stem begins
-    /// with the other.
-    pub(in crate::task_market) fn stem(&self) -> &str {
+    pub(super) fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// The relative paths that it may stand for. An absolute folder may be the root itself.
+    pub(super) fn tails(&self) -> impl Iterator<Item = &str> {
+        let whole = (!self.is_absolute()).then_some(self.text());
+        let slashes = if self.is_absolute() { self.text() } else { "" }.match_indices('/');
+        let tails = slashes.map(|(slash, _)| &self.text[slash + 1..]);
+        tails.filter(|tail| !tail.is_empty() || !self.is_file).chain(whole)
+    }
+
+    /// The last two segments of a file, unless one of its folders could be taken for a file. If two such patterns
+    /// overlap, then their names do, and so do their folders. A folder ends with its slash, or is empty if it is unknown.
+    pub(super) fn folder_and_name(&self) -> Option<(&str, &str)> {
+        let mut segments = self.text.trim_start_matches('/').split_inclusive('/');
+        let name = segments.next_back().filter(|_| self.is_file)?;
+        let folder = segments.try_fold("", |_, folder| {
+            let is_plain = !folder.bytes().any(|byte| matches!(byte, b'.' | b'*'));
+            (is_plain || matches!(folder, "*/" | "**/")).then_some(folder)
+        })?;
+        Some((folder, name))
+    }
+
+    /// Whether it probably overlaps more patterns than the other one, which it overlaps.
+    pub(in crate::task_market) fn is_wider_than(&self, other: &Self) -> bool {
+        match (self.is_absolute(), other.is_absolute()) {
+            (true, false) => !self.is_file || self.text.contains('*'),
+            (false, true) | (true, true) | (false, false) => self.stem().len() < other.stem().len(),
+        }
+    }
+
+    /// The effort of parsing it.
+    pub(super) fn effort(&self) -> usize {
+        (4 + self.text.len() / 16) * if self.text.contains('*') { 4 } else { 1 }
+    }
+
+    /// The segments before the first wildcard.
+    fn stem(&self) -> &str {
         let Some(star) = self.text.find('*') else { return &self.text };
         &self.text[..self.text[..star].rfind('/').map_or(0, |slash| slash + 1)]
     }
 
-    pub(super) fn overlaps(&self, other: &Self) -> bool {
+    pub(super) fn overlaps(&self, other: &Self, effort: &mut Effort) -> bool {
         let is_mixed = self.is_absolute() != other.is_absolute();
         if !is_mixed && !self.text.contains('*') && !other.text.contains('*') {
             return self.text.starts_with(&*other.text) || other.text.starts_with(&*self.text);
         }
         let (ours, theirs) = (self.segments(is_mixed), other.segments(is_mixed));
+        effort.add(2 + (ours.len() * other.text.len() + theirs.len() * self.text.len()) / 64);
         // Bit `j` of row `i` is set if some path matches both our first `i` segments and their first `j`.
         let mut reached = [0_u64; MAX_SEGMENTS + 2];
         reached[0] = 1;
@@ -96,6 +153,7 @@ impl Pattern {
                 continue;
             }
             let (Some(&one), Some(&another)) = (ours.get(i), theirs.get(j)) else { return true };
+            effort.add(1);
             let (is_last, is_their_last) = (i + 1 == ours.len(), j + 1 == theirs.len());
             let (is_file, is_their_file) = (self.is_file && is_last, other.is_file && is_their_last);
             if one == ANY || another == ANY && !is_file {
@@ -114,7 +172,7 @@ impl Pattern {
     }
 
     /// Compared with an absolute path, a relative one may begin anywhere.
-    fn segments(&self, is_mixed: bool) -> Vec<&str> {
+    fn segments(&self, is_mixed: bool) -> SmallVec<[&str; 12]> {
         let root = (is_mixed && !self.is_absolute()).then_some(ANY);
         root.into_iter().chain(self.text.split('/').filter(|segment| !segment.is_empty())).collect()
     }

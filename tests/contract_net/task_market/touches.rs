@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use althing::contract_net::award::Pricing;
-use althing::task_market::touches::overlap;
+use althing::task_market::touches::{NameIndex, overlap};
 use althing::task_market::{Answer, Ask, Posting, Request};
 use proptest::prelude::*;
 
@@ -127,6 +127,26 @@ proptest! {
     fn any_name_overlaps_itself_and_the_order_does_not_matter(one in "[ab.*?/\\\\{},\\[\\]~:é ]{0,80}", other in "[ab.*/]{0,9}") {
         prop_assert!(overlap(&one, &one));
         prop_assert_eq!(overlap(&one, &other), overlap(&other, &one));
+    }
+
+    #[test]
+    fn the_index_agrees_with_comparing_all_pairs(
+        names in prop::collection::vec(r"(|||/|/|~/)((a|b|ab|a|b|\*|\*\*|a\*|b\.rs)/){0,3}[abé*]{1,2}(\.rs|\.md|\.rs|/|)", 40),
+    ) {
+        let names = Vec::from_iter(names.iter().map(String::as_str));
+        let index = NameIndex::new(&names);
+        for name in &names {
+            let expected = Vec::from_iter((0..names.len()).filter(|place| overlap(name, names[*place])));
+            prop_assert_eq!(index.overlapping(name), expected, "{}", name);
+        }
+    }
+
+    /// A space keeps a name off the parser's fast path.
+    #[test]
+    fn plain_names_are_read_like_all_others(name in "[aD1./]{0,7}|(a/){30,33}a\\.a") {
+        for other in ["*.rs", "a", "/a", "d", "/d/a.a", "*/a", &name] {
+            prop_assert_eq!(overlap(&name, other), overlap(&format!(" {name}"), other));
+        }
     }
 
     #[test]

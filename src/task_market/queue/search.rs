@@ -1,0 +1,217 @@
+//! Searches the lanes, and spreads a long search over several steps.
+//!
+//! A step that has spent its [`Effort`] suspends all searches until a timer resumes them. It only does so right after
+//! lasting progress: an award, a task in another lane, or a lane asleep. So the search ends, with the same first task.
+
+use alloc::vec::Vec;
+use core::ops::ControlFlow;
+
+use super::lanes::{Class, Lane, Obstacle};
+use super::{Queue, Rank};
+use crate::capabilities::Capabilities;
+use crate::contract_net::ids::{Money, TaskId};
+use crate::contract_net::ledger::{Ledger, Task};
+use crate::contract_net::rules::Rules;
+use crate::task_market::Text;
+use crate::task_market::touches::{Conflict, Effort};
+
+/// The effort of moving a task to another lane, or of putting a lane to sleep.
+const MOVE_EFFORT: usize = 40;
+/// The effort of locking one pattern.
+const LOCK_EFFORT: usize = 80;
+const AWARD_EFFORT: usize = 200;
+
+/// How much the queue may still do in this step.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) enum Pace {
+    /// A [`TaskMarket`](crate::task_market::TaskMarket) has no timer with which to resume a search.
+    #[default]
+    Unlimited,
+    /// The effort so far, which is 0 between steps.
+    Running(Effort),
+    Suspended,
+}
+
+/// The result of a search, and the obstacles that it has met.
+#[derive(Default)]
+struct Search {
+    /// In ascending order. `found.len() <= most`.
+    found: Vec<Rank>,
+    most: usize,
+    blocked_lanes: Vec<(Lane, TaskId)>,
+    /// Tasks for another lane, each with the task that blocks it, unless it pays too little.
+    moves: Vec<(Rank, Lane, Option<TaskId>)>,
+    effort: Effort,
+    is_limited: bool,
+}
+
+impl Queue {
+    /// The first tasks that could be awarded now and are wanted, in the order of their ranks; none if the search is
+    /// suspended. `lowest` is the lowest cost of the agents that meet some needs, for a kind, if there are any.
+    pub(in crate::task_market) fn first<R: Rules>(
+        &mut self,
+        most: usize,
+        context: (&Ledger, R),
+        lowest: impl Fn(Capabilities, Option<&Text>) -> Option<Money>,
+        is_wanted: impl Fn(TaskId, &Task) -> bool,
+    ) -> Vec<Rank> {
+        let mut search = match self.pace {
+            Pace::Unlimited => Search { most, ..Search::default() },
+            Pace::Running(effort) => Search { most, effort, is_limited: true, ..Search::default() },
+            Pace::Suspended => return Vec::new(),
+        };
+        let flow = self.lanes.awake().try_for_each(|(class, lanes)| {
+            let may_pay = |cost: &Money| class.below.is_none_or(|below| *cost < below);
+            if let Some(cost) = lowest(class.needs, class.kind.as_ref()).filter(may_pay) {
+                for (first, obstacle) in lanes {
+                    if search.is_late(*first) {
+                        break;
+                    }
+                    let lane = Lane { class: class.clone(), obstacle: obstacle.clone() };
+                    self.search_lane((lane, *first), cost, context, &is_wanted, &mut search)?;
+                }
+            }
+            ControlFlow::Continue(())
+        });
+        search.blocked_lanes.iter().for_each(|(lane, blocker)| self.lanes.sleep(lane, *blocker));
+        for (rank, lane, blocker) in search.moves {
+            self.park(rank, lane, blocker);
+        }
+        if flow.is_break() {
+            self.pace = Pace::Suspended;
+            search.found.clear();
+        } else if search.is_limited {
+            self.pace = Pace::Running(search.effort);
+        }
+        search.found
+    }
+
+    /// Counts work that was done outside the queue.
+    pub(in crate::task_market) fn spend(&mut self, units: usize) {
+        if let Pace::Running(effort) = &mut self.pace {
+            effort.add(units);
+        }
+    }
+
+    /// Counts an award for which this many requests were considered.
+    pub(in crate::task_market) fn count_award(&mut self, task: TaskId, requests: usize) {
+        self.spend(
+            AWARD_EFFORT + LOCK_EFFORT * self.locks.count(task) + requests * (2 + self.lanes.classes() / 2),
+        );
+        if matches!(self.pace, Pace::Running(effort) if effort.is_spent()) {
+            self.pace = Pace::Suspended;
+        }
+    }
+
+    pub(in crate::task_market) fn is_suspended(&self) -> bool {
+        self.pace == Pace::Suspended
+    }
+
+    pub(in crate::task_market) fn resume(&mut self) {
+        if self.is_suspended() {
+            self.pace = Pace::Running(Effort::default());
+        }
+    }
+
+    pub(in crate::task_market) fn reset_effort(&mut self) {
+        if let Pace::Running(effort) = &mut self.pace {
+            *effort = Effort::default();
+        }
+    }
+
+    /// Breaks if the search is to be suspended.
+    fn search_lane<R: Rules>(
+        &self,
+        (lane, first): (Lane, Rank),
+        cost: Money,
+        (ledger, rules): (&Ledger, R),
+        is_wanted: &impl Fn(TaskId, &Task) -> bool,
+        search: &mut Search,
+    ) -> ControlFlow<()> {
+        if let Some(blocker) = self.blocker(&lane, first, rules, &mut search.effort) {
+            search.blocked_lanes.push((lane, blocker));
+            return search.count_progress();
+        }
+        for rank in self.lanes.tasks(&lane) {
+            if search.is_late(rank) {
+                break;
+            }
+            let Some(known) = ledger.task(rank.task) else { continue };
+            let (next, blocker) = if !rules.is_affordable(cost, known.reserve) {
+                (too_cheap(&lane, known.reserve, cost), None)
+            } else if search.is_spent() && !is_wanted(rank.task, known) {
+                continue;
+            } else if let Some(Conflict { by, theirs, ours, .. }) =
+                self.locks.conflict(rank, &known.terms.touches, rules, &mut search.effort)
+            {
+                // The wider pattern gathers more tasks, and stays an obstacle for longer.
+                let is_wider = theirs.is_wider_than(&ours);
+                let obstacle =
+                    if is_wider { Obstacle::Overlap(theirs.clone()) } else { Obstacle::Touch(ours) };
+                (Lane { class: lane.class.clone(), obstacle: Some(obstacle) }, Some(by))
+            } else {
+                if is_wanted(rank.task, known) {
+                    search.add(rank, known);
+                }
+                continue;
+            };
+            let has_moved = next != lane;
+            search.moves.push((rank, next, blocker));
+            if has_moved {
+                search.count_progress()?;
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// A task that blocks the whole lane.
+    fn blocker<R: Rules>(&self, lane: &Lane, first: Rank, rules: R, effort: &mut Effort) -> Option<TaskId> {
+        match lane.obstacle.as_ref()? {
+            Obstacle::Touch(pattern) => self.locks.overlapping(pattern, first, rules, effort),
+            Obstacle::Overlap(pattern) => self.locks.owner(pattern, first, rules),
+        }
+    }
+
+    fn park(&mut self, rank: Rank, lane: Lane, blocker: Option<TaskId>) {
+        let Some(place) = self.places.get_mut(&rank.task) else { return };
+        place.lane.replace(lane.clone()).iter().for_each(|before| self.lanes.remove(before, rank));
+        self.lanes.insert(&lane, rank);
+        // A reservation that blocks the first task blocks all later ones, but not the other way round.
+        if let Some(blocker) = blocker.filter(|_| self.lanes.tasks(&lane).next() == Some(rank)) {
+            self.lanes.sleep(&lane, blocker);
+        }
+    }
+}
+
+impl Search {
+    fn is_late(&self, rank: Rank) -> bool {
+        self.found.len() == self.most && self.found.last().is_some_and(|last| *last < rank)
+    }
+
+    fn is_spent(&self) -> bool {
+        self.is_limited && self.effort.is_spent()
+    }
+
+    /// Once the effort is spent, a window gets no larger.
+    fn add(&mut self, rank: Rank, known: &Task) {
+        self.effort.add(known.terms.touches.len());
+        self.found.insert(self.found.partition_point(|it| *it < rank), rank);
+        self.found.truncate(self.most);
+        if self.is_spent() {
+            self.most = self.found.len();
+        }
+    }
+
+    fn count_progress(&mut self) -> ControlFlow<()> {
+        self.effort.add(MOVE_EFFORT);
+        if self.is_spent() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+}
+
+/// The lane for a task that pays less than `cost`. A round number near its limit keeps the lanes few, and the task in
+/// place while bids fall.
+fn too_cheap(lane: &Lane, reserve: Money, cost: Money) -> Lane {
+    let round = reserve.get().saturating_add(1).checked_next_power_of_two();
+    let below = Some(round.map_or(cost, |round| cost.min(Money::new(round))));
+    Lane { class: Class { below, ..lane.class.clone() }, obstacle: None }
+}

@@ -16,10 +16,15 @@ use crate::task_market::posting::NO_LIMIT;
 use crate::task_market::queue::{Rank, Sort};
 use crate::task_market::server::{Basis, Change, DEFAULT_KIND, Reason, RequestExtension, State};
 use crate::task_market::team::Bids;
+use crate::task_market::touches::Effort;
 use crate::task_market::{Ask, Asking, Out, TaskServer, Text, Timer, Write};
 
 /// How many tasks are awarded together at most.
 const LOTS: usize = 1_000;
+/// The [`Effort`] of a forecast, for each sort and agent.
+const FORECAST_EFFORT: usize = 15;
+/// Once the first tasks of some sorts touch this many names, an award considers only those, and the first task of all.
+const MAX_COMPARED_NAMES: usize = 2_000;
 
 impl<R: Rules> TaskServer<R> {
     /// An agent asks for work. If it has asked before and the answer was lost, it gets the same task again.
@@ -139,13 +144,8 @@ impl<R: Rules> TaskServer<R> {
         if self.ledger().task(first.task).is_some_and(|known| known.award.is_none()) {
             return Some(first.task);
         }
-        Some(
-            self.wanted(1, false)
-                .pop()
-                .filter(|other| other.priority == first.priority)
-                .unwrap_or(first)
-                .task,
-        )
+        let other = self.wanted(1, false).pop().filter(|other| other.priority == first.priority);
+        (!self.queue.is_suspended()).then(|| other.unwrap_or(first).task)
     }
 
     /// The first open tasks that agents wait for. With `again`, the agent that had a task last counts, too.
@@ -170,16 +170,30 @@ impl<R: Rules> TaskServer<R> {
         self.queue.update(state, rules);
         let backlog = self.queue.backlog().filter(|_| !asking.is_empty() && self.may_award());
         let sorts: Vec<_> = backlog.iter().flat_map(|it| it.sorts()).map(|(sort, ..)| sort.clone()).collect();
+        let mut names = 0;
         let first = |sort: Sort| {
+            if names > MAX_COMPARED_NAMES {
+                return None;
+            }
             let cost = lowest_bid(asking, rules, sort.0, sort.1.as_ref())?;
             let lowest =
                 |needs, kind: Option<&Text>| (needs == sort.0 && kind == sort.1.as_ref()).then_some(cost);
             let is_wanted =
                 |task, known: &Task| asking.iter().any(|it| it.could_have(state, rules, task, known));
             let first = self.queue.first(1, (state.list().ledger(), rules), lowest, is_wanted).pop()?;
+            names += state.list().ledger().task(first.task)?.terms.touches.len();
             Some((sort, first))
         };
-        sorts.into_iter().filter_map(first).collect()
+        let count = sorts.len();
+        let mut firsts: BTreeMap<_, _> = sorts.into_iter().filter_map(first).collect();
+        self.queue.spend(count * (count / 8 + FORECAST_EFFORT * (asking.len() + self.leases.held().len())));
+        if names > MAX_COMPARED_NAMES
+            && let Some(first) = self.wanted(1, true).pop()
+            && let Some(known) = self.ledger().task(first.task)
+        {
+            firsts.insert((known.terms.needs, self.state.named_kind(first.task).cloned()), first);
+        }
+        if self.queue.is_suspended() { BTreeMap::new() } else { firsts }
     }
 
     /// Whether the agent would get a task if there were room for its result.
@@ -188,6 +202,7 @@ impl<R: Rules> TaskServer<R> {
         let cost = |needs, kind: Option<&Text>| lowest_bid([asking], rules, needs, kind);
         let is_wanted = |task, known: &Task| asking.could_have(state, rules, task, known);
         !self.queue.first(1, (state.list().ledger(), rules), cost, is_wanted).is_empty()
+            || self.queue.is_suspended()
     }
 
     /// Ends the reservations of tasks that no waiting or working agent could take, and those that lapse.
@@ -270,9 +285,12 @@ impl<R: Rules> TaskServer<R> {
         let bids = award::digest(bids.iter().map(|(place, bid)| (*place, bid)));
         let (agent, bid, price) = (asking.agent, choice.bid, choice.price);
         let command = |epoch| Command::Award { task, round, epoch, agent, bid, price, bids };
-        // A window chooses its tasks together, so they may overlap each other.
-        let is_blocked =
-            self.options.list.windows && self.queue.conflict(task, known, self.rules()).is_some();
+        // A window chooses its tasks together, so they may overlap each other, or be too many for one step.
+        let mut effort = Effort::default();
+        let is_blocked = self.options.list.windows
+            && (self.queue.is_suspended()
+                || self.queue.conflict(task, known, self.rules(), &mut effort).is_some());
+        self.queue.spend(effort.units());
         if is_blocked || !self.may_award() || self.ledger().decide(self.rules(), &command(epoch)).is_err() {
             return false;
         }
@@ -286,6 +304,7 @@ impl<R: Rules> TaskServer<R> {
         self.leases.offer(task, number, asking.ask.call);
         self.award_policy.note_bids(agent, asking.bids);
         self.hand_over(asking.request, task, out);
+        self.queue.count_award(task, self.waiters.asking().len());
         true
     }
 
@@ -316,6 +335,7 @@ impl<R: Rules> TaskServer<R> {
     pub(super) fn award_together(&mut self, out: &mut Out<R>) {
         // The solver takes one priority and one pricing at a time. Those of the first task come first.
         let mut tasks = self.wanted(LOTS, true);
+        self.queue.reset_effort(); // Otherwise, a long search would leave room for only one award.
         while let Some((priority, pricing)) = tasks.first().map(|it| (it.priority, self.pricing(it.task))) {
             let alike =
                 tasks.extract_if(.., |it| it.priority == priority && self.pricing(it.task) == pricing);
@@ -324,6 +344,25 @@ impl<R: Rules> TaskServer<R> {
         }
         // The solver gains nothing from a bid that equals the price limit, and may leave it out.
         self.award_one_by_one(out);
+        self.dismiss_impatient(out);
+    }
+
+    /// Continues a search that was too long for one step.
+    pub(super) fn resume_search(&mut self, out: &mut Out<R>) {
+        self.queue.resume();
+        self.award_open_tasks(out);
+        self.dismiss_impatient(out);
+    }
+
+    /// Whether a window or a suspended search may still award tasks. Then even requests without patience wait.
+    pub(super) fn is_deciding(&self) -> bool {
+        self.award_policy.is_collecting() || self.queue.is_suspended()
+    }
+
+    fn dismiss_impatient(&mut self, out: &mut Out<R>) {
+        if self.is_deciding() {
+            return;
+        }
         let impatient = self.waiters.asking().iter().filter(|asking| asking.ask.seconds == 0);
         for request in impatient.map(|asking| asking.request).collect::<Vec<_>>() {
             self.stop_waiting(request, out);

@@ -16,6 +16,8 @@ const RESERVATIONS: server::Timer =
 /// How long an agent may take between two tasks before the list counts as idle.
 const STANDSTILL: server::Timer =
     server::Timer { purpose: Purpose::Standstill, duration: Duration::from_secs(2) };
+/// The pause in a long search, in which the host handles other events.
+const SEARCH: server::Timer = server::Timer { purpose: Purpose::Search, duration: Duration::from_millis(1) };
 
 impl<R: Rules> TaskServer<R> {
     pub(super) fn handle(&mut self, number: u64, mut request: server::Request, out: &mut Out<R>) {
@@ -84,7 +86,8 @@ impl<R: Rules> TaskServer<R> {
             Purpose::Review(_) => self.review_waits(timer, out),
             Purpose::Reservations if was_running => self.review_reservations(out),
             Purpose::Standstill if was_running => self.dismiss(Outlook::Standstill, out),
-            Purpose::Reservations | Purpose::Standstill => {}
+            Purpose::Search if was_running => self.resume_search(out),
+            Purpose::Reservations | Purpose::Standstill | Purpose::Search => {}
         }
     }
 
@@ -92,7 +95,12 @@ impl<R: Rules> TaskServer<R> {
     pub(super) fn update_reminders(&mut self, out: &mut Out<R>) {
         let is_stalled =
             self.waiters.asking().iter().any(|asking| self.outlook(asking) == Some(Outlook::Standstill));
-        for (timer, is_needed) in [(RESERVATIONS, self.queue.has_reservations()), (STANDSTILL, is_stalled)] {
+        let reasons = [
+            (RESERVATIONS, self.queue.has_reservations()),
+            (STANDSTILL, is_stalled),
+            (SEARCH, self.queue.is_suspended()),
+        ];
+        for (timer, is_needed) in reasons {
             if is_needed && self.reminders.insert(timer) {
                 out.arm(timer);
             } else if !is_needed && self.reminders.remove(&timer) {

@@ -239,7 +239,7 @@ impl<R: Rules> Machine for TaskServer<R> {
         let mut server = Self {
             options,
             state: Persistent::restored(state),
-            queue: Queue::new(options.award_wait.is_some()),
+            queue: Queue::new(options.award_wait.is_some(), options.limits.is_some()),
             leases: Leases::default(),
             waiters: Waiters::default(),
             award_policy: AwardPolicy::default(),
@@ -287,6 +287,7 @@ impl<R: Rules> Machine for TaskServer<R> {
         self.dismiss(Outlook::Nothing, out);
         self.update_reminders(out);
         self.tell_watchers(out);
+        self.queue.reset_effort();
     }
 }
 

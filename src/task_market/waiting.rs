@@ -34,13 +34,13 @@ impl<R: Rules> TaskServer<R> {
             return; // It has a task.
         };
         match seconds {
-            None if !self.award_policy.is_collecting() => self.stop_waiting(request, out),
+            None if !self.is_deciding() => self.stop_waiting(request, out),
             _ if !self.may_wait(self.waiters.asking_bytes()) => {
                 self.stop_asking(place, out);
                 self.deny(request, Denial::Exceeded(Exceeded::Waiting), out);
             }
             Some(seconds) => self.arm(Timer::Patience(request, seconds), out),
-            None => {} // The answer comes when the window ends.
+            None => {} // The answer comes when the window or the search ends.
         }
     }
 
@@ -76,6 +76,7 @@ impl<R: Rules> TaskServer<R> {
         let (until, agent) = (asking.until?, self.ledger().agent(asking.agent)?);
         let is_needed = self.queue.needs().any(|needs| self.rules().is_capable(agent.capabilities, needs));
         Some(match until {
+            _ if is_needed && self.queue.is_suspended() => Outlook::Work,
             _ if is_needed && !(self.delays.is_empty() && self.award_policy.waits().is_empty()) => {
                 Outlook::Work
             }

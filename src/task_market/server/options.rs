@@ -134,6 +134,8 @@ pub enum Purpose {
     Standstill,
     /// Tasks wait for [better agents](super#bids). At this time, the list decides again whether they should.
     Review(u64),
+    /// The search for tasks to award was too long for one step, and continues now.
+    Search,
 }
 
 impl Timer {

@@ -1,6 +1,7 @@
 //! The task list: what the model `task-list` leaves out.
 
 mod bids;
+mod effort;
 mod encoding;
 mod frames;
 mod limits;

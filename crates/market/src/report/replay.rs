@@ -148,7 +148,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Only the timers of delays run: no simulated agent dies or loses patience.
+    /// Only the timers of delays and searches run: no simulated agent dies or loses patience.
     fn step(&mut self, event: Event<TaskServer>) {
         self.server.step(event, &mut self.out);
         let is_needed = |op: &Op<TaskServer>| matches!(op, Op::Arm(_) | Op::Output(_));
@@ -157,6 +157,7 @@ impl<'a> Replay<'a> {
                 Op::Arm(timer) if matches!(timer.purpose(), Purpose::Delay(..)) => {
                     self.schedule(timer.duration().as_millis() as u64, Step::Timer(timer));
                 }
+                Op::Arm(timer) if timer.purpose() == Purpose::Search => self.schedule(0, Step::Timer(timer)),
                 Op::Output((agent, server::Answer { answer: Answer::Work(work), .. })) => {
                     self.begin(
                         agent,

@@ -1,0 +1,104 @@
+//! Work that is too much for one step takes several, with the same result.
+
+use althing::Event;
+use althing::contract_net::TaskId;
+use althing::contract_net::award::Pricing;
+use althing::task_market::server::{self, Options, Purpose};
+use althing::task_market::{Answer, Ask, Posting, Request, Timer, Why};
+
+use super::server::{Server, holding, options};
+
+const TASKS: u64 = 120;
+
+/// Task 1 is in progress, and its last file blocks all others except `free`. Comparing their globs takes long.
+fn contested(options: Options, free: &[u64]) -> Server {
+    let posting = |task: u64| {
+        let globs = (0..25).map(|glob| format!("**/part{task}_{glob}/*/*.rs"));
+        let shared = (!free.contains(&task)).then(|| "version.txt".into());
+        Posting { touches: globs.chain(shared).map(Into::into).collect(), ..Posting::new("", "") }
+    };
+    let mut server = Server::upgraded(options);
+    server.request(Request::Post(vec![posting(1)]));
+    assert_eq!(ask(&mut server, "ada"), (Some(1), 0));
+    server.request(Request::Post((2..=TASKS).map(posting).collect()));
+    server
+}
+
+/// The task that an agent without patience gets, and how often the search was resumed for it.
+fn ask(server: &mut Server, agent: &str) -> (Option<u64>, u64) {
+    let mut answer = server.step(Event::Input((7, Request::Ask(Ask::new(agent, 1)).into())));
+    let mut resumptions = 0;
+    while answer.is_none() {
+        let timer = server.timer(|purpose| matches!(purpose, Purpose::Search | Purpose::List(Timer::Window)));
+        resumptions += u64::from(timer.purpose() == Purpose::Search);
+        assert!(resumptions < TASKS, "the search makes no progress");
+        server.timers.remove(&timer);
+        answer = server.step(Event::Timer(timer));
+    }
+    match answer.map(Answer::from) {
+        Some(Answer::Work(work)) => (Some(work.task.get()), resumptions),
+        Some(Answer::NoWork) => (None, resumptions),
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_long_search_is_resumed_and_finds_the_first_free_task() {
+    let plain = options(0, 2, Pricing::AsBid, 0);
+    let lease = plain.policy().lease;
+    let list = althing::task_market::Config { windows: true, ..Default::default() };
+    for options in [plain, plain.with_learnt_awards(lease), Options::new(Default::default(), list, lease)] {
+        for free in [None, Some(70), Some(TASKS)] {
+            let mut server = contested(options, free.as_slice());
+            let (task, resumptions) = ask(&mut server, "bob");
+            assert_eq!(task, free);
+            assert!(resumptions > 0);
+            assert_eq!(ask(&mut server, "eve").0, None);
+            server.request(Request::Deliver(holding("ada", 1), "".into()));
+            assert_eq!(ask(&mut server, "eve").0, Some(2));
+        }
+    }
+}
+
+#[test]
+fn costly_pages_are_shorter_and_leave_nothing_out() {
+    let mut server = contested(options(0, 2, Pricing::AsBid, 0), &[]);
+    let mut seen = 1;
+    while seen < TASKS {
+        let answer = server.request(Request::List { after: Some(TaskId::new(seen)), most: 1_000 });
+        let Answer::Tasks { tasks, .. } = answer.into() else { panic!("it is a page") };
+        assert!((1..100).contains(&tasks.len()), "{}", tasks.len());
+        for view in tasks {
+            seen += 1;
+            assert_eq!(view.task.get(), seen);
+            assert_eq!(view.why, Some(Why::Touched { thing: "version.txt".into(), by: TaskId::new(1) }));
+        }
+    }
+}
+
+#[test]
+fn a_thousand_ordinary_tasks_fit_into_one_step() {
+    let posting = |task: u64| {
+        let root = if task < 8 { "/home/ada/repo/" } else { "" };
+        let files = (0..20).map(|file| format!("{root}src/part{task}/file{file}.rs").into());
+        Posting { touches: files.collect(), ..Posting::new("", "") }
+    };
+    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    server.request(Request::Post((0..1_000).map(posting).collect()));
+    (1..=8).for_each(|agent| assert_eq!(ask(&mut server, &agent.to_string()), (Some(agent), 0)));
+    let answer = server.request(Request::List { after: None, most: 1_000 });
+    assert!(matches!(answer.into(), Answer::Tasks { tasks, .. } if tasks.len() == 1_000));
+}
+
+#[test]
+fn the_highest_priority_wins_although_not_all_kinds_are_compared() {
+    let plain = options(0, 2, Pricing::AsBid, 0);
+    let mut server = Server::upgraded(plain.with_learnt_awards(plain.policy().lease));
+    let files = |task| (0..1_100).map(|file| format!("{task}/{file}.rs").into()).collect();
+    let mut post =
+        server::Request::post((0..3).map(|task| Posting { touches: files(task), ..Posting::new("", "") }));
+    post.more.kinds = ["a", "b", "c"].map(Into::into).into();
+    post.more.priorities = vec![0, 1, 2];
+    server.request(post);
+    assert_eq!(["ada", "bob", "eve"].map(|agent| ask(&mut server, agent).0), [3, 2, 1].map(Some));
+}

@@ -1,5 +1,7 @@
 //! The changes of a list that version 1 has no writes for.
 
+use alloc::sync::Arc;
+
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::ledger::Phase;
 use crate::contract_net::terms::Terms;
@@ -14,6 +16,17 @@ pub(super) struct Losses {
 }
 
 impl TaskList {
+    /// Continues at this version or a later one, with a change of every task.
+    pub(in crate::task_market) fn change_all(&mut self, version: u64) {
+        self.version = self.version.max(version);
+        for task in core::mem::take(&mut self.changes).into_values() {
+            let Some(entry) = self.entries.get_mut(&task) else { continue };
+            self.version = self.version.saturating_add(1);
+            self.changes.insert(self.version, task);
+            Arc::make_mut(entry).changed = self.version;
+        }
+    }
+
     pub(in crate::task_market) fn cancelled_and_failed(&self) -> (u64, u64) {
         (self.losses.cancelled, self.losses.failed)
     }

@@ -6,6 +6,8 @@ use crate::task_market::server::{Outcome, Policy, State};
 
 /// How many tasks, or awards of one task, the lost list is assumed to have added at most since the backup.
 const GAP: u64 = 1_000_000;
+/// Leaves room for later changes, whatever the first token is.
+const MAX_FIRST_VERSION: u64 = 1 << 62;
 const NOTE: &str = "the list was restored from a backup";
 
 impl State {
@@ -16,6 +18,8 @@ impl State {
     ///   is far above that of every earlier restore, such as the time in microseconds.
     /// - All leases end, and no attempt is used up. Earlier tokens can neither renew, deliver nor give back.
     /// - Task numbers skip at least a million, and continue at a multiple of a million.
+    /// - The version continues above those of the lost list, and every task counts as changed. So a watcher that resumes
+    ///   also hears of the tasks that have gone back to an earlier state.
     /// - Keys, results, payments and dependencies are kept.
     #[must_use]
     pub fn restored(self, policy: Policy, first_token: u64) -> Self {
@@ -30,6 +34,8 @@ impl State {
         for task in core::mem::take(&mut promises.leases).into_keys() {
             promises.release(&mut list, task, Outcome::Withdrawn, &note);
         }
+        let version = promises.first_token.get().max(list.version().saturating_add(GAP));
+        list.change_all(version.min(MAX_FIRST_VERSION));
         Self { list, promises: Some(promises) }
     }
 }

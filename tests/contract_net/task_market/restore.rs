@@ -147,3 +147,21 @@ fn restores_get_different_tokens_even_if_the_clock_is_behind() {
     }
     assert_eq!(take(&mut restore(&backup, u64::MAX), "ada").epoch.get(), u64::MAX);
 }
+
+#[test]
+fn a_watcher_of_any_lost_list_hears_of_every_task() {
+    let mut lost = Server::upgraded(flags());
+    (0..3).for_each(|_| _ = post(&mut lost, Posting::new("", "")));
+    // The clock of the third restore is behind.
+    for time in [NOW, NOW + 60_000_000, 0] {
+        let backup = lost.machine.state().clone();
+        (1..=3).for_each(|task| _ = lost.request(Request::Cancel(TaskId::new(task))));
+        let versions = backup.list().version()..=lost.machine.state().list().version();
+        lost = restore(&backup, time);
+        for since in versions {
+            let answer = lost.request(Request::Watch { since, seconds: 0 }).into();
+            let Answer::Tasks { tasks, .. } = answer else { panic!("{answer:?}") };
+            assert_eq!(Vec::from_iter(tasks.iter().map(|view| view.phase)), [Phase::Bidding; 3]);
+        }
+    }
+}

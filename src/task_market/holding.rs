@@ -69,6 +69,7 @@ impl<R: Rules> TaskServer<R> {
     ) -> Result<Answer, Denial> {
         let (task, tenure) = (holding.task, self.tenure(holding, out)?);
         self.check_length(result.len())?;
+        self.record_late_cost(holding, report, out);
         let merge = report.and_then(|report| report.merge.as_ref());
         if let Some(award) = self.accepted(task, tenure) {
             let commit = self.state.details(task).and_then(|details| details.commit.as_ref());
@@ -132,6 +133,7 @@ impl<R: Rules> TaskServer<R> {
     ) -> Result<Answer, Refusal> {
         let (task, tenure) = (holding.task, self.tenure(holding, out)?);
         self.check_length(why.len())?;
+        self.record_late_cost(holding, report, out);
         if self.rules().epoch_after_restore(tenure.epoch, self.state.first_token()) != tenure.epoch {
             return Err(self.over(holding));
         }

@@ -2,10 +2,10 @@
 
 use core::ops::Bound::{Excluded, Unbounded};
 
-use crate::contract_net::ids::{AgentId, Money, TaskId, Tenure};
+use crate::contract_net::ids::{AgentId, BidId, Money, TaskId, Tenure};
 use crate::contract_net::rules::Rules;
-use crate::task_market::server::{self, Change, Lesson, Outcome, Profile, plain_bid};
-use crate::task_market::{Out, TaskServer, size};
+use crate::task_market::server::{self, Change, Lesson, Outcome, Profile, Report, plain_bid};
+use crate::task_market::{Holding, Out, TaskServer, size};
 
 /// An answer ends with the profile with which it reaches this size.
 const PAGE_BYTES: usize = 4 << 20;
@@ -37,6 +37,34 @@ impl<R: Rules> TaskServer<R> {
         let next = known.cloned().unwrap_or_default().after(&lesson).ok().filter(|_| has_room);
         let next = next.map(|next| Change::Learn(tenure.agent, kind.into(), next.into()));
         for change in cost.map(|cost| Change::Cost(task, cost)).into_iter().chain(next) {
+            self.record(change, out);
+        }
+    }
+
+    /// Records the cost of an attempt that ended before its agent reported: it was cancelled, it expired, or its program
+    /// split the task itself. Only the first cost counts, and it changes no estimate.
+    pub(super) fn record_late_cost(&mut self, holding: &Holding, report: Option<&Report>, out: &mut Out<R>) {
+        let Some(cost) = report.and_then(|report| report.cost) else { return };
+        let task = holding.task;
+        let attempt = self.state.details(task).and_then(|details| details.attempts.last()).filter(|it| {
+            it.epoch == holding.epoch
+                && it.agent == holding.agent
+                && it.cost.is_none()
+                && it.epoch >= self.state.first_token()
+        });
+        let Some((attempt, agent)) = attempt.zip(self.list().agent(&holding.agent)) else { return };
+        let kind = self.state.kind(task);
+        let known = self.state.experience(agent, kind);
+        let has_room = known.is_some() || self.has_room_for_experience();
+        let mut next = known.cloned().unwrap_or_default();
+        next.spent = Money::new(next.spent.get().saturating_add(cost.get()));
+        next.updated = next.updated.max(attempt.ended);
+        let award =
+            self.ledger().task(task).and_then(|known| known.award).filter(|award| award.agent == agent);
+        let plain = plain_bid(BidId::default(), award.map(|award| award.price).unwrap_or_default());
+        next.bid.get_or_insert(attempt.basis.as_ref().map_or(plain, |basis| basis.winner.bid));
+        let learnt = has_room.then(|| Change::Learn(agent, kind.into(), next.into()));
+        for change in [Change::Cost(task, cost)].into_iter().chain(learnt) {
             self.record(change, out);
         }
     }

@@ -23,6 +23,7 @@ impl<R: Rules> TaskServer<R> {
         out: &mut Out<R>,
     ) -> Result<server::Answer, Denial> {
         let (task, said, digest) = (holding.task, self.tenure(&holding, out)?, fingerprint(&tasks));
+        self.record_late_cost(&holding, more.report.as_deref(), out);
         let splits = self.state.details(task).map_or(&[][..], |details| &details.splits);
         let is_this =
             |split: &&Split| (split.epoch, split.agent, split.digest) == (said.epoch, said.agent, digest);

@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use super::{Bench, assert_fails};
+use super::{Bench, assert_fails, spawn};
+use crate::common::until;
 
 #[test]
 fn a_program_bids_for_a_kind_and_reports_what_results_and_failures_cost() {
@@ -28,6 +29,28 @@ fn a_program_bids_for_a_kind_and_reports_what_results_and_failures_cost() {
         json!(["done", 3, null])
     );
     assert_eq!(bench.input(1, 1)["kind"], "fix");
+}
+
+#[test]
+fn a_cost_counts_although_the_attempt_was_cancelled_or_split_first() {
+    let bench = Bench::start(&[]);
+    bench.post(&json!([{ "title": "a" }, { "title": "b" }]));
+    let script = format!(
+        r#"cd "{}"; echo ${{task}}0 >"$ALTHING_COST"; touch began-$task; until [ -e go-$task ]; do sleep 0.02; done"#,
+        bench.path("").display(),
+    );
+    let _work = spawn(&mut bench.command(&["--name", "ada"], &script));
+    bench.await_mark("began-1");
+    assert!(bench.server.run(&["cancel", "1"]).status.success());
+    bench.mark("go-1");
+    bench.await_mark("began-2");
+    let subtask = json!({ "title": "c", "needs": ["another agent"] });
+    bench.server.must("/v1/tasks/2/split", &json!({ "agent": "ada", "token": 1, "tasks": [subtask] }));
+    bench.mark("go-2");
+    until("the cost is recorded", || !bench.task(2)["history"][0]["cost"].is_null());
+    bench.server.must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": 1, "cost": 99 }));
+    assert_eq!([1, 2].map(|task| bench.task(task)["history"][0]["cost"].clone()), [10, 20]);
+    assert_eq!(bench.server.get("/v1/agents").1["agents"][0]["spent"], 30);
 }
 
 #[test]

@@ -39,9 +39,14 @@ impl Backend {
 
     /// The lease that an answer promises. A leader of version 1 doesn't report it, so this server's own `--lease` stands in.
     pub(crate) fn lease(&self, answer: &Answer) -> Duration {
-        answer.lease().unwrap_or_else(|| match self {
+        answer.lease().unwrap_or_else(|| self.own_lease())
+    }
+
+    /// This server's `--lease`.
+    pub(crate) fn own_lease(&self) -> Duration {
+        match self {
             Self::Market(market) => market.lease(),
             Self::Replica(replica) => replica.lease(),
-        })
+        }
     }
 }

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use althing::coordination::dag::project::{WrittenProject, WrittenTask};
 use althing_table::text::{escaped, one_line};
 use anyhow::{Context, Result, ensure};
 use axum::http::Method;
@@ -11,6 +10,7 @@ use clap::Args;
 
 use super::{print, print_json};
 use crate::client::Client;
+use crate::report::is_export;
 use crate::wire::report::{CriticalPath, Parts, Report};
 
 const QUEUE: &str = "waiting for other checks";
@@ -78,16 +78,10 @@ impl Measure {
     }
 }
 
-/// `--plan` is easily taken for an input, so it only replaces a file that looks like its own output.
+/// `--plan` is easily taken for an input, so it only replaces its own output.
 fn may_replace(file: &Path) -> bool {
-    let is_numbered =
-        |task: &WrittenTask| task.name.starts_with(char::is_numeric) && task.name.contains(": ");
-    let is_export = |text: String| {
-        serde_json::from_str(&text)
-            .is_ok_and(|plan: WrittenProject| plan.agents.is_empty() && plan.tasks.iter().all(is_numbered))
-    };
     let has_content = fs::metadata(file).is_ok_and(|it| it.is_file() && it.len() > 0);
-    !has_content || fs::read_to_string(file).is_ok_and(is_export)
+    !has_content || fs::read_to_string(file).is_ok_and(|text| is_export(&text))
 }
 
 /// The report as people read it.

@@ -2,20 +2,27 @@
 //!
 //! A task waits for a file while another attempt touches it and an agent is free. While all agents are busy, the file costs
 //! nothing, and the task waits for an agent.
+//!
+//! A cancelled attempt keeps its files until its agent has stopped, and the list doesn't record that time. It is taken to be
+//! the next start of an attempt that overlaps it, or the end of a lease if that comes first.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
+use althing::task_market::server::Outcome;
 use althing_table::text::shortened;
 
 use super::run::load;
 use super::spans::Spans;
 use super::timeline::{Activity, Timeline};
-use super::{Deadline, Names, Run, TooLarge};
+use super::{Deadline, Names, Run, Settings, TooLarge};
 use crate::wire::report::ContestedFile;
 
 /// How many files a report lists.
 const MAX_FILES: usize = 10;
+/// How many spans are kept for names that several tasks have.
+const MAX_CACHED_SPANS: usize = 500_000;
 
 /// Adds the time for files to the ready segments, and returns the files that cost most. If several files of a task are in
 /// use at once, the first in alphabetical order gets the time.
@@ -23,8 +30,12 @@ pub(super) fn attribute(
     run: &Run,
     names: &Names<'_>,
     timelines: &mut [Timeline],
-    deadline: Deadline,
+    settings: Settings,
 ) -> Result<Vec<ContestedFile>, TooLarge> {
+    let deadline = settings.deadline;
+    let locks = lock_times(run, names, settings)?;
+    let mut cache = BTreeMap::<&str, Spans>::new();
+    let mut cached_spans = 0;
     // All times below are on a clock that stops while no agent is free.
     let free = times_with_a_free_agent(run);
     let on_clock = |start, end| free.before(start)..free.before(end);
@@ -33,9 +44,17 @@ pub(super) fn attribute(
         let mut in_use = Spans::default();
         for name in contested {
             deadline.check()?;
-            let users: BTreeSet<_> = names.overlapping(name).flat_map(|other| names.users(other)).collect();
-            let attempts = users.into_iter().flat_map(|user| &run.tasks[*user].attempts);
-            in_use = in_use.union(attempts.map(|attempt| on_clock(attempt.started, attempt.ended)));
+            if let Some(locked) = cache.get(name) {
+                in_use = in_use.union(locked.ranges());
+            } else {
+                let times = rivals(names, name).into_iter().flat_map(|user| &locks[user]);
+                let locked = Spans::default().union(times.map(|time| on_clock(time.start, time.end)));
+                in_use = in_use.union(locked.ranges());
+                if names.users(name).len() > tasks.len() && cached_spans < MAX_CACHED_SPANS {
+                    cached_spans += locked.ranges().len();
+                    cache.insert(name, locked);
+                }
+            }
             for task in &tasks {
                 let mut waited = 0;
                 for segment in &mut timelines[*task] {
@@ -56,8 +75,37 @@ pub(super) fn attribute(
     Ok(costs.into_iter().take(MAX_FILES).map(file).collect())
 }
 
+/// The tasks that touch something that overlaps this name.
+fn rivals(names: &Names<'_>, name: &str) -> BTreeSet<usize> {
+    names.overlapping(name).flat_map(|other| names.users(other)).copied().collect()
+}
+
+/// When each task had its files locked.
+fn lock_times(run: &Run, names: &Names<'_>, settings: Settings) -> Result<Vec<Vec<Range<u64>>>, TooLarge> {
+    // The server adds about this margin to each lease, for drifting clocks and for the time to stop.
+    let longest = u64::try_from(settings.lease.as_millis() * 11 / 10 + 1_000).unwrap_or(u64::MAX);
+    let mut locks = vec![Vec::new(); run.tasks.len()];
+    for (task, times) in run.tasks.iter().zip(&mut locks) {
+        for attempt in &task.attempts {
+            let mut end = attempt.ended;
+            if attempt.outcome == Some(Outcome::Cancelled) {
+                end = end.saturating_add(longest);
+                for name in &task.touches {
+                    settings.deadline.check()?;
+                    let others = rivals(names, name).into_iter().flat_map(|user| &run.tasks[user].attempts);
+                    let later =
+                        others.filter(|it| it.started >= attempt.ended && !std::ptr::eq(*it, attempt));
+                    end = later.map(|it| it.started).fold(end, u64::min);
+                }
+            }
+            times.push(attempt.started..end);
+        }
+    }
+    Ok(locks)
+}
+
 fn times_with_a_free_agent(run: &Run) -> Spans {
-    let changes: Vec<_> = load(run.attempts()).collect();
+    let changes: Vec<_> = load(run.attempts()).chain([(run.ended, 0)]).collect();
     let free = changes.windows(2).filter(|pair| pair[0].1 < run.agents);
     Spans::default().union(free.map(|pair| pair[0].0..pair[1].0))
 }

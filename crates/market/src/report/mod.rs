@@ -29,6 +29,7 @@ use std::time::{Duration, Instant};
 use crate::wire::report::{self, Forecast, Report};
 use crate::wire::timestamp;
 use names::Names;
+pub(crate) use plan::is_export;
 pub(crate) use record::Task;
 use run::Run;
 pub(crate) use selection::{MAX_TASKS, Selection};
@@ -41,6 +42,8 @@ pub(crate) struct Settings {
     pub(crate) now: u64,
     /// The delay after a task's first failure. The list doesn't record past delays.
     pub(crate) retry_delay: Duration,
+    /// How long a cancelled attempt may keep its files. The list doesn't record when it has stopped.
+    pub(crate) lease: Duration,
     /// Whether to export the run for `althing plan`.
     pub(crate) with_plan: bool,
     pub(crate) deadline: Deadline,
@@ -80,7 +83,7 @@ pub(crate) fn measure(selection: Selection, settings: Settings) -> Result<Report
     };
     let names = Names::new(&run.tasks);
     let mut timelines: Vec<_> = run.tasks.iter().map(|task| timeline::of(task, &run)).collect();
-    let files = files::attribute(&run, &names, &mut timelines, settings.deadline)?;
+    let files = files::attribute(&run, &names, &mut timelines, settings)?;
     let task_time = timeline::total(&timelines);
     let stages = Stages::new(&run);
     notes.extend(notes::on_run(&run, &stages));

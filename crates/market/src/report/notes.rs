@@ -30,11 +30,18 @@ pub(super) fn on_run(run: &Run, stages: &Stages<'_>) -> Vec<String> {
         let is_open_ended = |outcome| matches!(outcome, Some(Outcome::Postponed | Outcome::Cancelled));
         task.used_before_retry > 0 || task.attempts.iter().any(|it| it.delay > 0 && is_open_ended(it.outcome))
     };
-    let cases: [(&str, &dyn Fn(&Task) -> bool); 6] = [
+    let kept_files = |task: &Task| {
+        !task.touches.is_empty() && task.attempts.iter().any(|it| it.outcome == Some(Outcome::Cancelled))
+    };
+    let cases: [(&str, &dyn Fn(&Task) -> bool); 7] = [
         ("Unfinished, so all figures cover only the work up to now", &|task| !task.has_ended()),
         ("Failed or cancelled, and counted up to the end of their last attempt", &|task| {
             matches!(task.status, Status::Failed | Status::Cancelled)
         }),
+        (
+            "Cancelled in progress. The time for which their files stayed locked is estimated, and is not forecast",
+            &kept_files,
+        ),
         (
             "The list has dropped early attempts, whose time counts as not recorded and is not forecast",
             &|task| task.dropped_attempts > 0,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::coordination::dag::Edge;
-use althing::coordination::dag::project::{After, WrittenTask};
+use althing::coordination::dag::project::{After, WrittenProject, WrittenTask};
 use serde_json::json;
 
 use super::{Deadline, Names, Stages, TooLarge};
@@ -25,18 +25,31 @@ pub(super) fn export(stages: &Stages<'_>, names: &Names<'_>, deadline: Deadline)
         let part = if stage.part == 0 { String::new() } else { format!(" (part {})", stage.part + 1) };
         format!("{}{part}: {}", stage.task.number, stage.task.title)
     };
-    let line = |(index, after): (usize, BTreeSet<usize>)| {
-        let task = WrittenTask {
-            name: name(index),
-            time: stages.all[index].length() as f64 / 1000.0,
-            needs: Vec::new(),
-            by: None,
-            after: after.into_iter().map(|from| After::Task(name(from))).collect(),
-        };
-        format!("  {}", json!(task))
+    let task = |(index, after): (usize, BTreeSet<usize>)| WrittenTask {
+        name: name(index),
+        time: stages.all[index].length() as f64 / 1000.0,
+        needs: Vec::new(),
+        by: None,
+        after: after.into_iter().map(|from| After::Task(name(from))).collect(),
     };
-    let lines: Vec<_> = after.into_iter().enumerate().map(line).collect();
-    Ok(format!("{{\"tasks\": [\n{}\n]}}\n", lines.join(",\n")))
+    Ok(layout(after.into_iter().enumerate().map(task)))
+}
+
+/// Whether [`export`] could have written exactly this text. People and other programs lay out their plans differently.
+pub(crate) fn is_export(text: &str) -> bool {
+    let is_exported = |task: &WrittenTask| {
+        task.name.starts_with(char::is_numeric)
+            && task.name.contains(": ")
+            && task.needs.is_empty()
+            && task.by.is_none()
+    };
+    serde_json::from_str(text)
+        .is_ok_and(|plan: WrittenProject| plan.tasks.iter().all(is_exported) && layout(plan.tasks) == text)
+}
+
+fn layout(tasks: impl IntoIterator<Item = WrittenTask>) -> String {
+    let lines: Vec<_> = tasks.into_iter().map(|task| format!("  {}", json!(task))).collect();
+    format!("{{\"tasks\": [\n{}\n]}}\n", lines.join(",\n"))
 }
 
 fn file_edges(stages: &Stages<'_>, names: &Names<'_>, deadline: Deadline) -> Result<Vec<Edge>, TooLarge> {

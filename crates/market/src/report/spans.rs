@@ -10,7 +10,7 @@ pub(super) struct Spans {
 
 impl Spans {
     pub(super) fn union(&self, more: impl IntoIterator<Item = Range<u64>>) -> Self {
-        let mut ranges: Vec<_> = self.spans.iter().map(|(range, _)| range.clone()).chain(more).collect();
+        let mut ranges: Vec<_> = self.ranges().chain(more).filter(|range| !range.is_empty()).collect();
         ranges.sort_by_key(|range| range.start);
         let mut spans: Vec<(Range<u64>, u64)> = Vec::new();
         for range in ranges {
@@ -23,6 +23,10 @@ impl Spans {
             }
         }
         Self { spans }
+    }
+
+    pub(super) fn ranges(&self) -> impl ExactSizeIterator<Item = Range<u64>> {
+        self.spans.iter().map(|(range, _)| range.clone())
     }
 
     /// How much of the set lies before this time.

@@ -42,7 +42,13 @@ const NAMES: [&str; 23] = [
 
 fn settings(now: u64) -> Settings {
     let deadline = Deadline(Instant::now() + Duration::from_secs(86_400));
-    Settings { now: START + now, retry_delay: Duration::from_millis(10), with_plan: true, deadline }
+    Settings {
+        now: START + now,
+        lease: Duration::from_secs(1),
+        retry_delay: Duration::from_millis(10),
+        with_plan: true,
+        deadline,
+    }
 }
 
 fn attempt(agent: &str, started: u64, ended: u64, outcome: Outcome) -> Attempt {
@@ -74,13 +80,13 @@ fn forecast(report: &Report) -> Vec<u64> {
 }
 
 fn project(report: &Report) -> WrittenProject {
+    assert!(report.plan.as_deref().is_some_and(is_export));
     serde_json::from_str(report.plan.as_deref().expect("it was asked for")).expect("it is a plan")
 }
 
 fn time_for_files(run: &Run) -> u64 {
     let mut timelines: Vec<_> = run.tasks.iter().map(|task| timeline::of(task, run)).collect();
-    files::attribute(run, &Names::new(&run.tasks), &mut timelines, settings(0).deadline)
-        .expect("it has time");
+    files::attribute(run, &Names::new(&run.tasks), &mut timelines, settings(0)).expect("it has time");
     timeline::total(&timelines).files_ms
 }
 
@@ -161,6 +167,19 @@ fn a_file_costs_nothing_while_all_agents_are_busy() {
     let report = report([touching("a", done(1, "ada", 0, 10)), touching("a", done(2, "ada", 10, 20))]);
     assert_eq!((report.task_time.files_ms, report.task_time.agents_ms), (0, 10));
     assert_eq!(forecast(&report), [20; 8]);
+}
+
+#[test]
+fn a_cancelled_task_keeps_its_files_for_up_to_a_lease() {
+    let attempts = vec![attempt("ada", 0, 10, Outcome::Cancelled)];
+    let cancelled = touching("src", Task { status: Status::Cancelled, attempts, ..done(1, "", 0, 10) });
+    let waits = |next| {
+        let parts = report([cancelled.clone(), touching("src/a.rs", next)]).task_time;
+        (parts.files_ms, parts.agents_ms)
+    };
+    assert_eq!(waits(done(2, "bob", 900, 910)), (900, 0));
+    assert_eq!(waits(done(2, "bob", 5_000, 5_010)), (2_110, 2_890));
+    assert_eq!(waits(Task { status: Status::Open, attempts: Vec::new(), ..done(2, "", 0, 0) }), (990, 10));
 }
 
 #[test]
@@ -340,12 +359,23 @@ fn the_time_for_files_is_that_of_a_count_by_milliseconds() {
     let mut runs_with_contention = 0;
     for seed in 0..300 {
         let run = Run::new(arbitrary(&mut Rng::with_seed(seed)), settings(1_000));
+        let share = |one: &Task, other: &Task| {
+            one.touches.iter().any(|a| other.touches.iter().any(|b| overlap(a, b)))
+        };
+        let is_stopping = |task: &Task, attempt: &Attempt, time| {
+            let follows =
+                |it: &Attempt| !std::ptr::eq(it, attempt) && (attempt.ended..=time).contains(&it.started);
+            attempt.outcome == Some(Outcome::Cancelled)
+                && attempt.ended <= time
+                && !run.tasks.iter().any(|other| other.attempts.iter().any(follows) && share(task, other))
+        };
         let is_blocked = |task: &Task, time| {
             let runs = |other: &&Task| other.attempts.iter().any(|it| (it.started..it.ended).contains(&time));
             let running: Vec<_> = run.tasks.iter().filter(runs).collect();
-            let mut theirs = running.iter().flat_map(|other| &other.touches);
+            let locks =
+                |other: &&Task| runs(other) || other.attempts.iter().any(|it| is_stopping(other, it, time));
             (running.len() as u64) < run.agents
-                && theirs.any(|it| task.touches.iter().any(|ours| overlap(ours, it)))
+                && run.tasks.iter().filter(locks).any(|other| share(task, other))
         };
         let mut naive = 0;
         for task in &run.tasks {

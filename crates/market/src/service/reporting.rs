@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use althing::contract_net::ids::TaskId;
-use althing::task_market::{Answer, Request};
+use althing::task_market::server::Details;
+use althing::task_market::{Answer, Request, View};
 use althing_host::node::AskError;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
@@ -41,7 +42,8 @@ impl Service {
         let deadline = Deadline(Instant::now() + TIME_LIMIT);
         let selection = self.select(from, to, deadline).await?;
         let now = UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as u64);
-        let settings = Settings { now, retry_delay: self.retry_delay, with_plan, deadline };
+        let lease = self.backend.own_lease();
+        let settings = Settings { now, lease, retry_delay: self.retry_delay, with_plan, deadline };
         let measuring = spawn_blocking(move || {
             let _turn = turn; // It is kept even if the caller hangs up.
             report::measure(selection, settings)
@@ -57,25 +59,58 @@ impl Service {
     ) -> Result<Selection, Fault> {
         let head = self.list_tasks(None, 1, &[]).await?;
         let to = to.map_or(head.last, |to| to.min(head.last));
-        let (mut selection, mut after) = match from {
+        let (mut selection, after) = match from {
             Some(from) => (Selection::default(), from.saturating_sub(1)),
             None => {
                 let oldest = head.tasks.first().map_or(0, |task| task.summary.task);
-                // One more than fits, to notice a run that is too large.
-                (Selection::latest_run(oldest), to.saturating_sub(MAX_TASKS as u64 + 1))
+                (Selection::latest_run(oldest), self.before_newest(oldest, to, deadline).await?)
             }
         };
+        self.read_range(after, to, deadline, |view, details| selection.add(Task::new(view, details))).await?;
+        Ok(selection)
+    }
+
+    /// A number that is followed by all tasks up to `to`, or by more than fit into a report. Restores and forgotten tasks
+    /// leave gaps in the numbers, so this has to count.
+    async fn before_newest(&self, oldest: u64, to: u64, deadline: Deadline) -> Result<u64, Fault> {
+        let mut end = to;
+        let mut count = 0;
+        while count <= MAX_TASKS {
+            let after = end.saturating_sub(MAX_TASKS as u64 + 1);
+            if after < oldest.max(1) {
+                return Ok(0);
+            }
+            let add = |_: &View, _: Option<&Details>| {
+                count += 1;
+                Ok(())
+            };
+            self.read_range(after, end, deadline, add).await?;
+            end = after;
+        }
+        Ok(end)
+    }
+
+    /// Visits the tasks with numbers above `after`, up to `to`.
+    async fn read_range(
+        &self,
+        mut after: u64,
+        to: u64,
+        deadline: Deadline,
+        mut visit: impl FnMut(&View, Option<&Details>) -> Result<(), TooLarge>,
+    ) -> Result<(), Fault> {
+        let mut page = 1; // The range may be empty.
         while after < to {
             deadline.check()?;
-            let most = (to - after).min(PAGE.into()) as u32;
+            let most = (to - after).min(page) as u32;
             let answer = self.request(Request::List { after: Some(TaskId::new(after)), most }).await?;
             let Answer::Tasks { tasks, .. } = &answer.answer else { return Err(Problem::Confused.into()) };
             for (index, view) in tasks.iter().enumerate().filter(|(_, view)| view.task.get() <= to) {
-                selection.add(Task::new(view, answer.more.details.get(index).and_then(Option::as_deref)))?;
+                visit(view, answer.more.details.get(index).and_then(Option::as_deref))?;
             }
             after = tasks.last().map_or(to, |view| view.task.get());
+            page = PAGE.into();
         }
-        Ok(selection)
+        Ok(())
     }
 }
 

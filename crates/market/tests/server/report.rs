@@ -49,7 +49,7 @@ fn a_run_with_a_split_and_a_failure_is_measured_and_exported() {
     let table = String::from_utf8_lossy(&output.stdout);
     assert!(table.starts_with("3 tasks (1 to 3) took ") && !table.contains('\u{202e}'), "{table}");
     let (own, tasks) =
-        (server.folder.path().join("plan.json"), r#"{"tasks": [{"name": "mine", "time": 1}]}"#);
+        (server.folder.path().join("plan.json"), r#"{"tasks": [{"name": "1: design", "time": 1}]}"#);
     fs::write(&own, tasks).expect("the folder exists");
     let export =
         |file: &Path| server.run(&["report", "--plan", file.to_str().expect("it is UTF-8")]).status.code();

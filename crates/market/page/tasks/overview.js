@@ -51,13 +51,13 @@ function drawMatches(store, { show, only, find, near }, matches) {
   ]);
 }
 
-function drawPart({ after, until, last, total, wanted }) {
-  const [hasEarlier, hasLater] = [after > 0, until < last];
+function drawPart({ after, previous, until, last, total, wanted }) {
+  const [hasEarlier, hasLater] = [previous > 0, until < last];
   const link = (name, query) => [' ', html('a', { href: `#tasks${query}` }, name), '.'];
   $('part').hidden = total === 0 || !(hasEarlier || hasLater);
   patch($('part'),
     `The server has ${amount(total, 'task')}. This page shows and counts only the numbers ${hasLater ? `from ${after + 1} to ${until}` : `above ${after}`}.`,
-    hasEarlier && link('Earlier tasks', `?after=${Math.max(after - MAX_TASKS, 0)}`),
+    hasEarlier && link('Earlier tasks', `?after=${Math.max(previous - MAX_TASKS, 0)}`),
     hasLater && link('Later tasks', `?after=${until}`),
     wanted !== undefined && link('Newest tasks', ''));
 }

@@ -52,7 +52,7 @@ export class Report {
     const [box, report] = [$('report'), this.answer];
     if (box.hidden || (this.painted?.report === report && this.painted?.width === box.clientWidth)) return;
     this.painted = { report, width: box.clientWidth };
-    const hasEarlier = report?.run?.first > (this.store.after > 0 ? 1 : this.store.tasks[0]?.task);
+    const hasEarlier = report?.run?.first > (this.store.previous > 0 ? 1 : this.store.tasks[0]?.task);
     const runs = html('div', { class: 'row' },
       control('Earlier run', { run: hasEarlier ? report.run.first - 1 : '' }, hasEarlier),
       control('Latest run', { run: '' }, this.last !== undefined));

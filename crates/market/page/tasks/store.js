@@ -20,6 +20,8 @@ export class Store {
   tasks = [];
   /** Changes whenever the server's list does, even outside the loaded part. */
   revision;
+  /** The highest number of a task before the loaded ones, or 0. */
+  previous = 0;
   #byNumber = new Map();
   #outdated = new Set();
   #clockOffset = 0;
@@ -50,10 +52,18 @@ export class Store {
 
   async load(signal) {
     const { last, version } = await this.#read({ limit: 1 }, signal);
-    this.after = this.wanted ?? (this.total > MAX_TASKS ? last - MAX_TASKS : 0);
-    this.until = this.wanted === undefined || this.total <= MAX_TASKS ? Infinity : this.after + MAX_TASKS;
     this.#outdated.clear();
-    this.#byNumber = await this.#readRange(this.after, Math.min(last, this.until), signal);
+    if (this.wanted === undefined && this.total > MAX_TASKS) {
+      this.#byNumber = await this.#readNewest(last, signal);
+      this.after = (this.#byNumber.keys().next().value ?? 1) - 1;
+      this.until = Infinity;
+    } else {
+      this.after = this.wanted ?? 0;
+      this.#byNumber = await this.#readRange(this.after, last, signal, MAX_TASKS);
+      const isFull = this.total > MAX_TASKS && this.#byNumber.size === MAX_TASKS;
+      this.until = isFull ? [...this.#byNumber.keys()].at(-1) : Infinity;
+    }
+    this.previous = await this.#highestUpTo(Math.min(this.after, last), signal);
     this.tasks = [...this.#byNumber.values()];
     [this.version, this.loadedAt, this.isLoaded] = [version, Date.now(), true];
   }
@@ -114,10 +124,32 @@ export class Store {
     if (hasChanged) this.tasks = [...this.#byNumber.values()].sort((a, b) => a.task - b.task);
   }
 
-  async #readRange(after, last, signal) {
+  /** Restores and forgotten tasks leave gaps in the numbers, so the newest tasks have to be counted. */
+  async #readNewest(last, signal) {
+    let entries = [];
+    while (last > 0 && entries.length < MAX_TASKS) {
+      const after = Math.max(last - MAX_TASKS, 0);
+      entries = [...await this.#readRange(after, last, signal), ...entries];
+      last = await this.#highestUpTo(after, signal);
+    }
+    return new Map(entries.slice(-MAX_TASKS));
+  }
+
+  /** The highest number of a task up to `high`, or 0. It bisects, unless that task exists. */
+  async #highestUpTo(high, signal) {
+    let low = 0;
+    for (let after = high - 1; low < high; after = low + Math.floor((high - low) / 2)) {
+      const next = (await this.#read({ after, limit: 1 }, signal)).tasks[0]?.task;
+      if (next <= high) low = next;
+      else high = after;
+    }
+    return low;
+  }
+
+  async #readRange(after, last, signal, most = Infinity) {
     const found = new Map();
-    while (after < last) {
-      const { tasks } = await this.#read({ after, limit: Math.min(last - after, PAGE), history: true }, signal);
+    while (after < last && found.size < most) {
+      const { tasks } = await this.#read({ after, limit: Math.min(last - after, most - found.size, PAGE), history: true }, signal);
       for (const task of tasks) if (task.task <= last) found.set(task.task, task);
       after = tasks.at(-1)?.task ?? last;
     }

@@ -85,8 +85,8 @@ impl Service {
     /// Follows the changes since this version of the list, or from now on.
     pub(crate) async fn follow(&self, since: Option<u64>) -> Result<Follower, Fault> {
         let latest = self.list_tasks(None, 0, &[]).await?.version;
-        // A higher version would be that of another list, whose data is gone.
-        Ok(self.feed.follow(since.map_or(latest, |since| since.min(latest))))
+        // A higher version would be that of another list, whose data is gone. All tasks of this one are new to the caller.
+        Ok(self.feed.follow(since.map_or(latest, |since| if since > latest { 0 } else { since })))
     }
 }
 

@@ -1,6 +1,7 @@
 //! Backups, and new clusters that begin with them.
 
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 use serde_json::{Value, json};
@@ -68,6 +69,35 @@ fn restored(file: &Path) -> Server {
     let folder = TempDir::new().expect("there is room");
     restore(file, &folder).expect(0, "every earlier token is refused");
     Server::start_in(folder, &[])
+}
+
+/// The tasks that a stream tells about if it resumes at this version, up to the one with the title `last`.
+fn events_since(server: &Server, version: &Value) -> Vec<(Value, Value)> {
+    let stream = server.open(&["GET", "/v1/events", &format!("Last-Event-ID: {version}")], "");
+    let lines = BufReader::new(stream).lines().map(|line| line.expect("it comes"));
+    let tasks = lines.filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data: ")?).ok());
+    tasks
+        .take_while(|task| task["title"] != "last")
+        .map(|task| (task["task"].clone(), task["state"].clone()))
+        .collect()
+}
+
+#[test]
+fn streams_and_reports_span_a_restore() {
+    let lost = Server::start(&[]);
+    let file = lost.folder.path().join("saved");
+    lost.must("/v1/tasks", &json!([{ "title": "a" }, { "title": "b" }]));
+    Printed::of(lost.command(&["backup"]).arg(&file)).expect(0, "Wrote");
+    assert!(lost.run(&["cancel", "1", "2"]).status.success());
+    let seen = lost.get("/v1/tasks").1["version"].clone();
+
+    let server = restored(&file);
+    server.must("/v1/tasks", &json!([{ "title": "c" }, { "title": "d" }, { "title": "last" }]));
+    let expected = [1, 2, 2_000_000, 2_000_001].map(|task| (json!(task), json!("open")));
+    assert_eq!(events_since(&server, &seen), expected);
+    assert_eq!(events_since(&server, &json!(u64::MAX)), expected, "the version of another list");
+    assert_eq!(server.get("/v1/report").1["run"]["tasks"], 5);
+    assert_eq!(server.get("/v1/report?to=1999999").1["run"]["tasks"], 2);
 }
 
 /// Agents keep their names, so only the token tells an old program from a new one.

@@ -163,7 +163,7 @@ impl Client {
             let server = &self.servers[index];
             let mut request = server.request(path).method(&method);
             if let Some(token) = &self.token {
-                request = request.header(AUTHORIZATION, format!("Bearer {token}"));
+                request = request.header(AUTHORIZATION, format!("Bearer {}", crate::tokens::trimmed(token)));
             }
             let request = request.body(Full::new(body.clone())).context("this makes no valid request")?;
             let sent = server.send(&request, reading, self.ca.as_deref()).await;

@@ -1,4 +1,5 @@
 //! Tokens show who makes a request. They are in a file, one in a line: a hash, the role of its owner, and the owner's name.
+//! People edit and copy that file, so blank lines, comments, spacing and byte order marks don't matter.
 
 use std::collections::HashMap;
 use std::fs::{self, OpenOptions};
@@ -23,7 +24,7 @@ pub struct Tokens {
 /// What the file said the last time. With a thousand tokens, it would take too long to parse it for each request.
 #[derive(Debug, Default)]
 struct Read {
-    text: String,
+    bytes: Vec<u8>,
     /// The owners, by their hashes.
     owners: HashMap<String, Owner>,
 }
@@ -37,6 +38,12 @@ pub struct Owner {
     pub is_manager: bool,
     /// The SHA-256 hash of the token, in hexadecimal.
     hash: String,
+}
+
+/// A line of the file. Blank lines and comments have no owner.
+struct Line {
+    text: String,
+    owner: Option<Owner>,
 }
 
 impl From<Owner> for Caller {
@@ -57,11 +64,16 @@ impl Tokens {
     /// # Errors
     /// If the file cannot be read.
     pub fn find(&self, token: &str) -> Result<Option<Owner>> {
-        let text = self.text()?;
+        let bytes = self.bytes()?;
         let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
-        if read.text != text {
-            let owners = self.parse(&text)?.into_iter().map(|owner| (owner.hash.clone(), owner)).collect();
-            *read = Read { text, owners };
+        if read.bytes != bytes {
+            let owners = self
+                .parse(&bytes)?
+                .into_iter()
+                .filter_map(|line| line.owner)
+                .map(|owner| (owner.hash.clone(), owner))
+                .collect();
+            *read = Read { bytes, owners };
         }
         Ok(read.owners.get(&hash(token)).cloned())
     }
@@ -71,31 +83,29 @@ impl Tokens {
     /// # Errors
     /// If the file cannot be read, or has other lines.
     pub fn owners(&self) -> Result<Vec<Owner>> {
-        self.parse(&self.text()?)
+        Ok(self.parse(&self.bytes()?)?.into_iter().filter_map(|line| line.owner).collect())
     }
 
-    fn text(&self) -> Result<String> {
+    fn bytes(&self) -> Result<Vec<u8>> {
         let file = self.file.display();
-        fs::read_to_string(&self.file).map_err(|error| {
+        fs::read(&self.file).map_err(|error| {
             anyhow!("cannot read {file}: {error}. `althing-market token add NAME --tokens {file}` creates it")
         })
     }
 
-    fn parse(&self, text: &str) -> Result<Vec<Owner>> {
+    fn parse(&self, bytes: &[u8]) -> Result<Vec<Line>> {
         let file = self.file.display();
-        let read = |line: &str| {
-            let mut parts = line.splitn(3, ' ');
-            let (hash, role, name) = (parts.next()?, parts.next()?, parts.next()?);
-            let is_manager = match role {
-                "agent" => false,
-                "manager" => true,
-                _ => return None,
-            };
-            Some(Owner { name: name.into(), is_manager, hash: hash.into() })
+        let text = match std::str::from_utf8(bytes) {
+            Ok(text) if !text.contains('\0') => text.into(),
+            _ => althing_table::text::decode(bytes).with_context(|| format!("cannot read {file}"))?,
         };
-        let describe = |number| format!("line {number} of {file} is not a token");
-        let owners = text.lines().zip(1..);
-        owners.map(|(line, number)| read(line).with_context(|| describe(number))).collect()
+        let describe = |number| {
+            format!(
+                "line {number} of {file} is not a token: expected a hash, `agent` or `manager`, and a name"
+            )
+        };
+        let lines = text.lines().flat_map(|line| line.split('\r')).zip(1..);
+        lines.map(|(line, number)| Line::parse(line).with_context(|| describe(number))).collect()
     }
 
     /// Creates a token.
@@ -107,11 +117,13 @@ impl Tokens {
         let mut random = [0; 32];
         aws_lc_rs::rand::fill(&mut random).map_err(|_| anyhow!("the system has no random numbers"))?;
         let token = format!("althing_{}", hexadecimal(&random));
-        let owner = Owner { name: name.into(), is_manager, hash: hash(&token) };
-        self.change(|owners| {
-            let is_known = owners.iter().any(|known| known.name == owner.name);
-            ensure!(!is_known, "`{name}` has a token already: remove it first");
-            owners.push(owner);
+        let text = format!("{} {} {name}", hash(&token), if is_manager { "manager" } else { "agent" });
+        self.change(|lines| {
+            ensure!(
+                !lines.iter().any(|line| line.is_of(name)),
+                "`{name}` has a token already: remove it first"
+            );
+            lines.push(Line::parse(&text).context("the name is empty")?);
             Ok(())
         })?;
         Ok(token)
@@ -122,16 +134,16 @@ impl Tokens {
     /// # Errors
     /// If there is none, or the file cannot be changed.
     pub fn remove(&self, name: &str) -> Result<()> {
-        self.change(|owners| {
-            let before = owners.len();
-            owners.retain(|owner| &*owner.name != name);
-            ensure!(owners.len() < before, "`{name}` has no token");
+        self.change(|lines| {
+            let before = lines.len();
+            lines.retain(|line| !line.is_of(name));
+            ensure!(lines.len() < before, "`{name}` has no token");
             Ok(())
         })
     }
 
     /// Replaces the file, so that a server never sees half of a change.
-    fn change(&self, change: impl FnOnce(&mut Vec<Owner>) -> Result<()>) -> Result<()> {
+    fn change(&self, change: impl FnOnce(&mut Vec<Line>) -> Result<()>) -> Result<()> {
         let file = self.file.with_added_extension("new");
         let mut options = OpenOptions::new();
         options.write(true).create_new(true);
@@ -144,11 +156,9 @@ impl Tokens {
             new => new.with_context(|| format!("cannot create {}", file.display()))?,
         };
         let written: Result<()> = (|| {
-            let mut owners = if self.file.exists() { self.owners()? } else { Vec::new() };
-            change(&mut owners)?;
-            for Owner { name, is_manager, hash } in owners {
-                writeln!(new, "{hash} {} {name}", if is_manager { "manager" } else { "agent" })?;
-            }
+            let mut lines = if self.file.exists() { self.parse(&self.bytes()?)? } else { Vec::new() };
+            change(&mut lines)?;
+            lines.iter().try_for_each(|line| writeln!(new, "{}", line.text))?;
             new.sync_all()?;
             Ok(fs::rename(&file, &self.file)?)
         })();
@@ -160,6 +170,33 @@ impl Tokens {
         sync_parent(&self.file)
             .with_context(|| format!("{} has changed, but a power cut may undo that", self.file.display()))
     }
+}
+
+impl Line {
+    fn parse(text: &str) -> Option<Self> {
+        let text = trimmed(text);
+        if text.is_empty() || text.starts_with('#') {
+            return Some(Self { text: text.into(), owner: None });
+        }
+        let (hash, rest) = text.split_once(char::is_whitespace)?;
+        let (role, name) = rest.trim_start().split_once(char::is_whitespace)?;
+        let is_manager = match role {
+            "agent" => false,
+            "manager" => true,
+            _ => return None,
+        };
+        let owner = Owner { name: trimmed(name).into(), is_manager, hash: hash.to_ascii_lowercase() };
+        Some(Self { text: text.into(), owner: Some(owner) })
+    }
+
+    fn is_of(&self, name: &str) -> bool {
+        self.owner.as_ref().is_some_and(|owner| &*owner.name == trimmed(name))
+    }
+}
+
+/// Removes the spaces and byte order marks at both ends.
+pub(crate) fn trimmed(text: &str) -> &str {
+    text.trim_matches(|character: char| character.is_whitespace() || character == '\u{feff}')
 }
 
 fn hash(token: &str) -> String {

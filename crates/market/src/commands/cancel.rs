@@ -11,7 +11,7 @@ use crate::json::TaskRef;
 /// Cancels tasks.
 #[derive(Args)]
 pub struct Cancel {
-    /// The numbers or keys of the tasks
+    /// The numbers or keys of the tasks. `key:2` names the key 2
     #[arg(required = true, value_parser = naming::argument, value_name = "TASK")]
     tasks: Vec<TaskRef>,
     #[command(flatten)]

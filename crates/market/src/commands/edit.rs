@@ -20,7 +20,7 @@ Examples:
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Edit {
-    /// The task's number or key
+    /// The task's number or key. `key:2` names the key 2
     #[arg(value_parser = naming::argument, value_name = "TASK")]
     task: TaskRef,
     /// Read the changes from this file, or from standard input with `-`: a JSON object with fields as for `post`
@@ -38,7 +38,10 @@ pub(crate) struct Edit {
 impl Edit {
     pub(crate) async fn run(&self) -> Result<()> {
         let changes: Changes = match (&self.file, self.fields.changes()) {
-            (None, Some(changes)) => changes,
+            (None, Some(mut changes)) => {
+                naming::disambiguate(&self.client, changes.after.as_deref_mut().unwrap_or_default()).await?;
+                changes
+            }
             (Some(file), None) => {
                 from_json(plan::read_text(file)?.as_bytes()).context("cannot read the changes")?
             }

@@ -4,10 +4,16 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 
 use anyhow::{Context, Result};
+use axum::http::Method;
+use serde_json::json;
 
-use super::tasks;
-use crate::client::Client;
+use super::{tasks, warn};
+use crate::client::{Client, Refused};
 use crate::json::TaskRef;
+use crate::wire::Posted;
+
+/// Marks a key that would otherwise be read as a number.
+const KEY_PREFIX: &str = "key:";
 
 /// A text that is not a number is a key.
 pub(super) fn task(name: &str) -> TaskRef {
@@ -21,6 +27,8 @@ pub(super) fn argument(name: &str) -> Result<TaskRef, Infallible> {
 
 /// The numbers of these tasks. If one is named by its key, this reads the whole list.
 pub(super) async fn numbers(client: &Client, names: &[TaskRef]) -> Result<Vec<u64>> {
+    let mut names = names.to_vec();
+    disambiguate(client, &mut names).await?;
     let keys = names.iter().filter_map(|name| match name {
         TaskRef::Key(key) => Some((key.clone(), None)),
         TaskRef::Number(_) => None,
@@ -44,4 +52,39 @@ pub(super) async fn numbers(client: &Client, names: &[TaskRef]) -> Result<Vec<u6
 
 pub(super) async fn number(client: &Client, name: &TaskRef) -> Result<u64> {
     Ok(numbers(client, std::slice::from_ref(name)).await?[0])
+}
+
+/// Warns of each number that is also the key of another task. Removes the prefix `key:`, unless it is part of a key.
+pub(super) async fn disambiguate(client: &Client, names: &mut [TaskRef]) -> Result<()> {
+    for name in names {
+        match name {
+            TaskRef::Number(number) => {
+                if let Some(other) = owner(client, &number.to_string()).await?.filter(|other| other != number)
+                {
+                    warn(&format!(
+                        "`{number}` means task {number}. For task {other}, which has the key `{number}`, write {KEY_PREFIX}{number}"
+                    ));
+                }
+            }
+            TaskRef::Key(key) => {
+                if let Some(rest) = key.strip_prefix(KEY_PREFIX)
+                    && owner(client, key).await?.is_none()
+                {
+                    *key = rest.into();
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The task with this key. Only a post looks up a key without reading the whole list. This one never adds a task: either
+/// the key is known, or the server refuses the dependency, because numbers begin at 1.
+async fn owner(client: &Client, key: &str) -> Result<Option<u64>> {
+    let probe = json!({ "title": "Look up a key", "key": key, "after": [0] });
+    match client.call_raw::<Posted>(Method::POST, "/v1/tasks", probe.to_string()).await {
+        Ok(posted) => Ok(posted.tasks.first().copied()),
+        Err(error) if error.is::<Refused>() => Ok(None),
+        Err(error) => Err(error),
+    }
 }

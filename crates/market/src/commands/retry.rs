@@ -21,7 +21,7 @@ Examples:
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Retry {
-    /// The numbers or keys of the tasks
+    /// The numbers or keys of the tasks. `key:2` names the key 2
     #[arg(required_unless_present = "failed", value_parser = naming::argument, value_name = "TASK")]
     tasks: Vec<TaskRef>,
     /// Retry all tasks that have failed

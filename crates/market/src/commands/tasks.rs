@@ -13,7 +13,7 @@ use crate::wire::{Attempt, Page, TaskView};
 /// Shows the list, or a task.
 #[derive(Args)]
 pub struct List {
-    /// Show everything about the task with this number or key, with its attempts and their output
+    /// Show everything about the task with this number or key, with its attempts and their output. `key:2` names the key 2
     #[arg(value_parser = naming::argument, value_name = "TASK")]
     task: Option<TaskRef>,
     /// Show ended tasks, too. Without it, the table has only those that have failed, and --json has none

@@ -14,6 +14,7 @@ mod failures;
 mod life;
 mod limits;
 mod mcp;
+mod naming;
 #[cfg(target_os = "linux")]
 mod operating;
 #[cfg(target_os = "linux")]
@@ -25,6 +26,7 @@ mod report;
 mod schema;
 mod setbacks;
 mod terms;
+mod tokens;
 #[cfg(target_os = "linux")]
 mod torture;
 mod upgrade;

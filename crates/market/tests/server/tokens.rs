@@ -1,0 +1,35 @@
+//! The file of tokens, as editors save it.
+
+use std::fs;
+
+use althing_market::tokens::Tokens;
+use tempfile::TempDir;
+
+#[test]
+fn the_way_a_file_is_saved_locks_nobody_out() {
+    let folder = TempDir::new().expect("there is room");
+    let file = folder.path().join("tokens");
+    let tokens = Tokens::new(file.clone());
+    let owners = [("Ada Lovelace", true), ("björn", false)];
+    let secrets = owners.map(|(name, is_manager)| tokens.add(name, is_manager).expect("it is new"));
+    let text = fs::read_to_string(&file).expect("it exists");
+    for start in ["", "\u{feff}", "\n", "\u{feff}# The team\n  "] {
+        for end in ["\n", "\r\n", "\r", " \t\n\n \n", "\n\u{feff}"] {
+            let saved = format!("{start}{}", text.replace('\n', end).replace(" agent ", "\tagent  "));
+            let utf16 = format!("\u{feff}{saved}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+            for bytes in [saved.clone().into_bytes(), utf16] {
+                fs::write(&file, bytes).expect("the folder exists");
+                for (secret, expected) in secrets.iter().zip(owners) {
+                    let owner = tokens.find(secret).expect(&saved).expect(&saved);
+                    assert_eq!((&*owner.name, owner.is_manager), expected, "{saved:?}");
+                }
+            }
+        }
+    }
+    fs::write(&file, format!("# {text}")).expect("the folder exists");
+    tokens.remove("björn").expect("he has a token");
+    assert_eq!(secrets.map(|secret| tokens.find(&secret).expect("it is valid")), [None, None]);
+    assert!(fs::read_to_string(&file).expect("it exists").ends_with(" Ada Lovelace\n"), "comments are kept");
+    fs::write(&file, "\nnonsense").expect("the folder exists");
+    assert!(tokens.owners().is_err_and(|error| error.to_string().starts_with("line 2 of")));
+}

@@ -46,7 +46,7 @@ enum Scenario {
     Disjoint,
     /// The later tasks also share their last file, so a search must read all their names.
     Contested,
-    /// The index cannot tell the globs apart.
+    /// The index cannot tell the first two globs of each task apart. With ten, the largest list takes minutes.
     VagueGlobs,
     ExpectedCost,
     Windows,
@@ -73,7 +73,7 @@ fn posting(task: usize, scenario: Scenario, size: Size) -> Posting {
     let root = if task < size.agents { "/home/ada/repo/" } else { "" };
     let paths = (0..size.paths).map(|file| format!("{root}src/part{task}/file{file}.rs"));
     let globs = (0..size.globs).map(|glob| match (task + glob) % 4 {
-        _ if scenario == Scenario::VagueGlobs => format!("**/gen{task}_{glob}/*/*.css"),
+        _ if scenario == Scenario::VagueGlobs && glob < 2 => format!("**/gen{task}_{glob}/*/*.ts"),
         0 => format!("docs/part{task}/topic{glob}/*.md"),
         1 => format!("test_{task}_{glob}_*.py"),
         2 => format!("src/**/*_{task}_{glob}.json"),

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use althing::contract_net::award::Pricing;
 use althing::task_market::touches::{NameIndex, overlap};
 use althing::task_market::{Answer, Ask, Posting, Request};
+use althing_test_size::sized;
 use proptest::prelude::*;
 
 use super::server::{Server, options};
@@ -131,7 +132,7 @@ proptest! {
 
     #[test]
     fn the_index_agrees_with_comparing_all_pairs(
-        names in prop::collection::vec(r"(|||/|/|~/)((a|b|ab|a|b|\*|\*\*|a\*|b\.rs)/){0,3}[abé*]{1,2}(\.rs|\.md|\.rs|/|)", 40),
+        names in prop::collection::vec(r"(|||/|/|~/)((a|b|ab|a|b|\*|\*\*|a\*|b\.rs)/){0,3}[abé*]{1,2}(\.rs|\.md|\.rs|/|)", sized(20, 40)),
     ) {
         let names = Vec::from_iter(names.iter().map(String::as_str));
         let index = NameIndex::new(&names);

@@ -50,6 +50,7 @@ impl<R: Rules> TaskServer<R> {
             it.epoch == holding.epoch
                 && it.agent == holding.agent
                 && it.cost.is_none()
+                && matches!(it.outcome, Outcome::Cancelled | Outcome::Expired | Outcome::Split)
                 && it.epoch >= self.state.first_token()
         });
         let Some((attempt, agent)) = attempt.zip(self.list().agent(&holding.agent)) else { return };

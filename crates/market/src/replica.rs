@@ -14,6 +14,7 @@ use althing_host::network::Tls;
 use althing_host::node::{AskError, Node};
 use althing_host::operator::{ClusterFlags, Operator};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::program::AlthingMarket;
@@ -23,6 +24,8 @@ use crate::retry::{REQUEST_TIMEOUT, repeat};
 const NETWORK_VERSION: u16 = 2;
 /// If the list is still in version 1 after this time, the log says what that means.
 const UPGRADE_WARNING: Duration = Duration::from_secs(10);
+/// How often a server repeats its announcement after the upgrade, for the sake of a new leader.
+const REMINDER_INTERVAL: Duration = Duration::from_secs(20);
 /// A request that changes nothing.
 const PROBE: Request = Request::List { after: None, most: 0 };
 
@@ -34,6 +37,8 @@ pub(crate) struct Replica {
     options: Options,
     /// What each request says about this server, until the list is known to be in the newest version.
     announcement: Arc<watch::Sender<Option<Announcement>>>,
+    /// Aborts [`Self::announce`] when the last clone is dropped. That task would otherwise keep the node running.
+    _announcer: Option<Arc<JoinSet<()>>>,
 }
 
 impl Replica {
@@ -51,9 +56,10 @@ impl Replica {
         let node = flags.start_migrating(open, migrations(), config, flags.replica(options)?).await?;
         let operator = Operator::new::<AlthingMarket>(node.clone(), PROBE.into()).into();
         let announcement = watch::Sender::new(Some(announcement(&node, &options).await?)).into();
-        let replica = Self { node, operator, options, announcement };
-        tokio::spawn(replica.clone().announce());
-        Ok(replica)
+        let replica = Self { node, operator, options, announcement, _announcer: None };
+        let mut announcer = JoinSet::new();
+        announcer.spawn(replica.clone().announce());
+        Ok(Self { _announcer: Some(announcer.into()), ..replica })
     }
 
     pub(crate) fn node(&self) -> &Node<Replicated<TaskServer>> {
@@ -95,14 +101,15 @@ impl Replica {
         Ok(answer)
     }
 
-    /// Repeats the announcement while no client makes requests. Ends with the upgrade, or with the node.
+    /// Repeats the announcement while no client makes requests. Ends with the node.
     async fn announce(self) {
         let mut warn_at = Some(Instant::now() + UPGRADE_WARNING);
         while let Ok(latest) = announcement(&self.node, &self.options).await {
             self.announcement.send_modify(|announcement| *announcement = announcement.and(Some(latest)));
-            let is_answered = self.request(PROBE.into()).await.is_ok();
+            let is_answered = self.request(server::Request::from(PROBE).announcing(latest)).await.is_ok();
             if self.version() == VERSION {
-                return;
+                sleep(REMINDER_INTERVAL).await;
+                continue;
             }
             if warn_at.take_if(|at| is_answered && *at <= Instant::now()).is_some() {
                 tracing::warn!(
@@ -121,7 +128,7 @@ async fn announcement(
     options: &Options,
 ) -> Result<Announcement, AskError> {
     let status = node.status().await?.machine;
-    Ok(Announcement::new(options, status.voters.union(status.learners)))
+    Ok(Announcement::new(options, status.voters.union(status.learners)).with_forgetting())
 }
 
 /// The folder stays in version 1 for as long as the list does.

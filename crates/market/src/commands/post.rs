@@ -9,7 +9,7 @@ use clap::Args;
 use tokio::time::{Instant, sleep};
 
 use super::fields::Fields;
-use super::{plan, print, print_json, tasks, warn};
+use super::{naming, plan, print, print_json, tasks, warn};
 use crate::client::{Client, Refused, Unavailable};
 use crate::json::State;
 use crate::wire::{Known, NewTask, Page, Posted, TaskView};
@@ -56,8 +56,12 @@ impl Post {
     /// # Errors
     /// If the input is wrong, or the server refuses it.
     pub async fn run(&self) -> Result<ExitCode> {
-        let tasks = self.read()?;
+        let mut tasks = self.read()?;
         self.client.find_server().await?;
+        // In JSON, quotation marks tell a key from a number.
+        if let (Some(_), [task]) = (self.fields.changes(), &mut tasks[..]) {
+            naming::disambiguate(&self.client, &mut task.after).await?;
+        }
         let posted = self.post(&tasks).await?;
         if self.json {
             print_json(&posted)?;

@@ -438,6 +438,26 @@ test('a chain of 10,000 tasks opens where the work is, and short attempts merge 
   await assertBounded();
 });
 
+test('a gap in the numbers, as after a restore, hides no tasks', async (context) => {
+  const server = await start(context);
+  await postAll(server, many(20_003, (at) => ({ title: `task ${at}` })));
+  const gap = 2_000_000;
+  const shifted = (number) => (number > 20_001 ? number + gap : number);
+  await page.route('**/v1/tasks?*', async (route) => {
+    const url = new URL(route.request().url());
+    const after = Number(url.searchParams.get('after'));
+    url.searchParams.set('after', Math.max(Math.min(after, 20_001), after - gap));
+    const json = await (await route.fetch({ url: url.href })).json();
+    const tasks = json.tasks.map((task) => ({ ...task, task: shifted(task.task) }));
+    await route.fulfill({ json: { ...json, tasks, last: shifted(json.last) } });
+  });
+  await open('tasks', server);
+  await sees('#counts', '20,000 all tasks');
+  await link('Earlier tasks').click();
+  await link('Later tasks').click();
+  await sees('#counts', /^3 all tasks/);
+});
+
 test('a part of the list says that it is one, and links to the rest', async (context) => {
   const server = await start(context);
   await postAll(server, many(20_003, (at) => ({ title: `task ${at}` })));

@@ -25,4 +25,6 @@ fn a_number_keeps_its_meaning_and_a_prefix_names_the_key() {
     assert!(warning(&["cancel", "2"]).contains("`2` means task 2"));
     assert_eq!(field(2, "state"), "cancelled");
     assert_eq!(server.get("/v1/tasks").1["last"], 4, "looking up a key adds no task");
+    assert_eq!(warning(&["post", "--title", "t", "--after", "key:2"]), "");
+    assert_eq!(field(5, "after"), json!([3]));
 }

@@ -20,11 +20,11 @@ fn a_number_keeps_its_meaning_and_a_prefix_names_the_key() {
     }
     assert_eq!(warning(&["edit", "1", "--after", "key:2,4"]), "");
     assert_eq!(field(1, "after"), json!([3, 4]));
+    assert_eq!(warning(&["post", "--title", "t", "--after", "key:2"]), "");
+    assert_eq!(field(5, "after"), json!([3]));
     assert_eq!(warning(&["cancel", "key:2", "key:b"]), "");
     assert_eq!([2, 3, 4].map(|task| field(task, "state")), ["open", "cancelled", "cancelled"]);
     assert!(warning(&["cancel", "2"]).contains("`2` means task 2"));
     assert_eq!(field(2, "state"), "cancelled");
-    assert_eq!(server.get("/v1/tasks").1["last"], 4, "looking up a key adds no task");
-    assert_eq!(warning(&["post", "--title", "t", "--after", "key:2"]), "");
-    assert_eq!(field(5, "after"), json!([3]));
+    assert_eq!(server.get("/v1/tasks").1["last"], 5, "looking up a key adds no task");
 }

@@ -40,6 +40,10 @@ impl Backend {
         Ok(format!("{} {}", self.program, answer.trim_matches(|it: char| !it.is_ascii_digit())))
     }
 
+    pub(crate) fn is_cvc5(&self) -> bool {
+        self.program == "cvc5"
+    }
+
     pub(crate) fn with_timeout(&self, timeout: Duration) -> Self {
         Self { timeout, ..*self }
     }

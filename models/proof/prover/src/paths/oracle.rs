@@ -64,7 +64,7 @@ impl Oracle {
 
     /// Whether the solver computes this value for a term.
     pub(crate) fn computes(&mut self, term: Term, inputs: &Model, value: u128) -> Result<bool> {
-        let mut script = script(&[!term.equals(term.like(value))], Counts::Exact);
+        let mut script = script(&[!term.equals(term.like(value))], Counts::Exact, &self.backend);
         for (variable, value) in inputs {
             let sort = format!("(_ BitVec {})", variable.width());
             let definition = format!("define-fun {variable} () {sort} {}", variable.like(*value));
@@ -156,19 +156,20 @@ impl Oracle {
         if let Some(known) = self.answers.get(&key) {
             return Ok(known.clone());
         }
+        let script = script(conditions, counts, &self.backend);
         let answer = if counts == Counts::Exact {
-            solve(&mut self.backend.start(Logic::BitVectorsOnce)?, conditions, counts)
+            solve(&mut self.backend.start(Logic::BitVectorsOnce)?, conditions, &script)
         } else {
             self.solver.run("(push 1)")?;
-            solve(&mut self.solver, conditions, counts)
+            solve(&mut self.solver, conditions, &script)
                 .and_then(|answer| self.solver.run("(pop 1)").map(|()| answer))
         };
         Ok(self.answers.entry(key).or_insert(answer?).clone())
     }
 }
 
-fn solve(solver: &mut Solver, conditions: &[Term], counts: Counts) -> Result<Option<Model>> {
-    solver.run(&script(conditions, counts))?;
+fn solve(solver: &mut Solver, conditions: &[Term], script: &str) -> Result<Option<Model>> {
+    solver.run(script)?;
     if !solver.is_satisfiable()? {
         return Ok(None);
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::solver::Backend;
 use crate::term::{Node, Op, Term, subterms};
 
 /// How to treat counts of bits, which are hard for solvers.
@@ -13,7 +14,7 @@ pub(super) enum Counts {
 }
 
 /// The commands that assert these conditions.
-pub(super) fn script(conditions: &[Term], counts: Counts) -> String {
+pub(super) fn script(conditions: &[Term], counts: Counts, backend: &Backend) -> String {
     let mut conditions = conditions.to_vec();
     if counts == Counts::Abstract {
         let sets = counted(&conditions);
@@ -28,7 +29,7 @@ pub(super) fn script(conditions: &[Term], counts: Counts) -> String {
     let mut declarations = String::new();
     let mut bindings = Vec::new();
     for (term, node) in subterms(&conditions) {
-        match definition(node, term.width(), counts) {
+        match definition(node, term.width(), counts, backend) {
             Some(definition) => bindings.push(format!("(let (({term} {definition})) ")),
             None => declarations += &format!("(declare-const {term} (_ BitVec {}))\n", term.width()),
         }
@@ -54,7 +55,7 @@ pub(crate) fn lemmas(set: Term) -> [Term; 3] {
     ]
 }
 
-fn definition(node: Node, width: u32, counts: Counts) -> Option<String> {
+fn definition(node: Node, width: u32, counts: Counts, backend: &Backend) -> Option<String> {
     Some(match node {
         Node::Variable(_) => return None,
         Node::CountOnes(_) if counts == Counts::Abstract => return None,
@@ -66,9 +67,9 @@ fn definition(node: Node, width: u32, counts: Counts) -> Option<String> {
         Node::Select(condition, then, otherwise) => format!("(ite (= {condition} #b1) {then} {otherwise})"),
         Node::Extract(term, from) => format!("((_ extract {} {from}) {term})", from + width - 1),
         // `set & (set - 1)` keeps the bits that have a lower one. Without the adder, cvc5 sees at once that a loop over a
-        // set ends.
+        // set ends. z3 sees that only with the adder.
         Node::Binary(Op::And, less, set)
-            if less.node() == Some(Node::Binary(Op::Add, set, set.like(u128::MAX))) =>
+            if backend.is_cvc5() && less.node() == Some(Node::Binary(Op::Add, set, set.like(u128::MAX))) =>
         {
             let shifts = (0..=width.ilog2()).map(|power| set.like(1 << power));
             let above = shifts.fold(format!("(bvshl {set} {})", set.like(1)), |it, by| {

@@ -24,7 +24,7 @@ use crate::retry::{REQUEST_TIMEOUT, repeat};
 const NETWORK_VERSION: u16 = 2;
 /// If the list is still in version 1 after this time, the log says what that means.
 const UPGRADE_WARNING: Duration = Duration::from_secs(10);
-/// How often a server repeats its announcement after the upgrade, for the sake of a new leader.
+/// How often a server repeats its announcement after the upgrade, so that a new leader hears it.
 const REMINDER_INTERVAL: Duration = Duration::from_secs(20);
 /// A request that changes nothing.
 const PROBE: Request = Request::List { after: None, most: 0 };

@@ -46,7 +46,7 @@ pub fn overlap(one: &str, other: &str) -> bool {
         .any(|one| others.iter().any(|other| one.overlaps(other, &mut Effort::default())))
 }
 
-/// Answers [`overlap`] for many names at once. It serves the reports of `althing-market`, and is not a stable interface.
+/// Answers [`overlap`] for many names at once. It is public because the reports of `althing-market` need it.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct NameIndex(Index<usize>);

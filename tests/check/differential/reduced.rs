@@ -24,7 +24,7 @@ fn the_reduced_search_agrees_with_the_full_one() {
     });
 }
 
-/// Few of the other cases have a draw that undoes a step. Here, input 0 waits for one that leads back.
+/// Random machines rarely have round trips, so this adds one: input 0 starts a draw, which restores the earlier state.
 #[test]
 fn saturation_across_draws_agrees_with_the_full_search() {
     for_random_cases(15, &["fewer states"], |case, count| {

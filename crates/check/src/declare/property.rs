@@ -180,7 +180,7 @@ impl<'a, M: Machine, H: History<M>> Deref for Scene<'a, M, H> {
     }
 }
 
-/// It reads first, because a write would take the flag out of the other threads' caches.
+/// Loads before it stores, to avoid contention on the flag's cache line.
 fn raise(flag: Option<&AtomicBool>) {
     if let Some(flag) = flag.filter(|flag| !flag.load(Ordering::Relaxed)) {
         flag.store(true, Ordering::Relaxed);

@@ -12,7 +12,7 @@ use crate::Bug;
 use crate::api::{Answer, Api};
 use crate::notes::{Award, GOAL, Posted, RETRY_AFTER, Tenure, Time};
 
-/// With the bug `long-deadlines`, agents believe that they have this much more time. Each new leader starts the leases anew,
+/// With the bug `long-deadlines`, agents believe that they have this much more time. Each new leader restarts the leases,
 /// which would hide an error of a few seconds.
 const LONGER: Duration = Duration::from_secs(60);
 

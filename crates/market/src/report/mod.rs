@@ -42,7 +42,7 @@ pub(crate) struct Settings {
     pub(crate) now: u64,
     /// The delay after a task's first failure. The list doesn't record past delays.
     pub(crate) retry_delay: Duration,
-    /// How long a cancelled attempt may keep its files. The list doesn't record when it has stopped.
+    /// How long a cancelled attempt may keep its files locked. The list doesn't record when its agent stopped.
     pub(crate) lease: Duration,
     /// Whether to export the run for `althing plan`.
     pub(crate) with_plan: bool,

@@ -1,4 +1,4 @@
-//! Searches again after a failed audit. The disputed past is now kept apart, so that what it leads to is explored.
+//! Searches again after a failed audit. Nodes on the disputed past are not merged, so their successors are explored.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::space::state::Action;
 use crate::trace::{Trace, describe_event};
 use crate::walk::Violation;
 
-/// The new states may never end. So this search may generate twice as many as the first, and this many more.
+/// The refined space may be infinite. Its search stops at twice the states of the first search, plus this number.
 const EXTRA_STATES: usize = 10_000;
 
 impl<F: Foreign> Book<F> {
@@ -46,7 +46,7 @@ fn within(limits: &Limits, states: usize) -> Limits {
     Limits { threads: 1, interrupt, watch: Some(Arc::new(watch)), ..limits.clone() }
 }
 
-/// Repeats a run with nodes that are identified by their pasts. Their space has other numbers, so it goes by descriptions.
+/// Repeats a run with nodes that are identified by their pasts. Numbers differ between spaces, so actions are matched by their text.
 fn confirm(refined: &Space, way: &[Action]) -> Option<Trace> {
     let real = refined.without_digests();
     let mut state = real.initial();

@@ -10,7 +10,7 @@
 //!
 //! # Messages that arrive in any order
 //!
-//! Ignored messages stay in the network. Nothing is lost, and the network is never cut.
+//! The search skips three kinds of action: ignored deliveries, losses and partitions.
 //!
 //! *Strike those actions out of a run, and what remains is a run too.* After each of its actions, it has the same nodes,
 //! history and budgets as the original, no cut, at least as many faults left, and at least as many copies of each message.

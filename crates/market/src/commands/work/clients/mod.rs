@@ -70,7 +70,7 @@ pub(super) struct CodingClient {
     limit_words: &'static [&'static str],
     /// Phrases in lower case that come before the time of the reset.
     reset_words: &'static [&'static str],
-    /// Counts input and output, without cache reads. That is all that Codex prints as text, and costs must be comparable.
+    /// Counts input and output tokens, excluding cache reads. Codex prints only this total, so all clients use it.
     tokens: fn(&Printed) -> Option<u64>,
 }
 
@@ -103,7 +103,7 @@ impl CodingClient {
         })
     }
 
-    /// The tokens that it has used. A run that never reached the model must not teach the server that the agent is free.
+    /// The tokens used. Zero gives `None`, so that a run that never reached the model doesn't lower the cost estimate.
     pub(super) fn tokens(&self, ended: &Ended) -> Option<u64> {
         (self.tokens)(&Printed::of(ended)).filter(|tokens| *tokens > 0)
     }

@@ -54,6 +54,7 @@ impl Replica {
         (config.network.tls, config.network.allow_remote) = (tls, allow_remote);
         (config.network.version, config.patience) = (NETWORK_VERSION, REQUEST_TIMEOUT);
         let node = flags.start_migrating(open, migrations(), config, flags.replica(options)?).await?;
+        node.limit_batches(estimated_time).await?;
         let operator = Operator::new::<AlthingMarket>(node.clone(), PROBE.into()).into();
         let announcement = watch::Sender::new(Some(announcement(&node, &options).await?)).into();
         let replica = Self { node, operator, options, announcement, _announcer: None };
@@ -129,6 +130,23 @@ async fn announcement(
 ) -> Result<Announcement, AskError> {
     let status = node.status().await?.machine;
     Ok(Announcement::new(options, status.voters.union(status.learners)).with_forgetting())
+}
+
+/// Roughly how long a request takes on a large list, according to the bench `task_steps`.
+fn estimated_time(request: &server::Request) -> Duration {
+    const SHORT: Duration = Duration::from_millis(1);
+    const LONG: Duration = Duration::from_millis(20);
+    match &request.request {
+        _ if request.more.action.is_some() => LONG,
+        Request::Renew(_) | Request::List { most: 0, .. } => Duration::ZERO,
+        Request::Post(tasks) => SHORT * u32::try_from(tasks.len()).unwrap_or(u32::MAX),
+        Request::Ask(_)
+        | Request::Deliver(..)
+        | Request::GiveBack { .. }
+        | Request::HangUp(_)
+        | Request::Read(_) => SHORT,
+        Request::List { .. } | Request::Watch { .. } | Request::Cancel(_) => LONG,
+    }
 }
 
 /// The folder stays in version 1 for as long as the list does.

@@ -1,6 +1,6 @@
 //! Those who wait for answers, on this node and on others.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::hash::{BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ pub(super) struct Callers<M: Hosted> {
     /// collide.
     waiting: HashMap<u64, Waiting<M>, BuildHasherDefault<DefaultHasher>>,
     /// Requests that are not under way.
-    ready: Vec<(u64, M::Request)>,
+    ready: VecDeque<(u64, M::Request)>,
     /// Refused requests, to be retried after a pause.
     refused: Vec<(u64, M::Request)>,
     /// When to look at those who wait.
@@ -81,7 +81,7 @@ impl<M: Runnable> Callers<M> {
             post,
             latest: first,
             waiting: HashMap::default(),
-            ready: Vec::new(),
+            ready: VecDeque::new(),
             refused: Vec::new(),
             next: None,
             leader: None,
@@ -112,7 +112,7 @@ impl<M: Runnable> Callers<M> {
             self.latest,
             Waiting { caller, deadline: now + self.patience, lost_by: None, place: Place::Here },
         );
-        self.ready.push((self.latest, request));
+        self.ready.push_back((self.latest, request));
         self.next.get_or_insert(now + PAUSE);
     }
 
@@ -131,14 +131,19 @@ impl<M: Runnable> Callers<M> {
         }
     }
 
-    /// Sends requests to the leader, if that is another node. Returns those that are for the machine on this node.
-    pub(super) fn distribute(&mut self, network: &Network<PacketOf<M>>) -> Vec<(u64, M::Request)> {
-        let ready = std::mem::take(&mut self.ready);
+    /// Sends requests to the leader, if that is another node. Returns the oldest of those that are for the machine on this
+    /// node, up to the one for which `ends_batch` is true.
+    pub(super) fn distribute(
+        &mut self,
+        mut ends_batch: impl FnMut(&M::Request) -> bool,
+        network: &Network<PacketOf<M>>,
+    ) -> Vec<(u64, M::Request)> {
         let elsewhere = self.leader.filter(|leader| *leader != self.id);
         let is_reachable = elsewhere.is_some_and(|leader| network.is_connected(leader));
         let is_starting = self.leader == Some(self.id) && !self.has_begun;
-        let mut ours = Vec::with_capacity(ready.len());
-        for (number, request) in ready {
+        let mut ours = Vec::new();
+        for _ in 0..self.ready.len() {
+            let Some((number, request)) = self.ready.pop_front() else { break };
             let Some(waiting) = self.waiting.get_mut(&number) else { continue };
             if matches!(&waiting.caller, Caller::Here(reply) if reply.is_closed()) {
                 // The caller has given up, and may have asked again.
@@ -147,10 +152,14 @@ impl<M: Runnable> Callers<M> {
             }
             match (elsewhere, &waiting.caller) {
                 // It won't take long, and to refuse the request would take longer.
-                (None, _) if is_starting => self.ready.push((number, request)),
+                (None, _) if is_starting => self.ready.push_back((number, request)),
                 (None, _) => {
                     waiting.place = Place::Machine;
+                    let is_last = ends_batch(&request);
                     ours.push((number, request));
+                    if is_last {
+                        break;
+                    }
                 }
                 // A request travels only once. Otherwise, it could go round in circles.
                 (Some(_), Caller::There(..)) => self.refuse(number, request, network),
@@ -266,7 +275,7 @@ impl<M: Runnable> Callers<M> {
             let error = if place == Place::Here { AskError::NoLeader } else { AskError::Unknown };
             self.end(number, Err(error), network);
         }
-        self.ready.append(&mut self.refused);
+        self.ready.extend(self.refused.drain(..));
         self.next = (!self.waiting.is_empty()).then(|| now + PAUSE);
     }
 

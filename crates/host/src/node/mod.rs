@@ -109,6 +109,7 @@ mod service;
 mod tests;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use althing::NodeId;
 use althing::hosted::{self, Hosted};
@@ -264,6 +265,19 @@ impl<M: Runnable> Node<M> {
     /// If the node has stopped.
     pub async fn input(&self, input: M::Input) -> Result<(), AskError> {
         self.order(Order::Input(input)).await
+    }
+
+    /// Keeps a burst of slow requests from causing an election. Use this if a request can take milliseconds.
+    ///
+    /// By default, the machine gets all requests that have arrived as one batch, and no heartbeat goes out meanwhile. With
+    /// this, a batch ends when the `estimate`s of its requests exceed 10 ms. Once batches have really taken that long, the
+    /// node handles its messages and timers. The next batch then ends with the first request whose estimate is above zero.
+    /// Smaller batches need more messages.
+    ///
+    /// # Errors
+    /// If the node has stopped.
+    pub async fn limit_batches(&self, estimate: fn(&M::Request) -> Duration) -> Result<(), AskError> {
+        self.order(Order::LimitBatches(estimate)).await
     }
 
     /// Looks at the machine on this node between two steps. What you see may not be durable yet.

@@ -1,3 +1,5 @@
+use std::time::Duration;
+
 use althing::NodeId;
 use althing::hosted::Hosted;
 
@@ -11,5 +13,6 @@ pub(super) enum Order<M: Hosted> {
     Inspect(Box<dyn FnOnce(&M) + Send>),
     /// Ask this node for an operator.
     Operate(NodeId, Operation, Operator),
+    LimitBatches(fn(&M::Request) -> Duration),
     Stop,
 }

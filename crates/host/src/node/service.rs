@@ -14,7 +14,7 @@ use super::order::Order;
 use super::packet::{Packet, PacketOf};
 use super::runnable::Runnable;
 use crate::network::Incoming;
-use crate::runner::{self, Layer};
+use crate::runner::{self, Layer, TIME_SLICE};
 
 /// How long a node may take to stop. Until then, it waits for answers, and a leader for another node to take over.
 const FAREWELL: Duration = Duration::from_secs(1);
@@ -34,6 +34,11 @@ pub(super) struct Service<M: Runnable> {
     /// Somebody wants the node to stop, at this time at the latest.
     stop_by: Option<Instant>,
     has_handed_over: bool,
+    /// How long a request may take.
+    estimate: fn(&M::Request) -> Duration,
+    /// Whether the latest batch has overrun the time slice.
+    was_slow: bool,
+    has_backlog: bool,
 }
 
 impl<M: Runnable> Layer<M> for Service<M> {
@@ -93,6 +98,7 @@ impl<M: Runnable> Layer<M> for Service<M> {
                     let _ = core.network.send(node, &Packet::Operate(number, operation));
                 }
             }
+            Order::LimitBatches(estimate) => self.estimate = estimate,
             Order::Stop if self.stop_by.is_none() => {
                 self.stop_by = Some(Instant::now() + FAREWELL);
                 self.callers.close();
@@ -103,12 +109,30 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn close_batch(&mut self, core: &mut Core<M>) {
         self.callers.look(&core.network);
-        let requests = self.callers.distribute(&core.network);
-        if !requests.is_empty() {
+        let began = Instant::now();
+        loop {
+            let mut left = Some(if self.was_slow { Duration::ZERO } else { TIME_SLICE });
+            let ends_batch = |request: &M::Request| {
+                left = left.and_then(|left| left.checked_sub((self.estimate)(request)));
+                left.is_none()
+            };
+            let requests = self.callers.distribute(ends_batch, &core.network);
+            self.has_backlog = left.is_none();
+            if requests.is_empty() {
+                return;
+            }
             for input in M::inputs(requests) {
                 core.step(Event::Input(input));
             }
+            self.was_slow = began.elapsed() > TIME_SLICE;
+            if self.was_slow || !self.has_backlog {
+                return;
+            }
         }
+    }
+
+    fn has_backlog(&self) -> bool {
+        self.has_backlog
     }
 
     fn output(&mut self, output: M::Output, core: &Core<M>) {
@@ -177,7 +201,17 @@ impl<M: Runnable> Service<M> {
         operators: Operators,
         leaders: watch::Sender<hosted::Status>,
     ) -> Self {
-        Self { callers, operators, leaders, reported: None, stop_by: None, has_handed_over: false }
+        Self {
+            callers,
+            operators,
+            leaders,
+            reported: None,
+            stop_by: None,
+            has_handed_over: false,
+            estimate: |_| Duration::ZERO,
+            was_slow: false,
+            has_backlog: false,
+        }
     }
 
     fn operate(&mut self, operation: Operation, core: &mut Core<M>) -> Outcome {

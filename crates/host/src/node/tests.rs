@@ -36,6 +36,8 @@ enum Ask {
     Ping,
     /// Tell node 0 to stop its timer.
     Calm,
+    /// Block the thread for longer than a time slice.
+    Work,
 }
 
 /// A timer that any message stops.
@@ -43,6 +45,8 @@ enum Ask {
 struct Alarm {
     has_heard: bool,
     has_expired: bool,
+    /// The requests of [`Ask::Work`] before the timer expired.
+    worked_in_time: u32,
 }
 
 impl Machine for Alarm {
@@ -67,6 +71,11 @@ impl Machine for Alarm {
                 match ask {
                     Ask::Start => out.arm(()),
                     Ask::Ping => {}
+                    Ask::Work if self.has_expired => {}
+                    Ask::Work => {
+                        std::thread::sleep(TIMER / 10);
+                        self.worked_in_time += 1;
+                    }
                     Ask::Calm => out.send(NodeId::default(), ()),
                 }
                 out.output(number);
@@ -165,6 +174,28 @@ async fn expires_while_busy() -> Option<bool> {
     busy.ask(Ask::Ping).await.expect("it answers everything");
     let has_expired = busy.inspect(|alarm| alarm.has_expired).await.expect("the node is up");
     (!is_too_late && !may_be_lost).then_some(has_expired)
+}
+
+#[tokio::test]
+async fn a_timer_expires_between_slow_requests_and_all_are_answered() {
+    let (node, _other) = pair().await;
+    node.limit_batches(|_| Duration::from_millis(2)).await.expect("the node is up");
+    // The node is blocked while the requests arrive, so it finds them all at once.
+    let (release, released) = mpsc::channel::<()>();
+    node.order(Order::Inspect(Box::new(move |_| _ = released.recv()))).await.expect("the node is up");
+    let mut answers = Vec::new();
+    for ask in [Ask::Start].into_iter().chain([Ask::Work; 50]) {
+        let (reply, answer) = oneshot::channel();
+        node.order(Order::Ask(ask, reply)).await.expect("the node is up");
+        answers.push(answer);
+    }
+    drop(release);
+    for answer in answers {
+        assert_eq!(timeout(LIMIT, answer).await, Ok(Ok(Ok(()))));
+    }
+    // Five share the batch that starts the timer, and ten more take as long as the timer runs.
+    let worked = node.inspect(|alarm| alarm.worked_in_time).await.expect("the node is up");
+    assert!((5..=15).contains(&worked), "{worked}");
 }
 
 /// A caller has a place in the queue, but is interrupted before it takes it.

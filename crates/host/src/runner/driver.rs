@@ -1,6 +1,6 @@
 //! The event loop: owns the machine, journal, timers and network.
 
-use std::future::pending;
+use std::future::{pending, ready};
 use std::mem;
 use std::pin::pin;
 
@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::background::Background;
 use super::error::Error;
-use super::layer::{Core, Layer, Serializable};
+use super::layer::{Core, Layer, Serializable, TIME_SLICE};
 use crate::journal::storage::Storage;
 use crate::journal::{self, Group, Journal};
 use crate::network::{Alarm, Inbox, SendError};
@@ -122,6 +122,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
                 order = orders.recv(), if stop_by.is_none() => self.layer.obey(order, &mut self.core),
                 result = end_of(&mut self.checkpoint) => result?,
                 () = &mut alarm, if wake.is_some() => {}
+                () = ready(()), if self.layer.has_backlog() => {}
             }
             // Whatever else has arrived shares the wait for the disk.
             self.receive_waiting(inbox);
@@ -136,6 +137,9 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             self.layer.end_turn(&mut self.core);
             if !self.core.out.is_empty() {
                 self.perform().await?;
+            }
+            if self.layer.has_backlog() {
+                yield_to_network().await;
             }
         }
         Ok(())
@@ -153,11 +157,10 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         if self.core.timers.next().is_none_or(|next| next > Instant::now()) {
             return Ok(());
         }
-        // The first time, the runtime finds out which connections have something to read. The second time, they read it.
-        yield_now().await;
-        yield_now().await;
+        yield_to_network().await;
         self.receive_waiting(inbox);
         self.perform().await?;
+        let began = Instant::now();
         for (at, timer) in self.core.timers.expired() {
             if self.core.timers.deadline(timer) == Some(at) {
                 self.core.timers.disarm(timer);
@@ -165,6 +168,8 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             }
             if L::IS_STRICT {
                 self.perform().await?; // The step may have stopped one of the other timers.
+            } else if began.elapsed() > TIME_SLICE {
+                break;
             }
         }
         self.perform().await
@@ -232,6 +237,12 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         }
         Ok(())
     }
+}
+
+/// The first time, the runtime finds out which connections have something to read. The second time, they read it.
+async fn yield_to_network() {
+    yield_now().await;
+    yield_now().await;
 }
 
 /// Performs effects whose time has come.

@@ -1,5 +1,7 @@
 //! What differs between the users of the event loop.
 
+use std::time::Duration;
+
 use althing::machine::Value;
 use althing::{Durable, Event, Machine, Outbox};
 use tokio::time::Instant;
@@ -8,6 +10,9 @@ use super::recorder::Recorded;
 use super::timers::Timers;
 use crate::network::{Incoming, Network};
 use crate::round_trip::Portable;
+
+/// After this time, the remaining requests or timers wait for the next turn, so that heartbeats go out in between.
+pub(crate) const TIME_SLICE: Duration = Duration::from_millis(10);
 
 /// A machine whose disk and messages implement serde's traits.
 pub trait Serializable: Machine<Message: Portable, Durable: Portable + Durable<Write: Portable>> {}
@@ -59,6 +64,11 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
 
     /// Everything that had arrived was handled, and the effects are about to be performed.
     fn close_batch(&mut self, _: &mut Core<M, Self::Packet>) {}
+
+    /// Whether the latest batch may have left work for the next turn.
+    fn has_backlog(&self) -> bool {
+        false
+    }
 
     fn output(&mut self, output: M::Output, core: &Core<M, Self::Packet>);
 

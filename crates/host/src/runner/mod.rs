@@ -25,7 +25,7 @@ use direct::{Direct, Order};
 pub use error::Error;
 pub(crate) use launch::{Handle, Launch, folder};
 pub use layer::Serializable;
-pub(crate) use layer::{Core, Layer};
+pub(crate) use layer::{Core, Layer, TIME_SLICE};
 pub use recorder::{Recordable, Recorder};
 #[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use timers::Timers;

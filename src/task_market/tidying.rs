@@ -20,7 +20,7 @@ impl<R: Rules> TaskServer<R> {
         } else {
             self.record(Write::Tidy { keep }, out);
         }
-        if self.rules().may_forget_by_number(self.forgetters.has_all_members()) {
+        if self.rules().may_forget_by_number(self.forgetters.take_consent(self.options.node)) {
             self.forget_leftovers(evicts, out);
         }
         self.arm(Timer::Tidy, out);

@@ -17,7 +17,7 @@ pub(super) struct Upgrade {
     confirmed: NodeSet,
 }
 
-/// Who can read [`Change::Forget`], according to the announcements since this leader's start.
+/// Who can read [`Change::Forget`], according to the announcements since the list was last tidied.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Forgetters {
     ready: NodeSet,
@@ -39,8 +39,12 @@ impl Forgetters {
         }
     }
 
-    pub(super) fn has_all_members(&self) -> bool {
-        !self.members.is_empty() && self.ready.intersection(self.members) == self.members
+    /// Returns whether all members are ready. A member that falls silent may be in the middle of a rollback, so the
+    /// announcements of others count only once.
+    pub(super) fn take_consent(&mut self, leader: NodeId) -> bool {
+        let are_ready = !self.members.is_empty() && self.ready.intersection(self.members) == self.members;
+        self.ready = self.ready.intersection(NodeSet::only(leader));
+        are_ready
     }
 }
 

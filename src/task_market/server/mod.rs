@@ -114,8 +114,8 @@
 //! them have expired, they are forgotten within one more [tidy interval](Timer::TIDY), in whatever order they were posted.
 //!
 //! For nested subtasks, and for a chain of tasks that depend on later ones, that takes a [`Change::Forget`]. The leader
-//! writes one only if every member has [announced](Announcement::with_forgetting) that it can read it. Otherwise, such a
-//! plan loses one level in each interval.
+//! writes one only if every member has [announced](Announcement::with_forgetting) in this interval that it can read it.
+//! Otherwise, such a plan loses one level in each interval.
 //!
 //! # Restoring a backup
 //!

@@ -87,10 +87,14 @@ fn tasks_are_forgotten_by_number_only_while_every_member_can_read_that() {
     assert_eq!(left_after_tidying(&mut server), 8, "the members are unknown");
     announce_forgetting(&mut server, 0, 3);
     assert_eq!(left_after_tidying(&mut server), 7, "one is silent");
+    announce_forgetting(&mut server, 1, 3);
     announce_forgetting(&mut server, 2, 3);
     server.announce(keeping(1, 0), 3);
     assert_eq!(left_after_tidying(&mut server), 6, "one was rolled back");
     announce_forgetting(&mut server, 1, 3);
+    assert_eq!(left_after_tidying(&mut server), 5, "one has been silent for an interval");
+    announce_forgetting(&mut server, 1, 3);
+    announce_forgetting(&mut server, 2, 3);
     assert_eq!(left_after_tidying(&mut server), 0);
 }
 

@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 from contextlib import closing
 from pathlib import Path
 
@@ -34,6 +35,9 @@ def main() -> None:
                 switch_with_different_leases(cluster, old, new)
             else:
                 keep_records(cluster, old, new)
+        if args.release == "0.2.0":
+            with closing(Cluster(folder / "forgetting")) as cluster:
+                forget_when_all_can_read_it(cluster, old, new)
         with closing(Cluster(folder / "delays")) as cluster:
             work_until_idle(cluster, new, old)
         with closing(Cluster(folder / "old")) as cluster:
@@ -77,11 +81,7 @@ def keep_records(cluster: Cluster, old: Path, new: Path) -> None:
     held = make_records(cluster)
     paths = ["/v1/tasks/1", "/v1/tasks/2", "/v1/tasks/3", "/v1/agents", "/v1/head?branch=main"]
     before = {path: cluster.must("GET", path) for path in paths}
-    backup = [str(old), "backup", "tasks.backup", "--url", cluster.urls]
-    restore = [str(new), "restore", "tasks.backup", "--data", "restored"]
-    for command in (backup, restore):
-        ended = subprocess.run(command, cwd=cluster.folder, timeout=TIMEOUT, capture_output=True, check=False)
-        expect(ended.returncode == 0, f"{command[1]} has failed: {ended.stderr!r}")
+    back_up_and_restore(cluster, old, new)
 
     *upgraded, last = cluster.servers
     # The new programs never meet its disk, so only the ids that the old ones stored can give an empty folder away.
@@ -101,6 +101,53 @@ def keep_records(cluster: Cluster, old: Path, new: Path) -> None:
         expect(includes(after, answer), f"{path} has changed from {answer} to {after}")
     seconds = cluster.must("POST", f"/v1/tasks/{held}/renew", {"agent": "ada", "token": 1})["seconds"]
     expect(seconds == 900, f"a lease is renewed for {seconds} s instead of 900")
+
+
+def forget_when_all_can_read_it(cluster: Cluster, old: Path, new: Path) -> None:
+    """Release 0.2.0 never meets the write that forgets a whole plan. Afterwards, a backup is the way back to it."""
+    print("a plan that lists dependents first, for two tidy intervals", flush=True)
+    *upgraded, last = cluster.servers
+    for server in cluster.servers:
+        server.flags += ["--keep", "0s"]
+    for server in upgraded:
+        server.start(new, 60)
+    cluster.must("POST", "/v1/tasks", {"title": "stays", "key": "stays"})
+    last.start(old, 60)
+    until("all use version 2", lambda: all(server.metric("data_version") == 2 for server in cluster.servers))
+    plan = [{"title": "step", "key": f"k{step}", "after": [f"k{step + 1}"] if step < 9 else []} for step in range(10)]
+    first_step = cluster.must("POST", "/v1/tasks", plan)["tasks"][-1]
+    cluster.must("DELETE", f"/v1/tasks/{first_step}")
+    expect(len(after_tidying(cluster)) == 10, "more than one task was forgotten although a member is old")
+    expect(not last.metric("is_leader"), "the old server leads, so this run shows nothing")
+    cluster.catch_up(last)
+
+    last.stop()
+    last.start(new, 60)
+    expect(after_tidying(cluster) == [1], "the plan stays although all members are new")
+    cluster.catch_up(last)
+    last.stop()
+    files = {file: file.read_bytes() for file in last.files()}
+    ended = subprocess.run(last.command(old, 60), timeout=TIMEOUT, capture_output=True, check=False)
+    print(ended.stderr.decode(), end="")
+    expect(ended.returncode != 0, "the old program takes a folder that it cannot read")
+    expect(files == {file: file.read_bytes() for file in last.files()}, "the old program has changed the folder")
+    back_up_and_restore(cluster, new, old)
+
+
+def after_tidying(cluster: Cluster) -> list[int]:
+    """The tasks that are left when the list next forgets any. It tidies once a minute."""
+    before = len(cluster.tasks())
+    time.sleep(30)
+    until("a task is forgotten", lambda: len(cluster.tasks()) < before)
+    return list(cluster.tasks())
+
+
+def back_up_and_restore(cluster: Cluster, writer: Path, reader: Path) -> None:
+    backup = [str(writer), "backup", "tasks.backup", "--url", cluster.urls]
+    restore = [str(reader), "restore", "tasks.backup", "--data", "restored"]
+    for command in (backup, restore):
+        ended = subprocess.run(command, cwd=cluster.folder, timeout=TIMEOUT, capture_output=True, check=False)
+        expect(ended.returncode == 0, f"{command[1]} has failed: {ended.stderr!r}")
 
 
 def make_records(cluster: Cluster) -> int:

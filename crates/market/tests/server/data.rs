@@ -78,6 +78,17 @@ fn data_of_version_2_opens_with_its_attempts_subtasks_and_merges() {
     );
 }
 
+/// Tasks 2 to 6 were a chain that listed dependents first. The journal forgets them with `Change::Forget`.
+#[test]
+fn data_of_version_2_opens_without_a_plan_that_it_has_forgotten() {
+    let folder = TempDir::new().expect("there is room");
+    copy(Path::new("tests/data/version-2-forget"), &folder.path().join("data"));
+    let server = Server::start_in(folder, &[]);
+    let tasks = server.get("/v1/tasks").1["tasks"].take();
+    assert_eq!((tasks.as_array().map(Vec::len), &tasks[0]["title"]), (Some(1), &json!("stays")));
+    assert_eq!(server.must("/v1/tasks", &json!({ "title": "new", "key": "k4" }))["tasks"], json!([7]));
+}
+
 #[test]
 fn tokens_of_version_1_keep_their_owners_and_roles() {
     let tokens = Tokens::new("tests/data/tokens-1".into());

@@ -10,7 +10,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use althing::task_market::server::Outcome;
+use althing::NodeId;
+use althing::contract_net::ids::{Claim, Epoch, TaskId};
+use althing::task_market::server::{Options, Outcome};
+use althing::task_market::{Config, Timer};
 use althing_table::text::shortened;
 
 use super::run::load;
@@ -82,8 +85,10 @@ fn rivals(names: &Names<'_>, name: &str) -> BTreeSet<usize> {
 
 /// When each task had its files locked.
 fn lock_times(run: &Run, names: &Names<'_>, settings: Settings) -> Result<Vec<Vec<Range<u64>>>, TooLarge> {
-    // The server adds about this margin to each lease, for drifting clocks and for the time to stop.
-    let longest = u64::try_from(settings.lease.as_millis() * 11 / 10 + 1_000).unwrap_or(u64::MAX);
+    // The server adds a margin to each lease, for drifting clocks and for the time to stop.
+    let options = Options::new(NodeId::default(), Config::default(), settings.lease);
+    let lease = options.duration(Timer::Lease(TaskId::default(), Epoch::default(), Claim::default()));
+    let longest = u64::try_from(lease.as_millis()).unwrap_or(u64::MAX);
     let mut locks = vec![Vec::new(); run.tasks.len()];
     for (task, times) in run.tasks.iter().zip(&mut locks) {
         for attempt in &task.attempts {

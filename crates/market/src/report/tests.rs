@@ -178,7 +178,7 @@ fn a_cancelled_task_keeps_its_files_for_up_to_a_lease() {
         (parts.files_ms, parts.agents_ms)
     };
     assert_eq!(waits(done(2, "bob", 900, 910)), (900, 0));
-    assert_eq!(waits(done(2, "bob", 5_000, 5_010)), (2_110, 2_890));
+    assert_eq!(waits(done(2, "bob", 5_000, 5_010)), (2_113, 2_887));
     assert_eq!(waits(Task { status: Status::Open, attempts: Vec::new(), ..done(2, "", 0, 0) }), (990, 10));
 }
 

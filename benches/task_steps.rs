@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use althing::contract_net::{Money, TaskId};
 use althing::task_market::server::{Announcement, Edit, Options, Purpose, Request, State, Status, Timer};
-use althing::task_market::{self, Answer, Ask, Config, Holding, Posting, TaskServer};
+use althing::task_market::{self, Answer, Ask, Config, Holding, Posting, TaskRef, TaskServer};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use clock::thread_time;
 
@@ -18,6 +18,8 @@ use clock::thread_time;
 const NAMES_PER_POST: usize = 30_000;
 /// A search through more paths only takes more steps of the same length.
 const CONTESTED_PATHS: usize = 100_000;
+/// Each server of a cluster watches the list once for all its event streams.
+const WATCHERS: usize = 5;
 
 #[derive(Clone, Copy)]
 struct Size {
@@ -27,6 +29,13 @@ struct Size {
     globs: usize,
     kinds: usize,
     agents: usize,
+}
+
+impl Size {
+    /// No agent gets this task, or a later one.
+    fn first_of_plan(self) -> usize {
+        3 * self.agents
+    }
 }
 
 const ORDINARY: Size = Size { tasks: 1_000, paths: 20, globs: 1, kinds: 6, agents: 8 };
@@ -46,16 +55,18 @@ enum Scenario {
     Disjoint,
     /// The later tasks also share their last file, so a search must read all their names.
     Contested,
-    /// The index cannot tell the first two globs of each task apart. With ten, the largest list takes minutes.
+    /// The index cannot tell the globs apart.
     VagueGlobs,
     ExpectedCost,
     Windows,
+    /// The later tasks form one chain, which is cancelled, retried and forgotten as a whole.
+    Plan,
 }
 
 fn main() {
-    use Scenario::{Contested, Disjoint, ExpectedCost, VagueGlobs, Windows};
+    use Scenario::{Contested, Disjoint, ExpectedCost, Plan, VagueGlobs, Windows};
     let filter = std::env::args().skip(1).find(|argument| !argument.starts_with('-')).unwrap_or_default();
-    for scenario in [Disjoint, Contested, VagueGlobs, ExpectedCost, Windows] {
+    for scenario in [Disjoint, Contested, VagueGlobs, ExpectedCost, Windows, Plan] {
         let title = format!("{scenario:?}");
         if !title.contains(&filter) {
             continue;
@@ -73,7 +84,7 @@ fn posting(task: usize, scenario: Scenario, size: Size) -> Posting {
     let root = if task < size.agents { "/home/ada/repo/" } else { "" };
     let paths = (0..size.paths).map(|file| format!("{root}src/part{task}/file{file}.rs"));
     let globs = (0..size.globs).map(|glob| match (task + glob) % 4 {
-        _ if scenario == Scenario::VagueGlobs && glob < 2 => format!("**/gen{task}_{glob}/*/*.ts"),
+        _ if scenario == Scenario::VagueGlobs => format!("**/gen{task}_{glob}/*/*.ts"),
         0 => format!("docs/part{task}/topic{glob}/*.md"),
         1 => format!("test_{task}_{glob}_*.py"),
         2 => format!("src/**/*_{task}_{glob}.json"),
@@ -81,7 +92,9 @@ fn posting(task: usize, scenario: Scenario, size: Size) -> Posting {
     });
     let contested = size.agents - 1..CONTESTED_PATHS / size.paths;
     let shared = (scenario == Scenario::Contested && contested.contains(&task)).then(|| "version.txt".into());
+    let is_chained = scenario == Scenario::Plan && (size.first_of_plan()..size.tasks).contains(&task);
     Posting {
+        after: Vec::from_iter(is_chained.then_some(TaskRef::Number(TaskId::new(task as u64)))),
         touches: paths.chain(globs).chain(shared).map(Into::into).collect(),
         ..Posting::new("Review", "")
     }
@@ -118,18 +131,25 @@ fn measure(scenario: Scenario, size: Size) -> BTreeMap<&'static str, Duration> {
     let mut edit = Edit::default();
     edit.priority = Some(-1);
     host.request("edit", Request::edit(last, edit));
-    host.request("cancel", Request::cancel(last));
-    host.request("retry", Request::retry(last));
+    let first = if scenario == Scenario::Plan { TaskId::new(size.first_of_plan() as u64) } else { last };
+    for _ in 0..WATCHERS {
+        host.request("events", Request::watch(host.server.state().list().version(), 60));
+    }
+    host.request("cancel", Request::cancel(first));
+    host.request("retry", Request::retry(first));
     host.request("agents, head", Request::profiles(None));
     host.request("agents, head", Request::head("main"));
+    let start = thread_time();
+    let state = host.server.durable();
+    host.longest.insert("checkpoint", thread_time() - start);
+    let leader = TaskServer::restart(host.options, state, &mut Outbox::new());
+    host.longest.insert("new leader", thread_time() - start);
+    drop(leader);
+    host.request("cancel", Request::cancel(first));
     for timer in host.timers.clone() {
         host.timers.remove(&timer);
         host.step("timers", Event::Timer(timer));
     }
-    let state = host.server.durable();
-    let start = thread_time();
-    let _leader = TaskServer::restart(host.options, state, &mut Outbox::new());
-    host.longest.insert("new leader", thread_time() - start);
     host.longest
 }
 
@@ -147,7 +167,7 @@ struct Host {
 impl Host {
     fn start(scenario: Scenario) -> Self {
         let node = NodeId::default();
-        let list = Config { windows: scenario == Scenario::Windows, ..Config::default() };
+        let list = Config { windows: scenario == Scenario::Windows, keep: 0, ..Config::default() };
         let mut options = Options::new(node, list, Duration::from_secs(60));
         if scenario == Scenario::ExpectedCost {
             options = options.with_learnt_awards(Duration::from_secs(60));

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::contract_net::ids::{Money, TaskId};
+use crate::contract_net::ledger::Phase;
 use crate::contract_net::rules::Rules;
 use crate::task_market::admission::Denial;
 use crate::task_market::server::{self, Counts, Status};
@@ -44,16 +45,25 @@ impl<R: Rules> TaskServer<R> {
     }
 
     pub(super) fn page(&self, after: Option<TaskId>, most: u32, only: &[Status]) -> server::Answer {
-        let tasks = self.ledger().tasks_after(after).filter(|(task, known)| {
-            only.is_empty() || only.contains(&self.visible_phase(*task, known.phase).into())
-        });
-        self.listing(self.views(tasks.map(|(task, _)| task).take(most as usize)), self.list().version())
+        // A filter may pass over the whole list, so it must not look up each task's details.
+        let status = |task, phase: Phase| {
+            if phase == Phase::Bidding && self.queue.waits_for_subtasks(task) {
+                Status::Waiting
+            } else {
+                phase.into()
+            }
+        };
+        let tasks = self.ledger().tasks_after(after);
+        let tasks =
+            tasks.filter(|(task, known)| only.is_empty() || only.contains(&status(*task, known.phase)));
+        let tasks = tasks.map(|(task, _)| task).take(most as usize);
+        self.listing(self.views(tasks, &mut Effort::default()), self.list().version())
     }
 
     /// The tasks that have changed since then, as many as fit into an answer.
-    pub(super) fn changes(&self, since: u64) -> server::Answer {
+    pub(super) fn changes(&self, since: u64, effort: &mut Effort) -> server::Answer {
         const MOST: usize = 100;
-        let tasks = self.views(self.list().changes(since).take(MOST).map(|(_, task)| task));
+        let tasks = self.views(self.list().changes(since).take(MOST).map(|(_, task)| task), effort);
         let last = self.list().changes(since).take(tasks.len()).last();
         self.listing(tasks, last.map_or(self.list().version(), |(version, _)| version))
     }
@@ -76,7 +86,7 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// As many of these tasks as fit into an answer and into a step. The first one always does.
-    fn views(&self, tasks: impl Iterator<Item = TaskId>) -> Vec<View> {
+    fn views(&self, tasks: impl Iterator<Item = TaskId>, effort: &mut Effort) -> Vec<View> {
         const MOST: usize = 4 << 20;
         let (mut bytes, mut supplies) = (0, Supplies::new());
         let fits = |view: &View| {
@@ -85,8 +95,9 @@ impl<R: Rules> TaskServer<R> {
                 + self.state.details(view.task).map_or(0, |it| size::encoded_details(it));
             is_first || bytes <= MOST
         };
-        let mut effort = Effort::default();
-        let view = |task| (!effort.is_spent()).then(|| self.view(task, &mut supplies, &mut effort));
-        tasks.map_while(view).flatten().take_while(fits).collect()
+        let view = |(place, task)| {
+            (place == 0 || !effort.is_spent()).then(|| self.view(task, &mut supplies, effort))
+        };
+        tasks.enumerate().map_while(view).flatten().take_while(fits).collect()
     }
 }

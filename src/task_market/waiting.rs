@@ -6,6 +6,7 @@ use core::num::NonZeroU32;
 use crate::contract_net::rules::Rules;
 use crate::task_market::admission::Denial;
 use crate::task_market::server::{self, Exceeded, Until};
+use crate::task_market::touches::Effort;
 use crate::task_market::{Answer, Asking, Out, TaskServer, Timer, size};
 
 /// What an agent can expect, unless somebody posts or retries a task.
@@ -67,7 +68,7 @@ impl<R: Rules> TaskServer<R> {
                 asking.is_some_and(|asking| self.outlook(&asking) == Some(Outlook::Work));
             self.answer(request, answer, out);
         } else if self.waiters.unwatch(request) {
-            self.answer(request, self.changes(self.list().version()), out);
+            self.answer(request, self.changes(self.list().version(), &mut Effort::default()), out);
         }
     }
 
@@ -98,7 +99,7 @@ impl<R: Rules> TaskServer<R> {
     /// Waits for a change, unless there is one already.
     pub(super) fn watch(&mut self, number: u64, since: u64, seconds: u32, out: &mut Out<R>) {
         let Some(seconds) = NonZeroU32::new(seconds).filter(|_| self.list().version() <= since) else {
-            return self.answer(number, self.changes(since), out);
+            return self.answer(number, self.changes(since, &mut Effort::default()), out);
         };
         if !self.may_wait(self.waiters.watching_bytes() + size::REQUEST) {
             return self.deny(number, Denial::Exceeded(Exceeded::Waiting), out);
@@ -107,10 +108,12 @@ impl<R: Rules> TaskServer<R> {
         self.arm(Timer::Patience(number, seconds), out);
     }
 
+    /// The watchers share the effort of one page. Each gets at least one change, and asks again for the rest.
     pub(super) fn tell_watchers(&mut self, out: &mut Out<R>) {
+        let mut effort = Effort::default();
         for (number, (since, seconds)) in self.waiters.take_outdated(self.list().version()) {
             self.disarm(Timer::Patience(number, seconds), out);
-            self.answer(number, self.changes(since), out);
+            self.answer(number, self.changes(since, &mut effort), out);
         }
     }
 }

@@ -10,23 +10,24 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from typing import Any
 
 SIZES = [400, 4000]
 AGENTS = 8
-# The index cannot tell the globs of the last kind apart.
-NAMES = ["src/part{}/mod.rs", "src/part{}_*.rs", "*_{}.json", "**/part{}/*.rs", "**/part{}/*/*.rs"]
+NAMES = ["src/part{}/mod.rs", "src/part{}_*.rs", "*_{}.json", "**/part{}/*.rs", "**/part{}/*/*.rs", "apps/*/part{}/"]
 
 
-def processor_time(server):
+def processor_time(server: subprocess.Popen[str]) -> float:
     fields = Path(f"/proc/{server.pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def measure(server, name, tasks):
+def measure(server: subprocess.Popen[str], name: str, tasks: int) -> str:
+    assert server.stdout
     connection = http.client.HTTPConnection(server.stdout.readline().strip().rsplit("/", 1)[1])
 
-    def call(path, body=None):
-        connection.request("POST" if body else "GET", path, body and json.dumps(body))
+    def call(path: str, body: object = None) -> Any:
+        connection.request("POST" if body else "GET", path, json.dumps(body) if body else None)
         return json.load(connection.getresponse())
 
     call("/v1/tasks", [{"title": "Review", "touches": [name.format(task)]} for task in range(tasks)])
@@ -40,7 +41,7 @@ def measure(server, name, tasks):
     return f"{processor_time(server) - before:.2f} s" if is_complete else "too long"
 
 
-def run(name, tasks):
+def run(name: str, tasks: int) -> str:
     with tempfile.TemporaryDirectory() as folder:
         command = [sys.argv[1], "serve", "--listen", "127.0.0.1:0", "--data", folder]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as server:

@@ -11,7 +11,7 @@ mod backlog;
 mod lanes;
 mod search;
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
@@ -43,6 +43,8 @@ pub(super) struct Queue {
     backlog: Option<Backlog>,
     /// How many of `places` wait for dependencies or subtasks.
     waiting: usize,
+    /// The `places` that wait for subtasks.
+    parents: BTreeSet<TaskId>,
     /// The latest change of the list that this includes.
     version: u64,
     pace: Pace,
@@ -88,6 +90,7 @@ impl Queue {
             let pause = details.and_then(|details| details.pause.as_ref());
             let (is_paused, is_waiting) =
                 (pause.is_some_and(Pause::is_for_all), !is_open || pause == Some(&Pause::Subtasks));
+            self.parents.extend((pause == Some(&Pause::Subtasks)).then_some(task));
             let kind = details.and_then(|details| details.kind.clone());
             let lane = (is_open && !is_paused)
                 .then(|| Lane { class: Class { needs, kind: kind.clone(), below: None }, obstacle: None });
@@ -109,6 +112,7 @@ impl Queue {
             return;
         };
         self.waiting -= usize::from(is_waiting);
+        self.parents.remove(&task);
         lane.iter().for_each(|lane| self.lanes.remove(lane, rank));
         count_down(&mut self.needs, &needs);
         kind.iter().for_each(|kind| count_down(&mut self.kinds, kind));
@@ -134,6 +138,10 @@ impl Queue {
 
     pub(super) fn waiting_and_open(&self) -> (u64, u64) {
         (self.waiting as u64, (self.places.len() - self.waiting) as u64)
+    }
+
+    pub(super) fn waits_for_subtasks(&self, task: TaskId) -> bool {
+        self.parents.contains(&task)
     }
 
     fn rank(&self, task: TaskId) -> Option<Rank> {

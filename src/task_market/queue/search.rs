@@ -3,6 +3,7 @@
 //! A step that has spent its [`Effort`] suspends all searches until a timer resumes them. It only does so right after
 //! lasting progress: an award, a task in another lane, or a lane asleep. So the search ends, with the same first task.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::ControlFlow;
 
@@ -45,6 +46,13 @@ struct Search {
     is_limited: bool,
 }
 
+/// A lane to search, with its first task and the lowest cost of the agents for it.
+struct Start {
+    lane: Lane,
+    first: Rank,
+    cost: Money,
+}
+
 impl Queue {
     /// The first tasks that could be awarded now and are wanted, in the order of their ranks; none if the search is
     /// suspended. `lowest` is the lowest cost of the agents that meet some needs, for a kind, if there are any.
@@ -60,19 +68,22 @@ impl Queue {
             Pace::Running(effort) => Search { most, effort, is_limited: true, ..Search::default() },
             Pace::Suspended => return Vec::new(),
         };
-        let flow = self.lanes.awake().try_for_each(|(class, lanes)| {
+        let classes = self.lanes.awake().filter_map(|(class, lanes)| {
             let may_pay = |cost: &Money| class.below.is_none_or(|below| *cost < below);
-            if let Some(cost) = lowest(class.needs, class.kind.as_ref()).filter(may_pay) {
-                for (first, obstacle) in lanes {
-                    if search.is_late(*first) {
-                        break;
-                    }
-                    let lane = Lane { class: class.clone(), obstacle: obstacle.clone() };
-                    self.search_lane((lane, *first), cost, context, &is_wanted, &mut search)?;
-                }
-            }
-            ControlFlow::Continue(())
+            let cost = lowest(class.needs, class.kind.as_ref()).filter(may_pay)?;
+            Some(lanes.iter().map(move |(first, obstacle)| Start {
+                lane: Lane { class: class.clone(), obstacle: obstacle.clone() },
+                first: *first,
+                cost,
+            }))
         });
+        let flow = if most == 1 {
+            classes
+                .into_iter()
+                .try_for_each(|lanes| self.search_in_turn(lanes, context, &is_wanted, &mut search))
+        } else {
+            self.search_merged(classes.flatten(), context, &is_wanted, &mut search)
+        };
         search.blocked_lanes.iter().for_each(|(lane, blocker)| self.lanes.sleep(lane, *blocker));
         for (rank, lane, blocker) in search.moves {
             self.park(rank, lane, blocker);
@@ -119,49 +130,88 @@ impl Queue {
         }
     }
 
-    /// Breaks if the search is to be suspended.
-    fn search_lane<R: Rules>(
+    /// Searches one lane after another. They come in the order of their first tasks.
+    fn search_in_turn<R: Rules>(
         &self,
-        (lane, first): (Lane, Rank),
-        cost: Money,
-        (ledger, rules): (&Ledger, R),
+        lanes: impl Iterator<Item = Start>,
+        context: (&Ledger, R),
         is_wanted: &impl Fn(TaskId, &Task) -> bool,
         search: &mut Search,
     ) -> ControlFlow<()> {
-        if let Some(blocker) = self.blocker(&lane, first, rules, &mut search.effort) {
-            search.blocked_lanes.push((lane, blocker));
-            return search.count_progress();
-        }
-        for rank in self.lanes.tasks(&lane) {
-            if search.is_late(rank) {
+        for start in lanes {
+            if search.is_late(start.first) {
                 break;
             }
-            let Some(known) = ledger.task(rank.task) else { continue };
-            let (next, blocker) = if !rules.is_affordable(cost, known.reserve) {
-                (too_cheap(&lane, known.reserve, cost), None)
-            } else if search.is_spent() && !is_wanted(rank.task, known) {
-                continue;
-            } else if let Some(Conflict { by, theirs, ours, .. }) =
-                self.locks.conflict(rank, &known.terms.touches, rules, &mut search.effort)
-            {
-                // The wider pattern gathers more tasks, and stays an obstacle for longer.
-                let is_wider = theirs.is_wider_than(&ours);
-                let obstacle =
-                    if is_wider { Obstacle::Overlap(theirs.clone()) } else { Obstacle::Touch(ours) };
-                (Lane { class: lane.class.clone(), obstacle: Some(obstacle) }, Some(by))
-            } else {
-                if is_wanted(rank.task, known) {
-                    search.add(rank, known);
+            for rank in self.lanes.tasks(&start.lane) {
+                if !self.visit(&start, rank, context, is_wanted, search)? {
+                    break;
                 }
-                continue;
-            };
-            let has_moved = next != lane;
-            search.moves.push((rank, next, blocker));
-            if has_moved {
-                search.count_progress()?;
             }
         }
         ControlFlow::Continue(())
+    }
+
+    /// Visits the tasks of all lanes by rank. Otherwise, each lane would displace tasks from a full window, and the effort
+    /// for those would be lost.
+    fn search_merged<R: Rules>(
+        &self,
+        lanes: impl Iterator<Item = Start>,
+        context: (&Ledger, R),
+        is_wanted: &impl Fn(TaskId, &Task) -> bool,
+        search: &mut Search,
+    ) -> ControlFlow<()> {
+        let cursor = |start: Start| (start.first, (self.lanes.tasks(&start.lane).skip(1), start));
+        let mut cursors: BTreeMap<_, _> = lanes.map(cursor).collect();
+        while let Some((rank, (mut rest, start))) = cursors.pop_first() {
+            if self.visit(&start, rank, context, is_wanted, search)? {
+                cursors.extend(rest.next().map(|next| (next, (rest, start))));
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Returns whether the rest of the lane still matters. Breaks if the search is to be suspended.
+    fn visit<R: Rules>(
+        &self,
+        Start { lane, first, cost }: &Start,
+        rank: Rank,
+        (ledger, rules): (&Ledger, R),
+        is_wanted: &impl Fn(TaskId, &Task) -> bool,
+        search: &mut Search,
+    ) -> ControlFlow<(), bool> {
+        if search.is_late(rank) {
+            return ControlFlow::Continue(false);
+        }
+        if rank == *first
+            && let Some(blocker) = self.blocker(lane, rank, rules, &mut search.effort)
+        {
+            search.blocked_lanes.push((lane.clone(), blocker));
+            return search.count_progress().map_continue(|()| false);
+        }
+        let Some(known) = ledger.task(rank.task) else { return ControlFlow::Continue(true) };
+        let (next, blocker) = if !rules.is_affordable(*cost, known.reserve) {
+            (too_cheap(lane, known.reserve, *cost), None)
+        } else if search.is_spent() && !is_wanted(rank.task, known) {
+            return ControlFlow::Continue(true);
+        } else if let Some(Conflict { by, theirs, ours, .. }) =
+            self.locks.conflict(rank, &known.terms.touches, rules, &mut search.effort)
+        {
+            // The wider pattern gathers more tasks, and stays an obstacle for longer.
+            let is_wider = theirs.is_wider_than(&ours);
+            let obstacle = if is_wider { Obstacle::Overlap(theirs.clone()) } else { Obstacle::Touch(ours) };
+            (Lane { class: lane.class.clone(), obstacle: Some(obstacle) }, Some(by))
+        } else {
+            if is_wanted(rank.task, known) {
+                search.add(rank, known);
+            }
+            return ControlFlow::Continue(true);
+        };
+        let has_moved = next != *lane;
+        search.moves.push((rank, next, blocker));
+        if has_moved {
+            search.count_progress()?;
+        }
+        ControlFlow::Continue(true)
     }
 
     /// A task that blocks the whole lane.

@@ -21,6 +21,8 @@ const LOOKUP_EFFORT: usize = 4;
 pub(super) struct Index<T> {
     /// No table and no bucket is empty.
     tables: BTreeMap<Table, BTreeMap<Box<[u8]>, Bucket<T>>>,
+    /// How many further segments from each end have a table.
+    depth: usize,
 }
 
 type Bucket<T> = BTreeSet<(Pattern, T)>;
@@ -33,31 +35,36 @@ enum Table {
     Absolute(Group),
     /// The same for each [tail](Pattern::tails) of the absolute ones.
     Tails(Group),
-    /// Files, by the beginning of their names.
-    NameStart,
+    /// By the beginning of a [leading](Pattern::leading) segment. The key is empty if that segment is unknown.
+    Leading(Group, usize),
+    /// The same for files and their [trailing](Pattern::trailing) segments.
+    Trailing(usize),
     /// Files, by the end of their names, reversed.
     NameEnd,
-    /// Files, by the beginning of their folders' names.
-    Folder,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Group {
-    /// The patterns that have a [folder and a name](Pattern::folder_and_name).
+    /// The [anchored](Pattern::is_anchored) patterns.
     Files,
     Others,
 }
 
 impl<T: Ord + Copy> Index<T> {
+    /// An index that tells more globs apart than the default one, and takes several times as long to change.
+    pub(super) fn deep() -> Self {
+        Self { tables: BTreeMap::new(), depth: 4 }
+    }
+
     pub(super) fn insert(&mut self, pattern: &Pattern, owner: T) {
-        for (table, key) in keys(pattern) {
+        for (table, key) in keys(pattern, self.depth) {
             self.tables.entry(table).or_default().entry(key).or_default().insert((pattern.clone(), owner));
         }
     }
 
     pub(super) fn remove(&mut self, pattern: &Pattern, owner: T) {
         let entry = (pattern.clone(), owner);
-        for (table, key) in keys(pattern) {
+        for (table, key) in keys(pattern, self.depth) {
             let Some(buckets) = self.tables.get_mut(&table) else { continue };
             if buckets.get_mut(&key).is_some_and(|bucket| bucket.remove(&entry) && bucket.is_empty()) {
                 buckets.remove(&key);
@@ -84,13 +91,22 @@ impl<T: Ord + Copy> Index<T> {
         mut accepts: impl FnMut(&Pattern, T) -> bool,
     ) -> Option<&(Pattern, T)> {
         let mut accepts = |(other, owner): &&(Pattern, T)| accepts(other, *owner);
-        if let found @ Some(_) = self.by_path(pattern, Group::Others, effort).flatten().find(&mut accepts) {
-            return found;
-        }
-        let mut fewest = count(self.by_path(pattern, Group::Files, effort));
+        [Group::Others, Group::Files]
+            .into_iter()
+            .find_map(|group| self.find_in(group, pattern, effort, &mut accepts))
+    }
+
+    fn find_in(
+        &self,
+        group: Group,
+        pattern: &Pattern,
+        effort: &mut Effort,
+        accepts: impl FnMut(&&(Pattern, T)) -> bool,
+    ) -> Option<&(Pattern, T)> {
+        let mut fewest = count(self.by_path(pattern, group, effort));
         let mut best = None;
         if fewest > FEW_CANDIDATES {
-            for (table, key) in name_keys(pattern) {
+            for (table, key) in segment_keys(pattern, group, self.depth) {
                 let candidates = count(self.related(table, &key));
                 effort.add(2 * LOOKUP_EFFORT + candidates.min(MAX_COUNTED_KEYS) / 4);
                 if candidates < fewest {
@@ -105,7 +121,7 @@ impl<T: Ord + Copy> Index<T> {
         match best {
             _ if fewest == 0 => None,
             Some((table, key)) => self.related(table, &key).flatten().find(accepts),
-            None => self.by_path(pattern, Group::Files, effort).flatten().find(accepts),
+            None => self.by_path(pattern, group, effort).flatten().find(accepts),
         }
     }
 
@@ -154,15 +170,15 @@ fn count<'a, T: 'a>(buckets: impl Iterator<Item = &'a Bucket<T>>) -> usize {
 }
 
 /// Where a pattern is filed.
-fn keys(pattern: &Pattern) -> impl Iterator<Item = (Table, Box<[u8]>)> {
+fn keys(pattern: &Pattern, depth: usize) -> impl Iterator<Item = (Table, Box<[u8]>)> {
     let group = group(pattern);
     let tails = pattern.tails().filter(|_| pattern.is_absolute());
     let paths = tails.map(move |tail| (Table::Tails(group), start(tail))).chain([own_key(pattern, group)]);
-    paths.map(|(table, key)| (table, key.into())).chain(name_keys(pattern))
+    paths.map(|(table, key)| (table, key.into())).chain(segment_keys(pattern, group, depth))
 }
 
 fn group(pattern: &Pattern) -> Group {
-    if pattern.folder_and_name().is_some() { Group::Files } else { Group::Others }
+    if pattern.is_anchored() { Group::Files } else { Group::Others }
 }
 
 fn own_key(pattern: &Pattern, group: Group) -> (Table, &[u8]) {
@@ -170,17 +186,22 @@ fn own_key(pattern: &Pattern, group: Group) -> (Table, &[u8]) {
     (table, start(pattern.text()))
 }
 
-fn name_keys(pattern: &Pattern) -> impl Iterator<Item = (Table, Box<[u8]>)> {
-    pattern.folder_and_name().into_iter().flat_map(|(folder, name)| {
-        [
-            (Table::NameStart, start(name).into()),
-            (Table::NameEnd, name.bytes().rev().take_while(|byte| *byte != b'*').collect()),
-            (Table::Folder, start(folder).into()),
-        ]
-    })
+/// Its keys in the tables of a group that go by a single segment.
+fn segment_keys(pattern: &Pattern, group: Group, depth: usize) -> impl Iterator<Item = (Table, Box<[u8]>)> {
+    let key = |segment: Option<&[u8]>| start(segment.unwrap_or_default()).into();
+    let name = pattern.trailing().next().filter(|_| group == Group::Files);
+    let trailing = name.into_iter().flat_map(move |name| {
+        let starts =
+            (0..depth + 2).map(move |place| (Table::Trailing(place), key(pattern.trailing().nth(place))));
+        starts
+            .chain([(Table::NameEnd, name.iter().rev().copied().take_while(|byte| *byte != b'*').collect())])
+    });
+    trailing.chain(
+        (1..=depth).map(move |place| (Table::Leading(group, place), key(pattern.leading().nth(place)))),
+    )
 }
 
 /// The text before the first wildcard.
-fn start(text: &str) -> &[u8] {
-    text.split_once('*').map_or(text, |(start, _)| start).as_bytes()
+fn start(text: &(impl AsRef<[u8]> + ?Sized)) -> &[u8] {
+    text.as_ref().split(|byte| *byte == b'*').next().unwrap_or_default()
 }

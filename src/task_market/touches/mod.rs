@@ -54,7 +54,7 @@ pub struct NameIndex(Index<usize>);
 impl NameIndex {
     /// Numbers the names from 0.
     pub fn new(names: &[&str]) -> Self {
-        let mut index = Index::default();
+        let mut index = Index::deep();
         for (place, name) in names.iter().enumerate() {
             Pattern::parse(name, Published).iter().for_each(|pattern| index.insert(pattern, place));
         }

@@ -26,13 +26,15 @@ pub(in crate::task_market) struct Pattern {
     text: Text,
     /// Whether the last segment has an extension. Then wildcards of other patterns don't reach below it.
     is_file: bool,
+    /// Whether it is a file, and none of its folders could be taken for one.
+    is_anchored: bool,
 }
 
 impl Pattern {
     /// One pattern for each reading, and each alternative in braces.
     pub(in crate::task_market) fn parse<R: Rules>(name: &str, rules: R) -> Vec<Self> {
         if !rules.touches_are_paths() {
-            return vec![Self { text: format!("{}/", name.replace(['/', '*'], "\0")).into(), is_file: true }];
+            return vec![Self::new(format!("{}/", name.replace(['/', '*'], "\0")), true)];
         }
         if let Some(plain) = Self::plain(name) {
             return vec![plain];
@@ -43,6 +45,14 @@ impl Pattern {
             expand(name.into()).into_iter().map(move |path| Self::normalize(&path, is_bare))
         };
         [&*name].into_iter().chain(readings::others(&name)).flat_map(patterns).collect()
+    }
+
+    fn new(text: String, is_file: bool) -> Self {
+        let is_folder = |folder: &[u8]| {
+            matches!(folder, b"*" | b"**") || !folder.iter().any(|byte| matches!(byte, b'.' | b'*'))
+        };
+        let is_anchored = is_file && text.as_bytes().rsplit(|byte| *byte == b'/').skip(2).all(is_folder);
+        Self { text: text.into(), is_file, is_anchored }
     }
 
     /// The fast path for the usual name, which only needs lower case and a final slash.
@@ -56,7 +66,7 @@ impl Pattern {
             let mut text = [name, "/"].concat();
             text.make_ascii_lowercase();
             let is_file = text[..name.len()].rsplit('/').next().is_some_and(has_extension);
-            Self { text: text.into(), is_file }
+            Self::new(text, is_file)
         })
     }
 
@@ -88,7 +98,7 @@ impl Pattern {
         while segments.pop_if(|last| last == ANY).is_some() {}
         let root = is_absolute.then_some("/").into_iter();
         let text: String = root.chain(segments.iter().flat_map(|segment| [segment, "/"])).collect();
-        Self { text: text.into(), is_file }
+        Self::new(text, is_file)
     }
 
     pub(super) fn is_absolute(&self) -> bool {
@@ -107,16 +117,21 @@ impl Pattern {
         tails.filter(|tail| !tail.is_empty() || !self.is_file).chain(whole)
     }
 
-    /// The last two segments of a file, unless one of its folders could be taken for a file. If two such patterns
-    /// overlap, then their names do, and so do their folders. A folder ends with its slash, or is empty if it is unknown.
-    pub(super) fn folder_and_name(&self) -> Option<(&str, &str)> {
-        let mut segments = self.text.trim_start_matches('/').split_inclusive('/');
-        let name = segments.next_back().filter(|_| self.is_file)?;
-        let folder = segments.try_fold("", |_, folder| {
-            let is_plain = !folder.bytes().any(|byte| matches!(byte, b'.' | b'*'));
-            (is_plain || matches!(folder, "*/" | "**/")).then_some(folder)
-        })?;
-        Some((folder, name))
+    /// Whether it has [trailing](Self::trailing) segments.
+    pub(super) fn is_anchored(&self) -> bool {
+        self.is_anchored
+    }
+
+    /// The segments at a known distance from the root, each with its slash. If two patterns overlap, so do these, pair
+    /// by pair.
+    pub(super) fn leading(&self) -> impl Iterator<Item = &[u8]> {
+        with_slashes(if self.is_absolute() { "" } else { self.text() }).take_while(|it| it != b"**/")
+    }
+
+    /// The same for the segments at a known distance from a file's name, beginning with that name.
+    pub(super) fn trailing(&self) -> impl Iterator<Item = &[u8]> {
+        let text = if self.is_anchored { self.text() } else { "" };
+        with_slashes(text).rev().take_while(|it| !matches!(*it, b"**/" | b"/"))
     }
 
     /// Whether it probably overlaps more patterns than the other one, which it overlaps.
@@ -143,6 +158,13 @@ impl Pattern {
         if !is_mixed && !self.text.contains('*') && !other.text.contains('*') {
             return self.text.starts_with(&*other.text) || other.text.starts_with(&*self.text);
         }
+        effort.add(1 + self.text.len().min(other.text.len()) / 64);
+        let mut pairs = self.trailing().zip(other.trailing()).chain(self.leading().zip(other.leading()));
+        !pairs.any(|(one, other)| begin_differently(one, other)) && self.intersects(other, is_mixed, effort)
+    }
+
+    /// Searches for a path that matches both.
+    fn intersects(&self, other: &Self, is_mixed: bool, effort: &mut Effort) -> bool {
         let (ours, theirs) = (self.segments(is_mixed), other.segments(is_mixed));
         effort.add(2 + (ours.len() * other.text.len() + theirs.len() * self.text.len()) / 64);
         // Bit `j` of row `i` is set if some path matches both our first `i` segments and their first `j`.
@@ -176,6 +198,18 @@ impl Pattern {
         let root = (is_mixed && !self.is_absolute()).then_some(ANY);
         root.into_iter().chain(self.text.split('/').filter(|segment| !segment.is_empty())).collect()
     }
+}
+
+fn with_slashes(text: &str) -> impl DoubleEndedIterator<Item = &[u8]> {
+    text.as_bytes().split_inclusive(|byte| *byte == b'/')
+}
+
+/// Whether two segments differ before either has a wildcard.
+fn begin_differently(one: &[u8], other: &[u8]) -> bool {
+    one.iter()
+        .zip(other)
+        .take_while(|(one, other)| **one != b'*' && **other != b'*')
+        .any(|(one, other)| one != other)
 }
 
 /// Replaces `{a,b}` with each alternative. Braces without a comma are part of the name.
@@ -245,4 +279,28 @@ fn matches(glob: &str, name: &str) -> bool {
     let (start, end) = (parts.next().unwrap_or_default(), parts.next_back().unwrap_or_default());
     let middle = name.strip_prefix(start).and_then(|rest| rest.strip_suffix(end));
     middle.and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1))).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Effort, Pattern, Vec, format};
+    use crate::contract_net::Published;
+
+    #[test]
+    fn the_shortcuts_agree_with_the_search() {
+        const FOLDERS: [&str; 7] = ["", "a/", "ab/", "*/", "**/", "a*/", "a.rs/"];
+        let mut names = Vec::from(["a.rs", "b.rs", "*.rs", "a", "*"].map(alloc::string::String::from));
+        for starts in [&FOLDERS[..], &FOLDERS, &["", "/", "a/", "**/"]] {
+            names = starts
+                .iter()
+                .flat_map(|start| names.iter().map(move |name| format!("{start}{name}")))
+                .collect();
+        }
+        let patterns: Vec<_> = names.iter().flat_map(|name| Pattern::parse(name, Published)).collect();
+        let effort = &mut Effort::default();
+        for (one, other) in patterns.iter().flat_map(|one| patterns.iter().map(move |other| (one, other))) {
+            let expected = one.intersects(other, one.is_absolute() != other.is_absolute(), effort);
+            assert_eq!(one.overlaps(other, effort), expected, "{one:?} and {other:?}");
+        }
+    }
 }

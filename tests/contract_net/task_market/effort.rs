@@ -1,10 +1,10 @@
 //! Work that is too much for one step takes several, with the same result.
 
-use althing::Event;
 use althing::contract_net::TaskId;
 use althing::contract_net::award::Pricing;
 use althing::task_market::server::{self, Options, Purpose};
 use althing::task_market::{Answer, Ask, Posting, Request, Timer, Why};
+use althing::{Event, Machine, Op, Outbox};
 
 use super::server::{Server, holding, options};
 
@@ -13,7 +13,7 @@ const TASKS: u64 = 120;
 /// Task 1 is in progress, and its last file blocks all others except `free`. Comparing their globs takes long.
 fn contested(options: Options, free: &[u64]) -> Server {
     let posting = |task: u64| {
-        let globs = (0..25).map(|glob| format!("**/part{task}_{glob}/*/*.rs"));
+        let globs = (0..70).map(|glob| format!("**/part{task}_{glob}/*/*.rs"));
         let shared = (!free.contains(&task)).then(|| "version.txt".into());
         Posting { touches: globs.chain(shared).map(Into::into).collect(), ..Posting::new("", "") }
     };
@@ -101,4 +101,37 @@ fn the_highest_priority_wins_although_not_all_kinds_are_compared() {
     post.more.priorities = vec![0, 1, 2];
     server.request(post);
     assert_eq!(["ada", "bob", "eve"].map(|agent| ask(&mut server, agent).0), [3, 2, 1].map(Some));
+}
+
+#[test]
+fn a_hundred_thousand_comparisons_of_globs_cause_no_false_overlap() {
+    let globs = |task| (0..320).map(|glob| format!("**/part{task}_{glob}/*/*.rs").into()).collect();
+    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    server.request(server::Request::post(
+        (0..2).map(|task| Posting { touches: globs(task), ..Posting::new("", "") }),
+    ));
+    assert_eq!(["ada", "bob"].map(|agent| ask(&mut server, agent).0), [1, 2].map(Some));
+}
+
+#[test]
+fn watchers_share_the_effort_of_one_page_and_each_advances() {
+    let mut server = contested(options(0, 2, Pricing::AsBid, 0), &[]);
+    let since = server.machine.state().list().version();
+    for watcher in 10..13 {
+        assert!(server.step(Event::Input((watcher, server::Request::watch(since, 60)))).is_none());
+    }
+    let globs = (0..70).map(|glob| format!("**/new{glob}/*/*.rs").into()).collect();
+    let post = server::Request::post(vec![Posting { touches: globs, ..Posting::new("", "") }; 100]);
+    let mut out = Outbox::new();
+    server.machine.step(Event::Input((13, post)), &mut out);
+    let mut lengths = Vec::new();
+    for op in out.drain() {
+        if let Op::Output((_, answer)) = op
+            && let Answer::Tasks { tasks, version, .. } = answer.into()
+        {
+            assert_eq!(version, since + tasks.len() as u64);
+            lengths.push(tasks.len());
+        }
+    }
+    assert!(matches!(lengths[..], [2..100, 1, 1]), "{lengths:?}");
 }

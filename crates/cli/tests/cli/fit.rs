@@ -295,6 +295,9 @@ fn a_run_that_failed_is_no_measurement() {
     assert_eq!(fitted(&scan(0, &json!(0)))["rows"], 7);
     assert!(fitted(&scan(1, &json!(1)))["warnings"].to_string().contains("every run has the exit code 1"));
     assert!(refused(&scan(137, &json!(137))).contains("failed in every row: row 1 (exit code 137)"));
+    let few = [0, 0, 9].map(|code| json!({"mean": 5, "exit_codes": [code], "parameters": {"j": code + 1}}));
+    let said = refused(&fit(json!({"results": few}).to_string().as_bytes(), &[]));
+    assert!(said.contains("2 rows are too few") && said.contains("left out: row 3"), "{said}");
 }
 
 #[test]

@@ -19,7 +19,7 @@ use althing_check::cli::Verdict;
 use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE};
 use clap::{Args, ValueEnum};
 
-use crate::choices::{ColumnFlags, Decimal, with_flag};
+use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
 use crate::error::CommandError;
 use crate::files;
 use fitted::Fitted;
@@ -122,7 +122,12 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
     let data = Measurements::read(&files::read(&args.data)?, &args.options());
     let data =
         data.map_err(|error| files::file_error(&args.data, with_flag(&error, error.choice(), FLAGS)))?;
-    let fitted = Fitted::new(&data).map_err(|error| files::file_error(&args.data, error))?;
+    let fitted = Fitted::new(&data).map_err(|error| {
+        // A warning may be the cause, as when failed runs leave too few rows.
+        let causes: Vec<_> =
+            [error.to_string()].into_iter().chain(with_flags(&data.warnings, FLAGS)).collect();
+        files::file_error(&args.data, causes.join("; "))
+    })?;
     if let Some(file) = &args.plot {
         let svg = plot::svg(&data, &fitted).map_err(|error| files::file_error(file, error))?;
         files::write_plot(file, &svg)?;

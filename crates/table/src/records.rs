@@ -24,6 +24,8 @@ pub struct Row {
     cells: StringRecord,
     /// The number of cells, including empty ones at the end.
     width: usize,
+    /// The cells that began with more than one space: their columns and indentations.
+    indents: Vec<(usize, usize)>,
     pub(crate) kind: Kind,
 }
 
@@ -41,7 +43,11 @@ pub(crate) enum Kind {
 impl Row {
     pub(crate) fn new<'a>(line: usize, cells: impl IntoIterator<Item = &'a str>, kind: Kind) -> Self {
         let (mut kept, mut width, mut filled) = (StringRecord::new(), 0, 0);
+        let mut indents = Vec::new();
         for cell in cells {
+            let spaces = cell.chars().take_while(|char| char.is_whitespace());
+            let indent = spaces.map(|space| if space == '\t' { 4 } else { 1 }).sum();
+            indents.extend((indent > 1 && width < MAX_COLUMNS).then_some((width, indent)));
             let cell =
                 cell.trim_matches(|char: char| char.is_whitespace() || "\0\u{200b}\u{feff}".contains(char));
             width += 1;
@@ -51,7 +57,7 @@ impl Row {
             }
         }
         kept.truncate(filled);
-        Self { line, cells: kept, width, kind }
+        Self { line, cells: kept, width, indents, kind }
     }
 
     /// The line of the file in which the row begins, from 1.
@@ -62,6 +68,11 @@ impl Row {
     /// The text of a cell, without spaces around it. Empty if the row ends before this column.
     pub fn cell(&self, column: usize) -> &str {
         self.cells.get(column).unwrap_or_default()
+    }
+
+    /// By how many spaces a cell's text was indented. A tab counts as four, and a single space as none.
+    pub fn indent(&self, column: usize) -> usize {
+        self.indents.iter().find(|(at, _)| *at == column).map_or(0, |(_, indent)| *indent)
     }
 
     /// The cells, up to the last one that is not empty.
@@ -163,7 +174,7 @@ impl Records {
         Ok(())
     }
 
-    /// Copies a line without the spaces before its fields, which would hide their quotation marks.
+    /// Copies a line without the spaces before quoted fields, which would hide the quotation marks.
     fn add_delimited(&mut self, line: &str, number: usize, separator: Separator) -> Kind {
         let is_comment = self.open_quote.is_none() && is_comment(line.trim_start());
         let (start, delimiter) = (self.text.len(), char::from(separator.byte()));
@@ -180,10 +191,13 @@ impl Records {
                     continue;
                 }
             }
-            rest = &rest[char.len_utf8()..];
             if char == ' ' && is_at_start {
+                let (spaces, after) = rest.split_at(rest.len() - rest.trim_start_matches(' ').len());
+                self.text.push_str(if after.starts_with('"') { "" } else { spaces });
+                rest = after;
                 continue;
             }
+            rest = &rest[char.len_utf8()..];
             self.text.push(char);
             let toggles = char == '"' && (is_quoted || may_quote);
             is_quoted ^= toggles;

@@ -21,6 +21,11 @@ fn seven_days_of_work_need_one_agent() {
         &BY_LEVEL.replace("6 days", "1.2 weeks"),
         &format!("{BY_LEVEL},Total,,,6\n"),
         &format!("{BY_LEVEL},Total,7 days,,\n"),
+        &BY_LEVEL.replace("Outline Level", "Ancestors").replace(",1\n", ",\n"),
+        "WBS,task,days,after\n0,All,7,\n1,Server,6,\n1.1,Schema,2,\n1.2,Routes,4,Schema\n2,Release,1,Server\n",
+        "WBS;task;days;after\n0,0;All;7;\n1;Server;6;\n1,1;Schema;2;\n1,2;Routes;4;Schema\n2;Release;1;Server\n",
+        "WBS,Outline Level,task,days,after\n1.1,2,Schema,2,\n2,1,Release,1,Server\n1.2,2,Routes,4,Schema\n1,1,Server,6,\n",
+        "task,days,after\nServer,6,\n   Schema,2,\n   Routes,4,Schema\nRelease,1,Server\n",
         "#,task,days,after\n1.0,Server,,\n1.1,Schema,2,\n1.2,Routes,4,1.1\n2.0,Release,1,1.0\n",
         "Outline number,task,days,after\n0,All,7,\n1.2,Routes,4,Schema\n2,Release,1,Server\n1,Server,6,\n1.1,Schema,2,\n",
     ] {
@@ -40,9 +45,27 @@ fn other_columns_are_no_outline() {
     for table in [
         "task,days,level\na,1,1\nb,5,2\n",
         "task,days,level\na,1,low\nb,5,high\n",
+        "task,days,level\na,3,1\nb,2,2\nc,1,3\n",
+        "task,days\ndesign,3\n    qa,3\n",
+        "WBS,task,days\n0,kickoff,1\n1,build,5\n1.1,all,5\n",
         "WBS,task,days\n1,a,5\n2,b,1\n",
     ] {
         assert_eq!(plan(table, &[], "problem")["work"], 6.0, "{table}");
+    }
+}
+
+#[test]
+fn rows_that_may_not_be_work_get_a_warning() {
+    for (table, warning) in [
+        ("task,days,Summary\na,2,Yes\nb,2,No\n", "`Summary` suggests summary rows"),
+        ("ID,task,days,after,Parent\n1,a,2,,\n2,b,2,,1\n", "`Parent` suggests summary rows"),
+        ("task,days,Active\na,2,Yes\nb,2,No\n", "inactive (the first in row 3)"),
+        ("task,days,WBS\na,2,n/a\nb,2,1.1\n", "row 2 has no outline number"),
+        ("task,days,Outline Level\na,1,1\nb,2,2\n", "a task outlasts its summary row"),
+        ("task,days\na,2\n  b,2\n", "may only be alignment"),
+    ] {
+        let notes = plan(table, &[], "problem")["notes"].to_string();
+        assert!(notes.contains(warning), "{table}: {notes}");
     }
 }
 
@@ -76,14 +99,20 @@ proptest! {
             json!({"name": format!("t{task}"), "time": rows[task].1, "after": after})
         });
         let expected = plan(&json!({"tasks": flat.collect::<Vec<_>>()}).to_string(), &[], "advice");
-        for header in ["Outline_Level", "WBS"] {
+        for header in ["Outline_Level", "WBS", "WBS code", "remark"] {
             let mut table = format!("name,time,after,{header}\n");
             for (row, number) in numbers.iter().enumerate() {
-                let place = if header == "WBS" { number.join(".") } else { number.len().to_string() };
+                let place = match header {
+                    "WBS" => number.join("."),
+                    "WBS code" => format!("PRJ-{}", number.join("-")),
+                    _ => number.len().to_string(),
+                };
+                let indent = "  ".repeat(if header == "remark" { number.len() } else { 0 });
                 let after = after(row).map(|it| format!("t{it}")).unwrap_or_default();
-                table += &format!("t{row},{},{after},{place}\n", rows[row].1);
+                table += &format!("{indent}t{row},{},{after},{place}\n", rows[row].1);
             }
-            prop_assert_eq!(&plan(&table, &[], "advice")["schedule"], &expected["schedule"], "{}", table);
+            let flags: &[_] = if header == "remark" { &["--outline-column", "name"] } else { &[] };
+            prop_assert_eq!(&plan(&table, flags, "advice")["schedule"], &expected["schedule"], "{}", table);
         }
     }
 }

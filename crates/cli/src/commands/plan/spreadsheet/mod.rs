@@ -1,6 +1,7 @@
 //! Reads tasks from a table with a name, a duration and predecessors in each row.
 
 mod columns;
+mod hierarchy;
 mod outline;
 mod references;
 
@@ -15,6 +16,7 @@ use super::problem::{PlanError, PlanProblem, Team};
 use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
 use crate::text::listed;
 use columns::{AFTER, Columns, DURATION, ID, NAME, OUTLINE};
+use hierarchy::Hierarchy;
 use outline::{MAX_DEPENDENCIES, Outline};
 use references::References;
 
@@ -41,7 +43,7 @@ pub struct TableArgs {
     /// The column with the IDs by which predecessors are listed
     #[arg(long, value_name = "COLUMN")]
     id_column: Option<String>,
-    /// The column with outline levels, or numbers such as 1.2; `none` if every row is a task
+    /// The column with outline levels, numbers such as 1.2, or indented names; `none` if every row is a task
     #[arg(long, value_name = "COLUMN")]
     outline_column: Option<String>,
     /// The decimal mark, if the numbers leave it open
@@ -108,7 +110,7 @@ impl Tasks {
     fn read(bytes: &[u8], args: &TableArgs) -> Result<Self, SpreadsheetError> {
         let mut table = columns::table(bytes, args)?;
         let columns = Columns::choose(&table, args)?;
-        let outline = Outline::read(&table, &columns, args)?;
+        let outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
         let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
         let mut work = table.clone();
         work.retain(|row| outline.is_task(row));
@@ -145,7 +147,7 @@ impl Tasks {
             other => SpreadsheetError::Graph(other),
         })?;
         let mut notes = vec![columns.reading(&table)];
-        notes.extend(outline.note);
+        notes.extend(outline.notes);
         notes.extend(with_flags(&table.notes(&used), FLAGS));
         notes.extend(with_flags(durations.note.as_slice(), FLAGS).into_iter().chain(doubt));
         Ok(Self { graph, names, ticks, unit: durations.unit, notes })

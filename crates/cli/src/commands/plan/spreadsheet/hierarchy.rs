@@ -1,0 +1,256 @@
+//! Finds each row's summary row: by outline levels, by outline numbers, or by the indentation of the names.
+
+use std::collections::HashMap;
+
+use althing_table::text::{is_among, normalised, quoted, words};
+use althing_table::{Row, Table};
+
+use super::columns::{Columns, DURATION, OUTLINE};
+use super::{SpreadsheetError, TableArgs};
+
+/// Names of columns, without spaces and punctuation.
+const LEVELS: &str = "outlinelevel taskoutlinelevel wbslevel indent indentlevel indentation gliederungsebene";
+const NUMBERS: &str =
+    "outlinenumber outlineno wbs wbscode wbsnumber wbsid wbs# gliederungsnummer psp pspcode";
+/// These may also be a priority or a skill.
+const VAGUE: &str = "level lvl tasklevel hierarchy ancestors outline depth ebene";
+/// What may separate the parts of an outline number.
+const SEPARATORS: [char; 4] = ['.', ',', '-', '/'];
+/// Allows for rounded durations.
+const TOLERANCE: f64 = 1.01;
+
+/// For each row, the summary row directly above it.
+type Parents = Vec<Option<usize>>;
+
+pub struct Hierarchy {
+    pub column: Option<usize>,
+    pub parents: Parents,
+    /// Warnings about rows that may be counted wrongly.
+    pub doubts: Vec<String>,
+}
+
+struct Reader<'a> {
+    table: &'a Table,
+    columns: &'a Columns,
+    /// `None` if a duration cannot be read. Those of summary rows are often empty.
+    times: Option<Vec<f64>>,
+}
+
+/// The duration of a summary row, and those of the rows directly below it.
+#[derive(Clone, Copy, Default)]
+struct Rollup {
+    own: f64,
+    longest: f64,
+    sum: f64,
+}
+
+impl Hierarchy {
+    pub fn read(table: &Table, columns: &Columns, args: &TableArgs) -> Result<Self, SpreadsheetError> {
+        let times = table.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into));
+        let reader = Reader { table, columns, times: times.ok().map(|times| times.values) };
+        let mut hierarchy = match args.outline_column.as_deref() {
+            Some("none") => return Ok(reader.flat()),
+            Some(choice) => reader.certain(table.chosen(OUTLINE, choice)?)?,
+            None => reader.detect()?,
+        };
+        hierarchy.doubts.extend(reader.unread_marks(hierarchy.subtasks() > 0));
+        Ok(hierarchy)
+    }
+
+    fn subtasks(&self) -> usize {
+        self.parents.iter().flatten().count()
+    }
+}
+
+impl Reader<'_> {
+    fn detect(&self) -> Result<Hierarchy, SpreadsheetError> {
+        let named = [LEVELS, NUMBERS].into_iter().filter_map(|names| self.named(names));
+        let readings = named.map(|column| self.certain(column)).collect::<Result<Vec<_>, _>>()?;
+        // Numbers win a tie, because they survive sorting.
+        if let Some(best) = readings
+            .into_iter()
+            .max_by_key(Hierarchy::subtasks)
+            .filter(|it| it.subtasks() > 0 || !it.doubts.is_empty())
+        {
+            return Ok(best);
+        }
+        let is_numbered = |id: &usize| self.has_numbers(*id) && self.cells(*id).all(is_number);
+        let guesses = [self.columns.id.filter(is_numbered), self.named(VAGUE), Some(self.columns.name)];
+        Ok(guesses.into_iter().flatten().find_map(|column| self.guess(column)).unwrap_or_else(|| self.flat()))
+    }
+
+    fn flat(&self) -> Hierarchy {
+        Hierarchy { column: None, parents: vec![None; self.table.rows().len()], doubts: Vec::new() }
+    }
+
+    fn certain(&self, column: usize) -> Result<Hierarchy, SpreadsheetError> {
+        let parents = self.parents(column)?;
+        let mut doubts = Vec::new();
+        if self.rollups(&parents).iter().any(Rollup::is_outlasted) {
+            doubts.push(
+                "a task outlasts its summary row, so check that the rows are in the order of the outline"
+                    .into(),
+            );
+        }
+        let is_missing = |text: &str| {
+            text.is_empty() || text.starts_with('#') || is_among(&text.to_lowercase(), "n/a nan")
+        };
+        let unnumbered = self.table.rows().iter().find(|row| is_missing(row.cell(column)) && !row.is_total());
+        if let Some(row) = unnumbered.filter(|_| self.has_numbers(column)) {
+            doubts.push(format!("row {} has no outline number, so it counts as work", row.line()));
+        }
+        Ok(Hierarchy { column: Some(column), parents, doubts })
+    }
+
+    /// Reads a column that may mean something else, if the durations agree. `None` if it has no hierarchy.
+    fn guess(&self, column: usize) -> Option<Hierarchy> {
+        let is_name = column == self.columns.name;
+        let parents = if is_name { self.by_indentation() } else { self.parents(column).ok()? };
+        parents.iter().flatten().next()?;
+        let rollups = self.rollups(&parents);
+        let objection = if rollups.iter().any(Rollup::is_outlasted) {
+            "a task would outlast its summary"
+        } else if !rollups.is_empty() && rollups.iter().all(|it| it.own > it.sum * TOLERANCE) {
+            "each summary would be longer than all its tasks together"
+        } else if is_name && !rollups.iter().any(|it| it.own > it.longest) {
+            "its indentation may only be alignment"
+        } else {
+            return Some(Hierarchy { column: Some(column), parents, doubts: Vec::new() });
+        };
+        let doubt = format!(
+            "column {} was not read as an outline, because {objection}; choose it with --outline-column",
+            quoted(&self.table.label(column))
+        );
+        Some(Hierarchy { doubts: vec![doubt], ..self.flat() })
+    }
+
+    /// Warns of columns that say that a row is not work.
+    fn unread_marks(&self, has_outline: bool) -> Vec<String> {
+        let marked = |names, is_mark: fn(&str) -> bool| {
+            let column = self.named(names).filter(|it| !self.columns.used().contains(it))?;
+            let row = self.table.rows().iter().find(|row| is_mark(&row.cell(column).to_lowercase()))?;
+            Some((quoted(&self.table.label(column)), row.line()))
+        };
+        let summary = marked("summary issummary sammelvorgang", |it| is_among(it, "yes true ja"))
+            .or_else(|| marked("parent parentid parenttask", |it| !it.is_empty()));
+        let summary = summary.filter(|_| !has_outline).map(|(column, _)| {
+            format!("column {column} suggests summary rows, but every row counts as work; add outline levels or numbers")
+        });
+        let inactive = marked("active aktiv", |it| is_among(it, "no false nein")).map(|(column, row)| {
+            format!(
+                "column {column} marks tasks as inactive (the first in row {row}), but they count as work"
+            )
+        });
+        summary.into_iter().chain(inactive).collect()
+    }
+
+    /// One for each summary row that has a duration.
+    fn rollups(&self, parents: &Parents) -> Vec<Rollup> {
+        let Some(times) = &self.times else { return Vec::new() };
+        let mut rollups = vec![Rollup::default(); parents.len()];
+        for (parent, time) in parents.iter().zip(times).filter_map(|(parent, time)| Some(((*parent)?, *time)))
+        {
+            let Rollup { longest, sum, .. } = rollups[parent];
+            rollups[parent] = Rollup { own: times[parent], longest: longest.max(time), sum: sum + time };
+        }
+        rollups.retain(|it| it.own > 0.0);
+        rollups
+    }
+
+    fn parents(&self, column: usize) -> Result<Parents, SpreadsheetError> {
+        let rows = self.table.rows();
+        let name = words(self.table.name(column)).concat();
+        if column == self.columns.name && rows.iter().any(|row| row.indent(column) > 0) {
+            return Ok(self.by_indentation());
+        }
+        if is_among(&name, NUMBERS) || self.has_numbers(column) {
+            let has_root =
+                name.starts_with("outline") || is_among(&name, NUMBERS) && self.begins_with_project(column);
+            return Ok(by_number(rows, column, has_root));
+        }
+        let mut levels: Vec<usize> = Vec::new();
+        for row in rows {
+            let text = row.cell(column);
+            let level = bare(&normalised(text)).parse().ok();
+            // A row of totals has no level, or the sum of all levels.
+            let deepest = levels.last().map_or(usize::MAX, |above| above.saturating_add(1));
+            let is_top = row.is_total() && level.is_none_or(|level| level > deepest)
+                || text.is_empty() && is_among(&name, VAGUE);
+            let level = if is_top { Some(0) } else { level };
+            levels
+                .push(level.ok_or_else(|| SpreadsheetError::NoLevel { row: row.line(), text: text.into() })?);
+        }
+        Ok(by_level(levels))
+    }
+
+    /// Whether the first row of a WBS stands for the whole project. The number 0 may also be that of an ordinary task.
+    fn begins_with_project(&self, column: usize) -> bool {
+        let mut numbers = self.cells(column).map(|cell| bare(&normalised(cell)).to_owned());
+        let mut times = self.times.iter().flatten().zip(self.table.rows());
+        numbers.next().is_some_and(|number| number == "0")
+            && numbers.any(|number| number.contains(SEPARATORS))
+            && times.next().is_none_or(|(first, _)| times.all(|(time, row)| time <= first || row.is_total()))
+    }
+
+    fn by_indentation(&self) -> Parents {
+        by_level(self.table.rows().iter().map(|row| row.indent(self.columns.name)))
+    }
+
+    fn named(&self, names: &str) -> Option<usize> {
+        self.table.columns().into_iter().find(|it| is_among(&words(self.table.name(*it)).concat(), names))
+    }
+
+    fn cells(&self, column: usize) -> impl Iterator<Item = &str> {
+        self.table.rows().iter().map(move |row| row.cell(column))
+    }
+
+    fn has_numbers(&self, column: usize) -> bool {
+        self.cells(column).any(|cell| bare(cell).contains('.'))
+    }
+}
+
+impl Rollup {
+    fn is_outlasted(&self) -> bool {
+        self.own < self.longest
+    }
+}
+
+fn by_level(levels: impl IntoIterator<Item = usize>) -> Parents {
+    let mut open: Vec<(usize, usize)> = Vec::new();
+    let mut parents = Parents::new();
+    for (index, level) in levels.into_iter().enumerate() {
+        open.truncate(open.partition_point(|(_, above)| *above < level));
+        parents.push(open.last().map(|(parent, _)| *parent));
+        open.push((index, level));
+    }
+    parents
+}
+
+/// The rows may be in any order. A spreadsheet turns 1.10 into 1.1, so of equal numbers, the nearest one above counts.
+fn by_number(rows: &[Row], column: usize, has_root: bool) -> Parents {
+    /// How many missing levels may lie between a row and its summary.
+    const MAX_GAP: usize = 16;
+    let cells: Vec<_> = rows.iter().map(|row| normalised(row.cell(column))).collect();
+    let numbers = || cells.iter().map(|cell| bare(cell)).enumerate();
+    let mut places: HashMap<_, _> = numbers().rev().map(|(index, number)| (number, index)).collect();
+    // Microsoft Project gives the number 0 to the summary of the whole project.
+    let root = places.get("0").copied().filter(|_| has_root);
+    let mut parents = Parents::new();
+    for (index, number) in numbers() {
+        let prefixes = number.rmatch_indices(SEPARATORS).take(MAX_GAP).map(|(end, _)| &number[..end]);
+        let parent =
+            prefixes.filter(|prefix| !prefix.is_empty()).find_map(|prefix| places.get(prefix).copied());
+        parents.push(parent.or(root.filter(|_| !matches!(number, "" | "0"))));
+        places.insert(number, index);
+    }
+    parents
+}
+
+/// `1.`, `1.0` and `1` are the same.
+fn bare(number: &str) -> &str {
+    number.trim_end_matches('.').trim_end_matches(".0").trim_end_matches(",0")
+}
+
+fn is_number(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
+}

@@ -6,7 +6,7 @@ use super::fields::Fields;
 use super::{naming, plan, tasks};
 use crate::client::Client;
 use crate::json::TaskRef;
-use crate::wire::{Changes, TaskView, from_json};
+use crate::wire::{Changes, TaskView};
 
 const EXAMPLES: &str = r#"A task can be edited unless it is in progress or done. What you don't name stays as it is, and a list replaces the
 earlier one. A task that has failed stays so until you retry it.
@@ -43,7 +43,7 @@ impl Edit {
                 changes
             }
             (Some(file), None) => {
-                from_json(plan::read_text(file)?.as_bytes()).context("cannot read the changes")?
+                plan::json::changes(&plan::read_text(file)?).context("cannot read the changes")?
             }
             (Some(_), Some(_)) => bail!("give the changes either as flags or in a file"),
             (None, None) => {

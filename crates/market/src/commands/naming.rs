@@ -10,14 +10,14 @@ use serde_json::json;
 use super::{tasks, warn};
 use crate::client::{Client, Refused};
 use crate::json::TaskRef;
-use crate::wire::Posted;
+use crate::wire::{NewTask, Posted};
 
 /// Marks a key that would otherwise be read as a number.
 const KEY_PREFIX: &str = "key:";
 
-/// A text that is not a number is a key.
+/// Keeps the text as it was written, because `007` may be a key too. [`disambiguate`] finds the numbers.
 pub(super) fn task(name: &str) -> TaskRef {
-    name.parse().map_or_else(|_| TaskRef::Key(name.into()), TaskRef::Number)
+    TaskRef::Key(name.into())
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "clap wants a result")]
@@ -54,28 +54,43 @@ pub(super) async fn number(client: &Client, name: &TaskRef) -> Result<u64> {
     Ok(numbers(client, std::slice::from_ref(name)).await?[0])
 }
 
-/// Warns of each number that is also the key of another task. Removes the prefix `key:`, unless it is part of a key.
+/// Reads digits as a number, with a warning if they are also the key of another task.
+/// Removes the prefix `key:`, unless it is part of a key.
 pub(super) async fn disambiguate(client: &Client, names: &mut [TaskRef]) -> Result<()> {
     for name in names {
-        match name {
-            TaskRef::Number(number) => {
-                if let Some(other) = owner(client, &number.to_string()).await?.filter(|other| other != number)
-                {
-                    warn(&format!(
-                        "`{number}` means task {number}. For task {other}, which has the key `{number}`, write {KEY_PREFIX}{number}"
-                    ));
-                }
+        let TaskRef::Key(text) = name else { continue };
+        if let Ok(number) = text.parse() {
+            if let Some(other) = owner(client, text).await?.filter(|other| *other != number) {
+                warn(&format!(
+                    "`{text}` means task {number}. For task {other}, which has the key `{text}`, write {KEY_PREFIX}{text}"
+                ));
             }
-            TaskRef::Key(key) => {
-                if let Some(rest) = key.strip_prefix(KEY_PREFIX)
-                    && owner(client, key).await?.is_none()
-                {
-                    *key = rest.into();
-                }
-            }
+            *name = TaskRef::Number(number);
+        } else if let Some(rest) = text.strip_prefix(KEY_PREFIX)
+            && owner(client, text).await?.is_none()
+        {
+            *text = rest.into();
         }
     }
     Ok(())
+}
+
+/// Warns of the first dependency in a posted plan whose number is the key of another of its tasks.
+pub(super) fn warn_of_unquoted_key(plan: &[NewTask], numbers: &[u64]) {
+    let keys = plan.iter().zip(numbers).filter_map(|(task, number)| {
+        let key = task.key.as_ref()?;
+        Some((key.parse::<u64>().ok().filter(|it| it != number)?, (key, number)))
+    });
+    let keys: BTreeMap<_, _> = keys.collect();
+    let doubtful = plan.iter().flat_map(|task| &task.after).find_map(|after| match after {
+        TaskRef::Number(number) => keys.get_key_value(number),
+        TaskRef::Key(_) => None,
+    });
+    if let Some((number, (key, other))) = doubtful {
+        warn(&format!(
+            "in `after`, {number} means task {number}. For task {other}, which has the key `{key}`, write \"{key}\""
+        ));
+    }
 }
 
 /// The task with this key. Only a post looks up a key without reading the whole list. This one never adds a task: either

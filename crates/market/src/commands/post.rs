@@ -63,6 +63,9 @@ impl Post {
             naming::disambiguate(&self.client, &mut task.after).await?;
         }
         let posted = self.post(&tasks).await?;
+        if tasks.len() > 1 {
+            naming::warn_of_unquoted_key(&tasks, &posted.tasks);
+        }
         if self.json {
             print_json(&posted)?;
             return Ok(ExitCode::SUCCESS);

@@ -27,4 +27,11 @@ fn a_number_keeps_its_meaning_and_a_prefix_names_the_key() {
     assert!(warning(&["cancel", "2"]).contains("`2` means task 2"));
     assert_eq!(field(2, "state"), "cancelled");
     assert_eq!(server.get("/v1/tasks").1["last"], 5, "looking up a key adds no task");
+
+    warning(&["post", "--title", "t", "--key", "001"]);
+    assert!(warning(&["tasks", "001"]).contains("`001` means task 1. For task 6"));
+    let file = server.folder.path().join("plan.json");
+    std::fs::write(&file, r#"[{"title": "x", "key": "6"}, {"title": "y", "after": [6]}]"#)
+        .expect("there is room");
+    assert!(warning(&["post", &file.to_string_lossy()]).contains("6 means task 6. For task 7"));
 }

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use althing_table::json::{self, JsonError};
 use anyhow::{Context, Error, Result, anyhow, ensure};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Deserializer, Value};
 
 use super::place;
 use crate::payload::Payload;
 use crate::service::check_task;
-use crate::wire::NewTask;
+use crate::wire::{Changes, NewTask};
 
 /// Reads objects that come one after another, or in arrays.
 pub(super) fn parse(text: &str) -> Result<Vec<NewTask>> {
@@ -34,22 +35,32 @@ pub(super) fn parse(text: &str) -> Result<Vec<NewTask>> {
     Ok(tasks)
 }
 
-fn task(written: &str) -> Result<NewTask> {
-    let task = serde_json::from_str(written).or_else(|_| read_tolerantly(written))?;
+pub(in crate::commands) fn task(written: &str) -> Result<NewTask> {
+    let task = serde_json::from_str(written).or_else(|_| {
+        ensure!(written.starts_with('{'), "a task must be an object with a `title`");
+        read_tolerantly(written).map(|(task, input)| NewTask { input, ..task })
+    })?;
     check_task(&task)?;
     Ok(task)
 }
 
-/// Takes `2.0` for 2, except in the input, which stays as it was written.
-fn read_tolerantly(written: &str) -> Result<NewTask> {
+/// Reads the changes of a task.
+pub(in crate::commands) fn changes(written: &str) -> Result<Changes> {
+    serde_json::from_str(written).or_else(|_| {
+        let (changes, input): (Changes, _) = read_tolerantly(written)?;
+        Ok(Changes { input: changes.input.and(Some(input)), ..changes })
+    })
+}
+
+/// Takes `2.0` for 2. Also returns the input as it was written.
+fn read_tolerantly<T: DeserializeOwned>(written: &str) -> Result<(T, Payload)> {
     #[derive(Deserialize)]
     struct Verbatim {
         #[serde(default)]
         input: Payload,
     }
 
-    ensure!(written.starts_with('{'), "a task must be an object with a `title`");
-    let task = json::read(written.as_bytes(), "a `title`").map_err(|error| {
+    let task = json::read(written.as_bytes(), "the fields of a task").map_err(|error| {
         // Its position would count from the beginning of this task.
         let JsonError::Wrong { place, cause, .. } = error else { return error.into() };
         let range = format!("expected a whole number from {} to {}", i32::MIN, i32::MAX);
@@ -61,7 +72,7 @@ fn read_tolerantly(written: &str) -> Result<NewTask> {
         }
     })?;
     let Verbatim { input } = serde_json::from_str(written)?;
-    Ok(NewTask { input, ..task })
+    Ok((task, input))
 }
 
 /// Explains why the value that begins at byte `start` is not JSON.

@@ -1,6 +1,6 @@
 //! Reads a file of tasks, and cuts it into requests.
 
-mod json;
+pub(super) mod json;
 mod markdown;
 mod outline;
 #[cfg(test)]

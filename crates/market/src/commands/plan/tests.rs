@@ -53,6 +53,13 @@ fn whole_numbers_may_have_a_point_and_the_input_keeps_its_own() {
     let task = &parse(plan).expect("it is a plan").tasks[0];
     assert_eq!(json!([task.attempts, task.after, task.priority]), json!([2, [1], -3]));
     assert_eq!(task.input.json().expect("it is JSON").get(), "[2.0]");
+    for (written, read) in [
+        (r#"{"priority": 3.0}"#, r#"{"priority":3}"#),
+        (r#"{"priority": 3.0, "input": 2.0}"#, r#"{"input":2.0,"priority":3}"#),
+    ] {
+        let changes = super::json::changes(written).expect("they are changes");
+        assert_eq!(serde_json::to_string(&changes).expect("they are JSON"), read);
+    }
 }
 
 #[test]

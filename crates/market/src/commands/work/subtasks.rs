@@ -4,10 +4,13 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use crate::http::BODY;
 use serde_json::Deserializer;
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 use tempfile::{NamedTempFile, TempPath};
+
+use crate::commands::plan;
+use crate::http::BODY;
+use crate::wire::NewTask;
 
 /// The variable that tells a program the file's path.
 pub(super) const VARIABLE: &str = "ALTHING_SUBTASKS";
@@ -41,5 +44,23 @@ pub(super) fn read(file: &Path) -> Result<Vec<Box<RawValue>>, String> {
             Err(_) => tasks.push(value),
         }
     }
-    Ok(tasks)
+    Ok(tasks.into_iter().map(|task| repaired(&task).unwrap_or(task)).collect())
+}
+
+/// The server's form of a task that only `post` would take, such as one with `2.0` for 2.
+fn repaired(task: &RawValue) -> Option<Box<RawValue>> {
+    serde_json::from_str::<NewTask>(task.get()).err()?;
+    to_raw_value(&plan::json::task(task.get()).ok()?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn whole_numbers_may_have_a_point() {
+        let file = super::file(None).expect("there is room");
+        std::fs::write(&file, r#"{"title": "a", "priority": 2.0, "input": 3.0}"#).expect("there is room");
+        let tasks = super::read(&file).expect("it is JSON");
+        let task: serde_json::Value = serde_json::from_str(tasks[0].get()).expect("it is JSON");
+        assert_eq!(format!("{} {}", task["priority"], task["input"]), "2 3.0");
+    }
 }

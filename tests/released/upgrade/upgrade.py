@@ -128,8 +128,7 @@ def forget_when_all_can_read_it(cluster: Cluster, old: Path, new: Path) -> None:
     last.stop()
     files = {file: file.read_bytes() for file in last.files()}
     ended = subprocess.run(last.command(old, 60), timeout=TIMEOUT, capture_output=True, check=False)
-    print(ended.stderr.decode(), end="")
-    expect(ended.returncode != 0, "the old program takes a folder that it cannot read")
+    expect(b"this program cannot read" in ended.stderr, f"the old program takes the folder: {ended.stderr!r}")
     expect(files == {file: file.read_bytes() for file in last.files()}, "the old program has changed the folder")
     back_up_and_restore(cluster, new, old)
 

@@ -40,6 +40,12 @@ fn seven_days_of_work_need_one_agent() {
 }
 
 #[test]
+fn a_subtotal_does_not_end_a_summary() {
+    let table = BY_LEVEL.replace("3,Routes", "9,Total,0 days,,\n3,Routes");
+    assert_eq!(plan(&table, &[], "problem")["span"], 7.0);
+}
+
+#[test]
 fn other_columns_are_no_outline() {
     assert_eq!(plan(BY_LEVEL, &["--outline-column", "none"], "problem")["work"], 13.0);
     for table in [

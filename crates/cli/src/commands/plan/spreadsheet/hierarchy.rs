@@ -168,17 +168,21 @@ impl Reader<'_> {
                 name.starts_with("outline") || is_among(&name, NUMBERS) && self.begins_with_project(column);
             return Ok(by_number(rows, column, has_root));
         }
-        let mut levels: Vec<usize> = Vec::new();
+        let mut levels = Vec::new();
+        let mut deepest = usize::MAX;
         for row in rows {
             let text = row.cell(column);
-            let level = bare(&normalised(text)).parse().ok();
+            let level = bare(&normalised(text)).parse::<usize>().ok();
             // A row of totals has no level, or the sum of all levels.
-            let deepest = levels.last().map_or(usize::MAX, |above| above.saturating_add(1));
-            let is_top = row.is_total() && level.is_none_or(|level| level > deepest)
-                || text.is_empty() && is_among(&name, VAGUE);
-            let level = if is_top { Some(0) } else { level };
-            levels
-                .push(level.ok_or_else(|| SpreadsheetError::NoLevel { row: row.line(), text: text.into() })?);
+            if row.is_total() && level.is_none_or(|level| level > deepest) {
+                levels.push(None);
+                continue;
+            }
+            let level = level.or((text.is_empty() && is_among(&name, VAGUE)).then_some(0));
+            let level =
+                level.ok_or_else(|| SpreadsheetError::NoLevel { row: row.line(), text: text.into() })?;
+            deepest = level.saturating_add(1);
+            levels.push(Some(level));
         }
         Ok(by_level(levels))
     }
@@ -193,7 +197,7 @@ impl Reader<'_> {
     }
 
     fn by_indentation(&self) -> Parents {
-        by_level(self.table.rows().iter().map(|row| row.indent(self.columns.name)))
+        by_level(self.table.rows().iter().map(|row| Some(row.indent(self.columns.name))))
     }
 
     fn named(&self, names: &str) -> Option<usize> {
@@ -215,10 +219,15 @@ impl Rollup {
     }
 }
 
-fn by_level(levels: impl IntoIterator<Item = usize>) -> Parents {
+/// A row without a level is outside the outline.
+fn by_level(levels: impl IntoIterator<Item = Option<usize>>) -> Parents {
     let mut open: Vec<(usize, usize)> = Vec::new();
     let mut parents = Parents::new();
     for (index, level) in levels.into_iter().enumerate() {
+        let Some(level) = level else {
+            parents.push(None);
+            continue;
+        };
         open.truncate(open.partition_point(|(_, above)| *above < level));
         parents.push(open.last().map(|(parent, _)| *parent));
         open.push((index, level));

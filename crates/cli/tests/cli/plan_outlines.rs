@@ -52,6 +52,7 @@ fn other_columns_are_no_outline() {
         "task,days,level\na,1,1\nb,5,2\n",
         "task,days,level\na,1,low\nb,5,high\n",
         "task,days,level\na,3,1\nb,2,2\nc,1,3\n",
+        "task,days,Outline Level,Level\na,3,1,1\nb,3,1,2\n",
         "task,days\ndesign,3\n    qa,3\n",
         "WBS,task,days\n0,kickoff,1\n1,build,5\n1.1,all,5\n",
         "WBS,task,days\n1,a,5\n2,b,1\n",

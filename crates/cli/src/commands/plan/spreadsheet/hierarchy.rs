@@ -36,7 +36,7 @@ struct Reader<'a> {
     times: Option<Vec<f64>>,
 }
 
-/// The duration of a summary row, and those of the rows directly below it.
+/// A summary row's own duration, and the longest and total duration of its children.
 #[derive(Clone, Copy, Default)]
 struct Rollup {
     own: f64,
@@ -67,11 +67,7 @@ impl Reader<'_> {
         let named = [LEVELS, NUMBERS].into_iter().filter_map(|names| self.named(names));
         let readings = named.map(|column| self.certain(column)).collect::<Result<Vec<_>, _>>()?;
         // Numbers win a tie, because they survive sorting.
-        if let Some(best) = readings
-            .into_iter()
-            .max_by_key(Hierarchy::subtasks)
-            .filter(|it| it.subtasks() > 0 || !it.doubts.is_empty())
-        {
+        if let Some(best) = readings.into_iter().max_by_key(Hierarchy::subtasks) {
             return Ok(best);
         }
         let is_numbered = |id: &usize| self.has_numbers(*id) && self.cells(*id).all(is_number);
@@ -102,7 +98,7 @@ impl Reader<'_> {
         Ok(Hierarchy { column: Some(column), parents, doubts })
     }
 
-    /// Reads a column that may mean something else, if the durations agree. `None` if it has no hierarchy.
+    /// Reads an ambiguous column as an outline if the durations fit one. `None` if the column is flat.
     fn guess(&self, column: usize) -> Option<Hierarchy> {
         let is_name = column == self.columns.name;
         let parents = if is_name { self.by_indentation() } else { self.parents(column).ok()? };

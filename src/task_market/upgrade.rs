@@ -39,8 +39,8 @@ impl Forgetters {
         }
     }
 
-    /// Returns whether all members are ready. A member that falls silent may be in the middle of a rollback, so the
-    /// announcements of others count only once.
+    /// Returns whether all members are ready. Clears the followers' announcements, because a silent
+    /// follower may be in the middle of a rollback.
     pub(super) fn take_consent(&mut self, leader: NodeId) -> bool {
         let are_ready = !self.members.is_empty() && self.ready.intersection(self.members) == self.members;
         self.ready = self.ready.intersection(NodeSet::only(leader));

@@ -132,7 +132,7 @@ async fn announcement(
     Ok(Announcement::new(options, status.voters.union(status.learners)).with_forgetting())
 }
 
-/// Roughly how long a request takes on a large list, according to the bench `task_steps`.
+/// A request's share of a batch. This is not an upper bound: the host shrinks the next batch after a slow one.
 fn estimated_time(request: &server::Request) -> Duration {
     const SHORT: Duration = Duration::from_millis(1);
     const LONG: Duration = Duration::from_millis(20);

@@ -46,7 +46,7 @@ struct Search {
     is_limited: bool,
 }
 
-/// A lane to search, with its first task and the lowest cost of the agents for it.
+/// A lane to search, with its first task and the lowest bid for its tasks.
 struct Start {
     lane: Lane,
     first: Rank,
@@ -151,8 +151,8 @@ impl Queue {
         ControlFlow::Continue(())
     }
 
-    /// Visits the tasks of all lanes by rank. Otherwise, each lane would displace tasks from a full window, and the effort
-    /// for those would be lost.
+    /// Merges the lanes by rank (a k-way merge). A search lane by lane would waste effort on tasks that a later lane
+    /// pushes out of the window.
     fn search_merged<R: Rules>(
         &self,
         lanes: impl Iterator<Item = Start>,

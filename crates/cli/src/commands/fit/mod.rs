@@ -123,7 +123,7 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
     let data =
         data.map_err(|error| files::file_error(&args.data, with_flag(&error, error.choice(), FLAGS)))?;
     let fitted = Fitted::new(&data).map_err(|error| {
-        // A warning may be the cause, as when failed runs leave too few rows.
+        // The warnings may explain the error. For example, dropping failed runs can leave too few rows.
         let causes: Vec<_> =
             [error.to_string()].into_iter().chain(with_flags(&data.warnings, FLAGS)).collect();
         files::file_error(&args.data, causes.join("; "))

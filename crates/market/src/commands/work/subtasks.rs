@@ -47,7 +47,7 @@ pub(super) fn read(file: &Path) -> Result<Vec<Box<RawValue>>, String> {
     Ok(tasks.into_iter().map(|task| repaired(&task).unwrap_or(task)).collect())
 }
 
-/// The server's form of a task that only `post` would take, such as one with `2.0` for 2.
+/// Rewrites numbers such as `2.0` as integers, which the server requires.
 fn repaired(task: &RawValue) -> Option<Box<RawValue>> {
     serde_json::from_str::<NewTask>(task.get()).err()?;
     to_raw_value(&plan::json::task(task.get()).ok()?).ok()

@@ -103,7 +103,7 @@ impl CodingClient {
         })
     }
 
-    /// The tokens used. Zero gives `None`, so that a run that never reached the model doesn't lower the cost estimate.
+    /// The token count, or `None` if it is zero. So a run that never reached the model doesn't lower the cost estimate.
     pub(super) fn tokens(&self, ended: &Ended) -> Option<u64> {
         (self.tokens)(&Printed::of(ended)).filter(|tokens| *tokens > 0)
     }

@@ -69,15 +69,17 @@ impl Election {
             return Err(Error::Invalid(format!("too few tokens are left above {token}")));
         }
         let peers = (0..=u8::MAX).zip(peers).map(|(id, address)| (id, address.to_string())).collect();
+        let simulation = setup.simulation.clone();
         let config = setup.config("election", peers, move |timer: Timer| timer.duration(timing)).await?;
         let voters = config.network.peers.keys().copied().collect();
         let machine = Config::new(config.network.id, voters, timing)
             .map_err(|error| Error::Invalid(error.to_string()))?;
         let (sender, standing) = watch::channel(None);
         let publisher = Publisher { standing: sender, deadline: None };
-        let runner = Runner::start_observed(config, machine.with_terms_above(Term::new(token)), publisher)
-            .await
-            .map_err(Arc::new)?;
+        let runner =
+            Runner::start_in(simulation, config, machine.with_terms_above(Term::new(token)), publisher)
+                .await
+                .map_err(Arc::new)?;
         runner.inspect(|_| ()).await?; // Now the machine has compared the settings with its disk.
         let refusal = standing.borrow().clone().and_then(Result::err);
         match refusal {

@@ -34,11 +34,13 @@ mod runner;
 #[cfg(any(feature = "election", feature = "jobs"))]
 mod setup;
 mod signals;
+#[cfg(any(feature = "election", feature = "jobs"))]
+mod simulation;
 
 pub use runner::{Runner, Serializable};
 pub use signals::told_to_stop;
 #[cfg(any(feature = "election", feature = "jobs"))]
-pub use {althing::clock::Timing, lease::Lease, setup::Error, setup::Setup};
+pub use {althing::clock::Timing, lease::Lease, setup::Error, setup::Setup, simulation::Simulation};
 
 use std::fs::DirBuilder;
 use std::io;

@@ -10,6 +10,7 @@ use althing::{Machine, NodeId};
 
 use crate::network::{self, Tls};
 use crate::node;
+use crate::simulation::{Simulated, Simulation};
 
 /// Who a process is in an election or a contract net, and where it keeps its data.
 #[derive(Clone, Debug)]
@@ -27,6 +28,7 @@ pub struct Setup {
     pub tls: Option<Tls>,
     /// Whether to allow such addresses without certificates. Then anybody who reaches them can read and forge messages.
     pub allow_remote: bool,
+    pub(crate) simulation: Option<Simulated>,
 }
 
 /// Why a process of an election or a contract net cannot start or go on, or why it refuses a request.
@@ -86,7 +88,14 @@ impl Setup {
             listen: None,
             tls: None,
             allow_remote: false,
+            simulation: None,
         }
+    }
+
+    /// Runs the process in a simulation, without threads, files or real sockets.
+    #[must_use]
+    pub fn simulated(self, simulation: impl Simulation) -> Self {
+        Self { simulation: Some(Simulated(Arc::new(simulation))), ..self }
     }
 
     /// `kind` keeps an election and a contract net apart. `peers` includes this process.

@@ -118,10 +118,11 @@ impl Contractor {
             Error::Invalid("the id 0 is the manager's: give each contractor one from 1 to 127".into())
         })?;
         let peers = vec![(MANAGER_ID, manager), (setup.id, address)];
+        let simulation = setup.simulation.clone();
         let config = setup.config(KIND, peers, duration).await?;
         let (sender, requests) = mpsc::unbounded_channel();
         let publisher = Publisher { requests: sender, started: Vec::new(), deadlines: BTreeMap::new() };
-        Ok((Runner::start_observed(config, machine, publisher).await.map_err(Arc::new)?, requests))
+        Ok((Runner::start_in(simulation, config, machine, publisher).await.map_err(Arc::new)?, requests))
     }
 }
 

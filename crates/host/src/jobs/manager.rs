@@ -47,6 +47,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         if setup.id != MANAGER_ID {
             return Err(Error::Invalid(format!("the manager has the id {MANAGER_ID}, not {}", setup.id)));
         }
+        let simulation = setup.simulation.clone();
         let config = setup.config(KIND, vec![(MANAGER_ID, address.to_string())], duration).await?;
         let machine = ManagerConfig::new(config.network.id, timing);
         let waiters = Waiters::default();
@@ -56,7 +57,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
                 lock(&woken).remove(&key);
             }
         };
-        let runner = Runner::start(config, machine, wake).await.map_err(Arc::new)?;
+        let runner = Runner::start_in(simulation, config, machine, wake).await.map_err(Arc::new)?;
         Ok(Self { runner, waiters, removals: Arc::default(), types: PhantomData })
     }
 

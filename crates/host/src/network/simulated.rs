@@ -27,9 +27,12 @@
 //! changed on the way. That is why we don't use the crate `turmoil`: it sends nothing again, so each cut would end all
 //! connections. Nor can it pause a process.
 
+mod link;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::num::NonZeroU64;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -39,6 +42,7 @@ use tokio::sync::{Notify, mpsc};
 use tokio::time::sleep;
 
 use super::sockets;
+use link::Link;
 
 /// How many bytes a connection holds on each side.
 const ROOM: usize = 64 << 10;
@@ -60,6 +64,9 @@ struct State {
     random: fastrand::Rng,
     listeners: BTreeMap<SocketAddr, mpsc::UnboundedSender<Accepted>>,
     cut: BTreeSet<Route>,
+    links: BTreeMap<Route, Arc<Link>>,
+    /// The addresses of each name, and how long a lookup takes.
+    names: BTreeMap<String, (Vec<SocketAddr>, Duration)>,
     /// The port of the latest connection.
     port: u16,
 }
@@ -75,7 +82,14 @@ impl Wires {
     pub fn new(seed: u64) -> Self {
         let random = fastrand::Rng::with_seed(seed);
         let (listeners, cut, port) = (BTreeMap::new(), BTreeSet::new(), 0);
-        let state = Mutex::new(State { random, listeners, cut, port });
+        let state = Mutex::new(State {
+            random,
+            listeners,
+            cut,
+            links: BTreeMap::new(),
+            names: BTreeMap::new(),
+            port,
+        });
         Self(Arc::new(Shared { state, mended: Notify::new() }))
     }
 
@@ -95,13 +109,42 @@ impl Wires {
         self.0.mended.notify_waiters();
     }
 
+    /// Gives new connections from one machine to the other this delay, in that direction. They share the bandwidth.
+    pub fn shape(&self, from: IpAddr, to: IpAddr, delay: Duration, bytes_per_second: NonZeroU64) {
+        crate::lock(&self.0.state).links.insert((from, to), Arc::new(Link::new(delay, bytes_per_second)));
+    }
+
+    /// Lets a name with a port, such as `db:7100`, resolve to these addresses. Each lookup takes `delay`.
+    pub fn name(&self, name: &str, addresses: &[SocketAddr], delay: Duration) {
+        crate::lock(&self.0.state).names.insert(name.into(), (addresses.into(), delay));
+    }
+
+    async fn lookup(&self, address: &str) -> io::Result<Vec<SocketAddr>> {
+        let named = crate::lock(&self.0.state).names.get(address).cloned();
+        let Some((addresses, delay)) = named else {
+            return Ok(vec![address.parse().map_err(io::Error::other)?]);
+        };
+        sleep(delay).await;
+        Ok(addresses)
+    }
+
+    fn link(&self, route: Route) -> Option<Arc<Link>> {
+        crate::lock(&self.0.state).links.get(&route).cloned()
+    }
+
     /// Takes as long as bytes need from one machine to the other.
     async fn travel(&self, route: Route) {
-        let duration = {
+        let duration = self.link(route).map(|link| link.delay).unwrap_or_else(|| {
             let random = &mut crate::lock(&self.0.state).random;
-            random.u64(JOURNEY) * if random.u8(..50) == 0 { random.u64(1..=10) } else { 1 }
-        };
-        sleep(Duration::from_millis(duration)).await;
+            Duration::from_millis(
+                random.u64(JOURNEY) * if random.u8(..50) == 0 { random.u64(1..=10) } else { 1 },
+            )
+        });
+        sleep(duration).await;
+        self.until_mended(route).await;
+    }
+
+    async fn until_mended(&self, route: Route) {
         loop {
             let mended = self.0.mended.notified();
             if !crate::lock(&self.0.state).cut.contains(&route) {
@@ -113,6 +156,9 @@ impl Wires {
 
     /// Carries bytes in one direction until either side has closed the connection.
     async fn carry(self, mut from: ReadHalf<DuplexStream>, mut to: WriteHalf<DuplexStream>, route: Route) {
+        if let Some(link) = self.link(route) {
+            return link.carry(from, to, &self, route).await;
+        }
         let mut bytes = vec![0; ROOM];
         loop {
             let read = from.read(&mut bytes).await.unwrap_or(0);
@@ -145,8 +191,23 @@ impl sockets::Sockets for Sockets {
         Ok(Listener { address, accepted })
     }
 
+    async fn resolve(&self, address: &str) -> io::Result<Vec<String>> {
+        Ok(self.wires.lookup(address).await?.iter().map(SocketAddr::to_string).collect())
+    }
+
+    /// Tries the addresses of a name one after another, as the system's sockets do.
     async fn connect(&self, address: &str) -> io::Result<DuplexStream> {
-        let address: SocketAddr = address.parse().map_err(io::Error::other)?;
+        for address in self.wires.lookup(address).await? {
+            if let Ok(stream) = self.connect_to(address).await {
+                return Ok(stream);
+            }
+        }
+        Err(io::ErrorKind::ConnectionRefused.into())
+    }
+}
+
+impl Sockets {
+    async fn connect_to(&self, address: SocketAddr) -> io::Result<DuplexStream> {
         let (there, back) = ((self.address, address.ip()), (address.ip(), self.address));
         self.wires.travel(there).await;
         let (near, wire) = duplex(ROOM);

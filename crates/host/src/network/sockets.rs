@@ -18,6 +18,11 @@ pub trait Sockets: Send + Sync + 'static {
     fn listen(&self, address: SocketAddr) -> impl Future<Output = io::Result<Self::Listener>> + Send;
     /// Connects to a peer.
     fn connect(&self, address: &str) -> impl Future<Output = io::Result<Self::Stream>> + Send;
+
+    /// Looks up the addresses of a name, so that they can be tried side by side. By default, `connect` gets the name itself.
+    fn resolve(&self, address: &str) -> impl Future<Output = io::Result<Vec<String>>> + Send {
+        std::future::ready(Ok(vec![address.into()]))
+    }
 }
 
 /// Accepts connections.
@@ -52,6 +57,10 @@ impl Sockets for Tcp {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         Ok(stream)
+    }
+
+    async fn resolve(&self, address: &str) -> io::Result<Vec<String>> {
+        Ok(tokio::net::lookup_host(address).await?.map(|address| address.to_string()).collect())
     }
 }
 

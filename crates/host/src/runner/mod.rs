@@ -93,6 +93,23 @@ impl<M: Serializable> Runner<M> {
         launch.spawn(open).await.map(Self)
     }
 
+    #[cfg(any(feature = "election", feature = "jobs"))]
+    pub(crate) async fn start_in(
+        simulation: Option<crate::simulation::Simulated>,
+        config: Config<M>,
+        machine: M::Config,
+        observer: impl Observer<M>,
+    ) -> Result<Self, Error> {
+        let Some(crate::simulation::Simulated(simulation)) = simulation else {
+            return Self::start_observed(config, machine, observer).await;
+        };
+        let config = Config { seed: simulation.seed(), ..config };
+        let launch = Launch { config, machine, migrations: Migrations::new(), layer: Direct::new(observer) };
+        let (handle, run) = launch.simulate(simulation.disk(), simulation.sockets()).await?;
+        simulation.spawn(Box::pin(run));
+        Ok(Self(handle))
+    }
+
     /// Like [`Runner::start`], for simulations: with any disk and sockets, and without threads. The machine runs while you
     /// poll the future. If you drop that, it is gone at once, as after `kill -9`.
     ///

@@ -1,10 +1,8 @@
 //! Servers that run the code of the real ones, on simulated disks and wires.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::pin::Pin;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use althing::hosted::{Change, Obstacle};
@@ -15,12 +13,11 @@ use althing_host::journal::simulated::Disk;
 use althing_host::network;
 use althing_host::network::simulated::Wires;
 use althing_host::node::{Config, Node};
+use althing_simulation::{Process, address, cut_power, isolate, lock, mend, socket};
 use anyhow::{Context, Result};
 use fastrand::Rng;
 use kv::store::Store;
 use kv::workload::ServerRules;
-use tokio::sync::watch;
-use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use crate::hasty::Hasty;
@@ -51,8 +48,7 @@ struct Server {
 
 struct Running {
     node: Node<Replicated<Store, ServerRules>>,
-    task: JoinHandle<()>,
-    is_paused: watch::Sender<bool>,
+    process: Process,
 }
 
 impl Cluster {
@@ -149,16 +145,17 @@ impl Cluster {
         let patience = Duration::from_secs(2);
         let config = Config { seed, patience, ..Config::new("", network, timers) };
         let (disk, sockets) = (self.servers[server].disk.clone(), self.wires.machine(address(server)));
-        let (node, run): (_, Pin<Box<dyn Future<Output = ()> + Send>>) = if self.has_hasty_disks {
+        let process = Process::default();
+        let node = if self.has_hasty_disks {
             let (node, run) = Node::simulate(Hasty(disk), sockets, config, machine).await?;
-            (node, Box::pin(run))
+            process.spawn(run);
+            node
         } else {
             let (node, run) = Node::simulate(disk, sockets, config, machine).await?;
-            (node, Box::pin(run))
+            process.spawn(run);
+            node
         };
-        let (is_paused, pauses) = watch::channel(false);
-        let task = tokio::spawn(run_between_pauses(run, pauses));
-        *lock(&self.servers[server].running) = Some(Running { node, task, is_paused });
+        *lock(&self.servers[server].running) = Some(Running { node, process });
         Ok(())
     }
 
@@ -197,16 +194,13 @@ impl Cluster {
     pub async fn cut_power(&self, server: usize) {
         self.isolate(server);
         self.stop(server).await;
-        let mut random = lock(&self.random).fork();
-        let loses_all = random.bool();
-        self.servers[server].disk.cut_power(|| !loses_all && random.bool());
+        cut_power(&self.servers[server].disk, lock(&self.random).fork());
     }
 
     async fn stop(&self, server: usize) {
         let running = lock(&self.servers[server].running).take();
-        if let Some(Running { task, .. }) = running {
-            task.abort();
-            let _ = task.await; // It was aborted, or had ended.
+        if let Some(running) = running {
+            running.process.kill().await;
         }
     }
 
@@ -217,49 +211,16 @@ impl Cluster {
     /// Stops the clock and everything else on a server, or lets it go on.
     pub fn pause(&self, server: usize, is_paused: bool) {
         if let Some(running) = &*lock(&self.servers[server].running) {
-            running.is_paused.send_replace(is_paused);
+            running.process.pause(is_paused);
         }
     }
 
     /// Cuts all wires of a server.
     pub fn isolate(&self, server: usize) {
-        (0..self.len()).for_each(|other| {
-            self.wires.cut(address(server), address(other));
-            self.wires.cut(address(other), address(server));
-        });
+        isolate(&self.wires, server, 0..self.len());
     }
 
     pub fn mend(&self, server: usize) {
-        (0..self.len()).for_each(|other| {
-            self.wires.mend(address(server), address(other));
-            self.wires.mend(address(other), address(server));
-        });
+        mend(&self.wires, server, 0..self.len());
     }
-}
-
-/// The address of the machine that a server runs on.
-pub fn address(server: usize) -> IpAddr {
-    Ipv4Addr::new(127, 0, 0, 1 + server as u8).into()
-}
-
-fn socket(server: usize) -> SocketAddr {
-    SocketAddr::new(address(server), 7400)
-}
-
-async fn run_between_pauses(
-    mut node: Pin<Box<dyn Future<Output = ()> + Send>>,
-    mut is_paused: watch::Receiver<bool>,
-) {
-    loop {
-        tokio::select! {
-            biased;
-            Ok(_) = is_paused.wait_for(|is_paused| *is_paused) => {}
-            () = &mut node => return,
-        }
-        let _ = is_paused.wait_for(|is_paused| !is_paused).await;
-    }
-}
-
-fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
-    value.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,11 +4,12 @@ use std::io::ErrorKind;
 use std::time::Duration;
 
 use althing_host::journal::simulated;
+use althing_simulation::address;
 use anyhow::Result;
 use fastrand::Rng;
 use tokio::time::sleep;
 
-use crate::cluster::{Cluster, address};
+use crate::cluster::Cluster;
 
 /// How long an operator tries to change the members.
 const PERSISTENCE: Duration = Duration::from_secs(10);

@@ -1,0 +1,90 @@
+//! Runs `althing_host::election` and `althing_host::jobs` under simulated time, and judges what their applications see.
+//!
+//! A seed becomes a [`Scenario`](scenario::Scenario), and that a [`World`](world::World) of computers. They run the generated
+//! applications in `voter`, `manager` and `contractor`, which use only public interfaces and report to the
+//! [`Judge`](judge::Judge). `run` lets the faults happen.
+
+mod certificates;
+mod contractor;
+mod faults;
+mod judge;
+mod manager;
+mod program;
+mod run;
+mod scenario;
+mod telemetry;
+mod voter;
+mod work;
+mod world;
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::process::ExitCode;
+
+use althing_simulation::{Seeds, exit_code};
+use anyhow::Result;
+use clap::Parser;
+use serde_json::json;
+
+use judge::{Law, Verdict};
+use scenario::Scenario;
+
+/// Runs elections and contract nets under simulated time, with generated applications and faults.
+///
+/// An even seed is an election and an odd one a contract net. A seed always leads to the same run. The exit code is 0 if all
+/// laws hold, and 1 if one is broken.
+#[derive(Parser)]
+struct Options {
+    #[command(flatten)]
+    seeds: Seeds,
+    /// Go on after a broken law, and count the runs that break each one
+    #[arg(long)]
+    keep_going: bool,
+    /// Print each broken law and the totals as a line of JSON, without stories
+    #[arg(long)]
+    json: bool,
+}
+
+fn main() -> ExitCode {
+    exit_code(simulate(&Options::parse()))
+}
+
+fn simulate(options: &Options) -> Result<bool> {
+    let mut broken = BTreeMap::<Law, BTreeMap<u64, String>>::new();
+    let mut seen = BTreeMap::<&str, u64>::new();
+    let judge = |seed, verdict: Verdict| {
+        for (event, count) in &verdict.seen {
+            *seen.entry(event).or_default() += count;
+        }
+        for (law, problem) in verdict.broken {
+            broken.entry(law).or_default().insert(seed, problem);
+        }
+        if broken.is_empty() || options.keep_going {
+            return ControlFlow::Continue(());
+        }
+        if !options.json {
+            println!("{:?}\n{}\n", Scenario::draw(seed), verdict.story.join("\n"));
+        }
+        ControlFlow::Break(())
+    };
+    let runs = options.seeds.run(|seed| run::run(Scenario::draw(seed)), judge)?;
+    for (law, problems) in &broken {
+        let Some((seed, problem)) = problems.first_key_value() else { continue };
+        if options.json {
+            let law = format!("{law:?}");
+            println!("{}", json!({ "law": law, "runs": problems.len(), "seed": seed, "problem": problem }));
+        } else {
+            println!(
+                "{law:?} is broken in {} of {runs} runs. With --seeds {seed}: {problem}",
+                problems.len()
+            );
+        }
+    }
+    if options.json {
+        println!("{}", json!({ "runs": runs, "ok": broken.is_empty(), "seen": seen }));
+    } else if broken.is_empty() {
+        seen.iter().for_each(|(event, count)| println!("{count:>10}  {event}"));
+        println!("{runs} runs: all laws hold");
+    }
+    Ok(broken.is_empty())
+}

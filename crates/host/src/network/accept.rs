@@ -11,16 +11,15 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
-use super::Shared;
 use super::handshake::{Failure, Hello, Host};
 use super::inbox::Batch;
 use super::receive::{Broken, receive};
 use super::sockets::{Listener, Stream};
+use super::{MAX_HANDSHAKE, Shared};
 
-/// How long a handshake may take.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// How many connections may be in their handshake. A further one takes the place of the oldest.
-const HALF_OPEN: usize = 64;
+/// How many connections may be in their handshake. A further one takes the place of the oldest, so there is room for all 127
+/// peers at once.
+const HALF_OPEN: usize = 160;
 /// After this many different failures, they are logged again.
 const REPORTED: usize = 64;
 
@@ -106,7 +105,8 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
         self.accepted += 1;
         let (number, shared) = (self.accepted, self.shared.clone());
         self.half_open.push_back(self.handshakes.spawn(async move {
-            let outcome = timeout(PATIENCE, welcome(stream, &shared)).await.unwrap_or(Err(Failure::Slow));
+            let outcome =
+                timeout(MAX_HANDSHAKE, welcome(stream, &shared)).await.unwrap_or(Err(Failure::Slow));
             Greeted { number, address, outcome }
         }));
     }

@@ -11,17 +11,17 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use twox_hash::XxHash3_64;
 
+use super::connector::{Connector, silent};
 use super::disks::Disks;
 use super::handshake::{Failure, Hello, greet};
 use super::inbox::Losses;
 use super::queue::Queue;
 use super::sockets::{Sockets, Stream};
 use super::tls::Identity;
-use super::{BEAT, BEAT_EVERY, SILENCE};
+use super::{BEAT, BEAT_EVERY, MAX_HANDSHAKE, SILENCE};
 
-/// How long connecting and the handshake may take. After a cut, the system's own attempts become rare, so a new one is
-/// better than a long wait.
-const PATIENCE: Duration = Duration::from_secs(1);
+/// How long a first handshake may take. A peer that dies in it is soon given up, and a slow one gets more time with each try.
+const MIN_HANDSHAKE: Duration = Duration::from_secs(2);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 /// The pause after a refusal. Somebody has to change something first.
@@ -67,15 +67,17 @@ pub(super) async fn keep_connected(
     losses: Arc<Losses>,
 ) {
     let (mut attempt, mut last_failure) = (0, String::new());
+    let mut dialler =
+        Dialler { connector: Connector::new(sockets), identity, disks, patience: MIN_HANDSHAKE };
     while !peer.queue.is_done() {
         let (started, hello) = (Instant::now(), hello());
-        let connected = connect(&*sockets, &peer, &hello, identity.as_deref(), disks.as_deref()).await;
+        let connected = dialler.connect(&peer, &hello).await;
         let (failure, was_connected) = match connected {
             Ok((stream, version)) => {
                 tracing::info!(node = %hello.from, peer = %peer.id, version, "connected");
                 last_failure.clear();
                 peer.is_connected.store(true, Ordering::Release);
-                let error = send(&peer.queue, stream).await;
+                let error = send(&peer.queue, stream, dialler.patience).await;
                 peer.is_connected.store(false, Ordering::Release);
                 (error.into(), true)
             }
@@ -123,32 +125,42 @@ fn pause(hello: &Hello, attempt: u32) -> Duration {
     longest - longest * jitter as u32 / 1024
 }
 
-async fn connect(
-    sockets: &impl Sockets,
-    peer: &Peer,
-    hello: &Hello,
-    identity: Option<&Identity>,
-    disks: Option<&Disks>,
-) -> Result<(Box<dyn Stream>, u16), Failure> {
-    let connecting = async {
-        let stream = sockets.connect(&peer.address).await?;
-        let mut stream: Box<dyn Stream> = match identity {
-            None => Box::new(stream),
-            Some(identity) => Box::new(identity.connect(peer.id, stream).await?),
+/// Makes the connections to one peer.
+struct Dialler<S: Sockets> {
+    connector: Connector<S>,
+    identity: Option<Arc<Identity>>,
+    disks: Option<Arc<Disks>>,
+    /// How long the next handshake may take: at least twice as long as the latest one did, up to the limit.
+    patience: Duration,
+}
+
+impl<S: Sockets> Dialler<S> {
+    async fn connect(&mut self, peer: &Peer, hello: &Hello) -> Result<(Box<dyn Stream>, u16), Failure> {
+        let stream = self.connector.connect(&peer.address).await?;
+        let handshake = async {
+            let mut stream: Box<dyn Stream> = match &self.identity {
+                None => Box::new(stream),
+                Some(identity) => Box::new(identity.connect(peer.id, stream).await?),
+            };
+            let version = greet(&mut stream, hello).await?;
+            if let Some(disks) = &self.disks {
+                disks.reply(&mut stream, peer.id).await?;
+            }
+            Ok((stream, version))
         };
-        let version = greet(&mut stream, hello).await?;
-        if let Some(disks) = disks {
-            disks.reply(&mut stream, peer.id).await?;
-        }
-        Ok((stream, version))
-    };
-    timeout(PATIENCE, connecting).await.unwrap_or_else(|_| Err(silent().into()))
+        let started = Instant::now();
+        let connected = timeout(self.patience, handshake).await.unwrap_or_else(|_| Err(silent().into()));
+        // A quick failure says nothing about the link: it may come from another address of the name.
+        let shortest = if connected.is_ok() { MIN_HANDSHAKE } else { self.patience };
+        self.patience = (started.elapsed() * 2).clamp(shortest, MAX_HANDSHAKE);
+        connected.inspect(|_| self.connector.confirm())
+    }
 }
 
 /// Sends what is in the queue until the connection ends, and returns the reason.
-async fn send(queue: &Queue, stream: impl AsyncRead + AsyncWrite) -> io::Error {
+async fn send(queue: &Queue, stream: impl AsyncRead + AsyncWrite, round_trip: Duration) -> io::Error {
     let (from_peer, to_peer) = tokio::io::split(stream);
-    match tokio::try_join!(write(queue, to_peer), hear(from_peer)) {
+    match tokio::try_join!(write(queue, to_peer), hear(from_peer, round_trip)) {
         Ok(((), never)) => match never {},
         Err(error) => error,
     }
@@ -171,12 +183,16 @@ async fn write(queue: &Queue, mut to_peer: impl AsyncWrite + Unpin) -> io::Resul
     }
 }
 
-/// Listens to the beats of the peer.
-async fn hear(mut from_peer: impl AsyncRead + Unpin) -> io::Result<std::convert::Infallible> {
+/// Listens to the beats of the peer. The first one takes up to `round_trip`, and the others follow it closely on any link.
+async fn hear(
+    mut from_peer: impl AsyncRead + Unpin,
+    round_trip: Duration,
+) -> io::Result<std::convert::Infallible> {
     let mut beats = [0; 64];
+    let mut patience = SILENCE.max(round_trip);
     loop {
-        match timeout(SILENCE, from_peer.read(&mut beats)).await {
-            Ok(Ok(1..)) => {}
+        match timeout(patience, from_peer.read(&mut beats)).await {
+            Ok(Ok(1..)) => patience = SILENCE,
             Ok(Err(error)) if error.kind() != io::ErrorKind::UnexpectedEof => return Err(error),
             // With TLS, the end of a peer that was killed is an error.
             Ok(Ok(0) | Err(_)) => {
@@ -188,8 +204,4 @@ async fn hear(mut from_peer: impl AsyncRead + Unpin) -> io::Result<std::convert:
             Err(_) => return Err(silent()),
         }
     }
-}
-
-fn silent() -> io::Error {
-    io::Error::new(io::ErrorKind::TimedOut, "the peer does not answer")
 }

@@ -43,6 +43,8 @@
 //! not told about can introduce itself: when it connects, it says where it can be reached. From then on, it is a peer like
 //! the others. So a node can join without a restart of the others.
 //!
+//! A node races all addresses of a name. A lookup may take 30 seconds, TCP's handshake 10, and TLS with the greeting 32.
+//!
 //! After the [handshake](self#handshake), frames follow. Each has a length in 4 bytes, little-endian, and then a message
 //! in the format of `postcard`. The length `0xffff_ffff` is a beat: nothing follows it, and it shows that the sender is
 //! alive. The receiver sends single bytes for the same purpose. A side that hears nothing for three seconds closes the connection.
@@ -65,6 +67,7 @@
 //! read and forge messages. So it only listens on loopback, unless you [allow more](Config::allow_remote).
 
 mod accept;
+mod connector;
 mod decode;
 mod dial;
 mod disks;
@@ -124,6 +127,8 @@ const BEAT: u32 = u32::MAX;
 const BEAT_EVERY: Duration = Duration::from_millis(500);
 /// A connection that is silent for this long is dead.
 const SILENCE: Duration = Duration::from_secs(3);
+/// How long a handshake may take at most. It has up to three round trips.
+const MAX_HANDSHAKE: Duration = Duration::from_secs(32);
 /// How many batches of messages may wait for the host, from all peers together.
 const BATCHES: usize = 8;
 /// How long a shutdown waits for peers to take the last messages.

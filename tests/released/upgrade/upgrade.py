@@ -13,11 +13,12 @@ from pathlib import Path
 from load import Load
 from rolling import FromVersion1, WithinVersion2
 from servers import TIMEOUT, Cluster, Wrong, expect, until
+from worktrees import keep_merges
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", choices=["0.1.0", "0.2.0"], help="the release to upgrade from")
+    parser.add_argument("release", choices=["0.1.0", "0.2.0", "0.3.0"], help="the release to upgrade from")
     parser.add_argument("old", type=Path, help="the althing-market of that release")
     parser.add_argument("new", type=Path, help="the althing-market to test")
     args = parser.parse_args()
@@ -38,6 +39,11 @@ def main() -> None:
         if args.release == "0.2.0":
             with closing(Cluster(folder / "forgetting")) as cluster:
                 forget_when_all_can_read_it(cluster, old, new)
+        if args.release == "0.3.0":
+            with closing(Cluster(folder / "merges")) as cluster:
+                keep_merges(cluster, old, new)
+            with closing(Cluster(folder / "forgetting")) as cluster:
+                forget_and_go_back(cluster, old, new)
         with closing(Cluster(folder / "delays")) as cluster:
             work_until_idle(cluster, new, old)
         with closing(Cluster(folder / "old")) as cluster:
@@ -131,6 +137,30 @@ def forget_when_all_can_read_it(cluster: Cluster, old: Path, new: Path) -> None:
     expect(b"this program cannot read" in ended.stderr, f"the old program takes the folder: {ended.stderr!r}")
     expect(files == {file: file.read_bytes() for file in last.files()}, "the old program has changed the folder")
     back_up_and_restore(cluster, new, old)
+
+
+def forget_and_go_back(cluster: Cluster, old: Path, new: Path) -> None:
+    """Release 0.3.0 reads the write that forgets a whole plan, so it neither delays that write nor refuses a folder."""
+    print("a plan that lists dependents first, for one tidy interval", flush=True)
+    *upgraded, last = cluster.servers
+    for server in cluster.servers:
+        server.flags += ["--keep", "0s"]
+    for server in upgraded:
+        server.start(new, 60)
+    cluster.must("POST", "/v1/tasks", {"title": "stays", "key": "stays"})
+    last.start(old, 60)
+    until("all use version 2", lambda: all(server.metric("data_version") == 2 for server in cluster.servers))
+    plan = [{"title": "step", "key": f"k{step}", "after": [f"k{step + 1}"] if step < 9 else []} for step in range(10)]
+    first_step = cluster.must("POST", "/v1/tasks", plan)["tasks"][-1]
+    cluster.must("DELETE", f"/v1/tasks/{first_step}")
+    expect(after_tidying(cluster) == [1], "the plan stays although all members can forget it")
+    cluster.catch_up(last)
+
+    for server in upgraded:
+        server.stop()
+        server.start(old, 60)
+        cluster.catch_up(server)
+    expect(list(cluster.tasks()) == [1], "the list has changed in the rollback")
 
 
 def after_tidying(cluster: Cluster) -> list[int]:

@@ -36,6 +36,8 @@ bounds! {
 /// A change from one voter to three that has not reached the first one.
 const HALF_ROLLED_OUT: Bounds = Bounds { begin: 0, terms: 1, heartbeats: 0, outdated: 1, ..Bounds::DEFAULT };
 
+const THREE_MEET: Bounds = Bounds { outdated: 0, ..HALF_ROLLED_OUT };
+
 pub(crate) fn model() -> Model {
     let two = Bounds { nodes: 2, ..Bounds::DEFAULT };
     let quick = [
@@ -49,6 +51,7 @@ pub(crate) fn model() -> Model {
         ("resign", Bounds { resigns: true, late_timers: 1, ..two }),
         ("crash", Bounds { crashes: 1, ..Bounds::DEFAULT }),
         ("half-rolled-out", HALF_ROLLED_OUT),
+        ("three-meet", THREE_MEET),
     ];
     let full = [("three-terms", Bounds { terms: 3, candidates: 3, heartbeats: 0, ..Bounds::DEFAULT })];
     Model::new("leadership", "an election with leases, as `althing_host::election` runs it", |bounds| {
@@ -84,10 +87,17 @@ struct Told {
     leaders: BTreeSet<NodeId>,
     latest: Term,
     has_reused_token: bool,
+    /// Each server, with each peer that has greeted it. Their hosts know each other's disks from then on.
+    met: BTreeSet<(NodeId, NodeId)>,
 }
 
 impl<R: Rules> History<Leadership<R>> for Told {
     fn observe(&mut self, step: &Step<'_, Leadership<R>>) {
+        if let Cause::Event(Event::Message { from, message: Message::Hello(_) | Message::Bootstrapped(_) }) =
+            step.cause
+        {
+            self.met.insert((step.node, *from));
+        }
         for op in step.performed {
             match op {
                 Op::Output(Output::Elected(term)) => {
@@ -156,6 +166,16 @@ fn space<R: Rules>(
         .sometimes("the last term has a leader", move |view| {
             view.history().latest.get() == u64::from(bounds.terms)
         });
+    if bounds.begin == 0 && bounds.outdated == 0 {
+        cluster = cluster.always("KnownToAll", move |view| {
+            let in_a_term =
+                view.machines().map(Leadership::election).filter(|it| it.term() > Term::default());
+            in_a_term.map(|it| it.id()).all(|server| {
+                let mut peers = NodeSet::first(bounds.nodes).without(server).iter();
+                peers.all(|peer| view.history().met.contains(&(server, peer)))
+            })
+        });
+    }
     if bounds.begin == 2 && bounds.nodes > 2 {
         cluster = cluster.sometimes("a winner waits while its predecessor acts", |view| {
             view.machines().filter(|it| it.election().is_leader()).count() == 2

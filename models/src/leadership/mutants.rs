@@ -1,13 +1,13 @@
 //! Deliberate bugs of the election with leases, each with the invariant that must catch it.
 
-use althing::NodeSet;
 use althing::clock::Timing;
 use althing::quorum::is_majority;
 use althing::raft::Published;
 use althing::raft::leadership::{Disk, Leadership, Renewal, Rules, Settings, Timer};
+use althing::{NodeId, NodeSet};
 use althing_check::{Missing, Mutation, Tamper};
 
-use super::{Bounds, HALF_ROLLED_OUT};
+use super::{Bounds, HALF_ROLLED_OUT, THREE_MEET};
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Broken {
@@ -16,6 +16,7 @@ pub(super) enum Broken {
     IsGranted,
     Agrees,
     IsBootstrapped,
+    MaySkipBootstrap,
     /// No rule: the wait is 1 % too short.
     Wait,
 }
@@ -42,6 +43,10 @@ impl Rules for Broken {
 
     fn agrees(&self, ours: Settings, theirs: Settings) -> bool {
         *self == Self::Agrees || Published.agrees(ours, theirs)
+    }
+
+    fn may_skip_bootstrap(&self, witness: NodeId, own: NodeId) -> bool {
+        *self == Self::MaySkipBootstrap || Published.may_skip_bootstrap(witness, own)
     }
 
     fn is_bootstrapped(&self, agreed: NodeSet, voters: NodeSet) -> bool {
@@ -96,6 +101,13 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::IsBootstrapped,
         "NoOverlap",
         HALF_ROLLED_OUT,
+    ),
+    Mutant::of_rules(
+        "one-peer-bootstraps",
+        "a server with an empty disk votes on the word of one peer (may_skip_bootstrap)",
+        Broken::MaySkipBootstrap,
+        "KnownToAll",
+        THREE_MEET,
     ),
     Mutant::of_host(
         "leader-loses-disk",

@@ -32,7 +32,7 @@ pub enum Message {
     Election(election::Message<()>, Option<Renewal>),
 }
 
-/// The timers. None may be shorter than its [duration](Self::duration), and `Lease` must not be longer.
+/// The timers. `Lease` must not be longer than its [duration](Self::duration), and no other one may be shorter.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]

@@ -6,8 +6,9 @@
 //!    asks, and renews the lease with its heartbeats.
 //! 2. **A winner first waits** until every earlier lease has ended. One of its voters was needed for each such lease, and
 //!    granted it before it voted. So the lease began before the win.
-//! 3. **A new cluster starts only when all voters have stored the same settings.** So two sets of voters that share a
-//!    server cannot both elect a leader. Afterwards, a majority is enough.
+//! 3. **A server with an empty disk takes part only when each voter has told it the same settings.** So two sets of voters
+//!    that share a server cannot both elect a leader. And a server that has lost its disk never votes again, if hosts refuse
+//!    a peer that they knew with another disk, as ours does. Afterwards, a majority is enough.
 //!
 //! ```text
 //! old leader   asks |------ lease ------| stops
@@ -178,7 +179,8 @@ impl<R: Rules> Leadership<R> {
             return false;
         }
         *agreed = agreed.with(node);
-        if is_bootstrapped || rules.is_bootstrapped(*agreed, ours.voters) {
+        let skips = is_bootstrapped && rules.may_skip_bootstrap(node, self.election.id());
+        if skips || rules.is_bootstrapped(*agreed, ours.voters) {
             if !self.disk.is_bootstrapped {
                 self.disk.record(Disk { is_bootstrapped: true, ..*self.disk }, out);
             }

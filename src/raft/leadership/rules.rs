@@ -2,7 +2,7 @@
 
 use super::{Renewal, Settings};
 use crate::machine::Value;
-use crate::node::NodeSet;
+use crate::node::{NodeId, NodeSet};
 use crate::quorum;
 use crate::raft::Published;
 
@@ -26,6 +26,12 @@ pub trait Rules: Value + Copy {
     /// Paper 6, Figure 10: a majority is not enough here, because the other voters could be a majority of another set.
     fn is_bootstrapped(&self, agreed: NodeSet, voters: NodeSet) -> bool {
         agreed == voters
+    }
+
+    /// Paper 5.2 needs votes that are never forgotten. A server with an empty disk may have voted before, and only a peer that
+    /// has met it can tell. So it skips the bootstrap on the word of its own disk, and never on that of a peer.
+    fn may_skip_bootstrap(&self, witness: NodeId, own: NodeId) -> bool {
+        witness == own
     }
 }
 

@@ -114,6 +114,12 @@ impl Timing {
     pub fn wait(self) -> Duration {
         self.0 * 2 - self.0 / 2
     }
+
+    /// How long others wait after they have heard that a lease has ended: `1/4 × 12/10` leases, rounded up.
+    #[cfg(feature = "contract-net")]
+    pub(crate) fn grace(self) -> Duration {
+        self.0 - self.0 * 7 / 10
+    }
 }
 
 /// A lease of one second.
@@ -150,6 +156,8 @@ mod tests {
         for nanos in (7..14).flat_map(|digits| (0..9).map(move |more| 10_u64.pow(digits) + more)) {
             let timing = Timing::new(Duration::from_nanos(nanos)).expect("it is in range");
             assert!(4 * timing.wait().as_nanos() >= drift(1, 11).most(5 * u128::from(nanos)), "{timing:?}");
+            #[cfg(feature = "contract-net")]
+            assert!(4 * timing.grace().as_nanos() >= drift(1, 11).most(u128::from(nanos)), "{timing:?}");
         }
         assert_eq!(Timing::default().wait(), Duration::from_millis(1_500));
         assert!(Timing::new(Duration::ZERO).is_err() && Timing::new(Duration::MAX).is_err());

@@ -20,3 +20,21 @@ pub(crate) fn successor(wait: Duration) -> Window {
 fn fastest(time: Duration) -> u16 {
     (time.as_millis() * 2 / 1_000) as u16
 }
+
+/// The same clocks in finer ticks, where the time to stop has a timer of its own. A tick is 250 ms on the slowest clock, and
+/// 300 ms on the fastest.
+pub(crate) mod fine {
+    use super::{Duration, Window};
+
+    pub(crate) fn holder(time: Duration) -> Window {
+        Window::between(fastest(time), time.as_millis().div_ceil(250) as u16)
+    }
+
+    pub(crate) fn successor(wait: Duration) -> Window {
+        Window::from(fastest(wait))
+    }
+
+    fn fastest(time: Duration) -> u16 {
+        (time.as_millis() / 300) as u16
+    }
+}

@@ -1,14 +1,15 @@
-//! The model `jobs` explores [`JobManager`] and [`JobContractor`] with drifting clocks. Messages take any time, and are lost,
-//! repeated and reordered. Only leases have durations; all other timers expire at any moment.
+//! The model `jobs` explores [`JobManager`] and `JobContractor` with drifting clocks. Messages take any time, and are lost,
+//! repeated and reordered. Only leases and the time to stop have durations; all other timers expire at any moment.
 
 mod mutants;
 mod properties;
+mod worker;
 
 use std::num::NonZeroU32;
 
 use althing::clock::Timing;
 use althing::contract_net::jobs::{
-    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerConfig, ManagerInput, Message, Timer,
+    ContractorInput, ContractorOutput, JobManager, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer,
 };
 use althing::contract_net::{Money, TaskId, contractor, manager};
 use althing::{Event, Machine, NodeId, Outbox, role};
@@ -20,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::lease_clocks;
 use mutants::Broken;
+use worker::Worker;
 
 bounds! {
     /// The bounds of the model.
@@ -34,6 +36,7 @@ bounds! {
         setbacks: bool = Key::new("1: contractors may pass, fail, and be too slow to bid", 0, 1, 0),
         replaces: bool = Key::new("1: the first job may be removed, and another task submitted under its key", 0, 1, 0),
         shortens: bool = Key::new("1: the manager restarts with half the lease", 0, 1, 0),
+        lingers: bool = Key::new("1: work goes on for a quarter of a lease, also after the application has answered", 0, 1, 0),
         crashes: u8 = surroundings::CRASHES,
         late_timers: u8 = surroundings::LATE_TIMERS,
     }
@@ -48,7 +51,7 @@ const REPLACEMENT: &str = "a2";
 #[derive(Serialize, Deserialize)]
 enum Node {
     Manager(Reconfigured),
-    Contractor(JobContractor<Broken>),
+    Contractor(Worker),
 }
 
 /// A manager that may restart with half the lease.
@@ -56,18 +59,24 @@ enum Node {
 struct Reconfigured(JobManager<Broken>);
 
 impl Machine for Reconfigured {
-    type Config = (Broken, bool);
+    type Config = (Broken, bool, bool);
     type Durable = <JobManager as Machine>::Durable;
     type Input = ManagerInput;
     type Message = Message;
     type Timer = Timer;
     type Output = <JobManager as Machine>::Output;
 
-    fn restart((rules, shortens): Self::Config, disk: Self::Durable, out: &mut Outbox<Self>) -> Self {
+    fn restart(
+        (rules, shortens, lingers): Self::Config,
+        disk: Self::Durable,
+        out: &mut Outbox<Self>,
+    ) -> Self {
         let leases = if disk == Self::Durable::default() && shortens { 2 } else { 1 };
         let timing = Timing::new(Timing::default().lease() * leases).expect("it is in range");
+        // Traces of release 0.3.0 have neither these reports nor this bound.
+        let config = ManagerConfig::new(NodeId::default(), timing).with_setback_reports(lingers);
         Self(role::run::<JobManager<Broken>, _, _>(out, (|it| it, |it| it, |it| it), |out| {
-            JobManager::restart(ManagerConfig::new(NodeId::default(), timing).with_rules(rules), disk, out)
+            JobManager::restart(config.with_rules(rules), disk, out)
         }))
     }
 
@@ -87,6 +96,7 @@ impl Machine for Reconfigured {
 const ONE_ATTEMPT: Bounds = Bounds { attempts: 1, capacity: 1, ..Bounds::DEFAULT };
 const ENDLESS_WORK: Bounds = Bounds { results: false, ..Bounds::DEFAULT };
 const REPLACED: Bounds = Bounds { replaces: true, ..Bounds::DEFAULT };
+const STOPS_LATE: Bounds = Bounds { lingers: true, setbacks: true, ..REPLACED };
 const SHORTER_LEASE: Bounds = Bounds { shortens: true, crashes: 1, ..ENDLESS_WORK };
 
 pub(crate) fn model() -> Model {
@@ -98,8 +108,13 @@ pub(crate) fn model() -> Model {
         ("two-jobs", Bounds { jobs: 2, setbacks: true, ..Bounds::DEFAULT }),
         ("replaced", REPLACED),
         ("shorter-lease", SHORTER_LEASE),
+        ("stops-late", STOPS_LATE),
+        ("stops-late-crash", Bounds { lingers: true, crashes: 1, ..ENDLESS_WORK }),
     ];
-    let full = [("three-attempts", Bounds { jobs: 2, attempts: 3, setbacks: true, ..Bounds::DEFAULT })];
+    let full = [
+        ("three-attempts", Bounds { jobs: 2, attempts: 3, setbacks: true, ..Bounds::DEFAULT }),
+        ("stops-late-replaced-crash", Bounds { crashes: 1, ..STOPS_LATE }),
+    ];
     Model::new(
         "jobs",
         "a contract net with payloads and a backlog, as `althing_host::jobs` runs it",
@@ -125,6 +140,7 @@ fn draw(draw: &mut Draw) -> Bounds {
         shortens: draw.one_in(2),
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: draw.one_of([0, Faults::ENDLESS]),
+        lingers: draw.one_in(2),
     }
 }
 
@@ -133,10 +149,10 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
     let contractors = (1..=bounds.contractors.into()).map(NodeId::outside);
     let configs =
         contractors.clone().flat_map(|node| contractor::Config::new(node, NodeId::default(), capacity));
-    let configs = configs.map(|config| Node::Contractor(config.with_rules(rules)));
+    let configs = configs.map(|config| Node::Contractor((config.with_rules(rules), bounds.lingers)));
     let submissions = TASKS[..bounds.jobs.into()].iter().map(|task| (NodeId::default(), submit(task)));
     let bids = contractors.map(|node| (node, bid(TaskId::new(1), node))).filter(|_| bounds.working);
-    let cluster = Cluster::new([Node::Manager((rules, bounds.shortens))].into_iter().chain(configs))
+    let cluster = Cluster::new([Node::Manager((rules, bounds.shortens, bounds.lingers))].into_iter().chain(configs))
         .tamper(tamper)
         .prologue(submissions.chain(bids).map(|(node, input)| (node, Event::Input(input))))
         .repeat_prologue()
@@ -146,15 +162,31 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
         .bound_messages("attempts", move |message| {
             !matches!(message, Message::Announce(it, ..) if it.task().get() > bounds.attempts.into())
         })
-        .timed(move |_, (Node::Manager(timer) | Node::Contractor(timer))| match timer {
-            Timer::Contractor(contractor::Timer::Lease(..), _) => lease_clocks::holder(timer.duration()),
-            Timer::Manager(manager::Timer::Lease(..), timing) if rules == Broken::Margin => lease_clocks::successor(timing.lease()),
-            Timer::Manager(manager::Timer::Lease(..), _) => lease_clocks::successor(timer.duration()),
-            _ => Window::ANY,
+        .timed(move |_, timer| window(bounds, rules, *timer))
+        .notes(|output| match output {
+            Node::Manager(output) => !matches!(output, ManagerOutput::Ended(_)),
+            Node::Contractor(output) => matches!(output, ContractorOutput::Outdated(_)),
         })
-        .notes(|output| matches!(output, Node::Contractor(ContractorOutput::Outdated(_))))
         .traceable();
     Ok(properties::add(cluster, bounds).into_space())
+}
+
+fn window(bounds: Bounds, rules: Broken, timer: <Node as Machine>::Timer) -> Window {
+    let holder = if bounds.lingers { lease_clocks::fine::holder } else { lease_clocks::holder };
+    let successor = if bounds.lingers { lease_clocks::fine::successor } else { lease_clocks::successor };
+    match timer {
+        Node::Contractor(timer @ Timer::Contractor(contractor::Timer::Lease(..), _)) => {
+            holder(timer.duration())
+        }
+        Node::Contractor(Timer::Grace(_, timing)) => holder(timing.lease() / 4),
+        Node::Manager(Timer::Manager(manager::Timer::Lease(..), timing)) if rules == Broken::Margin => {
+            successor(timing.lease())
+        }
+        Node::Manager(timer @ (Timer::Manager(manager::Timer::Lease(..), _) | Timer::Grace(..))) => {
+            successor(timer.duration())
+        }
+        _ => Window::ANY,
+    }
 }
 
 type Input = <Node as Machine>::Input;
@@ -180,7 +212,7 @@ fn choices(bounds: Bounds, node: &Node) -> Vec<Input> {
             Some(_) => {}
             None => inputs.push(submit(REPLACEMENT)),
         },
-        Node::Contractor(it) => {
+        Node::Contractor(Worker { inner: it, .. }) => {
             for (attempt, _) in it.contractor().calls().filter(|(_, call)| call.bid.is_none()) {
                 inputs.push(bid(attempt, it.contractor().id()));
                 inputs
@@ -191,6 +223,12 @@ fn choices(bounds: Bounds, node: &Node) -> Vec<Input> {
                 let ended = |result| Node::Contractor(ContractorInput::Ended(attempt, result));
                 inputs.extend(bounds.results.then(|| ended(Some(attempt.to_string().into()))));
                 inputs.extend((bounds.setbacks || work.stopping).then(|| ended(None)));
+                if bounds.results && bounds.lingers {
+                    inputs.push(Node::Contractor(ContractorInput::Stopping(
+                        attempt,
+                        attempt.to_string().into(),
+                    )));
+                }
             }
         }
     }
@@ -201,7 +239,7 @@ fn allows(bounds: Bounds, node: &Node, event: &Event<Node>) -> bool {
     let Event::Timer(Node::Manager(timer) | Node::Contractor(timer)) = event else { return true };
     match timer {
         Timer::Contractor(contractor::Timer::Claim(attempt), _) => {
-            let work = node.as_contractor().and_then(|it| it.contractor().work(*attempt));
+            let work = node.as_contractor().and_then(|it| it.inner.contractor().work(*attempt));
             work.is_none_or(|work| work.latest.number < bounds.claims.into())
         }
         // A second contractor can take over only if the auction does not wait for the first.

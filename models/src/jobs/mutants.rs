@@ -6,13 +6,15 @@ use althing::contract_net::jobs::Rules;
 use althing::contract_net::{self, Published, TaskId};
 use althing_check::{Missing, Mutation, Tamper};
 
-use super::{Bounds, ENDLESS_WORK, Node, ONE_ATTEMPT, REPLACED, SHORTER_LEASE};
+use super::{Bounds, ENDLESS_WORK, Node, ONE_ATTEMPT, REPLACED, SHORTER_LEASE, STOPS_LATE};
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Broken {
     Nothing,
     TimingInForce,
     MayOffer,
+    WaitsAfterFailure,
+    WaitsAfterResult,
     ResultCounts,
     IsNewAttempt,
     /// No rule: both leases have the same duration.
@@ -36,6 +38,13 @@ impl Rules for Broken {
 
     fn may_offer(&self, has_attempt: bool) -> bool {
         *self == Self::MayOffer || Published.may_offer(has_attempt)
+    }
+
+    fn waits_for_stop(&self, has_failed: bool, is_still_stopping: bool) -> bool {
+        Published.waits_for_stop(
+            has_failed && *self != Self::WaitsAfterFailure,
+            is_still_stopping && *self != Self::WaitsAfterResult,
+        )
     }
 
     fn result_counts(&self, is_withdrawn: bool) -> bool {
@@ -75,6 +84,20 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::MayOffer,
         "OneWorker",
         REPLACED,
+    ),
+    Mutant::of_rules(
+        "jobs-trust-failures",
+        "a key is free as soon as its attempt has failed, while the work still stops (waits_for_stop)",
+        Broken::WaitsAfterFailure,
+        "OneWorker",
+        STOPS_LATE,
+    ),
+    Mutant::of_rules(
+        "jobs-trust-results",
+        "a key is free as soon as it has a result, while a thread still stops (waits_for_stop)",
+        Broken::WaitsAfterResult,
+        "OneWorker",
+        STOPS_LATE,
     ),
     Mutant::of_rules(
         "jobs-inherit-results",

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use althing::contract_net::TaskId;
-use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput, ManagerOutput};
+use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput, ManagerOutput, Timer};
 use althing::observe::{Cause, History, Step};
 use althing::{Event, NodeId, Op};
 use althing_check::Cluster;
@@ -16,8 +16,9 @@ pub(super) struct Told {
     /// The task of each attempt that was started.
     started: BTreeMap<TaskId, Arc<str>>,
     has_started_twice: bool,
-    /// The windows of the leases include the time to stop, so work ends with `Stop`.
+    /// Work ends with `Stop` or the application's answer. The windows of the leases include the time to stop, unless work lingers.
     working: BTreeSet<(NodeId, TaskId)>,
+    lingering: BTreeSet<(NodeId, TaskId)>,
     /// The first result that was reported for each key, since it was last removed.
     results: BTreeMap<Arc<str>, Arc<str>>,
 }
@@ -25,8 +26,13 @@ pub(super) struct Told {
 impl History<Node> for Told {
     fn observe(&mut self, step: &Step<'_, Node>) {
         match step.cause {
-            Cause::Event(Event::Input(Node::Contractor(ContractorInput::Ended(attempt, _)))) => {
+            Cause::Event(Event::Input(Node::Contractor(
+                ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _),
+            ))) => {
                 self.working.remove(&(step.node, *attempt));
+            }
+            Cause::Event(Event::Timer(Node::Contractor(Timer::Grace(attempt, _)))) => {
+                self.lingering.remove(&(step.node, *attempt));
             }
             Cause::Event(Event::Input(Node::Manager(ManagerInput::Remove(key)))) => {
                 drop(self.results.remove(key))
@@ -42,6 +48,9 @@ impl History<Node> for Told {
                 Op::Output(Node::Contractor(ContractorOutput::Stop(attempt))) => {
                     _ = self.working.remove(&(step.node, *attempt))
                 }
+                Op::Arm(Node::Contractor(Timer::Grace(attempt, _))) => {
+                    self.lingering.insert((step.node, *attempt));
+                }
                 Op::Output(Node::Manager(ManagerOutput::Ended(key)))
                     if let Some(result) = result_of(step.after, key) =>
                 {
@@ -52,6 +61,7 @@ impl History<Node> for Told {
         }
         if step.crashed || matches!(step.cause, Cause::Restart) {
             self.working.retain(|(node, _)| *node != step.node);
+            self.lingering.retain(|(node, _)| *node != step.node);
         }
     }
 }
@@ -61,12 +71,12 @@ fn result_of<'a>(node: &'a Node, key: &str) -> Option<&'a Arc<str>> {
 }
 
 pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds) -> Cluster<Node, Told> {
-    let cluster = cluster
+    let mut cluster = cluster
         .always("OneWorker", |view| {
             let mut keys = BTreeSet::new();
             view.history()
                 .working
-                .iter()
+                .union(&view.history().lingering)
                 .all(|(_, attempt)| keys.insert(&view.history().started[attempt][..1]))
         })
         .always("StartsOnce", |view| !view.history().has_started_twice)
@@ -84,6 +94,9 @@ pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds) -> Cluster<Node,
         .sometimes("every attempt has started", move |view| {
             view.history().started.len() == usize::from(bounds.attempts)
         });
+    if bounds.lingers {
+        cluster = cluster.sometimes("work outlasts its lease", |view| !view.history().lingering.is_empty());
+    }
     if bounds.results {
         cluster.sometimes("a result is reported", |view| !view.history().results.is_empty())
     } else {

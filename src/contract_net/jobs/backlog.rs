@@ -18,6 +18,19 @@ pub(super) struct Backlog {
     /// Each contractor has passed on all ready jobs up to this place.
     cursors: BTreeMap<NodeId, u64>,
     last_place: u64,
+    reoffer: Reoffer,
+    /// How often the cursors were reset since no job was left waiting; at most `MAX_DOUBLINGS`.
+    reoffers: u8,
+}
+
+/// A job does not back off while a busy contractor has yet to see it. That may take for ever, so the passes of the others
+/// expire instead. Only the cursors that have reached the given place go back, so that a slow contractor gets to the end, too.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+enum Reoffer {
+    #[default]
+    Unneeded,
+    Scheduled(u64),
+    Due(u64),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
@@ -52,10 +65,34 @@ impl Backlog {
 
     /// Takes the first job that one of these contractors has not passed on, and returns it with all of those.
     pub(super) fn take(&mut self, free: &[NodeId]) -> Option<(Text, BTreeSet<NodeId>)> {
+        // This waits until no auction is open, because a pass in one would move a cursor past the earlier jobs again.
+        if let Reoffer::Due(end) = self.reoffer {
+            self.reoffer = Reoffer::Unneeded;
+            self.reoffers = MAX_DOUBLINGS.min(self.reoffers + 1);
+            self.cursors.retain(|_, cursor| *cursor < end);
+        }
+        if self.ready.is_empty() {
+            self.reoffers = 0;
+        }
         let earliest = free.iter().map(|node| self.cursor(*node)).min()?;
         let place = *self.ready.range(earliest + 1..).next()?.0;
         let invited = free.iter().copied().filter(|node| self.cursor(*node) < place).collect();
         Some((self.ready.remove(&place)?, invited))
+    }
+
+    /// The free contractors have passed on all ready jobs. If that needs a new timer, returns how often it has doubled.
+    pub(super) fn schedule_reoffer(&mut self) -> Option<u8> {
+        let end = *self.ready.last_key_value()?.0;
+        (self.reoffer == Reoffer::Unneeded).then(|| {
+            self.reoffer = Reoffer::Scheduled(end);
+            self.reoffers
+        })
+    }
+
+    pub(super) fn expire_passes(&mut self) {
+        if let Reoffer::Scheduled(end) = self.reoffer {
+            self.reoffer = Reoffer::Due(end);
+        }
     }
 
     pub(super) fn pass(&mut self, node: NodeId, key: &str) {
@@ -94,5 +131,31 @@ impl Backlog {
 
     fn cursor(&self, node: NodeId) -> u64 {
         self.cursors.get(&node).copied().unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Offers the next job to a contractor, which passes on it.
+    fn offer(backlog: &mut Backlog, node: u32) -> Option<Text> {
+        let (key, _) = backlog.take(&[NodeId::outside(node)])?;
+        backlog.pass(NodeId::outside(node), &key);
+        backlog.put_back(key.clone());
+        Some(key)
+    }
+
+    #[test]
+    fn a_quick_contractor_begins_again_while_a_slow_one_goes_on() {
+        let keys = ["a", "b", "c"].map(Text::from);
+        let mut backlog = Backlog::default();
+        keys.iter().for_each(|key| backlog.push(key.clone()));
+        for (doublings, key) in (0..).zip(&keys) {
+            assert_eq!(offer(&mut backlog, 1).as_ref(), Some(key));
+            assert_eq!(core::iter::from_fn(|| offer(&mut backlog, 2)).collect::<Vec<_>>(), keys);
+            assert_eq!([backlog.schedule_reoffer(), backlog.schedule_reoffer()], [Some(doublings), None]);
+            backlog.expire_passes();
+        }
     }
 }

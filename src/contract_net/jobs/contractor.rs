@@ -4,6 +4,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use super::disk::{ContractorDisk, ContractorWrite, Results};
+use super::message::STILL_STOPPING;
 use super::{Message, Rules, Text, Timer};
 use crate::clock::Timing;
 use crate::contract_net::{
@@ -29,7 +30,12 @@ pub enum ContractorInput {
     /// Bids this cost, or passes.
     Bid(TaskId, Option<Money>),
     /// The work has ended, with this result or without one. A result after [`ContractorOutput::Stop`] does not count.
+    ///
+    /// With a result, all of the work must have stopped. Without one, it has a quarter of a lease from now or from `Stop`,
+    /// whichever came first.
     Ended(TaskId, Option<Text>),
+    /// The work has this result, but parts of it need that quarter of a lease to stop.
+    Stopping(TaskId, Text),
 }
 
 /// A request to the application. Each names its attempt.
@@ -76,13 +82,20 @@ impl<R: Rules> Machine for JobContractor<R> {
                 self.receive(message, out)
             }
             Event::Input(ContractorInput::Bid(attempt, cost)) => self.bid(attempt, cost, out),
-            Event::Input(ContractorInput::Ended(attempt, result)) => self.end_work(attempt, result, out),
+            Event::Input(ContractorInput::Ended(attempt, result)) => {
+                self.end_work(attempt, result, Digest::default(), out)
+            }
+            Event::Input(ContractorInput::Stopping(attempt, result)) => {
+                self.end_work(attempt, Some(result), STILL_STOPPING, out)
+            }
             Event::Timer(Timer::Contractor(timer, _)) => self.drive(Event::Timer(timer), out),
             Event::Timer(Timer::Report(attempt)) => {
                 self.drive(Event::Timer(contractor::Timer::Report(attempt)), out)
             }
             Event::Timer(Timer::Hello) => self.say_hello(out),
-            Event::Message { .. } | Event::Timer(Timer::Manager(..) | Timer::Backoff(..)) => {}
+            Event::Message { .. }
+            | Event::Timer(Timer::Manager(..) | Timer::Backoff(..) | Timer::Grace(..) | Timer::Reoffer(..)) =>
+                {}
         }
         self.tidy(out);
     }
@@ -142,12 +155,12 @@ impl<R: Rules> JobContractor<R> {
         self.drive(Event::Input(input), out);
     }
 
-    fn end_work(&mut self, task: TaskId, result: Option<Text>, out: &mut Outbox<Self>) {
+    fn end_work(&mut self, task: TaskId, result: Option<Text>, digest: Digest, out: &mut Outbox<Self>) {
         let Some(&contractor::Work { epoch, executing, .. }) = self.inner.work(task) else { return };
         let input = match result.filter(|_| executing) {
             Some(result) => {
                 self.results.record(ContractorWrite::Result(task, result), out);
-                contractor::Input::Finished { task, epoch, result: Digest::default() }
+                contractor::Input::Finished { task, epoch, result: digest }
             }
             None => contractor::Input::Failed { task, epoch },
         };

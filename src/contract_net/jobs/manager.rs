@@ -6,10 +6,11 @@ use core::num::NonZeroU32;
 
 use super::backlog::Backlog;
 use super::disk::{Attempt, Job, Jobs, ManagerDisk, ManagerWrite};
+use super::message::STILL_STOPPING;
 use super::{Message, Rules, Text, Timer};
 use crate::capabilities::Capabilities;
 use crate::clock::Timing;
-use crate::contract_net::ledger::Command;
+use crate::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
 use crate::contract_net::{
     self as net, LowestCost, Manager, Money, Outcome, Published, TaskId, Tenure, Terms, manager,
 };
@@ -26,11 +27,14 @@ type Inner<R> = Manager<LowestCost, R>;
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct JobManager<R = Published> {
     timing: Timing,
+    reports_setbacks: bool,
     inner: Inner<R>,
     jobs: Persistent<Jobs>,
     backlog: Backlog,
     /// The contractors that were asked about the latest attempt, while its auction is open.
     invited: BTreeSet<NodeId>,
+    /// The attempts that are over in the ledger, and keep their keys until their [`Timer::Grace`] expires.
+    stopping: BTreeSet<TaskId>,
 }
 
 /// The configuration of a [`JobManager`].
@@ -38,18 +42,25 @@ pub struct JobManager<R = Published> {
 pub struct ManagerConfig<R = Published> {
     id: NodeId,
     timing: Timing,
+    reports_setbacks: bool,
     rules: R,
 }
 
 impl ManagerConfig {
     /// A manager on this node. Its timing also applies to its contractors.
     pub fn new(id: NodeId, timing: Timing) -> Self {
-        Self { id, timing, rules: Published }
+        Self { id, timing, reports_setbacks: false, rules: Published }
+    }
+
+    /// Chooses whether the manager also emits the [outputs](ManagerOutput) that are meant for a log. By default, it does not.
+    #[must_use]
+    pub fn with_setback_reports(self, reports_setbacks: bool) -> Self {
+        Self { reports_setbacks, ..self }
     }
 
     /// Replaces the rules, to check a mutant.
     pub fn with_rules<R: Rules>(self, rules: R) -> ManagerConfig<R> {
-        ManagerConfig { id: self.id, timing: self.timing, rules }
+        ManagerConfig { id: self.id, timing: self.timing, reports_setbacks: self.reports_setbacks, rules }
     }
 }
 
@@ -60,6 +71,20 @@ impl ManagerConfig {
 pub enum ManagerOutput {
     /// The job with this key got its result, or was removed.
     Ended(Text),
+    /// For the log: an award has brought no result, so its job backs off and is offered again.
+    #[non_exhaustive]
+    Retried {
+        /// The key of the job.
+        key: Text,
+        /// The attempt that has failed.
+        attempt: TaskId,
+        /// The contractor that had the award.
+        contractor: NodeId,
+    },
+    /// For the log: this contractor has neither bid nor passed in time.
+    Unanswered(NodeId),
+    /// For the log: all contractors have passed on the job with this key, so it backs off.
+    Unwanted(Text),
 }
 
 /// A request to a [`JobManager`].
@@ -83,7 +108,7 @@ impl<R: Rules> Machine for JobManager<R> {
     type Output = ManagerOutput;
 
     fn restart(config: Self::Config, disk: ManagerDisk, out: &mut Outbox<Self>) -> Self {
-        let ManagerConfig { id, timing, rules } = config;
+        let ManagerConfig { id, timing, reports_setbacks, rules } = config;
         let mut ops = Outbox::new();
         let inner = Manager::restart(manager::Config::new(id).with_rules(rules), disk.ledger, &mut ops);
         let open = disk.jobs.by_key.iter().filter(|(_, job)| job.result.is_none());
@@ -91,14 +116,22 @@ impl<R: Rules> Machine for JobManager<R> {
         open.sort_unstable();
         let jobs = Persistent::restored(disk.jobs);
         // Nobody is invited, so an interrupted auction ends without an award.
-        let mut manager = Self { timing, inner, jobs, backlog: Backlog::default(), invited: BTreeSet::new() };
+        let mut manager = Self {
+            timing,
+            reports_setbacks,
+            inner,
+            jobs,
+            backlog: Backlog::default(),
+            invited: BTreeSet::new(),
+            stopping: BTreeSet::new(),
+        };
         manager.pass_on(ops, out);
         // A contractor that has not connected again would seem to pass on the first job.
         for member in manager.inner.ledger().able(Capabilities::NONE).collect::<Vec<_>>() {
             manager.drive(Event::Input(manager::Input::Leave(member.node())), out);
         }
         open.into_iter().for_each(|(_, key)| manager.enqueue(key));
-        manager.advance(out);
+        manager.advance(Vec::new(), out);
         manager
     }
 
@@ -107,14 +140,16 @@ impl<R: Rules> Machine for JobManager<R> {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
-        let mut changed = None;
+        let mut news = Vec::new();
         match event {
             Event::Input(ManagerInput::Submit(key, task)) => self.submit(key, task, out),
-            Event::Input(ManagerInput::Remove(key)) => changed = self.remove(key, out),
+            Event::Input(ManagerInput::Remove(key)) => {
+                news.extend(self.remove(key, out).map(ManagerOutput::Ended))
+            }
             Event::Message { from, message } => match message {
                 Message::Hello(capacity) => self.join(from, capacity, out),
                 Message::Result(report, result) => {
-                    changed = self.store_result(from, report, result, out);
+                    news.extend(self.store_result(from, report, result, out).map(ManagerOutput::Ended));
                     self.drive(Event::Message { from, message: report }, out);
                 }
                 Message::Net(message) => self.receive(from, message, out),
@@ -125,6 +160,7 @@ impl<R: Rules> Machine for JobManager<R> {
                     // Otherwise, every auction would wait for a dead contractor. A live one joins again, and goes on with
                     // the next job, in case that it cannot bid for this one in time.
                     for node in self.silent(attempt) {
+                        news.push(ManagerOutput::Unanswered(node));
                         self.pass(node, attempt);
                         self.drive(Event::Input(manager::Input::Leave(node)), out);
                     }
@@ -132,11 +168,15 @@ impl<R: Rules> Machine for JobManager<R> {
                 self.drive(Event::Timer(timer), out);
             }
             Event::Timer(Timer::Backoff(place, ..)) => self.backlog.wake(place),
+            Event::Timer(Timer::Reoffer(..)) => self.backlog.expire_passes(),
+            Event::Timer(Timer::Grace(attempt, _)) => {
+                if self.stopping.remove(&attempt) {
+                    news.extend(self.end_attempt(attempt, out));
+                }
+            }
             Event::Timer(Timer::Contractor(..) | Timer::Report(_) | Timer::Hello) => {}
         }
-        self.advance(out);
-        // This comes last, so that a host can make all writes of the step durable together.
-        changed.into_iter().for_each(|key| out.output(ManagerOutput::Ended(key)));
+        self.advance(news, out);
     }
 }
 
@@ -258,21 +298,40 @@ impl<R: Rules> JobManager<R> {
         silent
     }
 
-    /// Does whatever the latest event has made possible.
-    fn advance(&mut self, out: &mut Outbox<Self>) {
+    /// Does whatever the latest event has made possible, and then outputs the news.
+    fn advance(&mut self, mut news: Vec<ManagerOutput>, out: &mut Outbox<Self>) {
         self.complete_auction(out);
         let is_over = |id: &TaskId| self.inner.ledger().task(*id).is_none_or(|task| task.phase.is_terminal());
         let over: Vec<_> = self.jobs.attempts.keys().copied().filter(is_over).collect();
-        over.into_iter().for_each(|attempt| self.end_attempt(attempt, out));
+        for attempt in over {
+            if !self.may_be_stopping(attempt) {
+                news.extend(self.end_attempt(attempt, out));
+            } else if self.stopping.insert(attempt) {
+                out.arm(Timer::Grace(attempt, self.timing_of(attempt)));
+            }
+        }
         while let Some(key) =
             self.backlog.unwanted(self.inner.ledger().able(Capabilities::NONE).map(|it| it.node()))
         {
+            news.push(ManagerOutput::Unwanted(key.clone()));
             self.back_off(key, out);
         }
         if self.inner.auction(self.jobs.latest_attempt).is_none() {
             self.invited.clear();
             self.begin_attempt(out);
         }
+        news.retain(|output| self.reports_setbacks || matches!(output, ManagerOutput::Ended(_)));
+        // This comes last, so that a host can make all writes of the step durable together.
+        news.into_iter().for_each(|output| out.output(output));
+    }
+
+    /// This reads only the ledger, so a restarted manager waits again.
+    fn may_be_stopping(&self, attempt: TaskId) -> bool {
+        self.inner.ledger().task(attempt).is_some_and(|task| {
+            let has_failed =
+                task.phase == Phase::Unallocated(UnallocatedReason::Released(ReleaseReason::Failed));
+            self.rules().waits_for_stop(has_failed, task.result == Some(STILL_STOPPING))
+        })
     }
 
     /// The inner manager asks all members, so this answers for those that were not invited. It also would wait for its timer
@@ -295,7 +354,14 @@ impl<R: Rules> JobManager<R> {
         let free = self.inner.ledger().agents().filter(|(_, agent)| agent.is_member && agent.has_room());
         let free: Vec<_> = free.map(|(agent, _)| agent.node()).collect();
         let Some(attempt) = self.jobs.latest_attempt.next() else { return };
-        let Some((key, invited)) = self.backlog.take(&free) else { return };
+        let Some((key, invited)) = self.backlog.take(&free) else {
+            if !free.is_empty()
+                && let Some(doublings) = self.backlog.schedule_reoffer()
+            {
+                out.arm(Timer::Reoffer(doublings, self.timing));
+            }
+            return;
+        };
         self.invited = invited;
         self.jobs.record(ManagerWrite::Begin { attempt, key, timing: self.timing }, out);
         let terms = Terms { rounds: NonZeroU32::MIN, ..Terms::new(Money::new(u64::MAX)) };
@@ -303,19 +369,22 @@ impl<R: Rules> JobManager<R> {
         self.complete_auction(out);
     }
 
-    fn end_attempt(&mut self, attempt: TaskId, out: &mut Outbox<Self>) {
-        let Some(Attempt { key, is_withdrawn, .. }) = self.jobs.attempts.get(&attempt).cloned() else {
-            return;
-        };
-        let was_awarded = self.inner.ledger().task(attempt).is_some_and(|task| task.award.is_some());
+    fn end_attempt(&mut self, attempt: TaskId, out: &mut Outbox<Self>) -> Option<ManagerOutput> {
+        let Attempt { key, is_withdrawn, .. } = self.jobs.attempts.get(&attempt)?.clone();
+        let award = self.inner.ledger().task(attempt).and_then(|task| task.award);
         let mut ops = Outbox::new();
         self.inner.commit(Command::Forget { task: attempt }, &mut ops);
         self.pass_on(ops, out);
         self.jobs.record(ManagerWrite::End(attempt), out);
-        if self.job(&key).is_none_or(|job| job.result.is_some()) {
-            return;
+        if self.job(&key)?.result.is_some() {
+            return None;
         }
-        if was_awarded && !is_withdrawn { self.back_off(key, out) } else { self.backlog.put_back(key) }
+        let Some(award) = award.filter(|_| !is_withdrawn) else {
+            self.backlog.put_back(key);
+            return None;
+        };
+        self.back_off(key.clone(), out);
+        Some(ManagerOutput::Retried { key, attempt, contractor: award.agent.node() })
     }
 
     fn back_off(&mut self, key: Text, out: &mut Outbox<Self>) {
@@ -353,7 +422,11 @@ impl<R: Rules> JobManager<R> {
     fn timer(&self, timer: manager::Timer) -> Timer {
         use manager::Timer::{Bids, Lease, Resend};
         let (Bids(attempt) | Resend(attempt) | Lease(attempt, ..)) = timer;
+        Timer::Manager(timer, self.timing_of(attempt))
+    }
+
+    fn timing_of(&self, attempt: TaskId) -> Timing {
         let announced = self.jobs.attempts.get(&attempt).map_or(self.timing, |attempt| attempt.timing);
-        Timer::Manager(timer, self.rules().timing_in_force(announced, self.timing))
+        self.rules().timing_in_force(announced, self.timing)
     }
 }

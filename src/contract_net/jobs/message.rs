@@ -5,12 +5,15 @@ use core::time::Duration;
 
 use super::Text;
 use crate::clock::Timing;
-use crate::contract_net::{self, TaskId, contractor, manager};
+use crate::contract_net::{self, Digest, TaskId, contractor, manager};
 
 /// How often a contractor repeats a message that has no lease to depend on.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// A backoff doubles this often at most.
 pub(super) const MAX_DOUBLINGS: u8 = 8;
+/// In place of a result's digest, which jobs don't need: parts of the work may still be stopping. Both sides store a digest
+/// and pass it on, so this survives their restarts, and release 0.3.0 can read it.
+pub(super) const STILL_STOPPING: Digest = Digest::new(1);
 
 /// A message between a manager and a contractor.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -42,6 +45,10 @@ pub enum Timer {
     Report(TaskId),
     /// The contractor repeats [`Message::Hello`].
     Hello,
+    /// The work of this attempt has had its time to stop.
+    Grace(TaskId, Timing),
+    /// Contractors are asked again about the jobs that they have passed on. This backoff has doubled this often.
+    Reoffer(u8, Timing),
 }
 
 impl Timer {
@@ -55,7 +62,10 @@ impl Timer {
             Self::Manager(manager::Timer::Resend(_), timing) | Self::Contractor(Claim(_), timing) => {
                 timing.lease() / 4
             }
-            Self::Backoff(_, doublings, timing) => timing.lease() / 4 * (1 << doublings.min(MAX_DOUBLINGS)),
+            Self::Grace(_, timing) => timing.grace(),
+            Self::Backoff(_, doublings, timing) | Self::Reoffer(doublings, timing) => {
+                timing.lease() / 4 * (1 << doublings.min(MAX_DOUBLINGS))
+            }
             Self::Contractor(Report(_), _) | Self::Report(_) | Self::Hello => RETRY_INTERVAL,
         }
     }

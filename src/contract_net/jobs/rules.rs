@@ -15,6 +15,12 @@ pub trait Rules: contract_net::Rules {
         !has_attempt
     }
 
+    /// Gray and Cheriton 1989: a lease that is given back early has not run through the margin in which its work stops. So the
+    /// attempt keeps its key for that long, unless the contractor has said that all its work has stopped.
+    fn waits_for_stop(&self, has_failed: bool, is_still_stopping: bool) -> bool {
+        has_failed || is_still_stopping
+    }
+
     /// Guarantee G4: the result of a removed job is not that of a new job with the same key.
     fn result_counts(&self, is_withdrawn: bool) -> bool {
         !is_withdrawn

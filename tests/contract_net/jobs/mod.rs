@@ -21,17 +21,39 @@ fn a_task_costs_the_same_in_any_backlog() {
 }
 
 #[test]
-fn a_backlog_costs_nothing_while_the_only_able_contractor_is_busy() {
-    let cost_of_a_minute = |tasks| {
-        let mut net = Net::new(2, |node, _| (node == 1).then_some(3_600_000));
-        net.submit(tasks);
-        net.run(5_000);
-        let before = (net.writes, net.messages);
-        net.run(60_000);
-        (net.writes - before.0, net.messages - before.1)
-    };
+fn a_backlog_costs_nothing_while_all_contractors_are_busy() {
     // Four claims and four grants in each second.
-    assert_eq!([1, 500].map(cost_of_a_minute), [(0, 480); 2]);
+    assert_eq!([1, 500].map(|tasks| cost_of_64_leases(1, tasks)), [(0, 512); 2]);
+}
+
+#[test]
+fn an_idle_contractor_that_passes_is_asked_about_each_job_once_in_64_leases() {
+    for waiting in [0, 499] {
+        assert_eq!(cost_of_64_leases(2, waiting + 1), (5 * waiting, 512 + 2 * waiting));
+    }
+}
+
+/// The writes and messages at the longest backoff. Only the first contractor is able, and it takes an hour for a task.
+fn cost_of_64_leases(contractors: usize, tasks: u64) -> (u64, u64) {
+    let mut net = Net::new(contractors, |node, _| (node == 1).then_some(3_600_000));
+    net.submit(tasks);
+    net.run(100_000);
+    let before = (net.writes, net.messages);
+    net.run(64_000);
+    (net.writes - before.0, net.messages - before.1)
+}
+
+#[test]
+fn a_contractor_that_restarts_at_any_moment_does_its_job_beside_a_long_one() {
+    for millis in 0..20 {
+        let mut net =
+            Net::new(2, |node, task| if task == "0" { (node == 1).then_some(3_600_000) } else { Some(5) });
+        net.submit(2);
+        net.run(millis);
+        net.crash(2);
+        net.run(3_000);
+        assert_eq!(net.result(1), Some("1 by 2"), "a restart after {millis} ms");
+    }
 }
 
 #[test]

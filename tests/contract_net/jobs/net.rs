@@ -72,6 +72,11 @@ impl Net {
         self.now = end;
     }
 
+    pub(crate) fn crash(&mut self, node: usize) {
+        self.nodes.remove(node);
+        self.restart(node);
+    }
+
     fn restart(&mut self, node: usize) {
         let config =
             contractor::Config::new(NodeId::outside(node as u32), NodeId::default(), NonZeroU32::MIN);
@@ -97,10 +102,7 @@ impl Net {
                 self.agenda.retain(|_, due| *due != (node, Event::Timer(timer)));
             }
             match op {
-                Op::Write(_) if (self.fails)() => {
-                    self.nodes.remove(node);
-                    return self.restart(node);
-                }
+                Op::Write(_) if (self.fails)() => return self.crash(node),
                 Op::Write(write) => {
                     self.writes += 1;
                     self.disks[node].apply(&write);

@@ -19,16 +19,16 @@
 //!
 //! The machine is [`Leadership`], and the manual's page is `docs/election.md`.
 
-use std::sync::Arc;
+mod publisher;
 
 use althing::raft::Term;
-use althing::raft::leadership::{Config, Input, Leadership, Output, Timer};
+use althing::raft::leadership::{Config, Input, Leadership, Timer};
 use tokio::sync::watch;
-use tokio::time::Instant;
 
-use crate::lease::{self, Lease};
-use crate::runner::{Observer, Timers};
-use crate::{Error, Runner, Setup, Timing};
+use crate::network::Trust;
+use crate::runner::Start;
+use crate::{Error, Lease, Runner, Setup, Timing};
+use publisher::Publisher;
 
 /// The latest lease, or why there will be none.
 type Standing = Option<Result<Lease, Error>>;
@@ -42,7 +42,7 @@ pub struct Election {
 impl Election {
     /// Starts a voter. `peers` has the addresses of all voters, this one included, in the order of their ids.
     ///
-    /// A new cluster elects its first leader when all voters have started. From then on, a majority is enough. The number of
+    /// A voter with a new folder takes part once it has heard from all others. From then on, a majority is enough. The number of
     /// voters and the timing are fixed for the life of the folders; addresses may change.
     ///
     /// # Errors
@@ -69,17 +69,22 @@ impl Election {
             return Err(Error::Invalid(format!("too few tokens are left above {token}")));
         }
         let peers = (0..=u8::MAX).zip(peers).map(|(id, address)| (id, address.to_string())).collect();
-        let simulation = setup.simulation.clone();
-        let config = setup.config("election", peers, move |timer: Timer| timer.duration(timing)).await?;
-        let voters = config.network.peers.keys().copied().collect();
-        let machine = Config::new(config.network.id, voters, timing)
-            .map_err(|error| Error::Invalid(error.to_string()))?;
+        let network = setup.network("election", peers).await?;
+        let id = network.id;
+        let voters = network.peers.keys().copied().collect();
+        let machine = Config::new(id, voters, timing).map_err(|error| Error::Invalid(error.to_string()))?;
         let (sender, standing) = watch::channel(None);
-        let publisher = Publisher { standing: sender, deadline: None };
-        let runner =
-            Runner::start_in(simulation, config, machine.with_terms_above(Term::new(token)), publisher)
-                .await
-                .map_err(Arc::new)?;
+        let group = setup.name.clone();
+        let start = Start {
+            folder: setup.folder,
+            simulation: setup.simulation,
+            network,
+            trust: Trust { configured: Some(voters), is_contractor: false },
+            machine: machine.with_terms_above(Term::new(token)),
+            timers: move |timer: Timer| timer.duration(timing),
+            observer: move || Publisher::new(group.clone(), id, timing, sender.clone()),
+        };
+        let runner: Runner<Leadership> = start.start().await?;
         runner.inspect(|_| ()).await?; // Now the machine has compared the settings with its disk.
         let refusal = standing.borrow().clone().and_then(Result::err);
         match refusal {
@@ -134,34 +139,5 @@ impl Election {
     /// If it had to stop before.
     pub async fn shutdown(self) -> Result<(), Error> {
         Ok(self.runner.shutdown().await?)
-    }
-}
-
-/// Passes the machine's lease on to the application.
-struct Publisher {
-    standing: watch::Sender<Standing>,
-    deadline: Option<watch::Sender<Instant>>,
-}
-
-impl Observer<Leadership> for Publisher {
-    fn output(&mut self, output: Output) {
-        match output {
-            Output::Refused(why) => {
-                drop(self.standing.send_replace(Some(Err(Error::Disagreement(why.into())))))
-            }
-            Output::Deposed(_) => self.deadline = None,
-            _ => {}
-        }
-    }
-
-    fn settled(&mut self, machine: &Leadership, timers: &Timers<Timer>) {
-        let Some(renewal) = machine.lease() else { return };
-        let Some(deadline) = timers.deadline(Timer::Lease(renewal)) else { return };
-        // If a renewal was handled late, the application has seen its lease end. It gets another one with the same token.
-        if !self.deadline.as_ref().is_some_and(|sender| lease::renew(sender, deadline)) {
-            let (sender, lease) = Lease::new(renewal.term.get(), deadline);
-            self.deadline = Some(sender);
-            self.standing.send_replace(Some(Ok(lease)));
-        }
     }
 }

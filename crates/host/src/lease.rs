@@ -2,40 +2,59 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::sync::{Arc, Mutex};
 use std::task::Poll;
+use std::time::Duration;
 
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until};
+use tokio::sync::Notify;
+use tokio::time::sleep_until;
+
+use crate::clock::Clock;
+use crate::lock;
 
 /// The right to act, for as long as it is renewed in time.
 ///
 /// It reads the clock itself. So it ends on time even if the machine's thread waits for a slow disk, and it has ended when
-/// the process wakes up from a long pause.
+/// the process wakes up from a long pause or a suspend.
 #[derive(Clone, Debug)]
 pub struct Lease {
-    token: u64,
-    /// The deadline of the machine's timer. The machine's thread closes the channel when the lease ends.
-    deadline: watch::Receiver<Instant>,
+    /// Only clones share this, so that they can be counted.
+    token: Arc<u64>,
+    state: Arc<State>,
+}
+
+/// The machine's end of a lease. Dropping it ends the lease.
+pub(crate) struct Grant(Arc<State>);
+
+#[derive(Debug)]
+struct State {
+    clock: Clock,
+    /// The deadline of the machine's timer. The clock is read under this lock, so that no renewal follows a reading that was
+    /// too late.
+    deadline: Mutex<Duration>,
+    revoked: Notify,
 }
 
 impl Lease {
-    pub(crate) fn new(token: u64, deadline: Instant) -> (watch::Sender<Instant>, Self) {
-        let (sender, deadline) = watch::channel(deadline);
-        (sender, Self { token, deadline })
+    pub(crate) fn new(token: u64, deadline: Duration, clock: Clock) -> (Grant, Self) {
+        let state = Arc::new(State { clock, deadline: Mutex::new(deadline), revoked: Notify::new() });
+        (Grant(state.clone()), Self { token: Arc::new(token), state })
     }
 
     /// The fencing token. Each later holder has a higher one. Send it with every change, and let the receiver refuse tokens
     /// below the highest that it has seen.
     pub fn token(&self) -> u64 {
-        self.token
+        *self.token
     }
 
-    /// Whether the lease holds at this moment. Ask this often in work that runs on a thread of its own.
+    /// Whether the lease holds at this moment. Ask this often in work that runs on a thread of its own. A lease that has ended
+    /// never holds again.
     pub fn is_valid(&self) -> bool {
-        self.deadline.has_changed().is_ok() && Instant::now() < *self.deadline.borrow()
+        self.state.deadline().is_some()
     }
 
-    /// Runs the work while the lease holds. If the lease ends first, drops the work and returns `None`.
+    /// Runs the work while the lease holds. If the lease ends first, drops the work and returns `None`. It also returns `None`
+    /// if the lease ends during the work's last step, because the work may have seen that and given up.
     ///
     /// Work can stop only at an `await`. Tasks, threads and processes that it has spawned go on, unless dropping it stops them.
     pub async fn hold<T>(&self, work: impl Future<Output = T>) -> Option<T> {
@@ -46,39 +65,77 @@ impl Lease {
             if end.as_mut().poll(context).is_ready() || !self.is_valid() {
                 return Poll::Ready(None);
             }
-            work.as_mut().poll(context).map(Some)
+            work.as_mut().poll(context).map(|value| self.is_valid().then_some(value))
         })
         .await
     }
 
+    /// Ends the lease for all its clones. Returns whether it held until now.
+    #[cfg(feature = "jobs")]
+    pub(crate) fn revoke(&self) -> bool {
+        self.state.revoke()
+    }
+
+    #[cfg(feature = "jobs")]
+    pub(crate) fn has_clones(&self) -> bool {
+        Arc::strong_count(&self.token) > 1
+    }
+
     async fn end(&self) {
-        let mut changes = self.deadline.clone();
-        while self.is_valid() {
-            let deadline = *changes.borrow_and_update();
+        loop {
+            let revoked = self.state.revoked.notified();
+            let Some(deadline) = self.state.deadline() else { return };
             tokio::select! {
-                _ = changes.changed() => {}
-                () = sleep_until(deadline) => {}
+                biased;
+                () = revoked => {}
+                () = sleep_until(self.state.clock.instant_of(deadline)) => {}
             }
         }
     }
 }
 
-/// Moves the deadline of a lease. Returns `false` if that has passed, because a lease that has ended never holds again.
-pub(crate) fn renew(sender: &watch::Sender<Instant>, deadline: Instant) -> bool {
-    let mut holds = false;
-    sender.send_if_modified(|current| {
-        holds = Instant::now() < *current;
-        holds && std::mem::replace(current, deadline) != deadline
-    });
-    holds
+impl Grant {
+    /// Moves the deadline. Returns `false` if the lease has ended.
+    pub(crate) fn renew(&self, deadline: Duration) -> bool {
+        self.0.replace(deadline)
+    }
+}
+
+impl Drop for Grant {
+    fn drop(&mut self) {
+        self.0.revoke();
+    }
+}
+
+impl State {
+    /// The deadline, unless it has passed.
+    fn deadline(&self) -> Option<Duration> {
+        let deadline = lock(&self.deadline);
+        (self.clock.now() < *deadline).then_some(*deadline)
+    }
+
+    /// Replaces the deadline, unless it has passed.
+    fn replace(&self, new: Duration) -> bool {
+        let mut deadline = lock(&self.deadline);
+        let holds = self.clock.now() < *deadline;
+        if holds {
+            *deadline = new;
+        }
+        holds
+    }
+
+    fn revoke(&self) -> bool {
+        let held = self.replace(Duration::ZERO);
+        self.revoked.notify_waiters();
+        held
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use std::future::pending;
-    use std::time::Duration;
 
-    use tokio::time::sleep;
+    use tokio::time::{Instant, sleep};
 
     use super::*;
 
@@ -87,23 +144,29 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn work_ends_at_the_last_deadline_although_the_machine_is_stuck() {
         let start = Instant::now();
-        let (sender, lease) = Lease::new(1, start + 2 * SECOND);
+        let (grant, lease) = Lease::new(1, 2 * SECOND, Clock::Runtime(start));
         let work = async {
             sleep(SECOND).await;
-            renew(&sender, start + 3 * SECOND);
+            grant.renew(3 * SECOND);
             pending::<()>().await;
         };
         assert_eq!((lease.hold(work).await, start.elapsed()), (None, 3 * SECOND));
-        assert!(!renew(&sender, start + 9 * SECOND));
+        assert!(!grant.renew(9 * SECOND));
         assert_eq!(lease.hold(async {}).await, None);
     }
 
     #[tokio::test(start_paused = true)]
     async fn work_ends_at_once_when_the_machine_ends_the_lease() {
         let start = Instant::now();
-        let (sender, lease) = Lease::new(1, start + SECOND);
+        let (grant, lease) = Lease::new(1, SECOND, Clock::Runtime(start));
         assert_eq!(lease.hold(async { 7 }).await, Some(7));
-        let (held, ()) = tokio::join!(lease.hold(pending::<()>()), async { drop(sender) });
+        let (held, ()) = tokio::join!(lease.hold(pending::<()>()), async { drop(grant) });
         assert_eq!((held, start.elapsed()), (None, Duration::ZERO));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_value_does_not_count_if_the_lease_ends_in_the_last_step() {
+        let (grant, lease) = Lease::new(1, SECOND, Clock::Runtime(Instant::now()));
+        assert_eq!(lease.hold(async { drop(grant) }).await, None);
     }
 }

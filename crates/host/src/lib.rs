@@ -16,6 +16,7 @@
 #[cfg(feature = "certificates")]
 pub mod certificates;
 pub mod clients;
+mod clock;
 #[cfg(feature = "election")]
 pub mod election;
 #[cfg(feature = "jobs")]

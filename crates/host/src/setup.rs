@@ -1,12 +1,10 @@
 //! What an election and a contract net need to know about their process.
 
 use std::net::SocketAddr;
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
-use althing::{Machine, NodeId};
+use althing::NodeId;
 
 use crate::network::{self, Tls};
 use crate::node;
@@ -20,7 +18,7 @@ pub struct Setup {
     pub name: String,
     /// The number of this process in the group, from 0 to 127.
     pub id: u8,
-    /// The folder of its journal. A process that has lost it is refused.
+    /// The folder of its journal. A process that has lost it is refused by all that knew it.
     pub folder: PathBuf,
     /// Where it listens, if that is not the address at which others reach it.
     pub listen: Option<SocketAddr>,
@@ -99,12 +97,11 @@ impl Setup {
     }
 
     /// `kind` keeps an election and a contract net apart. `peers` includes this process.
-    pub(crate) async fn config<M: Machine>(
-        self,
+    pub(crate) async fn network(
+        &self,
         kind: &str,
         peers: Vec<(u8, String)>,
-        timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Send + 'static,
-    ) -> Result<node::Config<M>, Error> {
+    ) -> Result<network::Config, Error> {
         let node = |id| NodeId::new(id).map_err(|error| Error::Invalid(error.to_string()));
         let Some((_, own)) = peers.iter().find(|(id, _)| *id == self.id) else {
             return Err(Error::Invalid(format!("there is no address for {}: ids count from 0", self.id)));
@@ -114,21 +111,29 @@ impl Setup {
             None => resolve(own).await?,
         };
         let mut network = network::Config::new(&format!("{kind} {}", self.name), node(self.id)?, listen);
-        network.tls = self.tls;
+        network.tls = self.tls.clone();
         network.allow_remote = self.allow_remote;
         for (id, address) in peers {
-            if address
+            let port = address
                 .rsplit_once(':')
-                .is_none_or(|(host, port)| host.contains(['/', ' ', ',']) || port.parse::<u16>().is_err())
-            {
-                return Err(Error::Invalid(format!("{address:?} is not an address such as 127.0.0.1:7100")));
+                .filter(|(host, _)| {
+                    !host.is_empty() && !host.contains(['/', ',']) && !host.contains(char::is_whitespace)
+                })
+                .and_then(|(_, port)| port.parse::<u16>().ok())
+                .ok_or_else(|| {
+                    Error::Invalid(format!("{address:?} is not an address such as 127.0.0.1:7100"))
+                })?;
+            if port == 0 && id != self.id {
+                return Err(Error::Invalid(format!(
+                    "process {id} cannot be reached at {address:?}: give the port on which it listens"
+                )));
             }
             if network.peers.values().any(|other| *other == address) {
                 return Err(Error::Invalid(format!("two processes have the address {address:?}")));
             }
             network.peers.insert(node(id)?, address);
         }
-        Ok(node::Config::new(self.folder, network, timers))
+        Ok(network)
     }
 }
 

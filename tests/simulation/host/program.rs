@@ -130,7 +130,9 @@ impl Program {
 
 /// Whether the error says that this process does not belong with its peers.
 pub(crate) fn is_refusal(error: &Error) -> bool {
-    !matches!(error, Error::Host(_) | Error::Invalid(_) | Error::Full)
+    // This must also compile with release 0.3.0, which has no variant for the last case.
+    matches!(error, Error::OtherFolder(_) | Error::Disagreement(_))
+        || error.to_string().contains("belongs to another manager")
 }
 
 impl Simulation for Program {

@@ -1,23 +1,28 @@
 //! Calls the functions that bid and work.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::net::SocketAddr;
 use std::num::NonZeroU32;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
-use althing::NodeId;
 use althing::contract_net::jobs::{ContractorInput, ContractorOutput, JobContractor, Timer};
 use althing::contract_net::{Money, TaskId, contractor};
-use tokio::sync::{mpsc, watch};
+use althing::{NodeId, NodeSet};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
-use super::{KIND, MANAGER_ID, duration, encode};
-use crate::lease::{self, Lease};
+use super::attempt::{Attempt, perform};
+use super::payload::decode;
+use super::warnings::Warnings;
+use super::{KIND, MANAGER_ID, duration};
+use crate::lease::{Grant, Lease};
+use crate::network::Trust;
 use crate::round_trip::Portable;
-use crate::runner::{Observer, Timers};
+use crate::runner::{Observer, Start, Timers};
 use crate::{Error, Runner, Setup};
 
 /// A bid that takes longer is logged.
@@ -62,10 +67,10 @@ impl Contractor {
     /// - `bid` returns the cost of a task, or `None` to pass. Each auction waits for it, for up to half a lease. A panic
     ///   counts as a pass.
     /// - `work` returns the result. It is dropped when its lease ends, and the task is then offered again. If it panics, the job
-    ///   [fails](Error::Failed).
+    ///   [fails](Error::Failed). A value or a panic after the end of the lease does not count.
     ///
     /// # Errors
-    /// If the id, an address or the folder cannot be used, or the journal fails.
+    /// If the id, an address or the folder cannot be used, the runtime has no timers, or the journal fails.
     pub async fn run<T, R, F>(
         self,
         mut bid: impl FnMut(&T) -> Option<u64>,
@@ -76,12 +81,19 @@ impl Contractor {
         R: Portable + PartialEq,
         F: Future<Output = R> + Send + 'static,
     {
+        let group: Arc<str> = self.setup.name.as_str().into();
         let (runner, mut requests) = self.start().await?;
         let mut running = JoinSet::new();
-        let mut attempts = HashMap::new();
+        let mut attempts = BTreeMap::<_, Attempt>::new();
         let mut warnings = Warnings::default();
         loop {
             let input = tokio::select! {
+                biased;
+                Some(ended) = running.join_next_with_id() => {
+                    let id = ended.as_ref().map_or_else(|error| error.id(), |(id, _)| *id);
+                    let Some(attempt) = attempts.remove(&id) else { continue };
+                    attempt.end(ended.map(|(_, ending)| ending))
+                }
                 request = requests.recv() => match request {
                     None => return Err(runner.why_stopped().await.into()),
                     Some(Request::Bid(attempt, task)) => {
@@ -89,21 +101,13 @@ impl Contractor {
                         ContractorInput::Bid(attempt, cost.map(Money::new))
                     }
                     Some(Request::Work(lease, task)) => {
-                        let attempt = TaskId::new(lease.token());
-                        let task = serde_json::from_str(&task).ok().filter(|_| lease.is_valid());
+                        let attempt = Attempt::new(group.clone(), lease.clone());
+                        let task = decode(&task).ok().filter(|_| lease.is_valid());
                         let work = task.map(|task| catch_unwind(AssertUnwindSafe(|| work(task, lease.clone()))));
-                        attempts.insert(running.spawn(finish(lease, work)).id(), attempt);
+                        attempts.insert(running.spawn(perform(lease, work)).id(), attempt);
                         continue;
                     }
                 },
-                // The work has been dropped by now, so the manager may give the task to another contractor.
-                Some(ended) = running.join_next_with_id() => {
-                    let (id, result) = ended.unwrap_or_else(|error| {
-                        (error.id(), error.is_panic().then(|| failure(&error.to_string())))
-                    });
-                    let Some(attempt) = attempts.remove(&id) else { continue };
-                    ContractorInput::Ended(attempt, result)
-                }
             };
             runner.input(input).await?;
         }
@@ -117,26 +121,40 @@ impl Contractor {
         let machine = contractor::Config::new(node(setup.id), node(MANAGER_ID), capacity).map_err(|_| {
             Error::Invalid("the id 0 is the manager's: give each contractor one from 1 to 127".into())
         })?;
-        let peers = vec![(MANAGER_ID, manager), (setup.id, address)];
-        let simulation = setup.simulation.clone();
-        let config = setup.config(KIND, peers, duration).await?;
+        // tokio tells this only with a panic, which would otherwise fail each job for good.
+        catch_unwind(|| drop(sleep(Duration::ZERO))).map_err(|_| {
+            Error::Invalid("a contractor needs a tokio runtime with timers: call `enable_time`".into())
+        })?;
+        // This is no error, because the manager may be on this computer under another name.
+        if is_local(&address) && !is_local(&manager) {
+            tracing::warn!(
+                "a manager on another computer cannot reach {address:?}: set `Contractor::address`"
+            );
+        }
+        let network = setup.network(KIND, vec![(MANAGER_ID, manager), (setup.id, address)]).await?;
+        let trust = Trust { configured: Some(NodeSet::only(node(MANAGER_ID))), is_contractor: true };
         let (sender, requests) = mpsc::unbounded_channel();
-        let publisher = Publisher { requests: sender, started: Vec::new(), deadlines: BTreeMap::new() };
-        Ok((Runner::start_in(simulation, config, machine, publisher).await.map_err(Arc::new)?, requests))
+        let observer =
+            move || Publisher { requests: sender.clone(), started: Vec::new(), grants: BTreeMap::new() };
+        let start = Start {
+            folder: setup.folder,
+            simulation: setup.simulation,
+            network,
+            trust,
+            machine,
+            timers: duration,
+            observer,
+        };
+        Ok((start.start().await?, requests))
     }
 }
 
-/// Logs the first problem, and then ever fewer, because each job of a backlog can repeat it.
-#[derive(Default)]
-struct Warnings(u64);
-
-impl Warnings {
-    fn add(&mut self, problem: impl std::fmt::Display) {
-        self.0 += 1;
-        if self.0.is_power_of_two() {
-            tracing::warn!(problems = self.0, "{problem}");
-        }
-    }
+/// Whether an address leads each computer to itself.
+fn is_local(address: &str) -> bool {
+    address.starts_with("localhost:")
+        || address
+            .parse()
+            .is_ok_and(|address: SocketAddr| address.ip().is_loopback() || address.ip().is_unspecified())
 }
 
 /// Another contractor may be able to read the task or to bid for it, so this one only passes if it cannot.
@@ -145,11 +163,13 @@ fn ask<T: Portable>(
     task: &str,
     warnings: &mut Warnings,
 ) -> Option<u64> {
-    let task = serde_json::from_str(task)
+    let task = decode(task)
         .map_err(|error| warnings.add(format_args!("passed on a task of another type: {error}")))
         .ok()?;
     let start = Instant::now();
-    let cost = catch_unwind(AssertUnwindSafe(|| bid(&task))).unwrap_or_default();
+    let cost = catch_unwind(AssertUnwindSafe(|| bid(&task)))
+        .inspect_err(|_| warnings.add("passed on a task, because the bid panicked"))
+        .unwrap_or_default();
     let time = start.elapsed();
     if time > SLOW_BID {
         warnings.add(format_args!(
@@ -159,29 +179,12 @@ fn ask<T: Portable>(
     cost
 }
 
-/// Returns the JSON of an [`Outcome`](super::Outcome). A panic from making the future goes on here, like one within it.
-async fn finish<F: Future<Output: Portable + PartialEq>>(
-    lease: Lease,
-    work: Option<std::thread::Result<F>>,
-) -> Option<Arc<str>> {
-    let result = lease.hold(work?.unwrap_or_else(|panic| resume_unwind(panic))).await?;
-    Some(
-        encode("result", &result)
-            .map_or_else(|why| failure(&why), |json| format!("{{\"Ok\":{json}}}").into()),
-    )
-}
-
-/// The JSON of an outcome without a result. The message of a panic can have any length.
-fn failure(why: &str) -> Arc<str> {
-    serde_json::json!({ "Err": format!("{why:.4096}") }).to_string().into()
-}
-
 /// Passes the machine's requests and leases on to the application.
 struct Publisher {
     requests: mpsc::UnboundedSender<Request>,
     /// The work that the current batch has started.
     started: Vec<(TaskId, Arc<str>)>,
-    deadlines: BTreeMap<TaskId, watch::Sender<Instant>>,
+    grants: BTreeMap<TaskId, Grant>,
 }
 
 impl Observer<JobContractor> for Publisher {
@@ -189,7 +192,7 @@ impl Observer<JobContractor> for Publisher {
         match output {
             ContractorOutput::Asked(attempt, task) => drop(self.requests.send(Request::Bid(attempt, task))),
             ContractorOutput::Start(attempt, task) => self.started.push((attempt, task)),
-            ContractorOutput::Stop(attempt) => drop(self.deadlines.remove(&attempt)),
+            ContractorOutput::Stop(attempt) => drop(self.grants.remove(&attempt)),
             ContractorOutput::Outdated(attempt) => {
                 tracing::warn!(
                     "ignored attempt {attempt}, which is over: the manager may run on an old copy of its folder"
@@ -199,15 +202,15 @@ impl Observer<JobContractor> for Publisher {
         }
     }
 
-    fn settled(&mut self, machine: &JobContractor, timers: &Timers<Timer>) {
+    fn settled(&mut self, machine: &JobContractor, timers: &mut Timers<Timer>) {
         let deadline = |attempt| timers.deadline(machine.lease(attempt)?);
         for (attempt, task) in self.started.drain(..) {
             // If the same batch has stopped the work, the machine still waits to hear that it has ended.
-            let (sender, lease) = Lease::new(attempt.get(), deadline(attempt).unwrap_or_else(Instant::now));
-            self.deadlines.insert(attempt, sender);
+            let (grant, lease) =
+                Lease::new(attempt.get(), deadline(attempt).unwrap_or_default(), timers.clock.clone());
+            self.grants.insert(attempt, grant);
             drop(self.requests.send(Request::Work(lease, task)));
         }
-        self.deadlines
-            .retain(|attempt, sender| deadline(*attempt).is_some_and(|at| lease::renew(sender, at)));
+        self.grants.retain(|attempt, grant| deadline(*attempt).is_some_and(|at| grant.renew(at)));
     }
 }

@@ -5,11 +5,17 @@ use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
+use althing::NodeSet;
 use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput};
+use metrics::counter;
 use tokio::sync::{RwLock, watch};
 
-use super::{KIND, MANAGER_ID, Outcome, duration, encode};
+use super::payload::{Outcome, decode, encode};
+use super::warnings::Warnings;
+use super::{KIND, MANAGER_ID, duration};
+use crate::network::Trust;
 use crate::round_trip::Portable;
+use crate::runner::{Observer, Start};
 use crate::{Error, Runner, Setup, Timing, lock};
 
 const MAX_KEY_BYTES: usize = 1 << 10;
@@ -47,17 +53,29 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         if setup.id != MANAGER_ID {
             return Err(Error::Invalid(format!("the manager has the id {MANAGER_ID}, not {}", setup.id)));
         }
-        let simulation = setup.simulation.clone();
-        let config = setup.config(KIND, vec![(MANAGER_ID, address.to_string())], duration).await?;
-        let machine = ManagerConfig::new(config.network.id, timing);
+        let network = setup.network(KIND, vec![(MANAGER_ID, address.to_string())]).await?;
+        let machine = ManagerConfig::new(network.id, timing).with_setback_reports(true);
+        // Anybody can call itself a contractor, so nobody's word stops the manager.
+        let trust = Trust { configured: Some(NodeSet::EMPTY), is_contractor: false };
         let waiters = Waiters::default();
         let woken = waiters.clone();
-        let wake = move |output| {
-            if let ManagerOutput::Ended(key) = output {
-                lock(&woken).remove(&key);
-            }
+        let group = setup.name.clone();
+        let observer = move || Publisher {
+            group: group.clone(),
+            waiters: woken.clone(),
+            unanswered: Warnings::default(),
+            unwanted: Warnings::default(),
         };
-        let runner = Runner::start_in(simulation, config, machine, wake).await.map_err(Arc::new)?;
+        let start = Start {
+            folder: setup.folder,
+            simulation: setup.simulation,
+            network,
+            trust,
+            machine,
+            timers: duration,
+            observer,
+        };
+        let runner = start.start().await?;
         Ok(Self { runner, waiters, removals: Arc::default(), types: PhantomData })
     }
 
@@ -87,7 +105,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         let stored =
             self.runner.inspect(move |manager| manager.job(&owned).cloned()).await?.ok_or(Error::Full)?.task;
         // Equal tasks can have different JSON, for example with a `HashMap`.
-        if stored == json || serde_json::from_str(&stored).is_ok_and(|stored: T| stored == *task) {
+        if stored == json || decode(&stored).is_ok_and(|stored: T| stored == *task) {
             return Ok(());
         }
         Err(Error::Invalid(format!(
@@ -112,11 +130,10 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
             match self.runner.inspect(look).await?.ok_or_else(|| Error::UnknownJob(key.into()))? {
                 Ok(json) => {
                     let unreadable = |error| Err(format!("its result has another type: {error}"));
-                    return serde_json::from_str::<Outcome<R>>(&json)
-                        .unwrap_or_else(unreadable)
-                        .map_err(Error::Failed);
+                    return decode::<Outcome<R>>(&json).unwrap_or_else(unreadable).map_err(Error::Failed);
                 }
                 Err(mut waiter) => tokio::select! {
+                    biased;
                     _ = waiter.changed() => {}
                     error = self.runner.why_stopped() => return Err(error.into()),
                 },
@@ -149,5 +166,32 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// If it had to stop before.
     pub async fn shutdown(&self) -> Result<(), Error> {
         Ok(self.runner.shutdown().await?)
+    }
+}
+
+/// Wakes those who wait for a job, and tells the operator of setbacks.
+struct Publisher {
+    group: String,
+    waiters: Waiters,
+    unanswered: Warnings,
+    unwanted: Warnings,
+}
+
+impl Observer<JobManager> for Publisher {
+    fn output(&mut self, output: ManagerOutput) {
+        match output {
+            ManagerOutput::Ended(key) => drop(lock(&self.waiters).remove(&key)),
+            ManagerOutput::Retried { key, attempt, contractor, .. } => {
+                let contractor = contractor.get();
+                tracing::warn!(group = self.group, ?key, token = attempt.get(), contractor, "an attempt has no result, so the job is offered again");
+                counter!("althing_jobs_retried_total", "group" => self.group.clone()).increment(1);
+            }
+            ManagerOutput::Unanswered(contractor) => self.unanswered.add(format_args!(
+                "contractor {} has not bid within half a lease: it is down, or the lease is too short for its link or its bid",
+                contractor.get()
+            )),
+            ManagerOutput::Unwanted(key) => self.unwanted.add(format_args!("no contractor has bid for the job {key:?}, so it backs off")),
+            _ => {}
+        }
     }
 }

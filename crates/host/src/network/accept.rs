@@ -164,8 +164,9 @@ async fn welcome(stream: impl Stream + 'static, shared: &Shared) -> Result<Admit
     };
     let host = Host { versions: shared.versions(), cluster: &shared.cluster, id: shared.id, certificate };
     let hello = host.welcome(&mut stream, |node| shared.peer(node).is_some()).await?;
+    let dial_back = || shared.peer(hello.from).into_iter().for_each(|peer| peer.is_back.notify_one());
     let unread = match &shared.disks {
-        Some(disks) => disks.offer(&mut stream, hello.from).await?,
+        Some(disks) => disks.offer(&mut stream, hello.from, dial_back).await?,
         None => Vec::new(),
     };
     Ok((stream, hello, unread))

@@ -102,9 +102,11 @@ pub(super) async fn keep_connected(
             attempt = 0;
         }
         let pause = match failure {
-            Failure::WasRefused(_) | Failure::Untrusted(_) | Failure::Encrypted | Failure::LostDisk(_) => {
-                REFUSED_PAUSE
-            }
+            Failure::WasRefused(_)
+            | Failure::Untrusted(_)
+            | Failure::Encrypted
+            | Failure::LostDisk(_)
+            | Failure::OtherFolder(_) => REFUSED_PAUSE,
             _ => pause(&hello, attempt),
         };
         attempt += 1;

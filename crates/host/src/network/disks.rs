@@ -9,15 +9,19 @@
 //! | the node that connects, if it got that | 4 `0xffff_fffe`, 8 its id, 8 the peer's id or zeros |
 //!
 //! A node without ids takes the first line for beats. It sends a beat or a frame instead of its own line, and is accepted.
+//!
+//! A new folder cannot tell a peer that knew its lost predecessor from a leftover of an earlier group with the same name. So
+//! [`Trust`] says whom a node believes.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use althing::NodeId;
+use althing::{NodeId, NodeSet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 
 use super::handshake::Failure;
 use super::sockets::Stream;
@@ -37,15 +41,41 @@ type Store = Box<dyn Fn(&Ids) -> Result<(), journal::Error> + Send + Sync>;
 pub(crate) struct Disks {
     node: NodeId,
     own: u64,
+    trust: Trust,
     known: Mutex<Ids>,
+    /// Wakes those who wait for `known` to grow.
+    met: Notify,
+    /// Whether a peer was admitted since the start.
+    has_admitted: AtomicBool,
     store: Store,
     alarm: mpsc::Sender<Alarm>,
+}
+
+/// Who may claim an id, and whose word stops a node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Trust {
+    /// The peers with configured addresses. Each one is the process that answers there, and only that can stop the node. Other
+    /// ids go to the first caller. With `None`, any caller is believed.
+    pub(crate) configured: Option<NodeSet>,
+    /// Whether the node stops if the first peer to answer has another disk than it knew.
+    pub(crate) is_contractor: bool,
+}
+
+impl Trust {
+    /// For a cluster whose members change: a node may not have been told of the only peer that knows its lost disk.
+    pub(crate) const ANYBODY: Self = Self { configured: None, is_contractor: false };
+
+    fn is_configured(self, peer: NodeId) -> bool {
+        self.configured.is_some_and(|peers| peers.contains(peer))
+    }
 }
 
 /// Why the node must stop.
 pub(crate) enum Alarm {
     /// This peer knew the node with another disk.
     LostDisk(NodeId),
+    /// A contractor knew its manager with another disk.
+    OtherManager,
     /// A peer's id cannot be stored.
     Journal(journal::Error),
 }
@@ -54,6 +84,7 @@ impl Disks {
     /// Begins with the stored ids. If the node's own is missing, draws one and stores it.
     pub(crate) fn new(
         node: NodeId,
+        trust: Trust,
         mut known: Ids,
         store: Store,
     ) -> Result<(Self, mpsc::Receiver<Alarm>), journal::Error> {
@@ -63,19 +94,60 @@ impl Disks {
             store(&known)?;
         }
         let (alarm, alarms) = mpsc::channel(1);
-        Ok((Self { node, own: known[&node], known: Mutex::new(known), store, alarm }, alarms))
+        Ok((
+            Self {
+                node,
+                own: known[&node],
+                trust,
+                known: Mutex::new(known),
+                met: Notify::new(),
+                has_admitted: AtomicBool::new(false),
+                store,
+                alarm,
+            },
+            alarms,
+        ))
     }
 
     /// The listener's side. If the peer has no ids, returns the bytes that were read from its first frame.
-    pub(super) async fn offer(&self, stream: &mut impl Stream, peer: NodeId) -> Result<Vec<u8>, Failure> {
+    pub(super) async fn offer(
+        &self,
+        stream: &mut impl Stream,
+        peer: NodeId,
+        dial_back: impl FnOnce(),
+    ) -> Result<Vec<u8>, Failure> {
         self.send(stream, &[OFFER], peer).await?;
         let mut start = [0; REPLY.len()];
         stream.read_exact(&mut start).await?;
         if start != REPLY {
             return Ok(start.to_vec());
         }
-        self.admit(peer, stream.read_u64_le().await?, stream.read_u64_le().await?)?;
+        let theirs = stream.read_u64_le().await?;
+        let ours = stream.read_u64_le().await?;
+        if self.trust.is_configured(peer) && !self.knows(peer) && !self.is_other_disk(ours) {
+            dial_back();
+            self.until_known(peer).await;
+        }
+        self.admit(peer, theirs, ours, false)?;
         Ok(Vec::new())
+    }
+
+    fn knows(&self, peer: NodeId) -> bool {
+        crate::lock(&self.known).contains_key(&peer)
+    }
+
+    async fn until_known(&self, peer: NodeId) {
+        loop {
+            let met = self.met.notified();
+            if self.knows(peer) {
+                return;
+            }
+            met.await;
+        }
+    }
+
+    fn is_other_disk(&self, ours: u64) -> bool {
+        ours != UNKNOWN && ours != self.own
     }
 
     /// The dialler's side.
@@ -86,7 +158,7 @@ impl Disks {
         let (theirs, ours) = (stream.read_u64_le().await?, stream.read_u64_le().await?);
         // First, so that a peer that is refused learns why.
         self.send(stream, &REPLY, peer).await?;
-        self.admit(peer, theirs, ours)
+        self.admit(peer, theirs, ours, true)
     }
 
     async fn send(&self, stream: &mut impl Stream, start: &[u8], peer: NodeId) -> Result<(), Failure> {
@@ -96,21 +168,30 @@ impl Disks {
     }
 
     /// Judges a peer that has the disk `theirs`, and remembers this node with the disk `ours`.
-    fn admit(&self, peer: NodeId, theirs: u64, ours: u64) -> Result<(), Failure> {
+    fn admit(&self, peer: NodeId, theirs: u64, ours: u64, has_dialled: bool) -> Result<(), Failure> {
+        let trusts_anybody = self.trust == Trust::ANYBODY;
+        let is_believed = trusts_anybody || has_dialled && self.trust.is_configured(peer);
+        let refusal =
+            |node| if trusts_anybody { Failure::LostDisk(node) } else { Failure::OtherFolder(peer) };
         let mut known = crate::lock(&self.known);
         // This comes first, or a leftover server of an earlier cluster with the same name could stop this one.
         if known.get(&peer).is_some_and(|known| *known != theirs) {
-            return Err(Failure::LostDisk(peer));
+            // A contractor that has reached its manager waits for it to return, so a false one cannot stop it.
+            let stops = is_believed && self.trust.is_contractor && !self.has_admitted.load(Ordering::Relaxed);
+            return Err(if stops { self.raise(Alarm::OtherManager, refusal(peer)) } else { refusal(peer) });
         }
-        if ours != UNKNOWN && ours != self.own {
-            return Err(self.raise(Alarm::LostDisk(peer), Failure::LostDisk(self.node)));
+        if self.is_other_disk(ours) {
+            let refusal = refusal(self.node);
+            return Err(if is_believed { self.raise(Alarm::LostDisk(peer), refusal) } else { refusal });
         }
         if !known.contains_key(&peer) {
             let mut more = known.clone();
             more.insert(peer, theirs);
             (self.store)(&more).map_err(|error| self.raise(Alarm::Journal(error), Failure::NotStored))?;
             *known = more;
+            self.met.notify_waiters();
         }
+        self.has_admitted.store(true, Ordering::Relaxed);
         Ok(())
     }
 
@@ -145,14 +226,14 @@ mod tests {
             crate::lock(&file).clone_from(ids);
             Ok(())
         };
-        let (disks, alarms) = Disks::new(node(id), known, Box::new(store)).unwrap();
+        let (disks, alarms) = Disks::new(node(id), Trust::ANYBODY, known, Box::new(store)).unwrap();
         Side { disks, stored, alarms }
     }
 
     /// Whether the listener and the dialler accept the connection.
     async fn meet(listener: &Side, dialler: &Side) -> (bool, bool) {
         let (mut near, mut far) = tokio::io::duplex(64);
-        let offered = listener.disks.offer(&mut near, dialler.disks.node);
+        let offered = listener.disks.offer(&mut near, dialler.disks.node, || ());
         let (offered, replied) = tokio::join!(offered, dialler.disks.reply(&mut far, listener.disks.node));
         (offered.is_ok(), replied.is_ok())
     }
@@ -197,7 +278,7 @@ mod tests {
         let new = side(0, &[(0, 10), (1, 11)]);
         let (mut near, mut far) = tokio::io::duplex(64);
         far.write_all(&BEAT.to_le_bytes()).await.unwrap();
-        assert_eq!(new.disks.offer(&mut near, node(1)).await.unwrap(), BEAT.to_le_bytes());
+        assert_eq!(new.disks.offer(&mut near, node(1), || ()).await.unwrap(), BEAT.to_le_bytes());
         far.write_all(&[0]).await.unwrap();
         new.disks.reply(&mut near, node(1)).await.unwrap();
     }

@@ -101,7 +101,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
-pub(crate) use disks::{Alarm, Disks};
+pub(crate) use disks::{Alarm, Disks, Trust};
 pub use error::{Error, SendError};
 pub use inbox::{Inbox, Incoming};
 pub use sockets::{Listener, Sockets, Tcp};

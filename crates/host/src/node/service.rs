@@ -157,7 +157,7 @@ impl<M: Runnable> Layer<M> for Service<M> {
         }
     }
 
-    fn settled(&mut self, core: &Core<M>) {
+    fn settled(&mut self, core: &mut Core<M>) {
         self.callers.end_batch(&core.network);
         self.callers.deliver();
         if let Some(leader) = self.reported.take() {

@@ -12,7 +12,7 @@ pub(crate) trait Observer<M: Machine>: Send + 'static {
     fn output(&mut self, output: M::Output);
 
     /// All effects so far were performed, so the state is durable and its timers run.
-    fn settled(&mut self, _: &M, _: &Timers<M::Timer>) {}
+    fn settled(&mut self, _: &M, _: &mut Timers<M::Timer>) {}
 }
 
 impl<M: Machine, F: FnMut(M::Output) + Send + 'static> Observer<M> for F {
@@ -47,6 +47,7 @@ impl<M: Serializable> Layer<M> for Direct<M> {
     type Order = Order<M>;
 
     const IS_STRICT: bool = true;
+    const COUNTS_SUSPEND: bool = true;
 
     fn packet(message: M::Message) -> M::Message {
         message
@@ -71,8 +72,8 @@ impl<M: Serializable> Layer<M> for Direct<M> {
         self.observer.output(output);
     }
 
-    fn settled(&mut self, core: &Core<M, M::Message>) {
-        self.observer.settled(&core.machine, &core.timers);
+    fn settled(&mut self, core: &mut Core<M, M::Message>) {
+        self.observer.settled(&core.machine, &mut core.timers);
         self.inspections.drain(..).for_each(|inspect| inspect(&core.machine));
     }
 

@@ -75,6 +75,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             biased;
             Some(alarm) = alarms.recv() => Err(match alarm {
                 Alarm::LostDisk(peer) => Error::LostDisk { node, peer },
+                Alarm::OtherManager => Error::OtherManager,
                 Alarm::Journal(error) => error.into(),
             }),
             result = self.handle_everything(&mut inbox, &mut orders) => result,
@@ -204,7 +205,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         }
         self.core.out = out;
         self.flush().await?;
-        self.layer.settled(&self.core);
+        self.layer.settled(&mut self.core);
         Ok(self.save_if_due()?)
     }
 

@@ -2,10 +2,12 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::pin::Pin;
 use std::sync::Arc;
 
-use althing::Outbox;
+use althing::{NodeId, Outbox};
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 use super::background::Background;
 use super::config::Config;
@@ -14,9 +16,10 @@ use super::error::Error;
 use super::layer::{Core, Layer, Serializable};
 use super::recorder::Recorded;
 use super::timers::Timers;
+use crate::clock::Clock;
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, Journal, Migrations};
-use crate::network::{Disks, Network, Sockets, Tcp};
+use crate::network::{Disks, Network, Sockets, Tcp, Trust};
 
 /// An event loop that has not started yet.
 pub(crate) struct Launch<M: Serializable, L> {
@@ -39,23 +42,12 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         self,
         open: impl FnOnce() -> Result<S, journal::Error> + Send + 'static,
     ) -> Result<Handle<L::Order>, Error> {
-        let name = format!("node {}", self.config.network.id);
-        let (started, handle) = oneshot::channel();
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(Error::Thread)?;
-        let run = async {
-            match async { self.prepare(open()?, Tcp, Background::Thread).await }.await {
-                Ok((handle, run)) => {
-                    // If nobody waits for the handle any more, the loop ends at once.
-                    drop(started.send(Ok(handle)));
-                    run.await;
-                }
-                Err(error) => drop(started.send(Err(error))),
-            }
+        let id = self.config.network.id;
+        let prepare = async {
+            let clock = if L::COUNTS_SUSPEND { Clock::Boot } else { Clock::Runtime(Instant::now()) };
+            self.prepare(open()?, Tcp, Background::Thread, clock, Trust::ANYBODY).await
         };
-        let run = move || runtime.block_on(run);
-        std::thread::Builder::new().name(name).spawn(run).map_err(Error::Thread)?;
-        handle.await.unwrap_or(Err(Error::Panicked))
+        hand_over(prepare, |task| spawn_thread(id, task)).await
     }
 
     /// Returns a future that runs the loop without threads.
@@ -64,14 +56,17 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         storage: S,
         sockets: impl Sockets,
     ) -> Result<(Handle<L::Order>, impl Future<Output = ()> + Send), Error> {
-        self.prepare(storage, sockets, Background::Caller).await
+        self.prepare(storage, sockets, Background::Caller, Clock::Runtime(Instant::now()), Trust::ANYBODY)
+            .await
     }
 
-    async fn prepare<S: Storage>(
+    pub(super) async fn prepare<S: Storage>(
         self,
         storage: S,
         sockets: impl Sockets,
         background: Background,
+        clock: Clock,
+        trust: Trust,
     ) -> Result<(Handle<L::Order>, impl Future<Output = ()> + Send), Error> {
         let Self { config, machine, migrations, layer } = self;
         let Config { network, timers, seed, version, recorder, .. } = config;
@@ -84,7 +79,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
         let file = opened.journal.disk_id_file();
-        let (disks, alarms) = Disks::new(id, file.read()?, Box::new(move |ids| file.write(ids)))?;
+        let (disks, alarms) = Disks::new(id, trust, file.read()?, Box::new(move |ids| file.write(ids)))?;
         let (network, inbox) = Network::start_with_disks(sockets, network, Some(disks.into())).await?;
         if extends && !opened.journal.is_in_earlier_version() {
             network.refuse_older_peers();
@@ -92,20 +87,59 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let (orders, received) = mpsc::channel(ORDERS);
         let (end, ended) = watch::channel(None);
         let handle = Handle { orders, address: network.address(), ended };
-        let timers = Timers::new(timers, fastrand::Rng::with_seed(seed));
+        let timers = Timers::new(timers, fastrand::Rng::with_seed(seed), clock);
         let run = async move {
             let mut out = Outbox::new();
             let machine = Recorded::restart(recorder.map(|it| it.of(id)), machine, opened.state, &mut out);
             let driver =
                 Driver::new(Core { machine, network, timers, out }, layer, opened.journal, background);
             let result = driver.run(inbox, received, alarms).await;
-            if let Err(error) = &result {
-                tracing::error!(node = %id, "stopped: {error}");
+            match &result {
+                // The error's advice is for a replicated service. An election or a contract net has its own.
+                Err(Error::LostDisk { peer, .. }) if trust != Trust::ANYBODY => {
+                    tracing::error!(node = %id, "stopped: process {} knows this id with another folder", peer.get());
+                }
+                Err(error) => tracing::error!(node = %id, "stopped: {error}"),
+                Ok(()) => {}
             }
             end.send_replace(Some(result.map_err(Arc::new)));
         };
         Ok((handle, run))
     }
+}
+
+type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// Prepares and runs a loop in a task that `spawn` starts, and returns the loop's handle.
+pub(super) async fn hand_over<O: Send + 'static, R: Future<Output = ()> + Send>(
+    prepare: impl Future<Output = Result<(Handle<O>, R), Error>> + Send + 'static,
+    spawn: impl FnOnce(Task) -> Result<(), Error>,
+) -> Result<Handle<O>, Error> {
+    let (mut started, handle) = oneshot::channel();
+    spawn(Box::pin(async move {
+        // A start that was given up must not take the folder from the next one.
+        let prepared = tokio::select! {
+            biased;
+            () = started.closed() => return,
+            prepared = prepare => prepared,
+        };
+        match prepared {
+            Ok((handle, run)) => {
+                // If nobody waits for the handle any more, the loop ends at once.
+                drop(started.send(Ok(handle)));
+                run.await;
+            }
+            Err(error) => drop(started.send(Err(error))),
+        }
+    }))?;
+    handle.await.unwrap_or(Err(Error::Panicked))
+}
+
+pub(super) fn spawn_thread(id: NodeId, task: Task) -> Result<(), Error> {
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Thread)?;
+    let thread = std::thread::Builder::new().name(format!("node {id}"));
+    thread.spawn(move || runtime.block_on(task)).map(drop).map_err(Error::Thread)
 }
 
 impl<O> Handle<O> {

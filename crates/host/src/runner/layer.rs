@@ -45,6 +45,9 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
     /// a message that can never be sent is an error. Otherwise it shares each sync among as many steps as possible.
     const IS_STRICT: bool;
 
+    /// Whether real timers count the time in which the computer is suspended, as those of a lease must.
+    const COUNTS_SUSPEND: bool = false;
+
     fn packet(message: M::Message) -> Self::Packet;
 
     /// Whether the user's data in this message has been read back as writes already.
@@ -73,7 +76,7 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
     fn output(&mut self, output: M::Output, core: &Core<M, Self::Packet>);
 
     /// All effects so far were performed.
-    fn settled(&mut self, core: &Core<M, Self::Packet>);
+    fn settled(&mut self, core: &mut Core<M, Self::Packet>);
 
     /// The loop has handled its batch and its timers.
     fn end_turn(&mut self, _: &mut Core<M, Self::Packet>) {}

@@ -8,6 +8,8 @@ mod error;
 mod launch;
 mod layer;
 mod recorder;
+#[cfg(any(feature = "election", feature = "jobs"))]
+mod start;
 mod timers;
 
 use std::net::SocketAddr;
@@ -20,6 +22,7 @@ use crate::journal::Migrations;
 use crate::journal::storage::Storage;
 use crate::network::Sockets;
 pub use config::Config;
+#[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use direct::Observer;
 use direct::{Direct, Order};
 pub use error::Error;
@@ -28,7 +31,7 @@ pub use layer::Serializable;
 pub(crate) use layer::{Core, Layer, TIME_SLICE};
 pub use recorder::{Recordable, Recorder};
 #[cfg(any(feature = "election", feature = "jobs"))]
-pub(crate) use timers::Timers;
+pub(crate) use {start::Start, timers::Timers};
 
 /// Runs any machine with a journal, a network and timers. You give it inputs, and it calls your function with each output.
 /// Its clones are the same runner, which shuts down when the last one is dropped.
@@ -80,34 +83,9 @@ impl<M: Serializable> Runner<M> {
         machine: M::Config,
         on_output: impl FnMut(M::Output) + Send + 'static,
     ) -> Result<Self, Error> {
-        Self::start_observed(config, machine, on_output).await
-    }
-
-    pub(crate) async fn start_observed(
-        config: Config<M>,
-        machine: M::Config,
-        observer: impl Observer<M>,
-    ) -> Result<Self, Error> {
         let open = folder(&config.folder);
-        let launch = Launch { config, machine, migrations: Migrations::new(), layer: Direct::new(observer) };
+        let launch = Launch { config, machine, migrations: Migrations::new(), layer: Direct::new(on_output) };
         launch.spawn(open).await.map(Self)
-    }
-
-    #[cfg(any(feature = "election", feature = "jobs"))]
-    pub(crate) async fn start_in(
-        simulation: Option<crate::simulation::Simulated>,
-        config: Config<M>,
-        machine: M::Config,
-        observer: impl Observer<M>,
-    ) -> Result<Self, Error> {
-        let Some(crate::simulation::Simulated(simulation)) = simulation else {
-            return Self::start_observed(config, machine, observer).await;
-        };
-        let config = Config { seed: simulation.seed(), ..config };
-        let launch = Launch { config, machine, migrations: Migrations::new(), layer: Direct::new(observer) };
-        let (handle, run) = launch.simulate(simulation.disk(), simulation.sockets()).await?;
-        simulation.spawn(Box::pin(run));
-        Ok(Self(handle))
     }
 
     /// Like [`Runner::start`], for simulations: with any disk and sockets, and without threads. The machine runs while you

@@ -4,6 +4,7 @@ mod certificates;
 mod connections;
 mod hostile;
 mod machine;
+mod slow;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -110,6 +110,8 @@ async fn wrong_arguments_are_named() {
         (2, ["127.0.0.1:1", "127.0.0.1:2"], "ids count from 0"),
         (0, ["127.0.0.1:1", "127.0.0.1:1"], "two processes have the address"),
         (0, ["127.0.0.1:1", "127.0.0.1"], "is not an address"),
+        (0, ["127.0.0.1:1", ":2"], "is not an address"),
+        (0, ["127.0.0.1:1", "127.0.0.1:0"], "give the port on which it listens"),
         (0, ["127.0.0.1", "127.0.0.1:2"], "cannot listen on"),
     ] {
         let error = Election::join(Setup::new("test", id, &folder), peers, Timing::default()).await.err();

@@ -1,0 +1,115 @@
+//! Passes the machine's lease on to the application, and tells the operator who leads.
+
+use std::time::Duration;
+
+use althing::NodeId;
+use althing::raft::Term;
+use althing::raft::leadership::{Leadership, Output, Timer};
+use metrics::{counter, gauge};
+use tokio::sync::watch;
+
+use super::Standing;
+use crate::lease::{Grant, Lease};
+use crate::runner::{Observer, Timers};
+use crate::{Error, Timing};
+
+/// An election that takes this many leases is logged, and again each time that it has taken twice as long.
+const SLOW_ELECTION: u32 = 10;
+
+pub(super) struct Publisher {
+    group: String,
+    id: NodeId,
+    timing: Timing,
+    standing: watch::Sender<Standing>,
+    /// From the first lease of a term until the machine is deposed.
+    grant: Option<(Term, Grant)>,
+    /// The latest winner that was logged.
+    winner: Option<(Term, NodeId)>,
+    /// Since when this voter has known no leader, and after how long that is logged.
+    vacancy: Option<(Duration, Duration)>,
+}
+
+impl Publisher {
+    pub(super) fn new(group: String, id: NodeId, timing: Timing, standing: watch::Sender<Standing>) -> Self {
+        gauge!("althing_election_is_leader", "group" => group.clone()).increment(0);
+        Self { group, id, timing, standing, grant: None, winner: None, vacancy: None }
+    }
+
+    fn begin_lease(&mut self, term: Term, (grant, lease): (Grant, Lease)) {
+        tracing::info!(group = self.group, node = %self.id, token = term.get(), "elected: this process holds the lease");
+        counter!("althing_election_leases_total", "group" => self.group.clone()).increment(1);
+        gauge!("althing_election_is_leader", "group" => self.group.clone()).increment(1);
+        self.grant = Some((term, grant));
+        self.standing.send_replace(Some(Ok(lease)));
+    }
+
+    fn end_lease(&mut self) {
+        let Some((term, grant)) = self.grant.take() else { return };
+        drop(grant); // Before the log, which may block.
+        tracing::info!(group = self.group, node = %self.id, token = term.get(), "the lease has ended, and any work under it is cancelled");
+        gauge!("althing_election_is_leader", "group" => self.group.clone()).decrement(1);
+    }
+
+    fn report_leader(&mut self, machine: &Leadership, now: Duration) {
+        let term = machine.election().term();
+        let leader = machine.election().leader();
+        if let Some(leader) = leader
+            && self.winner.replace((term, leader)) != Some((term, leader))
+        {
+            tracing::info!(group = self.group, node = %self.id, token = term.get(), "voter {} has won the election", leader.get());
+            gauge!("althing_election_winner", "group" => self.group.clone()).set(leader.get());
+        }
+        if self.grant.is_some() || leader.is_some_and(|leader| leader != self.id) {
+            self.vacancy = None;
+            return;
+        }
+        let (since, patience) = self.vacancy.get_or_insert((now, self.timing.lease() * SLOW_ELECTION));
+        let waited = now.saturating_sub(*since);
+        if waited >= *patience {
+            *patience = waited * 2;
+            tracing::warn!(
+                group = self.group,
+                node = %self.id,
+                "no leader for {waited:.1?}. That needs a candidate, a majority, and a lease of ten round trips. A voter with a \
+                 new folder must first hear from all others"
+            );
+        }
+    }
+}
+
+impl Observer<Leadership> for Publisher {
+    fn output(&mut self, output: Output) {
+        match output {
+            Output::Refused(why) => {
+                // A process that only votes never asks for this error.
+                if self.standing.send_replace(Some(Err(Error::Disagreement(why.into())))).is_none() {
+                    tracing::error!(group = self.group, node = %self.id, "{why}");
+                }
+            }
+            Output::Deposed(_) => self.end_lease(),
+            _ => {}
+        }
+    }
+
+    fn settled(&mut self, machine: &Leadership, timers: &mut Timers<Timer>) {
+        let now = timers.clock.now();
+        self.report_leader(machine, now);
+        let Some(renewal) = machine.lease() else { return };
+        let Some(deadline) = timers.deadline(Timer::Lease(renewal)) else { return };
+        match &self.grant {
+            None => {
+                self.begin_lease(renewal.term, Lease::new(renewal.term.get(), deadline, timers.clock.clone()))
+            }
+            Some((_, grant)) if grant.renew(deadline) => {}
+            // The renewal was handled late, so the application has seen its lease end. Another lease in this term would leave
+            // its work no time to stop. So the machine's lease ends, too.
+            Some(_) => timers.set(Timer::Lease(renewal), deadline.min(now)),
+        }
+    }
+}
+
+impl Drop for Publisher {
+    fn drop(&mut self) {
+        self.end_lease();
+    }
+}

@@ -1,0 +1,91 @@
+//! Runs the work of one attempt, and decides whether its outcome counts.
+
+use std::any::Any;
+use std::panic::resume_unwind;
+use std::sync::Arc;
+
+use althing::contract_net::TaskId;
+use althing::contract_net::jobs::ContractorInput;
+use metrics::counter;
+use tokio::task::JoinError;
+
+use super::payload::{Outcome, encode};
+use crate::Lease;
+use crate::round_trip::Portable;
+
+/// The JSON of the result or why there is none. It is `None` if the lease has ended first.
+type Ending = Option<Outcome<Arc<str>>>;
+
+/// Runs the work. A panic from making the future goes on here, like one within it.
+pub(super) async fn perform<F: Future<Output: Portable + PartialEq>>(
+    lease: Lease,
+    work: Option<std::thread::Result<F>>,
+) -> Ending {
+    let result = lease.hold(work?.unwrap_or_else(|panic| resume_unwind(panic))).await?;
+    Some(encode("result", &result))
+}
+
+/// Work that has begun. If this is dropped without an outcome, the work counts as cancelled.
+pub(super) struct Attempt {
+    group: Arc<str>,
+    lease: Lease,
+    /// Why the work is cancelled, if it gets no outcome.
+    cancellation: Option<&'static str>,
+}
+
+impl Attempt {
+    pub(super) fn new(group: Arc<str>, lease: Lease) -> Self {
+        Self { group, lease, cancellation: Some("the contractor has stopped") }
+    }
+
+    /// The task that ran [`perform`] has ended. Returns what to tell the machine.
+    pub(super) fn end(mut self, ending: Result<Ending, JoinError>) -> ContractorInput {
+        let token = self.lease.token();
+        let attempt = TaskId::new(token);
+        // A thread can go on after a panic, or with its own clone of the lease.
+        let lingers = ending.is_err() || self.lease.has_clones();
+        let ending = ending.unwrap_or_else(|error| Some(Err(describe(&*error.try_into_panic().ok()?))));
+        // This precedes the report, from which the manager counts the time to stop. A panic after the end of the lease may
+        // be the work's way of giving up, so it counts no more than a value would.
+        let has_held = self.lease.revoke();
+        let Some(outcome) = ending.filter(|_| has_held) else {
+            self.cancellation =
+                Some("its lease has ended, because the job was removed or no renewal came in time");
+            return ContractorInput::Ended(attempt, None);
+        };
+        self.cancellation = None;
+        let json = match outcome {
+            Ok(json) => {
+                counter!("althing_jobs_finished_total", "group" => self.group.clone()).increment(1);
+                format!("{{\"Ok\":{json}}}")
+            }
+            Err(why) => {
+                let why = format!("{why:.4096}"); // The message of a panic can have any length.
+                tracing::error!(group = &*self.group, token, why, "a job has failed");
+                counter!("althing_jobs_failed_total", "group" => self.group.clone()).increment(1);
+                serde_json::json!({ "Err": why }).to_string()
+            }
+        };
+        if lingers {
+            ContractorInput::Stopping(attempt, json.into())
+        } else {
+            ContractorInput::Ended(attempt, Some(json.into()))
+        }
+    }
+}
+
+impl Drop for Attempt {
+    fn drop(&mut self) {
+        let Some(why) = self.cancellation else { return };
+        self.lease.revoke();
+        tracing::warn!(group = &*self.group, token = self.lease.token(), "work was cancelled: {why}");
+        counter!("althing_jobs_cancelled_total", "group" => self.group.clone()).increment(1);
+    }
+}
+
+fn describe(panic: &(dyn Any + Send)) -> String {
+    let message =
+        panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref().copied());
+    message
+        .map_or("the work panicked".into(), |message| format!("the work panicked with message {message:?}"))
+}

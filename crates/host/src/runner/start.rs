@@ -1,0 +1,90 @@
+//! Starts the runner of an election or a contract net, on a thread or in a simulation.
+
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use super::background::Background;
+use super::direct::{Direct, Order};
+use super::launch::{hand_over, spawn_thread};
+use super::{Config, Error, Handle, Launch, Observer, Runner, Serializable, folder};
+use crate::clock::Clock;
+use crate::journal::storage::Storage;
+use crate::journal::{self, Migrations};
+use crate::network::{self, Sockets, Tcp, Trust};
+use crate::simulation::Simulated;
+
+/// A runner that was just dropped, or a process that was just killed, has its folder and its port for a moment longer. So a
+/// start tries for three seconds.
+const RETRY_PAUSES_MILLIS: [u64; 10] = [5, 10, 25, 60, 150, 300, 450, 500, 500, 1_000];
+
+/// Everything that one try needs, in a form that the next one can use again.
+pub(crate) struct Start<M: Serializable, T, O> {
+    pub(crate) folder: PathBuf,
+    pub(crate) simulation: Option<Simulated>,
+    pub(crate) network: network::Config,
+    pub(crate) trust: Trust,
+    pub(crate) machine: M::Config,
+    pub(crate) timers: T,
+    /// Makes the observer.
+    pub(crate) observer: O,
+}
+
+impl<M, T, O, P> Start<M, T, O>
+where
+    M: Serializable,
+    T: Fn(M::Timer) -> RangeInclusive<Duration> + Copy + Send + 'static,
+    O: Fn() -> P + Send + 'static,
+    P: Observer<M>,
+{
+    pub(crate) async fn start(self) -> Result<Runner<M>, Arc<Error>> {
+        let id = self.network.id;
+        let started = match self.simulation.clone() {
+            None => {
+                let path = self.folder.clone();
+                let open = move || Ok((folder(&path)()?, Tcp, fastrand::u64(..)));
+                hand_over(self.prepare(open, Background::Thread, Clock::Boot), |task| spawn_thread(id, task))
+                    .await
+            }
+            Some(simulated) => {
+                let process = simulated.0.clone();
+                let open = move || Ok((process.disk(), process.sockets(), process.seed()));
+                let prepare = self.prepare(open, Background::Caller, Clock::Simulated(simulated.clone()));
+                let spawn = |task| {
+                    simulated.0.spawn(task);
+                    Ok(())
+                };
+                hand_over(prepare, spawn).await
+            }
+        };
+        Ok(Runner(started?))
+    }
+
+    async fn prepare<S: Storage, N: Sockets>(
+        self,
+        open: impl Fn() -> Result<(S, N, u64), journal::Error>,
+        background: Background,
+        clock: Clock,
+    ) -> Result<(Handle<Order<M>>, impl Future<Output = ()> + Send), Error> {
+        let mut pauses = RETRY_PAUSES_MILLIS.into_iter();
+        loop {
+            let (storage, sockets, seed) = open()?;
+            let launch = Launch {
+                config: Config { seed, ..Config::new(&self.folder, self.network.clone(), self.timers) },
+                machine: self.machine.clone(),
+                migrations: Migrations::new(),
+                layer: Direct::new((self.observer)()),
+            };
+            let pause = match launch.prepare(storage, sockets, background, clock.clone(), self.trust).await {
+                Err(
+                    Error::Journal(journal::Error::InUse { .. }) | Error::Network(network::Error::InUse(_)),
+                ) if let Some(pause) = pauses.next() => pause,
+                prepared => return prepared,
+            };
+            sleep(Duration::from_millis(pause)).await;
+        }
+    }
+}

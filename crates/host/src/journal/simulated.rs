@@ -21,6 +21,9 @@ use crate::journal::storage::{Storage, StoredFile};
 const SECTOR: usize = 512;
 
 /// A simulated disk with one folder. Its clones are the same disk.
+///
+/// It answers as a [`Folder`](super::storage::Folder) does on Unix, except that its lock is not a file and every name is
+/// valid.
 #[derive(Clone, Default)]
 pub struct Disk(Arc<Mutex<State>>);
 
@@ -142,8 +145,14 @@ impl State {
     }
 
     fn change_name(&mut self, change: Change) -> io::Result<()> {
+        let is_missing = match &change {
+            Change::Add(..) => false,
+            Change::Rename(name, _) | Change::Remove(name) => !self.names.contains_key(name),
+        };
         match self.begin()? {
             Some(Fault::Failure(kind)) => Err(kind.into()),
+            Some(Fault::Crash) if is_missing => Err(stopped()),
+            None if is_missing => Err(io::ErrorKind::NotFound.into()),
             // The change may have reached the disk all the same.
             fault => {
                 change.clone().apply(&mut self.names);
@@ -174,6 +183,10 @@ impl Change {
 
 impl Content {
     fn write_at(&mut self, offset: usize, bytes: &[u8]) {
+        // An empty write does not extend a real file, even past its end.
+        if bytes.is_empty() {
+            return;
+        }
         let end = offset + bytes.len();
         self.mark(offset.min(self.cached.len()), end);
         let length = self.cached.len().max(end);
@@ -182,7 +195,7 @@ impl Content {
     }
 
     fn truncate(&mut self, length: usize) {
-        self.mark(length, self.cached.len());
+        self.mark(length.min(self.cached.len()), length.max(self.cached.len()));
         resize(&mut self.cached, length);
     }
 
@@ -273,6 +286,13 @@ impl Storage for Disk {
 
     fn create(&self, name: &str) -> io::Result<OpenFile> {
         let mut state = self.state();
+        if let Some(id) = state.names.get(name).copied() {
+            // It stays the same file: open handles see it emptied, and only a sync of the file makes that durable.
+            let mut file = OpenFile { disk: self.clone(), restarts: state.restarts, id };
+            drop(state);
+            file.truncate(0)?;
+            return Ok(file);
+        }
         let id = state.contents.len();
         state.contents.push(Content::default());
         state.change_name(Change::Add(name.to_string(), id))?;

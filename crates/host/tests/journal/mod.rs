@@ -1,5 +1,8 @@
 //! Tests of the journal: damage, power cuts, failing disks and folders that can't be used.
 
+// The simulated disk follows Unix where systems differ, as for open files that are replaced.
+#[cfg(unix)]
+mod conformance;
 mod damage;
 mod failures;
 mod folder;

@@ -48,7 +48,8 @@ where
             clean(storage, &files)?;
             let version = migrations.extension.map_or(owner.current(), |(version, _)| version);
             new_segment(storage, &owner.identity(version), 1, 0)?;
-            files.segments.insert(1);
+            // The old list names unfinished files that are gone now, and removing them again would fail.
+            files = Files::list(storage)?;
         }
         (None, Some(first)) if *first > 1 => {
             return Err(Error::Missing { file: storage.describe(&files::checkpoint(*first)) });

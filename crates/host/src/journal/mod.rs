@@ -77,6 +77,8 @@ mod group;
 mod migration;
 mod output;
 mod recovery;
+#[cfg(test)]
+mod restart_tests;
 #[cfg(feature = "operator")]
 pub(crate) mod restore;
 mod shared;

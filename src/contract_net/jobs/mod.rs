@@ -19,12 +19,14 @@ mod backlog;
 mod contractor;
 mod disk;
 mod manager;
+mod manager_interface;
 mod message;
 mod rules;
 
 pub use contractor::{ContractorInput, ContractorOutput, JobContractor};
 pub use disk::Job;
-pub use manager::{JobManager, ManagerConfig, ManagerInput, ManagerOutput};
+pub use manager::JobManager;
+pub use manager_interface::{ManagerConfig, ManagerInput, ManagerOutput};
 pub use message::{Message, Timer};
 pub use rules::Rules;
 

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 
 use althing_host::journal::simulated;
+use althing_host::journal::storage::Storage;
 use althing_simulation::{address, cut_power, isolate, mend};
 use tokio::time::sleep;
 
@@ -62,12 +63,21 @@ impl Fault {
         let soon = disk.operations() + world.random().u64(..10);
         match self {
             Self::Kill if world.scenario.mutant == Some(Mutant::DisksGoBack) => {
-                let disk = disk.copy();
-                sleep(duration).await;
-                world.install(computer, Installation { disk, ..installation }).await;
+                let members = (0..world.scenario.members).map(|member| world.installation(member));
+                let backups: Vec<_> = members.map(|it| Installation { disk: it.disk.copy(), ..it }).collect();
+                sleep(duration * 4).await;
+                for (member, backup) in backups.into_iter().enumerate() {
+                    world.install(member, backup).await;
+                }
+            }
+            Self::Kill if world.scenario.mutant == Some(Mutant::MembersLoseFolders) => {
+                world.install(computer, world.fresh(installation.id, Role::Member)).await;
             }
             Self::Kill => {
                 world.kill(computer).await;
+                if world.scenario.mutant == Some(Mutant::FoldersStayLocked) {
+                    std::mem::forget(disk.lock());
+                }
                 sleep(duration).await;
                 world.start(computer);
             }

@@ -13,6 +13,8 @@ mod program;
 mod run;
 mod scenario;
 mod telemetry;
+#[cfg(test)]
+mod tests;
 mod voter;
 mod work;
 mod world;

@@ -24,6 +24,8 @@ pub(crate) enum Mutant {
     DisksGoBack,
     NobodyBids,
     NobodyLogs,
+    FoldersStayLocked,
+    MembersLoseFolders,
 }
 
 #[derive(Clone, Debug)]

@@ -122,7 +122,7 @@ fn has_test(folder: &Path, name: &str) -> bool {
 }
 
 /// The folders of the packages that the documents name.
-const PACKAGES: [&str; 11] = [
+const PACKAGES: [&str; 12] = [
     "",
     "benches/",
     "crates/check/",
@@ -134,6 +134,7 @@ const PACKAGES: [&str; 11] = [
     "examples/orchestrator/",
     "examples/word-count/",
     "models/",
+    "tests/simulation/",
 ];
 
 /// Whether the manifest in this folder has a package or a target of this name.

@@ -57,6 +57,9 @@ impl Lease {
     /// if the lease ends during the work's last step, because the work may have seen that and given up.
     ///
     /// Work can stop only at an `await`. Tasks, threads and processes that it has spawned go on, unless dropping it stops them.
+    ///
+    /// # Panics
+    /// Outside a tokio runtime with timers.
     pub async fn hold<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         let mut work = pin!(work);
         let mut end = pin!(self.end());
@@ -99,11 +102,16 @@ impl Grant {
     pub(crate) fn renew(&self, deadline: Duration) -> bool {
         self.0.replace(deadline)
     }
+
+    /// Ends the lease. Returns whether it held until now.
+    pub(crate) fn revoke(&self) -> bool {
+        self.0.revoke()
+    }
 }
 
 impl Drop for Grant {
     fn drop(&mut self) {
-        self.0.revoke();
+        self.revoke();
     }
 }
 

@@ -42,12 +42,16 @@ pub enum Error {
     /// The peer with this id has met this process's id with another folder.
     #[error(
         "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. A contractor \
-         then needs a new id. If it was a manager's or a voter's folder, all processes need new folders"
+         then needs a new id. If it was a manager's or a voter's folder, all processes need new folders. Voters then call \
+         `Election::join_above`, or their tokens begin at 1 again"
     )]
     OtherFolder(u32),
     /// The voters of an election have different settings.
     #[cfg(feature = "election")]
-    #[error("{0}. To change these settings, stop all servers and give all of them new folders")]
+    #[error(
+        "{0}. Correct the one that is wrong. To change the settings of a group, stop all voters, give them new folders, and \
+         call `Election::join_above`, so that tokens keep growing"
+    )]
     Disagreement(Box<althing::raft::leadership::Disagreement>),
     /// The manager has no room for another job.
     #[error("the manager is full: remove jobs whose results you have used")]

@@ -45,8 +45,17 @@ impl Publisher {
 
     fn end_lease(&mut self) {
         let Some((term, grant)) = self.grant.take() else { return };
-        drop(grant); // Before the log, which may block.
-        tracing::info!(group = self.group, node = %self.id, token = term.get(), "the lease has ended, and any work under it is cancelled");
+        // The lease ends before the log, which may block.
+        if grant.revoke() {
+            tracing::info!(group = self.group, node = %self.id, token = term.get(), "stepped down, so any work under the lease is cancelled");
+        } else {
+            tracing::warn!(
+                group = self.group,
+                node = %self.id,
+                token = term.get(),
+                "no majority has renewed the lease in time, so any work under it is cancelled"
+            );
+        }
         gauge!("althing_election_is_leader", "group" => self.group.clone()).decrement(1);
     }
 
@@ -81,8 +90,9 @@ impl Observer<Leadership> for Publisher {
     fn output(&mut self, output: Output) {
         match output {
             Output::Refused(why) => {
+                let earlier = self.standing.send_replace(Some(Err(Error::Disagreement(why.into()))));
                 // A process that only votes never asks for this error.
-                if self.standing.send_replace(Some(Err(Error::Disagreement(why.into())))).is_none() {
+                if earlier.is_none() {
                     tracing::error!(group = self.group, node = %self.id, "{why}");
                 }
             }

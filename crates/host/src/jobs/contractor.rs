@@ -57,7 +57,7 @@ impl Contractor {
     }
 
     /// Sets the address at which the manager reaches this contractor. The default is where it listens, which is any free port
-    /// on loopback unless its setup names another one.
+    /// on loopback unless its setup names another one. Without `Setup::listen`, it also listens at this address.
     pub fn address(self, address: impl ToString) -> Self {
         Self { address: address.to_string(), ..self }
     }
@@ -85,7 +85,7 @@ impl Contractor {
         let (runner, mut requests) = self.start().await?;
         let mut running = JoinSet::new();
         let mut attempts = BTreeMap::<_, Attempt>::new();
-        let mut warnings = Warnings::default();
+        let mut warnings = Warnings::new(&group);
         loop {
             let input = tokio::select! {
                 biased;

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
 use althing::NodeSet;
-use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput};
+use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput, Timer};
 use metrics::counter;
 use tokio::sync::{RwLock, watch};
 
@@ -15,7 +15,7 @@ use super::warnings::Warnings;
 use super::{KIND, MANAGER_ID, duration};
 use crate::network::Trust;
 use crate::round_trip::Portable;
-use crate::runner::{Observer, Start};
+use crate::runner::{Observer, Start, Timers};
 use crate::{Error, Runner, Setup, Timing, lock};
 
 const MAX_KEY_BYTES: usize = 1 << 10;
@@ -63,8 +63,9 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         let observer = move || Publisher {
             group: group.clone(),
             waiters: woken.clone(),
-            unanswered: Warnings::default(),
-            unwanted: Warnings::default(),
+            has_contractors: None,
+            unanswered: Warnings::new(&group),
+            unwanted: Warnings::new(&group),
         };
         let start = Start {
             folder: setup.folder,
@@ -173,6 +174,8 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
 struct Publisher {
     group: String,
     waiters: Waiters,
+    /// As it was last logged.
+    has_contractors: Option<bool>,
     unanswered: Warnings,
     unwanted: Warnings,
 }
@@ -192,6 +195,18 @@ impl Observer<JobManager> for Publisher {
             )),
             ManagerOutput::Unwanted(key) => self.unwanted.add(format_args!("no contractor has bid for the job {key:?}, so it backs off")),
             _ => {}
+        }
+    }
+
+    fn settled(&mut self, machine: &JobManager, _: &mut Timers<Timer>) {
+        let has_contractors = machine.manager().ledger().agents().any(|(_, agent)| agent.is_member);
+        if self.has_contractors.replace(has_contractors) != Some(has_contractors) {
+            let news = if has_contractors {
+                "a contractor has joined"
+            } else {
+                "jobs wait until a contractor joins"
+            };
+            tracing::info!(group = self.group, "{news}");
         }
     }
 }

@@ -34,23 +34,23 @@ pub(super) fn encode<T: Portable + PartialEq>(what: &str, value: &T) -> Result<A
 fn hint(error: &serde_json::Error) -> &'static str {
     match error.to_string() {
         text if text.starts_with("invalid type: null") => ". A number that is not finite is written as null",
-        text if text.starts_with("invalid type: string") => {
-            ". Under `flatten`, `tag` or `untagged`, the keys of maps must be integers, or else strings that look like none"
+        text if text.starts_with("invalid type: string") || text.starts_with("invalid type: integer") => {
+            ". Under `flatten`, `tag` or `untagged`, maps need string or integer keys. If one has integers, the others cannot \
+             have strings such as \"7\""
         }
         _ => "",
     }
 }
 
 pub(super) fn decode<T: Portable>(json: &str) -> serde_json::Result<T> {
-    serde_json::from_str(json).or_else(|error| decode_with_integer_keys(json).ok_or(error))
-}
-
-/// Taking keys for integers is a guess, so it counts only if it gives the same JSON again.
-fn decode_with_integer_keys<T: Portable>(json: &str) -> Option<T> {
-    let stored: Value = serde_json::from_str(json).ok()?;
-    let read = T::deserialize(IntegerKeys(&stored)).ok()?;
-    let again: Value = serde_json::from_str(&serde_json::to_string(&read).ok()?).ok()?;
-    (again == stored).then_some(read)
+    serde_json::from_str(json).or_else(|error| {
+        // If this fails, too, its error is the better one: the first may only be about a valid integer key.
+        let stored: Value = serde_json::from_str(json)?;
+        let read = T::deserialize(IntegerKeys(&stored))?;
+        // Taking keys for integers is a guess, so it counts only if it gives the same JSON again.
+        let again: Value = serde_json::from_str(&serde_json::to_string(&read)?)?;
+        if again == stored { Ok(read) } else { Err(error) }
+    })
 }
 
 #[cfg(test)]
@@ -122,6 +122,14 @@ mod tests {
     fn each_error_names_its_own_cause() {
         for (error, cause) in [
             (encode("result", &flat(BTreeMap::from([(true, 1)]))), "Under `flatten`"),
+            (encode("result", &flat(BTreeMap::from([(-3, f64::NAN)]))), "not finite"),
+            (
+                encode(
+                    "result",
+                    &(flat(BTreeMap::from([(-3, 1)])), flat(BTreeMap::from([("8".to_string(), 1)]))),
+                ),
+                "`8`",
+            ),
             (encode("result", &f64::NAN), "not finite"),
             (encode("result", &BTreeMap::from([((1, 2), 3)])), "key must be a string"),
         ] {

@@ -1,14 +1,20 @@
 //! Keeps a repeated problem from filling the log.
 
 /// Logs the first problem, and then ever fewer, because each job of a backlog can repeat it.
-#[derive(Default)]
-pub(super) struct Warnings(u64);
+pub(super) struct Warnings {
+    group: String,
+    count: u64,
+}
 
 impl Warnings {
+    pub(super) fn new(group: &str) -> Self {
+        Self { group: group.into(), count: 0 }
+    }
+
     pub(super) fn add(&mut self, problem: impl std::fmt::Display) {
-        self.0 += 1;
-        if self.0.is_power_of_two() {
-            tracing::warn!(problems = self.0, "{problem}");
+        self.count += 1;
+        if self.count.is_power_of_two() {
+            tracing::warn!(group = self.group, problems = self.count, "{problem}");
         }
     }
 }

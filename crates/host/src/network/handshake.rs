@@ -87,7 +87,7 @@ pub(super) enum Failure {
     #[error("server {} has lost its disk, and must be replaced by a server with a new number", .0.get())]
     LostDisk(NodeId),
     #[error(
-        "process {} is refused, because its folder and this one do not belong together: an id is used twice, a folder was lost, \
+        "the folders of this process and of process {} do not belong together: an id is used twice, a folder was lost, \
          or one is left from an earlier group with this name",
         .0.get()
     )]

@@ -263,6 +263,9 @@ fn perform_all<M: Serializable, L: Layer<M>>(
                     Err(error) if L::IS_STRICT && error != SendError::NotAPeer(to) => {
                         return Err(Error::Send(error));
                     }
+                    Err(_) if L::IS_STRICT => {
+                        tracing::warn!(%to, "dropped a message to a node that has not connected yet")
+                    }
                     Err(error) => tracing::warn!(%to, "cannot send a message: {error}"),
                 }
             }

@@ -108,6 +108,7 @@ pub(crate) fn model() -> Model {
         ("two-jobs", Bounds { jobs: 2, setbacks: true, ..Bounds::DEFAULT }),
         ("replaced", REPLACED),
         ("shorter-lease", SHORTER_LEASE),
+        ("busy-and-idle", Bounds { contractors: 2, capacity: 1, jobs: 2, setbacks: true, ..ENDLESS_WORK }),
         ("stops-late", STOPS_LATE),
         ("stops-late-crash", Bounds { lingers: true, crashes: 1, ..ENDLESS_WORK }),
     ];

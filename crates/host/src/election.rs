@@ -26,7 +26,6 @@ use althing::raft::leadership::{Config, Input, Leadership, Timer};
 use tokio::sync::watch;
 
 use crate::network::Trust;
-use crate::runner::Start;
 use crate::{Error, Lease, Runner, Setup, Timing};
 use publisher::Publisher;
 
@@ -75,16 +74,11 @@ impl Election {
         let machine = Config::new(id, voters, timing).map_err(|error| Error::Invalid(error.to_string()))?;
         let (sender, standing) = watch::channel(None);
         let group = setup.name.clone();
-        let start = Start {
-            folder: setup.folder,
-            simulation: setup.simulation,
-            network,
-            trust: Trust { configured: Some(voters), is_contractor: false },
-            machine: machine.with_terms_above(Term::new(token)),
-            timers: move |timer: Timer| timer.duration(timing),
-            observer: move || Publisher::new(group.clone(), id, timing, sender.clone()),
-        };
-        let runner: Runner<Leadership> = start.start().await?;
+        let trust = Trust { configured: Some(voters), is_contractor: false };
+        let machine = machine.with_terms_above(Term::new(token));
+        let duration = move |timer: Timer| timer.duration(timing);
+        let observer = move || Publisher::new(group.clone(), id, timing, sender.clone());
+        let runner: Runner<Leadership> = setup.start(network, trust, machine, duration, observer).await?;
         runner.inspect(|_| ()).await?; // Now the machine has compared the settings with its disk.
         let refusal = standing.borrow().clone().and_then(Result::err);
         match refusal {

@@ -1,13 +1,16 @@
 //! What an election and a contract net need to know about their process.
 
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use althing::NodeId;
 
-use crate::network::{self, Tls};
+use crate::network::{self, Tls, Trust};
 use crate::node;
+use crate::runner::{Observer, Runner, Serializable, Start};
 use crate::simulation::{Simulated, Simulation};
 
 /// Who a process is in an election or a contract net, and where it keeps its data.
@@ -138,6 +141,18 @@ impl Setup {
             network.peers.insert(node(id)?, address);
         }
         Ok(network)
+    }
+
+    pub(crate) async fn start<M: Serializable, O: Observer<M>>(
+        self,
+        network: network::Config,
+        trust: Trust,
+        machine: M::Config,
+        timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Copy + Send + 'static,
+        observer: impl Fn() -> O + Send + 'static,
+    ) -> Result<Runner<M>, Error> {
+        let Self { folder, simulation, .. } = self;
+        Ok(Start { folder, simulation, network, trust, machine, timers, observer }.start().await?)
     }
 }
 

@@ -22,7 +22,7 @@ use super::{KIND, MANAGER_ID, duration};
 use crate::lease::{Grant, Lease};
 use crate::network::Trust;
 use crate::round_trip::Portable;
-use crate::runner::{Observer, Start, Timers};
+use crate::runner::{Observer, Timers};
 use crate::{Error, Runner, Setup};
 
 /// A bid that takes longer is logged.
@@ -136,16 +136,7 @@ impl Contractor {
         let (sender, requests) = mpsc::unbounded_channel();
         let observer =
             move || Publisher { requests: sender.clone(), started: Vec::new(), grants: BTreeMap::new() };
-        let start = Start {
-            folder: setup.folder,
-            simulation: setup.simulation,
-            network,
-            trust,
-            machine,
-            timers: duration,
-            observer,
-        };
-        Ok((start.start().await?, requests))
+        Ok((setup.start(network, trust, machine, duration, observer).await?, requests))
     }
 }
 

@@ -15,7 +15,7 @@ use super::warnings::Warnings;
 use super::{KIND, MANAGER_ID, duration};
 use crate::network::Trust;
 use crate::round_trip::Portable;
-use crate::runner::{Observer, Start, Timers};
+use crate::runner::{Observer, Timers};
 use crate::{Error, Runner, Setup, Timing, lock};
 
 const MAX_KEY_BYTES: usize = 1 << 10;
@@ -67,16 +67,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
             unanswered: Warnings::new(&group),
             unwanted: Warnings::new(&group),
         };
-        let start = Start {
-            folder: setup.folder,
-            simulation: setup.simulation,
-            network,
-            trust,
-            machine,
-            timers: duration,
-            observer,
-        };
-        let runner = start.start().await?;
+        let runner = setup.start(network, trust, machine, duration, observer).await?;
         Ok(Self { runner, waiters, removals: Arc::default(), types: PhantomData })
     }
 

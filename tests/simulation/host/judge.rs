@@ -112,6 +112,9 @@ impl Judge {
 
     /// All computers were suspended for longer than any lease and its quarter.
     pub(crate) fn expire_all(&mut self) {
+        if self.holders > self.expired {
+            self.see("a long suspend follows a new lease", self.holders);
+        }
         self.expired = self.holders;
     }
 

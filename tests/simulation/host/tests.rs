@@ -50,6 +50,7 @@ fn jobs_keep_the_laws() {
         "a thread stops late",
         "work returns early",
         "work is dropped",
+        "a long suspend follows a new lease",
         "a call is dropped",
         "a result is read",
         "a failure is read",

@@ -1,4 +1,4 @@
-//! What a simulated process has in place of an operating system.
+//! Lets a simulation replace the disk, network, clock and threads of a process.
 
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -33,7 +33,7 @@ pub trait Simulation: Send + Sync + 'static {
     fn instant_of(&self, time: Duration) -> Instant;
 }
 
-/// Has the traits that the public types around it promise.
+/// This wrapper keeps `Setup` and `Lease` unwind-safe and `Debug`.
 #[derive(Clone)]
 pub(crate) struct Simulated(pub(crate) Arc<dyn Simulation>);
 

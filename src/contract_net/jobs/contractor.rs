@@ -34,7 +34,7 @@ pub enum ContractorInput {
     /// With a result, all of the work must have stopped. Without one, it has a quarter of a lease from now or from `Stop`,
     /// whichever came first.
     Ended(TaskId, Option<Text>),
-    /// The work has this result, but parts of it need that quarter of a lease to stop.
+    /// The work has returned this result, but its threads may run for up to a quarter of a lease more.
     Stopping(TaskId, Text),
 }
 

@@ -47,7 +47,7 @@ pub enum Timer {
     Hello,
     /// The work of this attempt has had its time to stop.
     Grace(TaskId, Timing),
-    /// Contractors are asked again about the jobs that they have passed on. This backoff has doubled this often.
+    /// Contractors are asked again about the jobs that they have passed on. The number counts the doublings of the backoff.
     Reoffer(u8, Timing),
 }
 

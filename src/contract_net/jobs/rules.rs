@@ -15,8 +15,8 @@ pub trait Rules: contract_net::Rules {
         !has_attempt
     }
 
-    /// Gray and Cheriton 1989: a lease that is given back early has not run through the margin in which its work stops. So the
-    /// attempt keeps its key for that long, unless the contractor has said that all its work has stopped.
+    /// Gray and Cheriton 1989: a lease that is released early skips its safety margin. So the attempt keeps its key for a
+    /// grace period, unless the contractor has confirmed that all its work has stopped.
     fn waits_for_stop(&self, has_failed: bool, is_still_stopping: bool) -> bool {
         has_failed || is_still_stopping
     }

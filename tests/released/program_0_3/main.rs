@@ -9,7 +9,7 @@ macro_rules! types {
     ($($item:expr => $type:ty;)*) => { $(let _: $type = $item;)* };
 }
 
-/// Each struct must have these public fields. This is for those that may get more.
+/// Each struct must have these public fields. Use this for non-exhaustive structs.
 macro_rules! fields {
     ($($owner:ty { $($field:ident: $type:ty),* $(,)? })*) => {
         $(let _ = |value: $owner| { $(let _: $type = value.$field;)* };)*
@@ -26,7 +26,7 @@ macro_rules! implements {
     };
 }
 
-/// Each future must have this output. It must also be `Send`, or no spawned task could await it.
+/// Each future must have this output type, and be `Send` so that it can be spawned.
 macro_rules! futures {
     ($($future:expr => $output:ty;)*) => { $(crate::is_send_future::<$output>($future);)* };
 }

@@ -145,7 +145,7 @@ async fn wipe(world: &Arc<World>, computer: usize) {
                 world.install(0, members[0].clone()).await;
             }
         }
-        // The operator follows the manual, and gives the contractor a new id.
+        // A wiped contractor is refused, so it gets a new id after a while.
         Protocol::Jobs => {
             world.install(computer, wiped).await;
             sleep(world.duration(4)).await;

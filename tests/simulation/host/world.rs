@@ -76,7 +76,7 @@ pub(crate) enum Phase {
     #[default]
     Opening,
     Faults,
-    /// The faults are over, and the applications behave well. Strangers go on.
+    /// The faults are over, and the applications behave well. Strangers keep running.
     Calm,
     /// An application has seen the promised progress.
     Done,

@@ -13,10 +13,10 @@ use super::payload::{Outcome, encode};
 use crate::Lease;
 use crate::round_trip::Portable;
 
-/// The JSON of the result or why there is none. It is `None` if the lease has ended first.
+/// The result as JSON, or an error message. `None` means that the lease ended before the work did.
 type Ending = Option<Outcome<Arc<str>>>;
 
-/// Runs the work. A panic from making the future goes on here, like one within it.
+/// Runs the work. If creating the future has panicked, that panic resumes here.
 pub(super) async fn perform<F: Future<Output: Portable + PartialEq>>(
     lease: Lease,
     work: Option<std::thread::Result<F>>,
@@ -25,7 +25,7 @@ pub(super) async fn perform<F: Future<Output: Portable + PartialEq>>(
     Some(encode("result", &result))
 }
 
-/// Work that has begun. If this is dropped without an outcome, the work counts as cancelled.
+/// A running attempt. Dropping it before it has an outcome revokes its lease and logs a cancellation.
 pub(super) struct Attempt {
     group: Arc<str>,
     lease: Lease,
@@ -42,7 +42,7 @@ impl Attempt {
     pub(super) fn end(mut self, ending: Result<Ending, JoinError>) -> ContractorInput {
         let token = self.lease.token();
         let attempt = TaskId::new(token);
-        // A thread can go on after a panic, or with its own clone of the lease.
+        // Threads may still be running if the work has panicked, or if a clone of the lease still exists.
         let lingers = ending.is_err() || self.lease.has_clones();
         let ending = ending.unwrap_or_else(|error| Some(Err(describe(&*error.try_into_panic().ok()?))));
         // This precedes the report, from which the manager counts the time to stop. A panic after the end of the lease may

@@ -121,11 +121,11 @@ impl Contractor {
         let machine = contractor::Config::new(node(setup.id), node(MANAGER_ID), capacity).map_err(|_| {
             Error::Invalid("the id 0 is the manager's: give each contractor one from 1 to 127".into())
         })?;
-        // tokio tells this only with a panic, which would otherwise fail each job for good.
+        // tokio reports missing timers only by panicking, which would otherwise fail each job for good.
         catch_unwind(|| drop(sleep(Duration::ZERO))).map_err(|_| {
             Error::Invalid("a contractor needs a tokio runtime with timers: call `enable_time`".into())
         })?;
-        // This is no error, because the manager may be on this computer under another name.
+        // This is only a warning, because the manager may be on this computer under another name.
         if is_local(&address) && !is_local(&manager) {
             tracing::warn!(
                 "a manager on another computer cannot reach {address:?}: set `Contractor::address`"
@@ -140,7 +140,7 @@ impl Contractor {
     }
 }
 
-/// Whether an address leads each computer to itself.
+/// Whether an address is loopback or unspecified.
 fn is_local(address: &str) -> bool {
     address.starts_with("localhost:")
         || address

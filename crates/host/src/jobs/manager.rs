@@ -55,7 +55,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         }
         let network = setup.network(KIND, vec![(MANAGER_ID, address.to_string())]).await?;
         let machine = ManagerConfig::new(network.id, timing).with_setback_reports(true);
-        // Anybody can call itself a contractor, so nobody's word stops the manager.
+        // Any process can connect as a contractor, so none may stop the manager.
         let trust = Trust { configured: Some(NodeSet::EMPTY), is_contractor: false };
         let waiters = Waiters::default();
         let woken = waiters.clone();

@@ -47,7 +47,7 @@ pub(super) fn decode<T: Portable>(json: &str) -> serde_json::Result<T> {
         // If this fails, too, its error is the better one: the first may only be about a valid integer key.
         let stored: Value = serde_json::from_str(json)?;
         let read = T::deserialize(IntegerKeys(&stored))?;
-        // Taking keys for integers is a guess, so it counts only if it gives the same JSON again.
+        // Parsing keys as integers is a guess, so the value must serialise to the same JSON.
         let again: Value = serde_json::from_str(&serde_json::to_string(&read)?)?;
         if again == stored { Ok(read) } else { Err(error) }
     })

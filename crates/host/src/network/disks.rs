@@ -51,13 +51,13 @@ pub(crate) struct Disks {
     alarm: mpsc::Sender<Alarm>,
 }
 
-/// Who may claim an id, and whose word stops a node.
+/// Who may claim an id, and which peers can stop a node by reporting a lost disk.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Trust {
     /// The peers with configured addresses. Each one is the process that answers there, and only that can stop the node. Other
     /// ids go to the first caller. With `None`, any caller is believed.
     pub(crate) configured: Option<NodeSet>,
-    /// Whether the node stops if the first peer to answer has another disk than it knew.
+    /// A contractor stops if, on its first connection, the manager's disk id differs from the stored one.
     pub(crate) is_contractor: bool,
 }
 
@@ -74,7 +74,7 @@ impl Trust {
 pub(crate) enum Alarm {
     /// This peer knew the node with another disk.
     LostDisk(NodeId),
-    /// A contractor knew its manager with another disk.
+    /// The manager's disk id differs from the one that this contractor has stored.
     OtherManager,
     /// A peer's id cannot be stored.
     Journal(journal::Error),

@@ -38,7 +38,7 @@ pub enum Error {
         /// The peer that has refused it.
         peer: NodeId,
     },
-    /// The folder of a contractor has met another manager than the one at its manager's address.
+    /// A contractor's folder was used with a different manager.
     #[error(
         "this contractor's folder belongs to another manager with the same name. Check the manager's address and folder. If \
          the manager has a new folder on purpose, give this contractor a new one, too"

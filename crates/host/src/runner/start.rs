@@ -21,7 +21,7 @@ use crate::simulation::Simulated;
 /// start tries for three seconds.
 const RETRY_PAUSES_MILLIS: [u64; 10] = [5, 10, 25, 60, 150, 300, 450, 500, 500, 1_000];
 
-/// Everything that one try needs, in a form that the next one can use again.
+/// The arguments of a start, kept for retries.
 pub(crate) struct Start<M: Serializable, T, O> {
     pub(crate) folder: PathBuf,
     pub(crate) simulation: Option<Simulated>,

@@ -4,7 +4,7 @@
 `althing mutants` breaks one rule at a time. This does the same to the rest of the code. It copies the
 repository to target/bugs, adds all bugs to the copy, each behind a switch, and builds it once. Then it runs
 `althing check` and `althing liveness` with one bug at a time. It exits with 1 unless the missed bugs are exactly
-those in the table "Bugs that the checker misses" of docs/verification.md, and with 2 if something else went wrong.
+those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
 
 The bugs are in the text files in this folder, separated by blank lines:
@@ -34,7 +34,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-DOCUMENTED = "docs/verification.md"
+DOCUMENTED = "docs/checking/verification.md"
 # The switch is a number that the library reads from the environment.
 SWITCH = """
 extern crate std as bug_std;

@@ -44,7 +44,7 @@ fn each_bug_of_the_lease_is_caught() {
 #[test]
 fn the_guide_shows_the_story_of_a_lease_that_counts_from_its_grant() {
     let story = violation(cluster(Some(Bug::CountsFromGrant))).to_string();
-    let guide = include_str!("../../docs/check-your-own.md");
+    let guide = include_str!("../../docs/checking/check-your-own.md");
     let shown = guide.split("```text\n").nth(1).and_then(|it| it.split("```").next()).expect("a story");
     assert!(shown.split("...\n").all(|part| story.contains(part.trim_end())), "{story}");
 }

@@ -21,11 +21,18 @@ fn root() -> &'static Path {
 }
 
 fn pages() -> Vec<PathBuf> {
-    let files = |path: PathBuf| match fs::read_dir(&path) {
-        Ok(folder) => folder.map(|entry| entry.expect("the entry can be read").path()).collect(),
-        Err(_) => vec![path],
-    };
-    PAGES.iter().flat_map(|page| files(root().join(page))).filter(|page| !page.is_dir()).collect()
+    PAGES.iter().flat_map(|page| pages_in(root().join(page))).collect()
+}
+
+/// The page itself, or the pages in a folder and its subfolders.
+fn pages_in(path: PathBuf) -> Vec<PathBuf> {
+    match fs::read_dir(&path) {
+        Ok(folder) => {
+            folder.flat_map(|entry| pages_in(entry.expect("the entry can be read").path())).collect()
+        }
+        Err(_) if path.extension().is_some_and(|it| it == "md") => vec![path],
+        Err(_) => Vec::new(),
+    }
 }
 
 /// The text of a page without its examples of code.
@@ -34,7 +41,7 @@ fn prose(page: &Path) -> String {
     text.split("```").step_by(2).collect()
 }
 
-/// The targets of all links in Markdown, such as `docs/hosting.md#members`.
+/// The targets of all links in Markdown, such as `docs/library/hosting.md#members`.
 fn links(prose: &str) -> impl Iterator<Item = &str> {
     prose.split("](").skip(1).filter_map(|rest| Some(rest.split_once([')', ' '])?.0))
 }

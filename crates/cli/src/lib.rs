@@ -61,7 +61,7 @@ enum Command {
     Fit(fit::FitArgs),
 }
 
-/// The newest release in the changelog. It is not the package's version: `docs/compatibility.md` says why.
+/// The newest release in the changelog. It is not the package's version: `docs/project/compatibility.md` says why.
 const RELEASE: &str = "0.3.0";
 
 /// Runs the command that the arguments of the process ask for, and returns its exit code.

@@ -1,6 +1,6 @@
 //! A lock service on three servers. At most one client has the lock, whichever server is asked.
 //!
-//! Start it, and type `lock ada` or `unlock ada`. `docs/hosting.md` has the flags for three servers, and the commands that
+//! Start it, and type `lock ada` or `unlock ada`. `docs/library/hosting.md` has the flags for three servers, and the commands that
 //! operate them.
 
 use std::error::Error;

@@ -17,7 +17,7 @@
 //! # }
 //! ```
 //!
-//! The machine is [`Leadership`], and the manual's page is `docs/election.md`.
+//! The machine is [`Leadership`], and the manual's page is `docs/library/election.md`.
 
 mod publisher;
 

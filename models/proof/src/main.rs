@@ -1,4 +1,4 @@
-//! Runs all proofs and their ties to the code. `docs/proofs.md` says what they mean, and `.ci/prove` starts this.
+//! Runs all proofs and their ties to the code. `docs/checking/proofs.md` says what they mean, and `.ci/prove` starts this.
 
 mod explored;
 #[allow(unused, reason = "the other models use the rest")]
@@ -85,7 +85,9 @@ fn run(arguments: &Arguments) -> Result<bool> {
     eprintln!("Running {chosen} of {all} checks with {}.", backend.version()?);
     let failed = job::run_all(jobs, *json);
     match failed {
-        0 if chosen == all => eprintln!("All checks have passed. docs/proofs.md says what they trust."),
+        0 if chosen == all => {
+            eprintln!("All checks have passed. docs/checking/proofs.md says what they trust.")
+        }
         0 => eprintln!("These checks have passed. A guarantee needs its other checks too."),
         _ => eprintln!("{failed} of {chosen} checks have failed."),
     }

@@ -17,7 +17,7 @@
 //! # Invariants
 //!
 //! The invariants read the recorded tasks before and after a step, and work out for themselves what the step had to do.
-//! `docs/invariants.md` lists them.
+//! `docs/checking/invariants.md` lists them.
 //!
 //! | file | invariants |
 //! |---|---|

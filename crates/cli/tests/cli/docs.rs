@@ -19,12 +19,25 @@ fn read(path: impl AsRef<Path>) -> String {
 
 /// The README and the pages of `docs/`, with their names.
 fn pages() -> Vec<(String, String)> {
-    let docs = fs::read_dir(Path::new(ROOT).join("docs")).expect("the folder docs");
-    let docs = docs.map(|page| format!("docs/{}", page.expect("a page").file_name().to_string_lossy()));
-    let mut names: Vec<_> =
-        docs.filter(|name| name.ends_with(".md")).chain(["README.md".to_owned()]).collect();
+    let mut names = pages_in("docs");
+    names.push("README.md".to_owned());
     names.sort();
     names.into_iter().map(|name| (name.clone(), read(name))).collect()
+}
+
+/// The names of the pages in a folder and its subfolders.
+fn pages_in(folder: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(Path::new(ROOT).join(folder)).expect("a folder") {
+        let entry = entry.expect("an entry");
+        let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
+        if entry.path().is_dir() {
+            names.extend(pages_in(&name));
+        } else if name.ends_with(".md") {
+            names.push(name);
+        }
+    }
+    names
 }
 
 /// The blocks of this language.
@@ -254,7 +267,8 @@ fn names(line: &str, name: &str) -> bool {
 
 #[test]
 fn every_mutant_is_listed_with_its_invariant() {
-    let (invariants, verification) = (read("docs/invariants.md"), read("docs/verification.md"));
+    let (invariants, verification) =
+        (read("docs/checking/invariants.md"), read("docs/checking/verification.md"));
     for model in althing_models::all() {
         for mutant in &model.mutants {
             let found =
@@ -271,7 +285,8 @@ fn every_mutant_is_listed_with_its_invariant() {
 #[test]
 fn the_guide_shows_the_template_as_it_is() {
     let files = ["src/lib.rs", "tests/abd.rs", "src/main.rs", "fuzz/fuzz_targets/abd.rs"];
-    let (guide, files) = (read("docs/check-your-own.md"), files.map(|it| read(format!("examples/abd/{it}"))));
+    let (guide, files) =
+        (read("docs/checking/check-your-own.md"), files.map(|it| read(format!("examples/abd/{it}"))));
     let shown = blocks(&guide, "rust");
     assert_eq!(shown.len(), files.len() + 2);
     let lease = read("crates/check/examples/lease.rs");
@@ -287,13 +302,13 @@ fn the_guide_shows_the_template_as_it_is() {
 
 #[test]
 fn each_line_of_the_fault_model_names_a_test() {
-    let page = read("docs/fault-model.md");
+    let page = read("docs/checking/fault-model.md");
     let rows: Vec<_> =
         page.lines().filter(|line| line.starts_with("| ") && !line.ends_with("| test |")).collect();
     assert!(!rows.is_empty());
     for row in rows {
         let link =
-            row.rsplit_once("](../").and_then(|(_, link)| link.strip_suffix("\") |")?.split_once(" \""));
+            row.rsplit_once("](../../").and_then(|(_, link)| link.strip_suffix("\") |")?.split_once(" \""));
         let (file, test) = link.unwrap_or_else(|| panic!("no test in {row}"));
         assert!(read(file).contains(&format!("#[test]\nfn {test}()")), "{file} has no test {test}");
     }

@@ -12,7 +12,7 @@ from apis import FRESH_TOKENS, OUTPUT_TOKENS, Call, Json
 from clients import Client
 from model import ANSWER, Model, Refusal
 
-MANUAL = Path(__file__).resolve().parents[4] / "docs" / "clients.md"
+MANUAL = Path(__file__).resolve().parents[4] / "docs" / "task-server" / "clients.md"
 LIMIT_SECONDS = 20
 # Half of what the tools of release 0.2.0 take. Codex counts four bytes as a token.
 MAX_CODEX_TOOL_TOKENS = 5_350

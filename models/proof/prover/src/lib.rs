@@ -1,4 +1,4 @@
-//! Proves specifications, and checks that code keeps to them. It knows no protocol. `docs/proofs.md` explains the method.
+//! Proves specifications, and checks that code keeps to them. It knows no protocol. `docs/checking/proofs.md` explains the method.
 //!
 //! | module | its job |
 //! |---|---|

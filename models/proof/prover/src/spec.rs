@@ -1,4 +1,4 @@
-//! Reads a specification. `docs/proofs.md` describes the language.
+//! Reads a specification. `docs/checking/proofs.md` describes the language.
 
 use std::collections::BTreeSet;
 

@@ -2,7 +2,7 @@
 //! must catch it.
 //!
 //! Those with a number, such as B1 or S3, are bugs that real implementations of Raft had, or that its authors
-//! warn of. `docs/invariants.md` lists them.
+//! warn of. `docs/checking/invariants.md` lists them.
 //!
 //! # Published bugs without a mutant here
 //!

@@ -1,4 +1,4 @@
-//! A cluster as `docs/operating.md` deploys it: real processes, each on an address of its own, with certificates and tokens.
+//! A cluster as `docs/task-server/operating.md` deploys it: real processes, each on an address of its own, with certificates and tokens.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};

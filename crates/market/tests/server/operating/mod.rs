@@ -1,4 +1,4 @@
-//! The recipes of `docs/operating.md`, with real processes, while agents work.
+//! The recipes of `docs/task-server/operating.md`, with real processes, while agents work.
 
 mod backups;
 mod cluster;

@@ -168,8 +168,8 @@ fn next_explains_the_task_and_a_client_can_split_within_its_worktree() {
 
 #[test]
 fn the_help_has_the_tested_commands_of_the_manual() {
-    let page =
-        fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/clients.md")).expect("it exists");
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/task-server/clients.md"))
+        .expect("it exists");
     let help = program().args(["work", "--help"]).output().expect("it runs").stdout;
     let commands: Vec<_> = page.lines().filter(|line| line.starts_with("althing-market work")).collect();
     assert_eq!(commands.len(), 3);

@@ -1,4 +1,4 @@
-//! The commands that `docs/work.md` gives to agents that come over MCP.
+//! The commands that `docs/task-server/work.md` gives to agents that come over MCP.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -27,7 +27,7 @@ impl<'a> Agent<'a> {
 
     /// Runs the recipe's line with these words in a new shell, as an agent's tool does.
     fn run(&self, words: &str, directory: &Path) -> Output {
-        let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/work.md"))
+        let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/task-server/work.md"))
             .expect("it exists");
         let line = page.lines().find(|line| line.starts_with(words)).expect("the recipe has this step");
         let programs = Path::new(env!("CARGO_BIN_EXE_althing-market")).parent().expect("it is in a folder");

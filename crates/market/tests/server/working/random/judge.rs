@@ -1,4 +1,4 @@
-//! Judges the three laws of `docs/worktrees.md`. It shares no code with `work`: it compares copies of folders that the agent and
+//! Judges the three laws of `docs/task-server/worktrees.md`. It shares no code with `work`: it compares copies of folders that the agent and
 //! the check have made with what `git archive` unpacks.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -36,6 +36,12 @@ fn main() -> ExitCode {
             Model::of("typo", || cluster(2, Bug::None)).guarantees("Duarble", "nothing checks this", &[]),
             Model::of("silent", || cluster(2, Bug::None)),
         ],
+        "omissions" => vec![
+            Model::of("commit", || live(Bug::None, commit::is_decided))
+                .omits("the liveness goals", "a nightly job checks them")
+                .omits("timer Gone", "it was slow"),
+        ],
+        "no-reason" => vec![plain().omits("timer", " ")],
         "unknown-bound" => vec![plain().guarantees("Durable", "commits are durable", &["nodes"])],
         "hostile" => vec![Model::of("../hostile", || {
             let describe = |node: &Node| format!("{HOSTILE}{}", if node.has_begun() { "!" } else { "" });

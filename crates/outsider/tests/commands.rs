@@ -66,6 +66,21 @@ fn a_check_of_several_models_prints_their_notes_and_unchecked_goals() {
 }
 
 #[test]
+fn an_acknowledged_note_is_counted_and_listed_on_demand() {
+    let program = Outsider::with("omissions");
+    let note = "the liveness goals were not checked (it commits)";
+    let text = program.exits(0, &["check"]);
+    assert!(!text.contains(note) && text.contains("1 note is acknowledged"), "{text}");
+    program.says(0, "check --notes", &format!("acknowledged: {note}"));
+    program.says(0, "check --notes", "reason: a nightly job checks them");
+    program.says(0, "liveness --notes", r#"unused: no note of this check needs omits("timer Gone", ..)"#);
+    let line: Value = serde_json::from_str(&program.exits(0, &["check", "--json"])).expect("JSON");
+    assert!(line["caveats"].to_string().contains(note), "{line}");
+    assert_eq!(line["acknowledged"][0]["reason"], "a nightly job checks them");
+    Outsider::with("no-reason").says(2, "check", "needs words of a note, and a reason");
+}
+
+#[test]
 fn the_summary_claims_only_what_was_shown() {
     let text = Outsider::with("guarantees").exits(1, &[]);
     let (_, summary) = text.split_once("main guarantee").expect("a summary");

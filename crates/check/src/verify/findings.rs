@@ -3,6 +3,7 @@
 use std::fmt;
 use std::ops::Deref;
 
+use crate::verify::coverage::Coverage;
 use crate::verify::report::Report;
 use crate::verify::scope::Scope;
 
@@ -14,6 +15,8 @@ pub struct Findings<R = Report> {
     pub(crate) report: R,
     pub(crate) scope: Scope,
     pub(crate) caveats: Vec<String>,
+    /// Empty unless the search is complete.
+    pub(crate) coverage: Vec<Coverage>,
     pub(crate) combinations: Option<usize>,
 }
 
@@ -28,7 +31,7 @@ impl Findings {
 
 impl<R> Findings<R> {
     pub(crate) fn new(report: R, scope: Scope, caveats: Vec<String>) -> Self {
-        Self { report, scope, caveats, combinations: None }
+        Self { report, scope, caveats, coverage: Vec::new(), combinations: None }
     }
 
     /// What was explored.

@@ -2,6 +2,7 @@
 
 pub(crate) mod caveats;
 mod commutes;
+pub(crate) mod coverage;
 pub(crate) mod declaration;
 mod digests;
 pub(crate) mod findings;
@@ -12,7 +13,7 @@ mod revival;
 pub(crate) mod scope;
 mod searches;
 mod standstill;
-mod vacuity;
+pub(crate) mod vacuity;
 
 use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -157,9 +158,12 @@ impl<'a> Verifier<'a> {
         if trusted.is_ok() && report.is_complete() {
             trusted = declaration::idle(space);
         }
+        let mut coverage = Vec::new();
         // The tests of symmetry add to the tables, in an order that depends on the threads.
         if trusted.is_ok() && report.is_complete() {
-            caveats.extend(vacuity::unused_events(space).into_iter().chain(vacuity::weak_properties(space)));
+            coverage = coverage::coverage(space);
+            caveats.extend(vacuity::unused_events(space, &coverage));
+            caveats.extend(vacuity::weak_properties(space));
         }
         if trusted.is_ok() && scope.symmetry {
             // If a run is not real, some test must fail.
@@ -179,7 +183,7 @@ impl<'a> Verifier<'a> {
             doubt(&mut report);
         }
         settle_deadlock(&mut report);
-        Findings::new(report, scope, caveats)
+        Findings { coverage, ..Findings::new(report, scope, caveats) }
     }
 
     /// Audits the digests of foreign nodes. A confirmed counterexample needs no audit, unless something else is said to hold.

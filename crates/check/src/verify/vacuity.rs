@@ -14,7 +14,8 @@ use crate::faults::network::Network;
 use crate::space::Space;
 use crate::space::behaviour::{Life, Offers, Outcome};
 use crate::space::messages::{Messages, numbers};
-use crate::trace::{Event, shortened};
+use crate::trace::shortened;
+use crate::verify::coverage::{Coverage, armed_timers};
 
 /// How many inputs, timers or properties a caveat names.
 const MAX_NAMED: usize = 3;
@@ -23,12 +24,10 @@ const MAX_NAMED: usize = 3;
 const MAX_SKIPPED_STEPS: usize = 1000;
 
 /// Caveats about events and faults that were declared, but never happened.
-pub(crate) fn unused_events(space: &Space) -> Vec<String> {
+pub(crate) fn unused_events(space: &Space, coverage: &[Coverage]) -> Vec<String> {
     let settings = &space.settings;
     let cells = || space.tables.cells.iter().filter_map(|(cell, of)| Some((cell, of.offers.get()?)));
     let is_never = |has: fn(&Offers) -> bool| !cells().any(|(_, offers)| has(offers));
-    let armed: FxHashSet<_> = cells().flat_map(|(cell, _)| space.behaviour.timers_of(cell)).collect();
-    let taken: FxHashSet<_> = space.tables.steps().filter_map(|step| step.stimulus).collect();
     let is_late = |step: &Outcome| {
         let offers = space.tables.cells.at(step.before).offers.get();
         offers.zip(step.stimulus).is_some_and(|(offers, stimulus)| offers.late.contains(&stimulus))
@@ -42,7 +41,10 @@ pub(crate) fn unused_events(space: &Space) -> Vec<String> {
             settings.faults.late_timers > 0 && !space.tables.steps().any(is_late),
             "no timer ever expired late, although late_timers allows it",
         ),
-        (settings.is_timed && armed.is_empty(), "no timer was ever armed, so timed() has no effect"),
+        (
+            settings.is_timed && armed_timers(space).next().is_none(),
+            "no timer was ever armed, so timed() has no effect",
+        ),
         (
             settings.has_choices && !settings.has_actors && is_never(|offers| !offers.choices.is_empty()),
             "choices() never returned anything to draw",
@@ -56,24 +58,8 @@ pub(crate) fn unused_events(space: &Space) -> Vec<String> {
     let mut caveats: Vec<_> =
         caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, it)| it.to_owned()).collect();
     caveats.extend(missing_crashes(space));
-    caveats.extend(naming(
-        "these timers were armed, but never allowed to expire",
-        &names(space, &armed) - &names(space, &taken),
-    ));
-    let inputs: BTreeSet<_> = space.behaviour.inputs().iter().filter_map(name).collect();
-    let effective =
-        space.tables.steps().filter(|step| !step.is_quiet).filter_map(|step| step.stimulus).collect();
+    caveats.extend(coverage.iter().filter_map(|it| naming(it.statement, it.missed.clone())));
     caveats
-        .extend(naming("these inputs were always forbidden or ignored", &inputs - &names(space, &effective)));
-    caveats
-}
-
-/// The names of the timers and inputs among these stimuli, under every renaming.
-fn names(space: &Space, stimuli: &FxHashSet<u32>) -> BTreeSet<String> {
-    let local = stimuli.iter().filter(|stimulus| space.behaviour.sender(**stimulus).is_none());
-    let renamed: FxHashSet<_> =
-        local.flat_map(|it| (0..space.renamings()).map(|r| space.renamed_stimulus(*it, r))).collect();
-    renamed.into_iter().filter_map(|stimulus| name(&space.behaviour.event(stimulus))).collect()
 }
 
 fn missing_crashes(space: &Space) -> Option<String> {
@@ -197,16 +183,8 @@ pub(crate) fn limits_met(space: &Space) -> Vec<String> {
     caveats
 }
 
-fn name(event: &Event) -> Option<String> {
-    match event {
-        Event::Timer(timer) => Some(format!("timer {timer:?}")),
-        Event::Input(input) => Some(format!("input {input:?}")),
-        Event::Message { .. } => None,
-    }
-}
-
 /// A caveat that ends with the first few of these names. `None` if there are none.
-fn naming(caveat: &str, names: BTreeSet<String>) -> Option<String> {
+pub(crate) fn naming(caveat: &str, names: BTreeSet<String>) -> Option<String> {
     let more = names.len().saturating_sub(MAX_NAMED);
     let named = shortened(names.into_iter().take(MAX_NAMED).reduce(|all, name| all + "; " + &name)?);
     Some(if more == 0 { format!("{caveat}: {named}") } else { format!("{caveat}: {named}; and {more} more") })

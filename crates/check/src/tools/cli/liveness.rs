@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::base::limits::Limits;
 use crate::tools::cli::counterexample::OutputArgs;
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::notes::{Noted, tell_notes, tell_scope};
+use crate::tools::cli::notes::{NoteArgs, Noted, acknowledged};
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::symmetry::SymmetryArgs;
@@ -43,6 +43,8 @@ pub(crate) struct LivenessArgs {
     limits: LimitArgs,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    notes: NoteArgs,
 }
 
 /// A profile of the protocol, or a mutant.
@@ -89,7 +91,7 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
         if verdict != Verdict::Good || cases.len() == 1 {
             stories.push((case, report));
         } else if mutant.is_none() {
-            passed.push((case, report.caveats));
+            passed.push((case, report));
         }
         if session.is_interrupted() {
             worst = worst.max(Verdict::Incomplete);
@@ -105,14 +107,10 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
                 let Some(trace) = &goal.trace else { continue };
                 args.output.tell(&title, &case.file(goal), trace)?;
             }
-            tell_scope(&title, report)?;
+            args.notes.tell_scope(&title, report.scope(), Noted::new(case.model, case.name, report))?;
         }
-        let noted = passed.iter().map(|(case, caveats)| Noted {
-            model: case.model.name,
-            profile: case.name,
-            caveats,
-        });
-        tell_notes(&noted.collect::<Vec<_>>())?;
+        let noted = passed.iter().map(|(case, report)| Noted::new(case.model, case.name, report));
+        args.notes.tell_notes(&noted.collect::<Vec<_>>())?;
     }
     Ok(worst)
 }
@@ -214,6 +212,7 @@ impl Case<'_> {
             "goals": report.goals.iter().map(goal).collect::<Value>(),
             "scope": report.scope(),
             "caveats": report.caveats(),
+            "acknowledged": acknowledged(Noted::new(self.model, self.name, report)),
             "ok": verdict == Verdict::Good,
         })
     }

@@ -2,6 +2,7 @@
 //! [`Model`] is the same type for every machine. [`Model::of`] makes one from a single cluster, and [`Model::new`]
 //! from [bounds](mod@crate::bounds).
 
+pub(crate) mod omission;
 mod plain;
 
 use std::io::BufRead;
@@ -54,13 +55,14 @@ pub struct Model {
     endless: Arc<dyn Fn(&str) -> String + Send + Sync>,
     /// Draws the bounds of a walk.
     draw: Option<Arc<dyn Fn(&mut Draw) -> String + Send + Sync>>,
-    /// The first mutant that expects a property which does not exist, and why.
+    /// The first mistake in the declaration, such as a mutant that expects a property which does not exist.
     #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) mistake: Option<String>,
     /// `None` if the model has bounds, which `endless` lifts.
     unlimited: Option<Unlimited>,
     #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) guarantee: Option<Guarantee>,
+    pub(crate) omissions: Vec<omission::Omission>,
 }
 
 /// The arguments of [`Model::guarantees`].
@@ -188,6 +190,7 @@ impl Model {
             mistake: None,
             unlimited: None,
             guarantee: None,
+            omissions: Vec::new(),
         }
     }
 

@@ -49,6 +49,7 @@ use crate::space::flaw::Flaw;
 use crate::space::state::{Nodes, State};
 use crate::verify::caveats::common_caveats;
 use crate::verify::commutes::Tester;
+use crate::verify::coverage;
 use crate::verify::digests::Audited;
 use crate::verify::findings::Findings;
 use crate::verify::liveness::commutes::test_calm;
@@ -101,7 +102,7 @@ impl<'a> LivenessCheck<'a> {
     /// Why they cannot be trusted.
     fn explore_calm(&self, findings: &mut Findings<LivenessReport>, is_reduced: bool) -> Result<(), Flaw> {
         let Self { space, watcher } = *self;
-        let Findings { report, caveats, scope, .. } = findings;
+        let Findings { report, caveats, scope, coverage, .. } = findings;
         let reductions =
             Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !space.is_ordered() };
         let mut probe = Probe::new(self, reductions, is_reduced);
@@ -110,7 +111,8 @@ impl<'a> LivenessCheck<'a> {
         declaration::overspent(space)?;
         if report.cut.is_none() {
             standstill(space, true, watcher)?;
-            caveats.extend(vacuity::unused_events(space));
+            *coverage = coverage::coverage(space);
+            caveats.extend(vacuity::unused_events(space, coverage));
         } else if probe.enough.is_none() {
             return self.breach();
         }

@@ -16,6 +16,7 @@ use crate::search::Spill;
 use crate::space::Space;
 use crate::tools::cli::counterexample::OutputArgs;
 use crate::tools::cli::error::CommandError;
+use crate::tools::cli::notes::NoteArgs;
 use crate::tools::cli::output::file_name;
 use crate::tools::cli::selection::Selected;
 use crate::tools::cli::session::{LimitArgs, Session};
@@ -100,6 +101,8 @@ pub(crate) struct CheckArgs {
     limits: LimitArgs,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    notes: NoteArgs,
     /// List the models with their bounds, profiles and mutants
     #[arg(long)]
     pub(crate) list: bool,
@@ -226,7 +229,7 @@ pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, Comman
         Ok(())
     })?;
     if !args.output.json {
-        print::report(&all, planned, session.elapsed(), &args.output)?;
+        print::report(&all, planned, session.elapsed(), args)?;
         if args.bounds == "quick" {
             summary::print(&program.name, &models, &all)?;
         }

@@ -9,11 +9,11 @@ use comfy_table::{Cell, Table};
 use serde_json::{Value, json};
 
 use super::agreement::{Agreement, Difference};
-use super::{Engine, Explored, verdict};
+use super::{CheckArgs, Engine, Explored, verdict};
 use crate::base::limits::Cut;
 use crate::tools::cli::counterexample::{OutputArgs, to_json};
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::notes::{Noted, tell_notes, tell_scope};
+use crate::tools::cli::notes::{Noted, acknowledged};
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::selection::{Selected, titled};
 use crate::tools::cli::table::{right, table};
@@ -50,6 +50,10 @@ impl Explored<'_> {
         format!("{}-{profile}-{}{by}", model.name, property.name)
     }
 
+    fn noted<'a>(&'a self, findings: &'a Findings) -> Noted<'a> {
+        Noted::new(self.selected.model, &self.selected.profile, findings)
+    }
+
     fn to_json(&self, engine: Engine, report: &Findings) -> Value {
         let header = self.selected.model.header(&self.selected.bounds, None);
         let property = |property: &PropertyReport| {
@@ -82,6 +86,7 @@ impl Explored<'_> {
             "transitions_uncovered": report.transitions_uncovered,
             "scope": report.scope(),
             "caveats": report.caveats(),
+            "acknowledged": acknowledged(self.noted(report)),
             "ok": report.is_ok(),
         });
         if let Some(Agreement { agrees, differences }) = &self.agreement {
@@ -98,7 +103,7 @@ pub(crate) fn report(
     all: &[Explored],
     planned: usize,
     time: Duration,
-    output: &OutputArgs,
+    args: &CheckArgs,
 ) -> Result<(), CommandError> {
     let is_compared = all.iter().any(|explored| explored.agreement.is_some());
     let runs = || all.iter().flat_map(|explored| explored.runs.iter().map(move |run| (explored, run)));
@@ -112,13 +117,13 @@ pub(crate) fn report(
     }
     print_coloured(&table, runs().map(|(_, (_, report))| &**report))?;
     for explored in all {
-        explain(explored, planned == 1, output)?;
+        explain(explored, planned == 1, args)?;
     }
-    let noted = all.iter().filter_map(|Explored { selected, runs, .. }| {
-        let (_, findings) = runs.first().filter(|(_, findings)| !is_told_in_full(findings, planned == 1))?;
-        Some(Noted { model: selected.model.name, profile: &selected.profile, caveats: findings.caveats() })
+    let noted = all.iter().filter_map(|explored| {
+        let (_, findings) = explored.runs.first()?;
+        (!is_told_in_full(findings, planned == 1)).then(|| explored.noted(findings))
     });
-    tell_notes(&noted.collect::<Vec<_>>())?;
+    args.notes.tell_notes(&noted.collect::<Vec<_>>())?;
     let seconds = time.as_secs_f64();
     let is_ok = |explored: &&Explored| explored.runs.iter().all(|(_, report)| report.is_ok());
     let complete = all.iter().filter(is_ok).count();
@@ -230,7 +235,7 @@ fn is_told_in_full(report: &Report, is_alone: bool) -> bool {
 
 /// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if there
 /// is a problem, or no other profile.
-fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(), CommandError> {
+fn explain(explored: &Explored, is_alone: bool, args: &CheckArgs) -> Result<(), CommandError> {
     let out = stdout();
     let Selected { model, profile, bounds } = &explored.selected;
     let title = titled(&format!("{} {profile}", model.name), model, bounds);
@@ -244,7 +249,7 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
                 writeln!(out, "{title}: this should be possible, but never happened: {}", property.name)?;
             }
             if let Some(trace) = &property.trace {
-                output.tell(&title, &explored.file(*engine, property), trace)?;
+                args.output.tell(&title, &explored.file(*engine, property), trace)?;
             }
         }
         if report.is_complete() && !report.transitions_uncovered.is_empty() {
@@ -255,7 +260,7 @@ fn explain(explored: &Explored, is_alone: bool, output: &OutputArgs) -> Result<(
             )?;
         }
         if is_told_in_full(report, is_alone) {
-            tell_scope(&title, report)?;
+            args.notes.tell_scope(&title, report.scope(), explored.noted(report))?;
         }
     }
     for difference in explored.agreement.iter().flat_map(|agreement| &agreement.differences) {

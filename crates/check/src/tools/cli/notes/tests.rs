@@ -1,0 +1,78 @@
+use std::collections::BTreeSet;
+
+use althing::NodeSet;
+use althing::raft::election::{Config, Election};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+
+use super::*;
+use crate::declare::cluster::Cluster;
+use crate::verify::coverage::{Coverage, MISSED_TIMERS};
+
+/// Some of these begin with another, and some differ only in a number.
+const TIMERS: [&str; 6] =
+    ["timer Bid", "timer Bids", "timer Bid_2", "timer Lease(1)", "timer Lease(12)", "timer Tidy"];
+
+fn model(quotes: &[&'static str]) -> Model {
+    let model =
+        Model::of("one", || Cluster::<Election>::new(Config::new(Default::default(), NodeSet::first(1))));
+    quotes.iter().fold(model, |model, quote| model.omits(quote, "it is slow"))
+}
+
+fn timers(missed: &[&str], covered: &[&str]) -> [Coverage; 1] {
+    let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<BTreeSet<_>>();
+    [Coverage { statement: MISSED_TIMERS, missed: &set(missed) - &set(covered), covered: set(covered) }]
+}
+
+fn some_timers() -> impl Strategy<Value = Vec<&'static str>> {
+    prop::sample::subsequence(&TIMERS[..], 0..=TIMERS.len())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Default::default() })]
+
+    #[test]
+    fn a_timer_is_noted_unless_a_profile_covers_it_and_hidden_only_if_it_is_quoted(
+        profiles in prop::collection::vec((some_timers(), some_timers()), 1..4),
+        quotes in some_timers(),
+    ) {
+        let model = model(&quotes);
+        let coverages: Vec<_> = profiles.iter().map(|(missed, covered)| timers(missed, covered)).collect();
+        let checks = coverages.iter().map(|coverage| Noted { model: &model, profile: "", caveats: &[], coverage });
+        let notes = merge(&checks.collect::<Vec<_>>());
+        for timer in TIMERS {
+            let is_missed = profiles.iter().any(|(missed, _)| missed.contains(&timer));
+            let is_covered = profiles.iter().any(|(_, covered)| covered.contains(&timer));
+            let expected = (is_missed && !is_covered).then_some(quotes.contains(&timer));
+            let naming = notes.iter().filter(|note| note.names.iter().any(|name| name == timer));
+            let are_hidden: Vec<_> = naming.map(|note| note.omission.is_some()).collect();
+            prop_assert_eq!(are_hidden, Vec::from_iter(expected), "{}", timer);
+        }
+    }
+}
+
+fn printed(quotes: &[&'static str], caveats: &[String], coverage: &[Coverage]) -> String {
+    let model = model(quotes);
+    NoteArgs::default().text(&model, &merge(&[Noted { model: &model, profile: "", caveats, coverage }]))
+}
+
+#[test]
+fn acknowledging_other_numbers_does_not_hide_a_timer_that_never_expires() {
+    let coverage = timers(&["timer Lease(2)", "timer Bid(1)"], &["timer Lease(1)"]);
+    let gap = format!("  note: {MISSED_TIMERS}: timer Bid(1)\n");
+    let variant = "  note: these timers expired only with other numbers: timer Lease(2)\n";
+    assert_eq!(printed(&[], &[], &coverage), format!("{gap}{variant}"));
+    assert_eq!(printed(&["only with other numbers"], &[], &coverage), gap);
+}
+
+#[test]
+fn acknowledging_one_name_of_a_list_keeps_the_others() {
+    let caveats = ["runs were not followed beyond these bounds: attempts; terms".to_owned()];
+    assert_eq!(printed(&[], &caveats, &[]), format!("  note: {}\n", caveats[0]));
+    assert_eq!(
+        printed(&["bounds: terms"], &caveats, &[]),
+        "  note: runs were not followed beyond these bounds: attempts\n"
+    );
+    assert_eq!(printed(&["attempts", "terms"], &caveats, &[]), "");
+    assert_eq!(printed(&["not followed"], &caveats, &[]), "");
+}

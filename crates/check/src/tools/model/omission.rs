@@ -1,0 +1,35 @@
+//! What a model leaves out on purpose.
+
+use super::Model;
+
+/// The arguments of [`Model::omits`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Omission {
+    pub(crate) quote: &'static str,
+    pub(crate) reason: &'static str,
+}
+
+impl Model {
+    /// Acknowledges an intended omission. The commands `check` and `liveness` then only count the notes that contain
+    /// `quote`, so that a new note stands out. `--notes` and `--json` still list them, with your `reason`. Verdicts and
+    /// [caveats](crate::Findings::caveats) do not change.
+    ///
+    /// The quote must consist of whole words of the note. If a note lists timers, inputs or other names, each is matched
+    /// alone, after the note's opening words. So `timer Heartbeat` hides neither `timer HeartbeatAck` nor any other timer.
+    ///
+    /// ```
+    /// # use althing::{NodeSet, raft::election::{Config, Election}};
+    /// # let cluster = || althing_check::Cluster::<Election>::new(Config::new(Default::default(), NodeSet::first(1)));
+    /// let model = althing_check::Model::of("election", cluster)
+    ///     .omits("timer Heartbeat", "the network repeats the first heartbeat anyway");
+    /// ```
+    #[must_use]
+    pub fn omits(mut self, quote: &'static str, reason: &'static str) -> Self {
+        if !quote.contains(char::is_alphanumeric) || reason.trim().is_empty() {
+            self.mistake
+                .get_or_insert(format!("omits({quote:?}, {reason:?}) needs words of a note, and a reason"));
+        }
+        self.omissions.push(Omission { quote, reason });
+        self
+    }
+}

@@ -16,7 +16,8 @@
 //!    operations. The first start is a restart with an empty disk.
 //! 3. **Timers.** [`Op::Arm`](crate::Op::Arm) starts a timer, or restarts it if it is running;
 //!    [`Op::Disarm`](crate::Op::Disarm) stops it. The machine only names its timers, and you choose how long
-//!    they run. No duration can break safety, but a bad one can prevent progress.
+//!    they run. A bad duration can prevent progress. Raft's log and Paxos are safe with any durations, but
+//!    leases are not: a machine that relies on a lease says how long its timers must run.
 //! 4. **Honesty.** Report each message exactly as it was sent, and from the node that sent it. Messages may
 //!    be lost, duplicated, delayed and reordered.
 //!

@@ -68,7 +68,7 @@
 //! | **1. Consensus** | |
 //! | leader election: terms, votes, heartbeats | [`raft::election`](crate::raft::election) |
 //! | log replication | [`raft`](crate::raft) |
-//! | an orchestrator that is replaced when it fails | [`raft::election`](crate::raft::election), which also works without a log |
+//! | an orchestrator that is replaced when it fails | [`raft::leadership`](crate::raft::leadership), whose leases keep two orchestrators from acting at once |
 //! | **2. Markets** | |
 //! | the allocation problem, solved by a central scheduler | [`auction::solve`](mod@crate::auction::solve), [`schedule`] |
 //! | solving it again when something changes | [`auction::warm`](crate::auction::warm) |

@@ -37,11 +37,24 @@ proptest! {
     }
 
     #[test]
+    fn gustafson_lies_between_amdahl_and_k(s in 0.0..=1.0_f64, k in 1.0..1e4_f64) {
+        let speedup = gustafson(fraction(s), agents(k));
+        prop_assert!(amdahl(fraction(1.0 - s), agents(k)) <= speedup * (1.0 + 1e-9));
+        prop_assert!(speedup <= k);
+    }
+
+    #[test]
     fn gustafson_equals_amdahl_with_the_converted_fraction(s in 0.0..=1.0_f64, k in 1.0..1e4_f64) {
         let serial = serial_on_one(fraction(s), agents(k));
         let same = amdahl(fraction(1.0 - serial), agents(k));
         // The error of 1 - (1 - serial) is multiplied by k.
         prop_assert!(near(gustafson(fraction(s), agents(k)), same, 1e-15 * (10.0 + k)));
+    }
+
+    #[test]
+    fn karp_flatt_is_a_fraction_for_speedups_from_one_to_k(part in 0.0..=1.0_f64, k in 1.5..1e3_f64) {
+        let serial = karp_flatt(positive(k.powf(part)), agents(k)).expect("k > 1");
+        prop_assert!((-1e-12..=1.0 + 1e-12).contains(&serial));
     }
 
     #[test]
@@ -55,6 +68,16 @@ proptest! {
         let speedup = usl(sigma, kappa).speedup(agents(k));
         let told = karp_flatt(positive(speedup), agents(k)).expect("k > 1");
         prop_assert!(near(told, sigma + kappa * k, 1e-9) || (told - sigma - kappa * k).abs() < 1e-12);
+    }
+
+    #[test]
+    fn the_universal_law_exceeds_neither_amdahl_nor_its_peak(
+        sigma in 0.0..=1.0_f64, log_kappa in -6.0..0.0_f64, k in 1.0..200.0_f64
+    ) {
+        let law = usl(sigma, 10_f64.powf(log_kappa));
+        let speedup = law.speedup(agents(k));
+        prop_assert!(speedup <= amdahl(fraction(1.0 - sigma), agents(k)) * (1.0 + 1e-12));
+        prop_assert!(speedup <= law.peak().expect("kappa is not 0").speedup * (1.0 + 1e-12));
     }
 
     #[test]
@@ -89,6 +112,13 @@ proptest! {
         prop_assert!(least <= most * (1.0 + 1e-12));
         prop_assert!(most <= greedy_ratio(agents(k)) * least * (1.0 + 1e-12));
         prop_assert!(near(load.parallelism() * load.span(), load.work(), 1e-12));
+    }
+
+    /// The bounds are the integrals of `1/x` below and above the sum.
+    #[test]
+    fn harmonic_numbers_lie_between_two_logarithms(k in 1..1_000_u32) {
+        let bounds = f64::from(k + 1).ln()..=1.0 + f64::from(k).ln();
+        prop_assert!(bounds.contains(&harmonic(count(k))));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-use althing::coordination::laws::{greedy_ratio, harmonic};
+use althing::coordination::laws::{amdahl, greedy_ratio, harmonic};
 use althing::coordination::regimes::Sandwich;
 use althing::coordination::simulator::*;
 use althing::coordination::sync_cost::{Shape, equal_tasks};
@@ -62,6 +62,24 @@ proptest! {
         prop_assert!(free.makespan >= longest);
         // Graham's bound for any list schedule, which is looser.
         prop_assert!(free.makespan <= greedy_ratio(agents(f64::from(k))) * load.at_least(count(k).into()) * (1.0 + 1e-12));
+    }
+
+    /// All other tasks wait for one serial task, so it is Amdahl's serial part.
+    #[test]
+    fn a_run_never_beats_amdahl_and_equal_shares_reach_it(
+        serial in 0.1..50.0_f64, times in prop::collection::vec(0.1..10.0_f64, 1..40), k in 1..12_u32,
+    ) {
+        let parallel: f64 = times.iter().sum();
+        let work = serial + parallel;
+        let speedup = |times: &[f64]| {
+            let mut tasks = vec![task(serial, &[])];
+            tasks.extend(times.iter().map(|time| task(*time, &[0])));
+            work / run(&tasks, count(k), once(tasks.len(), 0.0)).expect("there is no cycle").makespan
+        };
+        let bound = amdahl(fraction(parallel / work), count(k).into());
+        prop_assert!(speedup(&times) <= bound * (1.0 + 1e-12));
+        let equal_shares = vec![parallel / f64::from(k); k as usize];
+        prop_assert!(near(speedup(&equal_shares), bound, 1e-12));
     }
 
     #[test]

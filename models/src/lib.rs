@@ -32,6 +32,7 @@ mod extended;
 mod jobs;
 mod leadership;
 mod lease_clocks;
+mod omissions;
 pub mod paxos;
 pub mod raft;
 pub mod replicated;
@@ -51,7 +52,7 @@ const SYMMETRY_TESTS: u64 = 4000;
 
 /// All models, in the order in which the command line lists them.
 pub fn all() -> Vec<Model> {
-    vec![
+    let models = [
         election::model(),
         leadership::model(),
         raft::model(),
@@ -67,5 +68,6 @@ pub fn all() -> Vec<Model> {
         task_bids::model(),
         paxos::model(),
         paxos::register_model(),
-    ]
+    ];
+    models.map(omissions::acknowledge).into()
 }

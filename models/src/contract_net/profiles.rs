@@ -54,6 +54,8 @@ const QUICK: Profiles = &[
     ("equal-bids", Bounds { rounds: 1, alike: true, ..Bounds::DEFAULT }),
     // A contractor renews its lease. Bids do not expire.
     ("renewals", Bounds { rounds: 2, claims: 2, lapses: false, ..Bounds::DEFAULT }),
+    // The manager crashes between two awards of a task. This is small enough for stateright in `althing` without a command.
+    ("manager-crash", Bounds { rounds: 2, lapses: false, manager_crashes: 1, ..Bounds::DEFAULT }),
     // Both sides crash, and the task may be cancelled. Bids do not expire.
     (
         "crashes-and-cancel",
@@ -140,16 +142,7 @@ const QUICK: Profiles = &[
     // Each of three tasks waits for the one before. The first may be cancelled. One contractor, one round.
     (
         "chain-of-three",
-        Bounds {
-            contractors: 1,
-            tasks: 3,
-            rounds: 1,
-            chain: true,
-            cancels: 1,
-            lapses: false,
-            lost_leases: false,
-            ..Bounds::DEFAULT
-        },
+        Bounds { contractors: 1, tasks: 3, rounds: 1, chain: true, cancels: 1, ..Bounds::DEFAULT },
     ),
     // The second task waits for the first, but may be added when that is already done or cancelled.
     (

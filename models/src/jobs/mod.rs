@@ -108,6 +108,8 @@ pub(crate) fn model() -> Model {
         ("two-jobs", Bounds { jobs: 2, setbacks: true, ..Bounds::DEFAULT }),
         ("replaced", REPLACED),
         ("shorter-lease", SHORTER_LEASE),
+        ("shorter-lease-renewal", Bounds { claims: 2, capacity: 1, setbacks: true, ..SHORTER_LEASE }),
+        ("replaced-crash", Bounds { replaces: true, crashes: 1, ..ENDLESS_WORK }),
         ("busy-and-idle", Bounds { contractors: 2, capacity: 1, jobs: 2, setbacks: true, ..ENDLESS_WORK }),
         ("stops-late", STOPS_LATE),
         ("stops-late-crash", Bounds { lingers: true, crashes: 1, ..ENDLESS_WORK }),

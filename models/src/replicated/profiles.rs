@@ -37,6 +37,7 @@ const QUICK: Profiles = &[
     ),
     ("two-replicas", Bounds { nodes: 2, add: 1, look: 1, add_later: 1, crashes: 1, ..Bounds::DEFAULT }),
     ("write", Bounds { add: 1, ..Bounds::DEFAULT }),
+    ("two-writes-crash", Bounds { nodes: 2, add_two: 1, message: 1, crashes: 1, ..Bounds::DEFAULT }),
     ("two-reads", Bounds { look: 2, ..Bounds::DEFAULT }),
     ("snapshot", Bounds { add: 2, ..SNAPSHOT }),
     ("snapshot-heartbeats", Bounds { add: 1, heartbeats: true, ..SNAPSHOT }),

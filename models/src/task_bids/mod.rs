@@ -3,8 +3,9 @@
 //!
 //! # What it covers
 //!
-//! - **Requests** come in any order, and reports are repeated. Each tells any time from a few. Time goes back only if
-//!   a wait has ended after the last of these, and the server then restarts.
+//! - **Requests** come in any order, and reports are repeated. Each tells any time from a few. Time goes back only after
+//!   an expiry, or if a wait has ended after the last of these and the server then restarts.
+//! - **Timers**: leases expire, agents give up waiting and are dropped, and finished tasks are forgotten.
 //! - **Crashes** at any moment, also between two writes. The server restarts with a state that was cut into parts.
 //!
 //! # What it leaves out
@@ -33,7 +34,7 @@ use althing::contract_net::award::Pricing;
 use althing::contract_net::ids::{Epoch, Money, TaskId};
 use althing::contract_net::{Published, Rules};
 use althing::task_market::server::{self, Announcement, Options, Purpose, Report};
-use althing::task_market::{Ask, Config, Holding, Posting, Request, TaskServer};
+use althing::task_market::{Ask, Config, Holding, Posting, Request, TaskServer, Timer};
 use althing::{Event, NodeId, NodeSet};
 
 use althing_check::bounds::{BoundsError, Key};
@@ -52,6 +53,9 @@ bounds! {
         failures: bool = Key::new("1: the first attempt at a task may fail", 0, 1, 0),
         crashes: u8 = surroundings::CRASHES,
         late_timers: u8 = surroundings::LATE_TIMERS,
+        expiries: bool = Key::new("1: the lease of the first attempt at a task may expire", 0, 1, 0),
+        leaves: bool = Key::new("1: requests for work time out, and silent agents are dropped", 0, 1, 0),
+        tidy: bool = Key::new("1: the list may be tidied once, which forgets the finished tasks", 0, 1, 0),
     }
 }
 
@@ -74,6 +78,9 @@ pub fn model() -> Model {
         ("third-agent", Bounds { agents: 3, tasks: 1, ..Bounds::DEFAULT }),
         ("two-kinds", Bounds { kinds: true, ..Bounds::DEFAULT }),
         ("crash", Bounds { tasks: 1, failures: true, crashes: 1, late_timers: 1, ..Bounds::DEFAULT }),
+        ("expiry", Bounds { tasks: 1, expiries: true, ..Bounds::DEFAULT }),
+        ("agents-leave", Bounds { tasks: 1, leaves: true, ..Bounds::DEFAULT }),
+        ("tidy", Bounds { tasks: 1, tidy: true, ..Bounds::DEFAULT }),
     ];
     let full = [("two-tasks-crash", Bounds { crashes: 1, ..Bounds::DEFAULT })];
     Model::new("task-bids", "a list that learns what its agents cost", |bounds| {
@@ -94,6 +101,9 @@ fn draw(draw: &mut Draw) -> Bounds {
         failures: draw.one_in(2),
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: Faults::ENDLESS,
+        expiries: draw.one_in(3),
+        leaves: draw.one_in(3),
+        tidy: draw.one_in(4),
     }
 }
 
@@ -113,7 +123,7 @@ fn space<R: Rules>(bounds: &Bounds, rules: R, tamper: Tamper<TaskServer<R>>) -> 
         .tamper(Tamper { reads: from_parts, ..tamper })
         .first(first.map(|input| (node, input)))
         .inputs(requests(bounds, earlier).into_iter().flat_map(|it| TIMES.map(|time| at(time, it.clone()))))
-        .environment(is_possible)
+        .environment(environment(*bounds))
         .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
         .describe(describe)
         .traceable();
@@ -130,9 +140,8 @@ fn requests(bounds: &Bounds, earlier: u8) -> Vec<Input> {
         }
         for agent in 1..=bounds.agents {
             requests.push(report(agent, task, 1, true));
-            if bounds.failures {
-                requests.extend([report(agent, task, 1, false), report(agent, task, 2, true)]);
-            }
+            requests.extend(bounds.failures.then(|| report(agent, task, 1, false)));
+            requests.extend((bounds.failures || bounds.expiries).then(|| report(agent, task, 2, true)));
         }
     }
     requests
@@ -172,14 +181,24 @@ fn report(agent: u8, task: u8, epoch: u64, is_done: bool) -> Input {
     (20, request)
 }
 
-/// Tasks are posted in order, and agents report on their own awards. Of the timers, only reviews expire.
-fn is_possible<R: Rules>(list: &TaskServer<R>, event: &Event<TaskServer<R>>) -> bool {
+fn environment<R: Rules>(bounds: Bounds) -> impl Fn(&TaskServer<R>, &Event<TaskServer<R>>) -> bool + use<R> {
+    move |list, event| match event {
+        Event::Input(input) => may_come(list, input),
+        Event::Timer(timer) => match timer.purpose() {
+            Purpose::List(Timer::Lease(_, epoch, _)) => bounds.expiries && epoch.get() == 1,
+            Purpose::List(Timer::Patience(..) | Timer::Presence(_)) => bounds.leaves,
+            Purpose::List(Timer::Tidy) => bounds.tidy && list.state().list().tidied() == 0,
+            purpose => matches!(purpose, Purpose::Review(_)),
+        },
+        Event::Message { .. } => false,
+    }
+}
+
+/// Tasks are posted in order, and not again after they were forgotten. Agents report on their own awards.
+fn may_come<R: Rules>(list: &TaskServer<R>, (number, request): &Input) -> bool {
     let (state, ledger) = (list.state(), list.state().list().ledger());
-    let Event::Input((number, request)) = event else {
-        return matches!(event, Event::Timer(timer) if matches!(timer.purpose(), Purpose::Review(_)));
-    };
     let is_next = match &request.request {
-        Request::Post(_) => ledger.tasks().count() as u64 + 1 == *number,
+        Request::Post(_) => state.list().tidied() == 0 && ledger.tasks().count() as u64 + 1 == *number,
         Request::Deliver(holding, _) | Request::GiveBack { holding, .. } => {
             let tenure = ledger.task(holding.task).and_then(|task| task.tenure());
             tenure.is_some_and(|it| {

@@ -15,8 +15,9 @@ use super::{AGENTS, Bounds, KINDS, TIMES, WAIT};
 
 pub(super) fn add<R: Rules>(cluster: Cluster<TaskServer<R>>, bounds: &Bounds) -> Cluster<TaskServer<R>> {
     let may_lose = bounds.crashes > 0;
+    let may_go_back = bounds.crashes > 0 || bounds.expiries;
     let mut cluster = cluster
-        .each_step("WaitBounded", move |step| ends_in_time(step, may_lose))
+        .each_step("WaitBounded", move |step| ends_in_time(step, may_go_back))
         .each_node("WaitTimed", is_timed)
         .each_node("WaitsForBetter", |node| {
             let (state, cheapest) = (node.machine.state(), AGENTS[1].0);
@@ -97,7 +98,22 @@ fn is_known(state: &State, agent: AgentId) -> bool {
 }
 
 fn is_known_for(state: &State, task: TaskId, agent: AgentId) -> bool {
-    state.experience(agent, state.kind(task)).is_some()
+    has_reported(state, agent, state.kind(task))
+}
+
+/// Whether the agent has certainly reported a cost in time. An expiry counts as a failure, but teaches no cost.
+fn has_reported(state: &State, agent: AgentId, kind: &str) -> bool {
+    let expired = attempts(state, agent, kind).filter(|it| it.outcome == Outcome::Expired).count() as u64;
+    state
+        .experience(agent, kind)
+        .is_some_and(|it| it.done > 0 || state.list().tidied() == 0 && it.failed > expired)
+}
+
+/// The agent's attempts at the tasks of this kind that are still in the list.
+fn attempts<'a>(state: &'a State, agent: AgentId, kind: &'a str) -> impl Iterator<Item = &'a Attempt> {
+    let tasks = state.list().ledger().tasks().filter(move |(task, _)| state.kind(*task) == kind);
+    let all = tasks.filter_map(|(task, _)| state.details(task)).flat_map(|it| &it.attempts);
+    all.filter(move |it| &*it.agent == name(state, agent))
 }
 
 /// Whether another agent may seem cheaper than this one, because only its bid is known.
@@ -142,9 +158,9 @@ fn deadline(state: &State, task: TaskId) -> u64 {
 
 /// After a step that has decided on awards, no task waits although its time was over by then.
 ///
-/// A review can record a later time than any request tells. With `may_restart`, a request may have set the clock back
+/// A review or an expiry can record a later time than any request tells. With `may_go_back`, a request may have set the clock back
 /// since, so such a time counts only in the step that records it.
-fn ends_in_time<R: Rules>(step: &Step<'_, TaskServer<R>>, may_restart: bool) -> bool {
+fn ends_in_time<R: Rules>(step: &Step<'_, TaskServer<R>>, may_go_back: bool) -> bool {
     let now = match step.cause {
         Cause::Event(Event::Input((_, request)))
             if matches!(request.request, task_market::Request::Ask(_)) =>
@@ -154,7 +170,7 @@ fn ends_in_time<R: Rules>(step: &Step<'_, TaskServer<R>>, may_restart: bool) -> 
         Cause::Event(_) | Cause::Restart => 0,
     };
     let latest = latest_time(step.after.state());
-    let is_current = !may_restart || latest > latest_time(step.disk);
+    let is_current = !may_go_back || latest > latest_time(step.disk);
     let now = now.max(if is_current { latest } else { latest.min(TIMES[1]) });
     let is_reminder = |op: &Op<_>| matches!(op, Op::<TaskServer<R>>::Output((_, it)) if matches!(it.answer, task_market::Answer::Busy(_)));
     step.crashed
@@ -216,19 +232,23 @@ fn each_award<R: Rules>(
 /// With `may_lose`, a crash may have come between the end of an attempt and its lesson.
 fn is_learnt(state: &State, may_lose: bool) -> bool {
     agents(state).flat_map(|agent| KINDS.map(|kind| (agent, kind))).all(|(agent, kind)| {
-        let tasks = || state.list().ledger().tasks().filter(|(task, _)| state.kind(*task) == kind);
-        let attempts = || {
-            tasks()
-                .filter_map(|(task, _)| state.details(task))
-                .flat_map(|it| &it.attempts)
-                .filter(|it| &*it.agent == name(state, agent))
-        };
+        let attempts = || attempts(state, agent, kind);
         let count = |outcome| attempts().filter(|it: &&Attempt| it.outcome == outcome).count() as u64;
         let (known, cost) = (state.experience(agent, kind).cloned().unwrap_or_default(), cost(state, agent));
         let agrees = |learnt: u64, recorded: u64| learnt == recorded || may_lose && learnt < recorded;
-        agrees(known.done, count(Outcome::Done))
-            && agrees(known.failed, count(Outcome::Failed))
-            && known.spent.get() == cost * known.attempts
-            && known.bid.is_none_or(|bid| known.cost(&bid) == cost as f64)
+        let expired = count(Outcome::Expired);
+        // A cost that comes after the expiry is still spent. It has writes of its own, which a crash can separate.
+        let unreported =
+            attempts().filter(|it| it.outcome == Outcome::Expired && it.cost.is_none()).count() as u64;
+        let error = (known.spent.get() + cost * unreported).abs_diff(cost * known.attempts);
+        let is_counted = agrees(known.done, count(Outcome::Done))
+            && agrees(known.failed, count(Outcome::Failed) + expired)
+            && error <= if may_lose { cost * expired } else { 0 };
+        let is_estimated = known.bid.is_none_or(|bid| {
+            known.cost(&bid) == cost as f64
+                || !has_reported(state, agent, kind) && known.cost(&bid) == bid.cost.get() as f64
+        });
+        // The attempts at forgotten tasks can no longer be counted.
+        is_estimated && (is_counted || state.list().tidied() > 0)
     })
 }

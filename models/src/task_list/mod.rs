@@ -160,7 +160,8 @@ fn extended_cluster<R: Rules>(
     let cluster = cluster
         .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
         .environment(environment(bounds))
-        .notes(|(_, answer)| matches!(answer, Answer::Refused(_)))
+        // The refusal is all that a mistake does, so it must not count as being ignored.
+        .notes(|(number, answer)| matches!(answer, Answer::Refused(_)) && !mistakes::contains(*number))
         .describe(describe)
         .traceable();
     let cluster = properties::witnesses(properties::invariants(cluster, *bounds), bounds);

@@ -41,6 +41,11 @@ const QUICK: Profiles = &[
     ),
     ("takeover", Bounds { begin: 1, replicas: 2, contractors: 1, rounds: 1, ..SMALL }),
     ("two-agents", Bounds { begin: 2, replicas: 1, crashes: 1, ..SMALL }),
+    ("bids-lapse", Bounds { begin: 1, replicas: 1, contractors: 1, lapses: true, ..SMALL }),
+    (
+        "heartbeats",
+        Bounds { begin: 2, replicas: 2, contractors: 1, rounds: 1, terms: 1, heartbeats: true, ..SMALL },
+    ),
 ];
 
 const MORE_QUICK: &[(&str, Bounds, More)] = &[(

@@ -101,6 +101,7 @@ bounds! {
         team: u8 = Key::new("1: agents act on their own, for liveness; 2: and all timers may expire, to replay such a run", 0, 2, 0),
         refusers: bool = Key::new("1: all agents of a team but the first are cheaper, and put off every task", 0, 1, 0),
         award: u8 = Key::new("a team gets its tasks by 0: the lowest bid; 1: expected cost; 2: windows", 0, 2, 0),
+        leaves: bool = Key::new("1: silent agents are dropped", 0, 1, 0),
     }
 }
 

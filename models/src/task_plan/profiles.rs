@@ -66,6 +66,8 @@ const QUICK: Profiles = &[
     ("shared-prefix", Bounds { tasks: 3, paths: 5, capacity: 2, ..ONE }),
     ("starvation", WIDE),
     ("reservations", RESERVES),
+    ("reservations-agents-leave", Bounds { leaves: true, ..RESERVES }),
+    ("declines-agents-leave", Bounds { leaves: true, ..DECLINES }),
     ("lapses", LAPSES),
     ("until-idle", Bounds { agents: 2, tasks: 2, shape: 2, skills: true, until: 1, ..ONE }),
     ("split", Bounds { expiries: true, setbacks: 2, late: true, readers: true, crashes: 1, ..SPLITS }),
@@ -149,6 +151,7 @@ fn draw(draw: &mut Draw) -> Bounds {
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: Faults::ENDLESS,
         promises: draw.one_in(8),
+        leaves: draw.one_in(4),
         ..ONE
     }
 }

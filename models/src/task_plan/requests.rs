@@ -217,7 +217,7 @@ pub(super) fn may_expire(bounds: &Bounds, tasks: Tasks<'_>, purpose: Purpose) ->
             !is_current || bounds.expiries && has_setbacks(bounds, tasks)
         }
         Purpose::List(Timer::Tidy) => tasks.0.list().tidied() < bounds.tidy.into(),
-        Purpose::List(Timer::Presence(_)) => false,
+        Purpose::List(Timer::Presence(_)) => bounds.leaves,
         _ => true,
     }
 }

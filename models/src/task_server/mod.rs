@@ -109,6 +109,7 @@ bounds! {
         cuts: u8 = surroundings::CUTS,
         late_timers: u8 = surroundings::LATE_TIMERS,
         worker: bool = Key::new("1: only a worker without clocks, which may get any answer at any moment", 0, 1, 0),
+        leaves: bool = Key::new("1: requests for work time out, and silent agents are dropped, as with repeats=255", 0, 1, 0),
     }
 }
 
@@ -263,7 +264,7 @@ fn environment<R: Rules>(bounds: Bounds) -> impl Fn(&Member<R>, &Event<Member<R>
                         })
                     }
                     Purpose::List(ListTimer::Patience(..) | ListTimer::Presence(_)) => {
-                        bounds.repeats == Faults::ENDLESS
+                        bounds.leaves || bounds.repeats == Faults::ENDLESS
                     }
                     _ => true,
                 },

@@ -56,6 +56,7 @@ const QUICK: Profiles = &[
     ("attempt-limits", Bounds { timed: true, renewals: 2, ..RESTART }),
     ("late-time-limit", Bounds { begin: 1, renewals: 2, timed: true, late_timers: 1, ..ALONE }),
     ("late-lease", Bounds { begin: 1, repeats: 1, late_timers: 1, ..ALONE }),
+    ("agents-leave", Bounds { leaves: true, ..WORKS }),
     ("worker", worker::BOUNDS),
     ("keep", Bounds { agents: 1, attempts: 1, tidy: 2, log: 1, ..RESTART }),
     ("full-list", Bounds { agents: 1, attempts: 1, tidy: 2, full: true, ..RESTART }),
@@ -122,5 +123,6 @@ fn draw(draw: &mut Draw) -> Bounds {
         cuts: Faults::ENDLESS,
         late_timers: Faults::ENDLESS,
         worker: false,
+        leaves: true,
     }
 }

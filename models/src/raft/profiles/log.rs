@@ -191,6 +191,8 @@ pub(super) const QUICK: Profiles = &[
             log: 2,
             crashes: 1,
             write_behind: true,
+            // Within one term, only a leader that resigns stops a timer.
+            check_quorum: true,
             late_timers: 1,
             heartbeats: false,
             ..Bounds::DEFAULT

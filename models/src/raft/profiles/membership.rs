@@ -130,7 +130,24 @@ pub(super) const QUICK: Profiles = &[
             compactions: true,
             message: 1,
             unreachable: true,
+            ..Bounds::DEFAULT
+        },
+    ),
+    // Within one term, only a leader that resigns stops a timer, which can then expire late.
+    (
+        "grow-compact-late-timers",
+        Bounds {
+            nodes: 2,
+            voters: 1,
+            terms: 1,
+            log: 1,
+            change: 3,
+            compactions: true,
+            message: 1,
+            unreachable: true,
+            check_quorum: true,
             late_timers: 1,
+            heartbeats: false,
             ..Bounds::DEFAULT
         },
     ),

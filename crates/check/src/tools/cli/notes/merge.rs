@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::tools::model::Model;
 use crate::tools::model::omission::Omission;
+use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, MISSED_INPUTS, MISSED_TIMERS};
 use crate::verify::findings::Findings;
 use crate::verify::vacuity::naming;
@@ -48,7 +49,7 @@ impl Note {
 
     /// The statement, and a line for each kind of name.
     pub(super) fn full(&self) -> String {
-        let lines = self.examples().into_iter().map(|name| format!("\n      {name}"));
+        let lines = self.examples().into_iter().map(|name| format!("\n      {}", shortened(name)));
         format!("{}{}{}", self.statement, self.source, String::from_iter(lines))
     }
 
@@ -60,7 +61,7 @@ impl Note {
         }
         let examples = |names: Vec<String>| match names.len() {
             ..=3 => names,
-            count => vec![format!("{} and {} like it", names[0], count - 1)],
+            count => vec![format!("{} (and {} like it)", names[0], count - 1)],
         };
         kinds.into_values().flat_map(examples).collect()
     }

@@ -17,7 +17,7 @@ use merge::{Note, merge};
 
 #[derive(Args, Default)]
 pub(crate) struct NoteArgs {
-    /// Print every note in full, also those that a model has acknowledged, with its reason
+    /// Also print the notes that a model has acknowledged, with its reasons, and list more timers and inputs
     #[arg(long = "notes")]
     in_full: bool,
 }

@@ -14,6 +14,7 @@ mod mutants;
 mod oracle;
 mod pairs;
 mod raft_single_server;
+mod random_runs;
 mod reduced_search;
 mod reductions;
 mod searches;

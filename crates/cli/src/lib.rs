@@ -18,20 +18,22 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use althing_check::cli::Program;
-use clap::{FromArgMatches, Subcommand};
+use clap::{Arg, ArgAction, FromArgMatches, Subcommand};
 
-use commands::{auction, fit, plan};
+use commands::{auction, fit, overview, plan};
 use error::CommandError;
 
 const ABOUT: &str = "\
 Checks coordination protocols, such as Raft and the contract net, by exploring every state that the
 shipped code can reach. Also runs task markets, plans teams and fits measurements of scalability.
 
-Without a command, `althing` checks every model within quick bounds, in less than a minute.";
+Without a command, `althing` prints one screen in about a minute: it checks every model, lets
+stateright confirm the election and the contract net, and shows what coordination costs.";
 
 const HELP: &str = "\
 Examples:
-  althing                                                check every model within quick bounds
+  althing                                                check every model, and show the results on one screen
+  althing check                                          also the slower searches, with a line for each
   althing check raft-election --bounds nodes=3,terms=3   check one model within your own bounds
   althing check --list                                   list models, bounds, profiles and mutants
   althing mutants raft-election                          remove one rule at a time and see what breaks
@@ -72,7 +74,15 @@ pub fn main() -> ExitCode {
         .about("Check coordination protocols exhaustively, run task markets and plan teams")
         .long_about(ABOUT)
         .after_help(HELP)
+        .arg(Arg::new("json").long("json").action(ArgAction::SetTrue).help("The same as `check --json`"))
+        .args_conflicts_with_subcommands(true)
         .get_matches();
+    if matches.get_flag("json") {
+        return program.run(&program.command().get_matches_from(["althing", "check", "--json"]));
+    }
+    if matches.subcommand().is_none() {
+        return overview::run(&program);
+    }
     if !matches.subcommand_name().is_some_and(Command::has_subcommand) {
         return program.run(&matches);
     }

@@ -2,4 +2,5 @@
 
 pub mod auction;
 pub mod fit;
+pub mod overview;
 pub mod plan;

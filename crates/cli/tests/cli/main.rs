@@ -9,6 +9,7 @@ mod docs;
 mod fit;
 mod limits;
 mod liveness;
+mod overview;
 mod plan;
 mod plan_advice;
 mod plan_outlines;

@@ -1,4 +1,4 @@
-//! The last screen of `althing` and of `althing check`.
+//! The last screen of `althing check`.
 
 use althing_test_size::{is_large, sized};
 

@@ -54,6 +54,10 @@ use std::process::ExitCode;
 use clap::{ArgMatches, FromArgMatches, Subcommand};
 
 use crate::tools::model::Model;
+/// For `althing` without a command. They may change in any version.
+#[cfg(feature = "stateright")]
+#[doc(hidden)]
+pub use check::overview::{Highlight, Overview};
 use error::CommandError;
 /// For the other commands of `althing`, so that their tables look the same. It may change in any version.
 #[doc(hidden)]
@@ -146,7 +150,19 @@ impl Program {
             Some(_) => Command::from_arg_matches(matches),
         };
         let command = command.map_err(|error| CommandError::Usage(error.to_string()));
-        match self.validate().and(command).and_then(|command| command.run(self)) {
+        self.exit_code(self.validate().and(command).and_then(|command| command.run(self)))
+    }
+
+    /// What `althing` does without a command. It may change in any version.
+    #[cfg(feature = "stateright")]
+    #[doc(hidden)]
+    pub fn run_overview(&self, overview: &Overview) -> ExitCode {
+        let outcome = self.validate().and_then(|()| check::overview::run(self, overview));
+        self.exit_code(tolerate_closed_pipe(outcome, true))
+    }
+
+    fn exit_code(&self, outcome: Result<Verdict, CommandError>) -> ExitCode {
+        match outcome {
             Ok(verdict) => verdict.into(),
             Err(error) => {
                 let _ = writeln!(output::stderr(), "{}: {error}", self.name);
@@ -167,13 +183,20 @@ impl Command {
             Self::Explore(args) => (explore::run(program, args), false),
             Self::Replay(args) => (replay::run(program, args), false),
         };
-        match outcome {
-            // The reader closed the pipe, as `head` does. That isn't an error, but it leaves a search incomplete.
-            Err(CommandError::Output(error)) if error.kind() == ErrorKind::BrokenPipe => {
-                Ok(if explores { Verdict::Incomplete } else { Verdict::Good })
-            }
-            outcome => outcome,
+        tolerate_closed_pipe(outcome, explores)
+    }
+}
+
+/// The reader may close the pipe, as `head` does. That isn't an error, but it leaves a search incomplete.
+fn tolerate_closed_pipe(
+    outcome: Result<Verdict, CommandError>,
+    explores: bool,
+) -> Result<Verdict, CommandError> {
+    match outcome {
+        Err(CommandError::Output(error)) if error.kind() == ErrorKind::BrokenPipe => {
+            Ok(if explores { Verdict::Incomplete } else { Verdict::Good })
         }
+        outcome => outcome,
     }
 }
 

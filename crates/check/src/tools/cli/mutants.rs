@@ -64,7 +64,7 @@ pub(crate) fn run(program: &Program, args: &MutantsArgs) -> Result<Verdict, Comm
     Ok(worst)
 }
 
-fn verdict(mutant: &Mutant, report: &Report) -> Verdict {
+pub(super) fn verdict(mutant: &Mutant, report: &Report) -> Verdict {
     match (expected_trace(report, mutant), report.cut) {
         (Some(_), _) => Verdict::Good,
         (None, None | Some(Cut::Found)) => Verdict::Bad,
@@ -113,7 +113,7 @@ fn print(mutants: &[(&Model, &Mutant)], reports: &[Report]) -> Result<(), Comman
 }
 
 /// The run that violates the expected property, if one was found.
-fn expected_trace<'a>(report: &'a Report, mutant: &Mutant) -> Option<&'a Trace> {
+pub(super) fn expected_trace<'a>(report: &'a Report, mutant: &Mutant) -> Option<&'a Trace> {
     report.properties.iter().find(|property| property.name == mutant.expected)?.trace.as_ref()
 }
 

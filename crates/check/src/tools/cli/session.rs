@@ -14,6 +14,9 @@ use crate::tools::cli::output::{grouped, stderr};
 use crate::tools::cli::parallel::in_order;
 use crate::trace::printable;
 
+/// Without a terminal, the least time between two lines that count the finished searches.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
 #[derive(Args, Default)]
 pub(crate) struct LimitArgs {
     /// Number of threads, up to 256 [default: one per core]
@@ -86,18 +89,36 @@ impl<'a> Session<'a> {
         self.start.elapsed()
     }
 
-    /// Does several jobs at once, and passes on their results in order. An error stops the others, like Ctrl-C.
+    /// Does several jobs at once, and passes on their results in order. An error stops the others, like Ctrl-C. With
+    /// `counts`, it shows how many are done.
     pub(crate) fn side_by_side<J: Sync, T: Send>(
         &self,
         jobs: &'a [J],
         at_once: usize,
+        counts: bool,
         work: impl Fn(&'a J) -> Result<T, CommandError> + Sync,
         mut receive: impl FnMut(T) -> Result<(), CommandError>,
     ) -> Result<(), CommandError> {
         let stop = &*self.interrupt;
         let work = |job| work(&jobs[job as usize]).inspect_err(|_| stop.store(true, Ordering::Relaxed));
-        let receive = |result: Result<T, _>| self.lines.suspend(|| receive(result?));
-        in_order(jobs.len() as u64, at_once, stop, work, receive, || true)
+        let bar = self.lines.add(progress_bar());
+        let mut done = 0;
+        let mut logged = self.start;
+        let receive = |result: Result<T, _>| {
+            done += 1;
+            let line = format!("{done} of {} searches done", jobs.len());
+            if counts && !bar.is_hidden() {
+                bar.set_message(line);
+                bar.tick();
+            } else if counts && logged.elapsed() >= LOG_INTERVAL {
+                logged = Instant::now();
+                let _ = writeln!(stderr(), "{line}");
+            }
+            self.lines.suspend(|| receive(result?))
+        };
+        let outcome = in_order(jobs.len() as u64, at_once, stop, work, receive, || true);
+        bar.finish_and_clear();
+        outcome
     }
 
     /// Explores within the remaining time, and shows the progress under this title. Without a terminal, that is one

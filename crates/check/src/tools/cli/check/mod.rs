@@ -2,6 +2,8 @@
 
 mod agreement;
 mod list;
+#[cfg(feature = "stateright")]
+pub(super) mod overview;
 mod print;
 mod summary;
 
@@ -219,15 +221,8 @@ pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, Comman
     }
     args.output.prepare()?;
     let session = Session::start(&args.limits);
-    let (mut all, planned) = (Vec::new(), selected.len());
-    let is_quick = args.bounds == "quick" && args.spill.is_none();
-    let at_once = if is_quick { at_once(planned, session.threads(), args.limits.memory()) } else { 1 };
-    let explore = |selected| Explored::new(selected, args, &session, session.threads() / at_once);
-    session.side_by_side(&selected, at_once, explore, |explored| {
-        explored.publish(&args.output)?;
-        all.push(explored);
-        Ok(())
-    })?;
+    let all = explore_all(&selected, args, &session)?;
+    let planned = selected.len();
     if !args.output.json {
         print::report(&all, planned, session.elapsed(), args)?;
         if args.bounds == "quick" {
@@ -238,6 +233,26 @@ pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, Comman
     // Profiles that were never started make the result incomplete.
     let least = if all.len() < planned { Verdict::Incomplete } else { Verdict::Good };
     Ok(all.iter().map(Explored::verdict).fold(least, Verdict::max))
+}
+
+/// Explores the profiles, and publishes each result. After Ctrl-C, some are missing.
+fn explore_all<'a>(
+    selected: &'a [Selected<'a>],
+    args: &CheckArgs,
+    session: &Session<'a>,
+) -> Result<Vec<Explored<'a>>, CommandError> {
+    let is_quick = args.bounds == "quick" && args.spill.is_none();
+    let at_once = if is_quick { at_once(selected.len(), session.threads(), args.limits.memory()) } else { 1 };
+    let explore = |selected| Explored::new(selected, args, session, session.threads() / at_once);
+    let mut all = Vec::new();
+    // JSON lines show the progress themselves.
+    let counts = selected.len() > 1 && !args.output.json;
+    session.side_by_side(selected, at_once, counts, explore, |explored| {
+        explored.publish(&args.output)?;
+        all.push(explored);
+        Ok(())
+    })?;
+    Ok(all)
 }
 
 /// How many quick profiles to explore at once. Threads that share a small search get in each other's way, so one search for

@@ -235,7 +235,7 @@ fn is_told_in_full(report: &Report, is_alone: bool) -> bool {
 
 /// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if there
 /// is a problem, or no other profile.
-fn explain(explored: &Explored, is_alone: bool, args: &CheckArgs) -> Result<(), CommandError> {
+pub(super) fn explain(explored: &Explored, is_alone: bool, args: &CheckArgs) -> Result<(), CommandError> {
     let out = stdout();
     let Selected { model, profile, bounds } = &explored.selected;
     let title = titled(&format!("{} {profile}", model.name), model, bounds);

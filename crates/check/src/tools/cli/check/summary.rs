@@ -4,6 +4,7 @@ use std::io;
 
 use super::Explored;
 use crate::tools::cli::output::stdout;
+use crate::tools::cli::selection::Selected;
 use crate::tools::cli::table::table;
 use crate::tools::cli::verdict::Verdict;
 use crate::tools::model::Model;
@@ -16,23 +17,50 @@ pub(super) fn print(program: &str, models: &[Model], all: &[Explored]) -> io::Re
     }
     let mut table = table(["model", "main guarantee", "verdict", "largest bounds"]);
     for model in models.iter().filter(|model| !model.quick.is_empty()) {
-        let own: Vec<_> = all.iter().filter(|explored| explored.selected.model.name == model.name).collect();
-        let proofs: Vec<_> = own.iter().copied().filter(|explored| shows_guarantee(explored)).collect();
-        let verdict = match own.iter().map(|explored| explored.verdict()).max() {
-            Some(Verdict::Bad) => "FAILED",
-            Some(Verdict::Good) if own.len() == model.quick.len() && proofs.is_empty() => "NOT CHECKED",
-            Some(Verdict::Good) if own.len() == model.quick.len() => "holds",
-            Some(Verdict::Good | Verdict::Incomplete) | None => "INCOMPLETE",
-        };
-        let words = model.guarantee.map_or(model.about, |guarantee| guarantee.words);
-        let bounds = if verdict == "holds" { largest_bounds(model, &proofs) } else { String::new() };
-        table.add_row([model.name, words, verdict, &bounds]);
+        table.add_row(Outcome::of(model, model.quick.len(), all).row(model));
     }
     let out = stdout();
     writeln!(out, "\n{}", table.trim_fmt())?;
     writeln!(out, "Each bound is the largest in any profile; one profile need not reach them all.")?;
+    print_next_steps(program, &next_steps(models, all))
+}
+
+/// What the profiles of one model have shown.
+pub(super) struct Outcome {
+    #[cfg_attr(not(feature = "stateright"), allow(dead_code))]
+    pub(super) verdict: Verdict,
+    pub(super) words: &'static str,
+    /// The largest bounds. Empty unless the guarantee holds.
+    pub(super) bounds: String,
+}
+
+impl Outcome {
+    pub(super) fn of(model: &Model, planned: usize, all: &[Explored]) -> Self {
+        let own: Vec<_> = all.iter().filter(|explored| explored.selected.model.name == model.name).collect();
+        let proofs: Vec<_> = own.iter().copied().filter(|explored| shows_guarantee(explored)).collect();
+        let (verdict, words) = match own.iter().map(|explored| explored.verdict()).max() {
+            Some(Verdict::Bad) => (Verdict::Bad, "FAILED"),
+            Some(Verdict::Good) if own.len() == planned && proofs.is_empty() => (Verdict::Bad, "NOT CHECKED"),
+            Some(Verdict::Good) if own.len() == planned => (Verdict::Good, "holds"),
+            Some(Verdict::Good | Verdict::Incomplete) | None => (Verdict::Incomplete, "INCOMPLETE"),
+        };
+        let bounds = if verdict == Verdict::Good { largest_bounds(model, &proofs) } else { String::new() };
+        Self { verdict, words, bounds }
+    }
+
+    pub(super) fn row(&self, model: &Model) -> [&str; 4] {
+        [
+            model.name,
+            model.guarantee.map_or(model.about, |guarantee| guarantee.words),
+            self.words,
+            &self.bounds,
+        ]
+    }
+}
+
+pub(super) fn print_next_steps(program: &str, steps: &[(String, &str)]) -> io::Result<()> {
+    let out = stdout();
     writeln!(out, "\nTry next:")?;
-    let steps = next_steps(models, all);
     let width = steps.iter().map(|(arguments, _)| arguments.len()).max().unwrap_or(0);
     steps.iter().try_for_each(|(arguments, why)| writeln!(out, "  {program} {arguments:width$}  {why}"))
 }
@@ -64,9 +92,7 @@ fn largest_bounds(model: &Model, proofs: &[&Explored]) -> String {
 /// Arguments for the program, each with its purpose.
 fn next_steps(models: &[Model], all: &[Explored]) -> Vec<(String, &'static str)> {
     let first = if let Some(failed) = all.iter().find(|explored| explored.verdict() == Verdict::Bad) {
-        let (model, profile) = (failed.selected.model, &failed.selected.profile);
-        let bounds = if model.keys.is_empty() { String::new() } else { format!(" --bounds {profile}") };
-        Some((format!("check {}{bounds}", model.name), "see the first failure alone"))
+        Some(repeat_failure(failed))
     } else {
         models.iter().find_map(|model| {
             let invariant = model.guarantee?.invariant;
@@ -76,4 +102,16 @@ fn next_steps(models: &[Model], all: &[Explored]) -> Vec<(String, &'static str)>
     };
     let always = [("check --list".into(), "list bounds and mutants"), ("--help".into(), "list all commands")];
     first.into_iter().chain(always).collect()
+}
+
+pub(super) fn repeat_failure(failed: &Explored) -> (String, &'static str) {
+    let Selected { model, profile, .. } = failed.selected;
+    let mut arguments = format!("check {}", model.name);
+    if !model.keys.is_empty() {
+        arguments += &format!(" --bounds {profile}");
+    }
+    if failed.agreement.is_some() {
+        arguments += " --engine both";
+    }
+    (arguments, "see the first failure alone")
 }

@@ -1,0 +1,112 @@
+//! `althing` without a command. The tests of the manual compare its real screen with the one that they show. These tests
+//! give it small models, and break each thing that it reports.
+
+use std::process::{Command, ExitCode};
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use althing::NodeSet;
+use althing::raft::election::{Config, Election};
+use althing_check::cli::{Highlight, Overview, Program, Verdict};
+use althing_check::{Cluster, Model};
+
+use crate::command::{program, text};
+
+/// Names what to break, in a child process.
+const FAULT: &str = "OVERVIEW_FAULT";
+
+/// Two servers. If it is broken, each believes that it is the only voter.
+fn election(is_broken: bool, terms: u64) -> Cluster<Election> {
+    let all = NodeSet::first(2);
+    let configs = all.iter().flat_map(|id| Config::new(id, if is_broken { NodeSet::only(id) } else { all }));
+    Cluster::<Election>::new(configs)
+        .crashes(1)
+        .environment(move |node, _| node.term().get() < terms)
+        .always("OneLeader", |view| {
+            view.machines().filter(|node| node.is_leader() && node.term().get() == 1).count() <= 1
+        })
+}
+
+fn run_with(fault: &'static str) -> ExitCode {
+    // Each search builds its own cluster, so the two engines can be given different ones.
+    let calls = AtomicU64::new(0);
+    let terms =
+        move || if fault == "disagreement" { 1 + calls.fetch_add(1, Ordering::Relaxed) % 2 } else { 1 };
+    let invariant = if fault == "guarantee" { "Misspelt" } else { "OneLeader" };
+    let models = [
+        Model::of("first", move || election(fault == "highlight", terms())).with_mutant(
+            "alone",
+            "OneLeader",
+            move || election(fault != "survivor", 1),
+        ),
+        Model::of("second", move || election(fault == "other", 1)).guarantees(invariant, "one leader", &[]),
+    ];
+    Program::new(models).named("it").run_overview(&Overview {
+        highlights: &[Highlight {
+            model: "first",
+            title: "Safety",
+            profile: "default",
+            mutant: "alone",
+            fault: "so",
+        }],
+        section: ("the section".into(), if fault == "section" { Verdict::Bad } else { Verdict::Good }),
+        is_slow: if fault == "all slow" { |model, _| model == "second" } else { |_, _| false },
+        next_steps: &[],
+    })
+}
+
+#[test]
+fn any_failure_is_told_and_changes_the_exit_code() {
+    // The overview writes past the test harness, so a child process runs it.
+    if let Ok(fault) = std::env::var(FAULT) {
+        let code = run_with(fault.leak());
+        std::process::exit(
+            (0..=3).find(|number| ExitCode::from(*number) == code).expect("a known code").into(),
+        );
+    }
+    let story = "OneLeader is violated after 2 steps: 1. n";
+    let cases: [(&str, i32, &[&str]); 8] = [
+        (
+            "none",
+            0,
+            &[
+                "Safety (first): holds",
+                "Stateright agrees: with 2 nodes and a crash",
+                "2 steps break it if so",
+            ],
+        ),
+        (
+            "highlight",
+            1,
+            &[story, "Safety (first): FAILED", "stateright's own search fails too", "it check first"],
+        ),
+        ("other", 1, &[story, "Safety (first): holds", "second one leader FAILED", "it check second"]),
+        (
+            "disagreement",
+            1,
+            &["the engines disagree on unique_states", "FAILED", "it check first --engine both"],
+        ),
+        ("survivor", 1, &["FAILED: the mutant alone must violate OneLeader"]),
+        ("guarantee", 1, &["second one leader NOT CHECKED"]),
+        ("section", 1, &["the section"]),
+        ("all slow", 3, &["second one leader INCOMPLETE", "`it check` adds 1 slower"]),
+    ];
+    for (fault, code, phrases) in cases {
+        let mut child = Command::new(std::env::current_exe().expect("the test has a path"));
+        let output = child.arg("overview::any_failure").env(FAULT, fault).output().expect("it runs");
+        let screen = text(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert_eq!(output.status.code(), Some(code), "{fault}: {screen}");
+        for phrase in phrases {
+            assert!(screen.contains(phrase), "{fault}: no `{phrase}` in {screen}");
+        }
+    }
+}
+
+#[test]
+fn json_gives_the_lines_of_check() {
+    let (reader, writer) = std::io::pipe().expect("a pipe");
+    let mut child = program().arg("--json").stdout(writer).spawn().expect("it starts");
+    let first = serde_json::Deserializer::from_reader(reader).into_iter::<serde_json::Value>().next();
+    // The pipe is closed now, which ends the check.
+    assert_eq!(child.wait().expect("it ends").code(), Some(3));
+    assert_eq!(first.expect("a line").expect("JSON")["profile"], "one-server");
+}

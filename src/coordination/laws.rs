@@ -171,8 +171,8 @@ impl Load {
         self.work / self.span
     }
 
-    /// The largest number of agents worth having: `W/L` rounded up. Any more would not save time. A
-    /// quotient that misses a whole number only by rounding counts as that number.
+    /// The parallelism `W/L`, rounded up to a number of agents. More do not lower the bound `max(L, W/k)`,
+    /// although they can shorten a schedule. A quotient that misses a whole number only by rounding counts as that number.
     pub fn useful(&self) -> Count {
         Count::ceil(self.parallelism() * (1.0 - 1e-12))
     }

@@ -1,7 +1,7 @@
 //! What coordination costs: when more agents help, how many to use, and how they should work together.
 //!
 //! `k` agents share the work `W`, but they also spend time on staying in sync: `T(k) = W/k + c g(k)`. This
-//! module calculates when that pays off. The tests check its formulas against proven bounds and against a
+//! module calculates when that pays off. The tests check its formulas against analytic bounds and against a
 //! simulation.
 //!
 //! Suppose you have twelve independent tasks of one hour each, and up to five agents. Should they work

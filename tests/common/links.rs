@@ -4,11 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The documents that people read as files. What `cargo doc` shows, it checks itself.
-const PAGES: [&str; 9] = [
+const PAGES: [&str; 10] = [
     "README.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
     "docs",
+    "fuzz/README.md",
     "crates/check/README.md",
     "examples/data/README.md",
     "examples/maelstrom/README.md",

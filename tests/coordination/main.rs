@@ -1,5 +1,5 @@
-//! Tests of the `coordination` module. Every formula is checked against proven bounds, against published or
-//! independently computed values, and against a simulation.
+//! Tests of the `coordination` module. Its formulas are checked against analytic bounds, against published or
+//! independently computed values, or against a simulation.
 // Reference values are given with all 17 digits.
 #![allow(clippy::excessive_precision)]
 

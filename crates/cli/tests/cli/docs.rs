@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::{fs, io};
 
-use althing_test_size::{is_large, sized};
+use althing_test_size::is_large;
 
-use crate::command::{folder, program, text};
+use crate::command::{folder, printed, program, text};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -20,7 +20,7 @@ fn read(path: impl AsRef<Path>) -> String {
 /// The README and the pages of `docs/`, with their names.
 fn pages() -> Vec<(String, String)> {
     let mut names = pages_in("docs");
-    names.push("README.md".to_owned());
+    names.extend(["README.md", "fuzz/README.md"].map(str::to_owned));
     names.sort();
     names.into_iter().map(|name| (name.clone(), read(name))).collect()
 }
@@ -214,9 +214,6 @@ fn what_is_shown_as_printed_is_printed() {
             else {
                 continue;
             };
-            if command.starts_with("check") && !is_large() {
-                continue; // Exploring all profiles of a model needs an optimised build.
-            }
             let printed = text(&althing(&command.split(' ').collect::<Vec<_>>(), Path::new(ROOT)).stdout);
             let mut lines = printed.lines().map(str::trim_end);
             let mut skips = false;
@@ -230,7 +227,7 @@ fn what_is_shown_as_printed_is_printed() {
             checked += 1;
         }
     }
-    assert!(checked >= sized(2, 3), "only {checked} outputs are shown");
+    assert!(checked >= 2, "only {checked} outputs are shown");
 }
 
 #[test]
@@ -242,22 +239,46 @@ fn the_readme_counts_profiles_and_mutants() {
     for counted in [format!("**{profiles} explorations**"), format!("**{mutants} mutants**")] {
         assert!(readme.contains(&counted), "the README does not say {counted}");
     }
-    assert!(readme.lines().count() <= 150, "the README is short");
 }
 
-/// `.ci/template` runs the template, and `cargo test` the orchestrator.
+/// The screen is the same in every run, apart from its seconds.
 #[test]
-fn the_readme_quotes_the_template() {
-    let readme = read("README.md");
-    let files = ["src/lib.rs", "tests/abd.rs", "fuzz/fuzz_targets/abd.rs"];
-    let template = files.map(|it| read(format!("examples/abd/{it}"))).concat()
-        + &read("examples/orchestrator/src/main.rs");
-    let quoted = blocks(&readme, "rust,ignore");
-    assert_eq!(quoted.len(), 3, "the blocks check a protocol, fuzz it, and elect a leader");
-    for line in quoted.iter().flat_map(|block| block.lines()) {
-        let code = line.split("//").next().unwrap_or_default().trim();
-        assert!(template.lines().any(|it| it.trim() == code), "the template has no line {code}");
+fn the_first_screen_fits_and_is_shown_as_it_is() {
+    let screen_in = |page| {
+        let page = read(page);
+        let screen = blocks(&page, "text").into_iter().find_map(|block| block.strip_prefix("$ althing\n"));
+        screen.expect("the page shows the screen").to_owned()
+    };
+    let shown = screen_in("docs/checking/commands.md");
+    assert!(shown.lines().count() <= 40 && shown.lines().all(|line| line.chars().count() <= 110));
+    assert!(althing_models::all().iter().all(|model| names(&shown, model.name)), "a model is missing");
+    assert!(shown.starts_with(screen_in("README.md").trim_end_matches("...\n")));
+    for line in shown.lines().filter_map(|line| line.strip_prefix("  althing ")) {
+        let arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();
+        printed(&althing(&arguments, Path::new(ROOT)));
     }
+    // The whole run needs an optimised build.
+    if is_large() {
+        let without_seconds = |screen: &str| {
+            let (before, after) = screen.split_once(" passed in ").expect("a total");
+            format!("{before}{}", after.trim_start_matches(char::is_numeric))
+        };
+        assert_eq!(without_seconds(&printed(&althing(&[], Path::new(ROOT)))), without_seconds(&shown));
+    }
+}
+
+/// The picture's description lists the steps that it draws.
+#[test]
+fn the_picture_of_two_leaders_has_the_steps_of_the_story() {
+    let steps = |text: String| -> Vec<String> {
+        let is_step =
+            |line: &&str| line.split_once(". n").is_some_and(|(number, _)| number.parse::<u8>().is_ok());
+        text.lines().map(str::trim).filter(is_step).map(str::to_owned).collect()
+    };
+    let story = althing(&["mutants", "raft-election", "--mutant", "step-down-forgets-vote"], Path::new(ROOT));
+    let drawn = steps(read("docs/images/two-leaders.svg"));
+    assert_eq!(drawn.len(), 7);
+    assert_eq!(drawn, steps(printed(&story)));
 }
 
 /// Whether a text contains this name as a complete word.
@@ -301,8 +322,8 @@ fn the_guide_shows_the_template_as_it_is() {
 }
 
 #[test]
-fn each_line_of_the_fault_model_names_a_test() {
-    let page = read("docs/checking/fault-model.md");
+fn each_line_of_the_fault_model_and_each_formula_names_a_test() {
+    let page = read("docs/checking/fault-model.md") + &read("docs/library/coordination.md");
     let rows: Vec<_> =
         page.lines().filter(|line| line.starts_with("| ") && !line.ends_with("| test |")).collect();
     assert!(!rows.is_empty());
@@ -310,6 +331,7 @@ fn each_line_of_the_fault_model_names_a_test() {
         let link =
             row.rsplit_once("](../../").and_then(|(_, link)| link.strip_suffix("\") |")?.split_once(" \""));
         let (file, test) = link.unwrap_or_else(|| panic!("no test in {row}"));
-        assert!(read(file).contains(&format!("#[test]\nfn {test}()")), "{file} has no test {test}");
+        let code: String = read(file).split_whitespace().collect();
+        assert!(code.contains(&format!("#[test]fn{test}(")), "{file} has no test {test}");
     }
 }

@@ -79,7 +79,6 @@ pub struct Refused {
     pub status: StatusCode,
     text: String,
     /// Whether it refuses a merge because the head of the branch has moved.
-    #[cfg_attr(not(unix), expect(dead_code, reason = "only merges need it"))]
     pub(crate) has_moved: bool,
 }
 

@@ -19,6 +19,7 @@ pub(crate) struct MergeReport {
 
 impl MergeReport {
     /// What to append to standard error.
+    #[cfg(unix)]
     pub(crate) fn trailer(&self) -> String {
         format!("{MARK}{}", serde_json::json!(self))
     }

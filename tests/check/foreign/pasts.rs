@@ -2,7 +2,6 @@
 
 use std::cell::Cell;
 use std::collections::HashMap;
-use std::process::Command;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -214,7 +213,7 @@ fn an_abort_prints_the_past_of_its_node() {
     }
     let folder = tempfile::tempdir().expect("there is a folder for temporary files");
     let [aborted, finished] = [ABORT, 2].map(|input| {
-        let mut test = Command::new(std::env::current_exe().expect("this test has a file"));
+        let mut test = std::process::Command::new(std::env::current_exe().expect("this test has a file"));
         test.arg("an_abort_prints").current_dir(folder.path()).env("TMPDIR", folder.path());
         String::from_utf8(test.env("LAST_INPUT", input.to_string()).output().expect("it runs").stderr)
             .expect("it is text")

@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn every_number_of_a_range_is_drawn_and_no_other() {
         let mut draw = Draw::new(1, Purpose::Bounds);
-        let mut drawn: Vec<u8> = (0..200).map(|_| draw.within(3..=9)).collect();
+        let mut drawn: Vec<u8> = (0..200).map(|_| draw.within::<u8>(3..=9)).collect();
         drawn.sort_unstable();
         drawn.dedup();
         assert_eq!(drawn, [3, 4, 5, 6, 7, 8, 9]);

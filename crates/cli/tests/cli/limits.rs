@@ -68,8 +68,8 @@ fn after_a_memory_limit_the_exit_code_is_3() {
     }
 }
 
-#[cfg(unix)]
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn after_ctrl_c_there_are_partial_results_and_exit_3() {
     let args = ["check", "raft-election", "--bounds", ENDLESS, "--memory-limit", "1000TB", "--json"];
     let output = with_growing_time(|pause| {

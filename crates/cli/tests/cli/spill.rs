@@ -14,8 +14,8 @@ fn search() -> (&'static str, u64) {
     sized(("nodes=4,terms=1,crashes=1,reduce=0", 68_450), ("reduce=0", 1_279_461))
 }
 
-#[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_search_that_does_not_fit_into_memory_survives_a_full_disk_and_being_killed() {
     let (bounds, states) = search();
     let check = ["check", "raft-election", "--bounds", bounds, "--threads", "2", "--full-search"];

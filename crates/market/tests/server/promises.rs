@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use serde_json::{Value, json};
 
-use crate::common::{Server, assert_lease, assert_refused, program, until};
+use crate::common::{Server, assert_lease, assert_refused, program};
 
 fn ask(server: &Server, agent: &str, cost: u64, wait: u64) -> Value {
     server.must("/v1/work", &json!({ "agent": agent, "cost": cost, "wait": wait }))
@@ -120,7 +120,7 @@ fn work_confirms_a_cancellation_when_its_program_is_dead() {
     let file = server.folder.path().join("pid");
     let script = format!("echo $$ >{0}.new; mv {0}.new {0}; exec sleep 600", file.display());
     let mut work = crate::common::spawn_logged(&mut server.command(&["work", "--", "sh", "-c", &script]));
-    until("the program runs", || file.exists());
+    crate::common::until("the program runs", || file.exists());
     let pid = std::fs::read_to_string(&file).expect("it exists");
     assert!(server.run(&["cancel", "1"]).status.success());
     let next = server.must("/v1/work", &json!({ "agent": "bob", "can": ["bob"], "wait": 60 }));

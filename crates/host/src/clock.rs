@@ -47,7 +47,16 @@ fn boot_time() -> Duration {
     const CLOCK: ClockId = ClockId::Monotonic;
 
     let now = clock_gettime(CLOCK);
-    Duration::new(now.tv_sec.unsigned_abs(), now.tv_nsec.unsigned_abs() as u32)
+    let now = Duration::new(now.tv_sec.unsigned_abs(), now.tv_nsec.unsigned_abs() as u32);
+    if cfg!(target_vendor = "apple") {
+        // Apple derives this clock from the time of day, and it can step back (https://github.com/erlang/otp/pull/5825).
+        // That would revive an expired lease. rustix offers `CLOCK_MONOTONIC_RAW` only on Linux.
+        static LATEST: std::sync::Mutex<Duration> = std::sync::Mutex::new(Duration::ZERO);
+        let mut latest = crate::lock(&LATEST);
+        *latest = now.max(*latest);
+        return *latest;
+    }
+    now
 }
 
 /// On Windows, `Instant` reads the performance counter, which counts sleep.

@@ -49,6 +49,7 @@ struct Lock {
     peer: Option<NodeId>,
     /// Whether it stores each input twice.
     stores: bool,
+    forgets_to_flush: bool,
 }
 
 type Node = Replayed<Lock>;
@@ -73,7 +74,9 @@ impl Adapter for Lock {
             Event::Input(digit) => {
                 digits.push(digit);
                 (0..2).filter(|_| self.stores).for_each(|_| Disk::clone(disk).put(digit));
-                disk.0.flush(out);
+                if !self.forgets_to_flush {
+                    disk.0.flush(out);
+                }
                 self.peer
                     .into_iter()
                     .for_each(|peer| out.send(peer, Opaque::with_text(digit.into(), "a digit")));
@@ -202,6 +205,30 @@ fn serialised_values_are_equal_whatever_the_order_of_their_maps() {
     assert!(map(20) == map(20) && map(20) != map(21) && map(20).decoded() == *map(20));
     let beyond_json = |value| Opaque::serialized(HashMap::from([((1, 2), value)]));
     assert!(beyond_json(3) != beyond_json(4) && beyond_json(3).decoded() == *beyond_json(3));
+}
+
+proptest! {
+    #[test]
+    fn serialising_keeps_each_value_and_keeps_different_ones_apart(
+        values in any::<[(Option<Option<()>>, Option<Option<bool>>); 2]>(),
+        float in prop::option::of(prop_oneof![Just(f64::NAN), Just(f64::INFINITY), any::<f64>()]),
+        wide in any::<Option<u128>>(),
+    ) {
+        let [one, other] = values;
+        prop_assert_eq!(Opaque::serialized(one) == Opaque::serialized(other), one == other);
+        let value = (one, float, wide);
+        prop_assert_eq!(format!("{:?}", Opaque::serialized(value).decoded()), format!("{value:?}"));
+    }
+}
+
+#[test]
+fn a_storage_without_flush_is_pointed_out() {
+    for forgets_to_flush in [false, true] {
+        let lock = Lock { stores: true, forgets_to_flush, ..Lock::default() };
+        let findings = cluster([lock], &[1]).network(Network::InFlight).crashes(1).verify(&quiet());
+        assert_eq!(findings.is_violated(), !forgets_to_flush, "{findings}");
+        assert_eq!(findings.to_string().contains("without flush()"), forgets_to_flush, "{findings}");
+    }
 }
 
 #[test]

@@ -7,3 +7,4 @@ pub mod history;
 pub(crate) mod intern;
 pub(crate) mod limits;
 pub(crate) mod panics;
+pub(crate) mod unflushed;

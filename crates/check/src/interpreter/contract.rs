@@ -8,6 +8,7 @@ use althing::observe::History;
 use althing::outbox::Op;
 
 use crate::base::panics::catch;
+use crate::base::unflushed;
 use crate::faults::cell::Cell;
 use crate::interpreter::Interpreter;
 use crate::trace::describe_effects;
@@ -31,7 +32,14 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             true => (RUN_BUDGET / (self.values.deeds() + 1)).clamp(2, MAX_RUNS),
             false => 2,
         };
+        unflushed::replace(false);
         let once = catch(run)?;
+        if unflushed::replace(false) {
+            self.note(
+                "a step wrote to a storage without flush(), so those writes did not reach the disk, and no crash came \
+                 between them; call flush() in start and in step",
+            );
+        }
         for _ in 1..runs {
             let again = catch(run)?;
             if again != once {

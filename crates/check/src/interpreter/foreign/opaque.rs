@@ -2,11 +2,12 @@
 
 use std::cell::Cell;
 use std::fmt;
-use std::hash::{Hash, Hasher};
+use std::hash::{BuildHasher, Hash, Hasher};
 use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
+use foldhash::quality::FixedState;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -29,6 +30,8 @@ pub struct Opaque<T> {
     value: Arc<T>,
     text: Arc<str>,
     origin: Option<Origin>,
+    /// A hash of the serialised value, because JSON has the same text for `None`, `Some(None)` and `Some(NAN)`.
+    content: Option<u64>,
 }
 
 impl<T> Opaque<T> {
@@ -56,14 +59,15 @@ impl<T> Opaque<T> {
             }
             Err(_) => format!("{:?}", postcard::to_stdvec(&value).expect("the value must be serialisable")),
         };
-        Self::with_text(value, text)
+        let content = serde_value::to_value(&value).ok().map(|it| FixedState::default().hash_one(it));
+        Self { content, ..Self::with_text(value, text) }
     }
 
     /// Uses a text of your own, for example a sorted one.
     pub fn with_text(value: T, text: impl Into<Arc<str>>) -> Self {
         let origin = NEXT_ORIGIN.get();
         NEXT_ORIGIN.set(origin.map(|(step, number)| (step, number + 1)));
-        Self { value: value.into(), text: text.into(), origin }
+        Self { value: value.into(), text: text.into(), origin, content: None }
     }
 
     /// A clone of the value.
@@ -82,8 +86,19 @@ impl<T> Opaque<T> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let by_json = serde_json::to_vec(&*self.value).and_then(|json| serde_json::from_slice(&json));
-        let copy = by_json.or_else(|_| postcard::from_bytes(&postcard::to_stdvec(&*self.value)?));
+        let value = &*self.value;
+        let encoded = |value: &T| postcard::to_stdvec(value).ok();
+        // This keeps all of serde's data model, except for integers of 128 bits.
+        let by_value = || serde_value::to_value(value).ok()?.deserialize_into().ok();
+        // JSON can turn a `Some` into `None`, and round a float. The bytes are sorted, because a `HashMap` has no order.
+        let sorted = |value: &T| {
+            let mut bytes = encoded(value)?;
+            bytes.sort_unstable();
+            Some(bytes)
+        };
+        let is_same = |copy: &T| sorted(copy) == sorted(value);
+        let by_json = || serde_json::from_slice(&serde_json::to_vec(value).ok()?).ok().filter(is_same);
+        let copy = by_value().or_else(by_json).or_else(|| postcard::from_bytes(&encoded(value)?).ok());
         copy.expect("the value must survive serialisation")
     }
 }
@@ -106,13 +121,13 @@ impl<T> Deref for Opaque<T> {
 
 impl<T> Clone for Opaque<T> {
     fn clone(&self) -> Self {
-        Self { value: self.value.clone(), text: self.text.clone(), origin: self.origin }
+        Self { value: self.value.clone(), text: self.text.clone(), ..*self }
     }
 }
 
 impl<T> PartialEq for Opaque<T> {
     fn eq(&self, other: &Self) -> bool {
-        self.origin == other.origin && self.text == other.text
+        self.origin == other.origin && self.content == other.content && self.text == other.text
     }
 }
 

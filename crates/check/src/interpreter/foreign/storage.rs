@@ -10,6 +10,7 @@ use althing::outbox::Writes;
 use parking_lot::Mutex;
 
 use super::Opaque;
+use crate::base::unflushed;
 
 /// A disk that holds a crate's in-memory storage. It is identified by the calls that have changed it, so the storage needs
 /// no `Eq` or `Debug`. It dereferences to the storage, and prints as its last call.
@@ -47,7 +48,8 @@ pub struct Storage<S> {
 /// ```
 ///
 /// The adapter's `Disk` is then [`Stored`](crate::foreign::Stored). Call `disk.0.flush(out)` in `start` and in `step`, before
-/// you send the node's messages. The in-memory storage must be `Default`, `Send` and `Sync`, and its clones must be independent.
+/// you send the node's messages. A check notes a step that doesn't.
+/// The in-memory storage must be `Default`, `Send` and `Sync`, and its clones must be independent.
 /// The arguments of writes must be `Debug`. For methods that are generic or return references, implement the trait yourself
 /// with [`Storage`](crate::foreign::Storage).
 #[macro_export]
@@ -104,12 +106,14 @@ impl<S: Clone> Storage<S> {
         let result = change(Arc::make_mut(&mut latest.storage));
         latest.calls = latest.calls.iter().cloned().chain([Opaque::with_text((), call)]).collect();
         unflushed.push(latest.clone());
+        unflushed::replace(true);
         result
     }
 
     /// Emits the writes since the last flush. Later effects wait for them, and a crash loses those that were not flushed.
     pub fn flush(&self, out: &mut impl Writes<Stored<S>>) {
         self.versions.lock().1.drain(..).for_each(|version| out.write(version));
+        unflushed::replace(false);
     }
 }
 

@@ -10,7 +10,28 @@ const MAX_DEPTH: usize = 16;
 
 /// A line such as `lease.token: None -> Some(1)` for each field that differs. `None` unless both texts are of the same struct.
 pub(super) fn changed_fields(before: &str, after: &str) -> Option<Vec<String>> {
-    compare("", before, after, 0)
+    let ((old_view, old_disk), (view, disk)) = (split_disk(before), split_disk(after));
+    if old_disk.or(disk).is_none() {
+        return compare("", before, after, 0);
+    }
+    let mut lines = Vec::new();
+    if old_view != view {
+        lines.extend(compare("", old_view, view, 0).unwrap_or_else(|| vec![format!("{old_view} -> {view}")]));
+    }
+    if old_disk != disk {
+        let [old, new] = [old_disk, disk].map(|it| it.unwrap_or("empty"));
+        lines.extend(compare("disk", old, new, 0).unwrap_or_else(|| vec![format!("disk: {old} -> {new}")]));
+    }
+    (!lines.is_empty()).then_some(lines)
+}
+
+/// A foreign node prints as its view, followed by its disk unless that is empty.
+fn split_disk(text: &str) -> (&str, Option<&str>) {
+    const DISK: &str = ", disk ";
+    match top_level(text, DISK).as_deref() {
+        Some([.., place]) => (&text[..*place], Some(&text[place + DISK.len()..])),
+        Some([]) | None => (text, None),
+    }
 }
 
 /// `None` if the two values can only be shown as a whole.

@@ -91,6 +91,8 @@ pub(super) struct Past {
     pub(super) writers: NodeSet,
     /// For each node, the [code](Table::code) of the latest operation that has one.
     pub(super) latest: BTreeMap<NodeId, u8>,
+    /// If only outputs have codes, the node with the latest one. This depends on the order of different nodes' steps.
+    pub(super) speaker: Option<NodeId>,
 }
 
 impl Past {
@@ -98,6 +100,9 @@ impl Past {
     pub(super) fn see(&mut self, table: &Table, id: NodeId, op: &Op<Node>) {
         if *op == Op::Write(1) {
             self.writers = self.writers.with(id);
+        }
+        if table.observed == [false, true, false] && table.code(op).is_some() {
+            self.speaker = Some(id);
         }
         self.latest.extend(table.code(op).map(|code| (id, code)));
     }

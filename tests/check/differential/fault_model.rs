@@ -62,6 +62,29 @@ fn the_kit_reaches_what_a_crash_between_any_two_operations_does() {
     });
 }
 
+/// In few of the other cases does the moment of a restart matter. Here it begins a deadline, or the history sees its output.
+#[test]
+fn the_kit_reaches_what_an_outage_after_any_crash_does() {
+    for_random_cases(30, &["deadline", "output"], |case, count| {
+        let mut case = crashing(case);
+        case.faults.crashes = case.faults.crashes.min(2);
+        let (kind, effect) = if case.search.notes {
+            case.events.windows = Some([(1, Some(0)), (2, Some(0))]);
+            ("deadline", machine::Effect::Arm(0))
+        } else {
+            case.table.observed = [false, true, false];
+            ("output", machine::Effect::Output(1))
+        };
+        case.table.starts.iter_mut().for_each(|start| start.effects.push(effect));
+        let expected = naively_reached(&case)?;
+        let found = reached(&case);
+        prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
+        prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+        count(kind);
+        Ok(())
+    });
+}
+
 #[test]
 fn the_default_network_has_every_behaviour_of_the_others() {
     for_random_cases(30, &["in flight", "ordered", "fewer"], |case, count| {

@@ -1,4 +1,5 @@
-//! On random machines, the reductions of liveness must change no verdict, and the stories must be runs.
+//! On random machines, liveness must get the verdicts of a naive explorer, its reductions must change none,
+//! and the stories must be runs.
 
 use althing_check::liveness::LivenessReport;
 use althing_check::{Goal, How, Liveness};
@@ -61,6 +62,64 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
         (first_matters && reduced.states > 20).then(|| count("first matters"));
         case.links.inspect(|_| count("ordered"));
         case.events.choice_phase.inspect(|_| count("drawn"));
+        Ok(())
+    });
+}
+
+#[test]
+fn goals_get_the_verdicts_of_a_naive_explorer() {
+    // One goal is missed in most cases for many reasons at once, so each case has several.
+    let conditions: [fn(&[&Node]) -> bool; 6] = [
+        |all| all.iter().all(|it| it.phase != 0),
+        |all| all.iter().all(|it| it.phase != 1),
+        |all| all.iter().all(|it| it.phase != 2),
+        |all| all.len() > 1 || all[0].phase != 0,
+        |all| all.len() > 1 || all[0].phase != 3,
+        |all| all.iter().all(|it| it.disk == all[0].disk),
+    ];
+    for_random_cases(25, &["holds", "violated", "ordered", "crashes"], |case, count| {
+        let mut case = case.clone().with_two_nodes_at_most();
+        case.events = case::Events { windows: None, choice_phase: None, beyond_phase: None, ..case.events };
+        case.search = case::Search { symmetry: false, dead: false, ..case.search };
+        case.faults = case::Faults {
+            cuts: 0,
+            crashes: case.faults.crashes.max(case.search.notes.into()),
+            ..case.faults
+        };
+        case.links.iter_mut().for_each(|links| links.breaks = false);
+        case.table.observed = [false; 3];
+        let Explored::Complete(found) = explore(&case) else {
+            return Err(TestCaseError::reject("too large"));
+        };
+        prop_assume!(found.is_sound() && found.shortest[CONTRACT].is_none());
+        for reached in conditions {
+            let expected =
+                naive::liveness::reaches(&case, &found, reached).ok_or(TestCaseError::reject("too large"))?;
+            let liveness = Liveness {
+                expires: |_, _| 1,
+                may_be_first: |_, _| true,
+                may_be_down: |id| id == node(0),
+                within: Box::new(|_| true),
+                goals: Vec::new(),
+            };
+            let cluster = cluster::<()>(&case)
+                .live(liveness)
+                .eventually("again", reached)
+                .eventually_always("for ever", reached);
+            let report = cluster.into_space().verify_liveness(&quiet());
+            // Time may stop, or a link may overflow. Then no goal is said to hold.
+            prop_assume!(!matches!(report.cut, Some(Cut::Restless | Cut::Bounds)));
+            let verdicts: Vec<_> = report.goals.iter().map(|goal| goal.status).collect();
+            prop_assert_eq!(
+                &verdicts,
+                &expected.map(|holds| if holds { Status::Holds } else { Status::Violated }),
+                "{}",
+                report
+            );
+            report.goals.iter().filter(|goal| goal.missing > 0).for_each(|goal| count(goal.status.name()));
+        }
+        case.links.inspect(|_| count("ordered"));
+        (case.faults.crashes > 0).then(|| count("crashes"));
         Ok(())
     });
 }

@@ -200,3 +200,24 @@ fn a_missed_goal_ends_a_check_that_has_no_end() {
     assert_eq!(missed(&findings, "Moved", "violated").lines.len(), 2);
     assert_eq!(findings.goals[1].status, Status::Unknown);
 }
+
+/// At its timeout, n0 sends one message this many times. The goal is that n1 counts exactly one.
+fn repeater<const COPIES: u32>() -> Cluster<Toy> {
+    let cluster = toys(2, |toy, event, out| match event {
+        None if toy.id == n(0) => out.arm(()),
+        None => {}
+        Some(Event::Timer(())) => (0..COPIES).for_each(|_| out.send(n(1), 7)),
+        Some(_) => toy.x += 1,
+    });
+    // The timer waits until faults have ended.
+    cluster.environment(|_, _| false).live(goal(|toys| toys[1].x == 1))
+}
+
+#[test]
+fn a_message_that_is_sent_twice_arrives_twice_after_faults_have_ended() {
+    assert!(live(repeater::<1>()).is_ok());
+    missed(&live(repeater::<2>()), "Done", "x: 1 -> 2");
+    for findings in [live(repeater::<3>()), live(repeater::<2>().network(Network::InFlight))] {
+        assert!(notes(&findings, "after faults had ended, more equal messages were sent"), "{findings}");
+    }
+}

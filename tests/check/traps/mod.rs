@@ -8,6 +8,7 @@ mod declaration;
 mod deferral;
 mod liveness;
 mod network;
+mod outages;
 mod protocols;
 mod reduced;
 mod searches;

@@ -53,7 +53,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// | can be refused | [`failed_outcome`](Self::failed_outcome) |
     /// | is kept on the disk, and answered after a restart | [`resumes_call`](Self::resumes_call) |
     ///
-    /// A node can have only one open call. A second call, or an answer without a call, violates the invariant.
+    /// A node can have only one open call. A second call, or an answer without a call, violates the invariant. Behind an
+    /// [`Adapter`](crate::foreign::Adapter), let the view show an open call, so that the checker can tell which one was ignored.
     #[must_use]
     pub fn linearizable<S>(
         mut self,
@@ -204,6 +205,8 @@ struct Calls {
     open: BTreeMap<NodeId, u32>,
     /// The nodes that have resumed a call which had ended. None of them is in `open`.
     repeating: NodeSet,
+    /// The nodes that may have ignored their latest call.
+    doubtful: NodeSet,
     /// Never empty. It also has everything that follows if more calls take effect now.
     possible: BTreeSet<Possibility>,
     has_answered: bool,
@@ -280,6 +283,18 @@ impl Monitor {
         }
     }
 
+    /// The node may have ignored the call that has led here from `before`: it has done nothing, and its view is the same.
+    /// But a view may omit anything. So the call counts, unless another one is open or begins before it is answered.
+    pub(crate) fn doubt_call(&mut self, before: &Self, node: NodeId) {
+        if before.calls().is_some_and(|calls| calls.open.contains_key(&node)) {
+            return self.clone_from(before);
+        }
+        self.update(&|calls| {
+            calls.doubtful = calls.doubtful.with(node);
+            Ok(())
+        });
+    }
+
     /// The first violation stays.
     fn update(&mut self, change: &dyn Fn(&mut Calls) -> Result<(), String>) {
         let possible = || BTreeSet::from([Possibility::default()]);
@@ -287,6 +302,7 @@ impl Monitor {
             Box::new(Ok(Calls {
                 open: BTreeMap::new(),
                 repeating: NodeSet::EMPTY,
+                doubtful: NodeSet::EMPTY,
                 possible: possible(),
                 has_answered: false,
             }))
@@ -303,8 +319,9 @@ impl Monitor {
 impl Relabel for Monitor {
     fn relabel(&self, renaming: &Renaming) -> Self {
         let mut renamed = self.clone();
-        if let Some(Ok(Calls { open, repeating, possible, .. })) = renamed.0.as_deref_mut() {
+        if let Some(Ok(Calls { open, repeating, doubtful, possible, .. })) = renamed.0.as_deref_mut() {
             *repeating = repeating.relabel(renaming);
+            *doubtful = doubtful.relabel(renaming);
             (*open, *possible) = (open.relabel(renaming), possible.relabel(renaming));
         }
         renamed
@@ -313,6 +330,10 @@ impl Relabel for Monitor {
 
 impl Calls {
     fn start(&mut self, spec: &dyn Automaton, node: NodeId, request: u32) -> Result<(), String> {
+        if self.doubtful.contains(node) && self.open.contains_key(&node) {
+            self.end(spec, node, Ending::Failed)?;
+        }
+        self.doubtful = self.doubtful.without(node);
         self.repeating = self.repeating.without(node);
         if let Some(open) = self.open.insert(node, request) {
             let [new, open] = [request, open].map(|request| spec.describe_request(request));

@@ -108,10 +108,11 @@ impl<M: Machine, H: History<M>> Values<M, H> {
         }
     }
 
-    /// Shows the restart that ends a deed, if there is one.
+    /// Shows the restart that ends a deed, if there is one. Before an outage, it is interrupted at once.
     pub(crate) fn show_restart(&self, deed: &Deed<M>, see: &mut dyn FnMut(&Step<'_, M>)) {
         let Some((memory, performed)) = deed.crashed.as_deref() else { return };
-        if self.cells.life(deed.after).is_running() {
+        let life = self.cells.life(deed.after);
+        if life.is_running() || life == Life::Offline {
             let Cell { node, machine: after, .. } = self.cells.get(deed.after);
             let disk = &self.step(deed).disk_after();
             see(&Step {
@@ -121,7 +122,7 @@ impl<M: Machine, H: History<M>> Values<M, H> {
                 disk,
                 performed,
                 after,
-                crashed: false,
+                crashed: life == Life::Offline,
             });
         }
     }

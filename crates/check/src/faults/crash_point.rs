@@ -19,7 +19,7 @@ use althing::outbox::Op;
 /// An action names a point with one byte.
 const MAX_POINTS: usize = 256;
 
-/// In [`Action::Restart`](crate::Action::Restart), a first start that no crash interrupts. Crashes have lower numbers.
+/// In [`Action::Restart`](crate::Action::Restart), a first start or the end of an outage, without a crash. Crashes have lower numbers.
 pub(crate) const FIRST_START: u8 = u8::MAX - 1;
 
 /// An operation without its contents, so that this module is compiled once for all machines.

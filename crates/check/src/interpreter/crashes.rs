@@ -14,7 +14,7 @@ use crate::faults::network::Network;
 use crate::interpreter::Interpreter;
 use crate::interpreter::observe::{Observers, Shown};
 use crate::interpreter::step::Performed;
-use crate::space::behaviour::{Causes, Life, Outcome};
+use crate::space::behaviour::{Behaviour, Causes, Life, Outcome, Restart};
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn points<'a>(&self, deed: &'a Deed<M>) -> &'a CrashPoints {
@@ -50,9 +50,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let ops: Vec<_> = deed.performed.iter().map(OpKind::of).collect();
         // If the network counts losses, a message that was not sent differs from one that was.
         let has_covers = self.settings.network == Network::Monotone && can_crash(deed.after);
-        // Even a crash without a trace closes sockets. Before any other step, it is a crash between two steps.
-        let crashes_first =
-            self.settings.link_capacity.is_some() && cells.life(deed.before) == Life::Unstarted;
+        // Even a crash without a trace closes sockets, or puts off the start. Before any other step, it is a crash between two steps.
+        let crashes_first = cells.life(deed.before) == Life::Unstarted
+            && (self.settings.link_capacity.is_some() || self.needs_outage(deed));
         let mut points = CrashPoints::within(&ops, unsynced, is_start, has_covers);
         if crashes_first && ops.iter().any(|op| op.leaves_trace()) {
             points.required.push(CrashPoint { performed: 0, kept: 0 });
@@ -123,34 +123,62 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     }
 
     /// The outcome if a crash ends this deed at the point with this index.
-    pub(super) fn compute_crash(&self, deed: &Deed<M>, point: usize, stays_down: bool) -> Outcome {
+    pub(super) fn compute_crash(&self, deed: &Deed<M>, point: usize, restart: Restart) -> Outcome {
         let point = self.points(deed).get(point);
-        match catch(|| self.perform_crash(deed, point, stays_down)).flatten() {
+        match catch(|| self.perform_crash(deed, point, restart)).flatten() {
             Ok(performed) => {
                 let restart = performed.deed.crashed.iter().flat_map(|crashed| &crashed.1);
                 let has_long_restart = restart.filter(|op| OpKind::of(op).leaves_trace()).count() > 1;
-                Outcome { has_long_restart, ..self.outcome(performed) }
+                let needs_outage = self.needs_outage(&performed.deed);
+                Outcome { has_long_restart, needs_outage, ..self.outcome(performed) }
             }
             Err(cause) => self.breach(deed.before, deed.stimulus, format!("the restart {cause}")),
         }
+    }
+
+    /// Whether the moment of this start, or of the restart that ends this deed, can matter. `space/outages.rs` has the reasons.
+    fn needs_outage(&self, deed: &Deed<M>) -> bool {
+        let restart = deed.crashed.as_deref().map_or(&deed.performed, |(_, restart)| restart);
+        let settings = &self.settings;
+        let cell = self.values.cells.get(deed.after);
+        let has_deadline =
+            |timer| self.cluster.host.window(cell.node, timer).is_some_and(|it| it.has_deadline());
+        let is_between_steps = deed.stimulus.is_none() && self.life(deed.before).is_running();
+        let can_wait =
+            is_between_steps && !settings.is_timed && !settings.has_breaks && settings.bounds.is_empty();
+        let matters = |op: &Op<M>| match op {
+            Op::Output(_) => settings.has_history && !can_wait,
+            Op::Send { .. } => {
+                settings.link_capacity.is_some() || settings.keeps_messages() && self.may_be_down(cell.node)
+            }
+            Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) => false,
+        };
+        cell.timers.iter().any(has_deadline)
+            || matches!(self.life(deed.after), Life::Beyond(_))
+            || restart.iter().any(matters)
     }
 
     fn perform_crash(
         &self,
         deed: &Deed<M>,
         point: CrashPoint,
-        stays_down: bool,
+        restart: Restart,
     ) -> Result<Performed<M>, String> {
         let (Cell { node, config, disk, .. }, performed) = self.perform_until(deed, point);
         let memory = self.values.cells.get(deed.after).machine.clone();
         let mut breach = self.misdirected(node, &performed);
-        let (after, restart) = if stays_down {
-            (self.values.cells.intern(Cell::new(node, config, memory.clone(), disk), Life::Down), Vec::new())
-        } else {
-            let (cell, ops) =
-                self.repeated(&|| self.cluster.host.start(node, config.clone(), disk.clone()))?;
-            breach = breach.or_else(|| self.broken_contract(&cell, &ops));
-            (self.intern_running(cell, &ops), ops)
+        let start = || self.repeated(&|| self.cluster.host.start(node, config.clone(), disk.clone()));
+        let stopped = |machine, life| {
+            self.values.cells.intern(Cell::new(node, config.clone(), machine, disk.clone()), life)
+        };
+        let (after, restart) = match restart {
+            Restart::Interrupted => (stopped(memory.clone(), Life::Down), Vec::new()),
+            Restart::AfterOutage => (stopped(start()?.0.machine, Life::Offline), Vec::new()),
+            Restart::AtOnce => {
+                let (cell, ops) = start()?;
+                breach = breach.or_else(|| self.broken_contract(&cell, &ops));
+                (self.intern_running(cell, &ops), ops)
+            }
         };
         let mut sends = self.sent_by(node, &performed);
         sends.extend(self.sent_by(node, &restart));

@@ -35,7 +35,7 @@ use crate::faults::cell::{Cell, Renamer, Stimulus};
 use crate::faults::crash_point::CrashPoints;
 use crate::faults::network::MAX_NODES;
 use crate::faults::time::Window;
-use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Sends, Started};
+use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Restart, Sends, Started};
 use crate::space::messages::Messages;
 use crate::space::settings::Settings;
 use crate::space::state::Nodes;
@@ -59,6 +59,8 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     caveats: Mutex<BTreeSet<String>>,
     /// Something that can happen in this cluster, to find out how properties treat a first start.
     any_event: OnceLock<Event<M>>,
+    /// The machines after their first starts, to find out whether the history looks at them.
+    first_machines: OnceLock<Vec<M>>,
 }
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
@@ -77,6 +79,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             ignores_digests: false,
             caveats: Mutex::default(),
             any_event: OnceLock::new(),
+            first_machines: OnceLock::new(),
         }
     }
 
@@ -181,8 +184,8 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         self.find_observable_points(history, self.values.deed(deed), after)
     }
 
-    fn crash(&self, deed: u32, point: usize, stays_down: bool) -> Outcome {
-        self.compute_crash(self.values.deed(deed), point, stays_down)
+    fn crash(&self, deed: u32, point: usize, restart: Restart) -> Outcome {
+        self.compute_crash(self.values.deed(deed), point, restart)
     }
 
     fn life(&self, cell: u32) -> Life {
@@ -204,6 +207,9 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn offers(&self, cell: u32) -> Offers {
+        if self.life(cell) == Life::Offline {
+            return Offers::default();
+        }
         let (cell, host) = (self.values.cells.get(cell), &self.cluster.host);
         let timers = host.open(cell).map(|(timer, has_deadline)| (Event::Timer(timer), has_deadline));
         let inputs = self.cluster.inputs.iter().map(|input| (Event::Input(input.clone()), false));
@@ -379,7 +385,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn describe(&self, cell: u32) -> String {
         match self.life(cell) {
             Life::Unstarted => trace::NOT_STARTED.into(),
-            Life::Down => trace::DOWN.into(),
+            Life::Down | Life::Offline => trace::DOWN.into(),
             Life::Up | Life::Beyond(_) => self.describe_machine(&self.values.cells.get(cell).machine),
         }
     }

@@ -26,20 +26,41 @@ pub(super) enum Shown {
     FirstStart,
     /// The writes behind that survive a crash between two steps.
     Survival,
+    /// The beginning of an [outage](crate::space::outages), as a restart without effects.
+    OutageStart,
+    /// Its end, as a restart whose `before` is its `after`.
+    OutageEnd,
+}
+
+/// What a history reacts to in a first start.
+#[derive(PartialEq, Eq)]
+enum Reaction {
+    /// It records something about the machine, as it does after any step. So it must see the first state.
+    ToState,
+    /// It counts restarts or steps, and a first start is neither.
+    ToRestart,
+    Unclear,
 }
 
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     /// Shows a deed, and the restart if the node crashed.
     pub(super) fn show(&self, deed: &Deed<M>, see: &mut dyn FnMut(Shown, &Step<'_, M>)) {
         let shown = self.shown_as(deed);
+        // A node in an outage handles no event.
+        if shown == Shown::OutageEnd && deed.stimulus.is_some() {
+            return;
+        }
         if shown != Shown::Survival || !deed.performed.is_empty() {
             see(shown, &self.values.step(deed));
         }
-        self.values.show_restart(deed, &mut |step| see(Shown::Step, step));
+        self.values.show_restart(deed, &mut |step| {
+            see(if step.crashed { Shown::OutageStart } else { Shown::Step }, step)
+        });
     }
 
     pub(super) fn shown_as(&self, deed: &Deed<M>) -> Shown {
         match self.values.cells.life(deed.before) {
+            Life::Offline => Shown::OutageEnd,
             Life::Unstarted => Shown::FirstStart,
             Life::Up | Life::Beyond(_) if deed.stimulus.is_none() => Shown::Survival,
             Life::Up | Life::Beyond(_) | Life::Down => Shown::Step,
@@ -48,6 +69,10 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// Adds the properties of steps that this one violates.
     pub(super) fn judge_step(&self, shown: Shown, step: &Step<'_, M>, causes: &mut Causes) {
+        // The same crash without an outage shows them this restart, together with the machine that was lost.
+        if matches!(shown, Shown::OutageStart | Shown::OutageEnd) {
+            return;
+        }
         for (index, property) in self.cluster.properties.iter().enumerate() {
             let Condition::Step(holds) = &property.condition else { continue };
             let verdict = catch(|| holds(step));
@@ -70,7 +95,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
                 Shown::Survival if !accepts_idle(Cause::Restart) => self.note(&format!(
                     "{name} was not applied to writes behind that survive a crash: it expects a full restart"
                 )),
-                Shown::Step | Shown::FirstStart | Shown::Survival => causes.judge(index, verdict),
+                Shown::Step | Shown::FirstStart | Shown::Survival | Shown::OutageStart | Shown::OutageEnd => {
+                    causes.judge(index, verdict)
+                }
             }
         }
     }
@@ -83,6 +110,8 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         // An input that the node ignores starts no call.
         if after.1 != before.1 && self.is_ignored(deed) {
             after.1.clone_from(&before.1);
+        } else if after.1 != before.1 && self.settings.is_by_past && self.looks_ignored(deed) {
+            after.1.doubt_call(&before.1, self.values.cells.get(deed.before).node);
         }
         if after == *before { history } else { self.values.histories.intern(after) }
     }
@@ -94,7 +123,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         (history, monitor): &mut Observers<H>,
     ) {
         let caveat = match shown {
-            Shown::Step => {
+            // An open call stays open until the restart.
+            Shown::OutageStart => return history.observe(step),
+            Shown::Step | Shown::OutageEnd => {
                 history.observe(step);
                 return monitor.observe(&self.cluster, step, &|caveat| self.note(caveat));
             }
@@ -110,8 +141,37 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let idle = Step { cause: Cause::Restart, disk: &idle_disk(shown, step), performed: &[], ..*step };
         match (observed(step), observed(&idle)) {
             (Some(after), Some(unmoved)) if unmoved == *history => *history = after,
-            (after, unmoved) if after != unmoved => self.note(caveat),
-            (_, _) => {}
+            (after, unmoved) => match (self.reaction(shown, history, &idle), after) {
+                (Reaction::ToState, Some(after)) => *history = after,
+                (reaction, after) if reaction == Reaction::Unclear || after != unmoved => self.note(caveat),
+                (_, _) => {}
+            },
+        }
+    }
+
+    /// Why a first start without effects changes the history.
+    fn reaction(&self, shown: Shown, history: &H, idle: &Step<'_, M>) -> Reaction {
+        let observed = |steps: &[&Step<'_, M>]| {
+            let mut after = history.clone();
+            catch(|| steps.iter().for_each(|step| after.observe(step))).ok().map(|()| after)
+        };
+        if shown != Shown::FirstStart {
+            return Reaction::ToRestart;
+        }
+        let once = observed(&[idle]);
+        let mut machines = self.first_machines.get().into_iter().flatten();
+        let reads_state = machines.any(|other| {
+            observed(&[&Step { cause: Cause::Restart, before: other, after: other, ..*idle }]) != once
+        });
+        let ignores_cause = self
+            .any_event
+            .get()
+            .is_some_and(|event| observed(&[&Step { cause: Cause::Event(event), ..*idle }]) == once);
+        let counts_nothing = ignores_cause && observed(&[idle, idle]) == once;
+        match (reads_state, counts_nothing) {
+            (true, true) => Reaction::ToState,
+            (false, false) => Reaction::ToRestart,
+            (true, false) | (false, true) => Reaction::Unclear,
         }
     }
 }

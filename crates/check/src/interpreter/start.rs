@@ -40,6 +40,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         if let Some(event) = self.find_any_event(timer, &started.sends) {
             self.any_event.get_or_init(|| event);
         }
+        self.first_machines.get_or_init(|| starts.iter().map(|(cell, ..)| cell.machine.clone()).collect());
         let mut observers = (H::default(), Monitor::default());
         for (cell, ops, mut causes) in starts {
             let Cell { node, ref machine, .. } = cell;

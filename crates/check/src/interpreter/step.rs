@@ -44,6 +44,10 @@ pub(super) struct Performed<M: Machine> {
 impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn compute_step(&self, before: u32, stimulus: Option<u32>) -> Outcome {
         let made = match stimulus {
+            // The default network keeps the message for later, and the others don't deliver it.
+            Some(_) if self.values.cells.life(before) == Life::Offline => {
+                return self.store(Deed::empty(before, stimulus), &[], Causes::default(), 0);
+            }
             Some(stimulus) => self.make(before, stimulus),
             None if self.values.cells.life(before).is_running() => {
                 return self.store(Deed::empty(before, None), &[], Causes::default(), 0);
@@ -150,9 +154,13 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// The same, except that a walk by pasts goes by the digest, so that it sees the same calls as the search.
     pub(super) fn is_ignored(&self, deed: &Deed<M>) -> bool {
-        let digest = |cell| format!("{:?}", self.values.cells.get(cell));
-        self.is_quiet(deed)
-            || self.ignores_digests && self.is_silent(deed) && digest(deed.before) == digest(deed.after)
+        self.is_quiet(deed) || self.ignores_digests && self.looks_ignored(deed)
+    }
+
+    /// Whether a step has emitted only notes, and has left the view of a foreign node as it was.
+    pub(super) fn looks_ignored(&self, deed: &Deed<M>) -> bool {
+        let text = |cell| format!("{:?}", self.values.cells.get(cell));
+        deed.stimulus.is_some() && self.is_silent(deed) && text(deed.before) == text(deed.after)
     }
 
     fn is_silent(&self, deed: &Deed<M>) -> bool {
@@ -172,6 +180,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             after: deed.after,
             is_quiet,
             has_long_restart: false,
+            needs_outage: false,
             sends: sends.iter().copied().collect(),
             repeats: repeats(sends),
             causes,

@@ -18,13 +18,18 @@ pub(crate) fn caption(space: &Space, state: &State, action: Action) -> Option<St
     let [before, after] = lives.unwrap_or([Life::Up; 2]);
     let caption = match (action, action.fate()) {
         (REWIND, _) => REWOUND,
+        (Action::Restart(_, FIRST_START), _) if before == Life::Offline => "restart",
         (Action::Restart(_, FIRST_START), _) => "first start",
         (Action::Restart(..), _) if before == Life::Unstarted => "crash during the first start",
-        (Action::Restart(..), _) if before == Life::Down => "crash during the restart",
+        (Action::Restart(..), _) if !before.is_running() => "crash during the restart",
         (Action::StepThenCrash(..), Fate::Dropped) => "crash before the step has any effect",
         (Action::StepThenCrash(..), Fate::Duplicated) => "crash, and a copy stays in flight",
         (Action::StepThenCrash(..), Fate::Resent) => "crash, and the message will be resent too",
-        (Action::Restart(..) | Action::StepThenCrash(..), _) if after == Life::Down => "crash",
+        (Action::Restart(..) | Action::StepThenCrash(..), _)
+            if matches!(after, Life::Down | Life::Offline) =>
+        {
+            "crash"
+        }
         (Action::Duplicate(_), Fate::Resent) => "which will be resent too",
         (Action::Lose(_), Fate::Duplicated) => "lost, but it will be resent",
         (Action::Lose(_), Fate::Resent) => "lost, but it will be resent too",
@@ -33,10 +38,10 @@ pub(crate) fn caption(space: &Space, state: &State, action: Action) -> Option<St
         }
         _ => return None,
     };
-    Some(if after == Life::Down {
-        format!("{caption}; the restart is the next step")
-    } else {
-        caption.into()
+    Some(match after {
+        Life::Down => format!("{caption}; the restart is the next step"),
+        Life::Offline => format!("{caption}; it stays down"),
+        Life::Unstarted | Life::Up | Life::Beyond(_) => caption.into(),
     })
 }
 

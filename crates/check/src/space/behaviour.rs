@@ -51,8 +51,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn crash_points(&self, deed: u32) -> &CrashPoints;
     /// The indices of the optional points that make a difference with this history. `after` is the history after the deed.
     fn observable_points(&self, history: u32, deed: u32, after: u32) -> Vec<usize>;
-    /// The outcome of a crash at the point with this index. The node restarts unless it stays down.
-    fn crash(&self, deed: u32, point: usize, stays_down: bool) -> Outcome;
+    /// The outcome of a crash at the point with this index.
+    fn crash(&self, deed: u32, point: usize, restart: Restart) -> Outcome;
     /// Whether two cells are equal, except that more timers may expire late in the second.
     fn recurs(&self, earlier: u32, later: u32) -> bool;
     fn life(&self, cell: u32) -> Life;
@@ -157,6 +157,8 @@ pub(crate) enum Life {
     Up,
     /// It has crashed, and another crash is about to interrupt its restart. Its machine is the one that was lost.
     Down,
+    /// It is in an [outage](super::outages). Its machine is the one that its restart will return.
+    Offline,
     /// Its last step has exceeded the bound with this index, which ends the run.
     Beyond(u32),
 }
@@ -165,6 +167,22 @@ impl Life {
     pub(crate) fn is_running(self) -> bool {
         matches!(self, Self::Up | Self::Beyond(_))
     }
+}
+
+/// When a node restarts after a crash.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Restart {
+    /// In the same action.
+    AtOnce,
+    /// In the next action, which another crash interrupts.
+    Interrupted,
+    /// In any later action, or never.
+    AfterOutage,
+}
+
+impl Restart {
+    /// In the order in which actions number their crashes.
+    pub(crate) const ALL: [Self; 3] = [Self::AtOnce, Self::Interrupted, Self::AfterOutage];
 }
 
 /// What a step of a node does. The rest of the cluster does not matter to it.
@@ -182,6 +200,8 @@ pub(crate) struct Outcome {
     pub(crate) is_quiet: bool,
     /// Whether it ends with a restart that has several lasting effects, so that a crash between them may matter.
     pub(crate) has_long_restart: bool,
+    /// Whether it ends with a restart whose moment matters, so that it must also come after an [outage](super::outages).
+    pub(crate) needs_outage: bool,
     /// The messages that were sent, as stimuli for their receivers.
     pub(crate) sends: Messages,
     /// The duplicates among the sent messages, which `sends` cannot hold because it is a set.
@@ -198,7 +218,7 @@ pub(crate) struct Outcome {
 }
 
 /// The crashes in one step. Actions number them: first the required points, then the optional ones, and then all of them
-/// again, with a node that stays down.
+/// again for each other kind of [`Restart`].
 #[derive(Default)]
 pub(crate) struct Crashes {
     pub(crate) required: Box<[Outcome]>,

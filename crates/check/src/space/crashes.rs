@@ -2,6 +2,7 @@
 //!
 //! A node usually restarts in the same action in which it crashes. If a second crash is to interrupt that restart, the
 //! node stays [down](super::behaviour::Life::Down), and the next action is that interrupted restart.
+//! `outages.rs` has the restarts that come later.
 
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
@@ -11,7 +12,7 @@ use althing::node::NodeId;
 use crate::faults::crash_point::FIRST_START;
 use crate::faults::network::Faults;
 use crate::space::Space;
-use crate::space::behaviour::{Crashes, Outcome};
+use crate::space::behaviour::{Crashes, Outcome, Restart};
 use crate::space::messages::{numbers, split};
 use crate::space::numbering::Question;
 use crate::space::state::{Action, Fate, State};
@@ -70,9 +71,17 @@ impl Space {
             self.pay_for_crash(step.node, &mut paid).is_some() && self.can_pay_for_crash(&paid, step.node);
         for point in self.points(history, step) {
             add(point);
+            if let Some(at_once) = self.crash(step, point).filter(|crash| crash.needs_outage)
+                && let Some(number) = self.crash_number(step, point, Restart::AfterOutage)
+                && self
+                    .crash(step, number)
+                    .is_some_and(|outage| self.can_observe_outage(history, at_once, outage))
+            {
+                add(number);
+            }
             if can_repeat
                 && self.crash(step, point).is_some_and(|crash| crash.has_long_restart)
-                && let Some(number) = self.further_number(self.crashes(step).points + usize::from(point))
+                && let Some(number) = self.crash_number(step, point, Restart::Interrupted)
                 && let Some(down) = self.crash(step, number)
                 && self
                     .points(self.observed(history, down.deed), self.uninterrupted(down.after, None))
@@ -116,6 +125,10 @@ impl Space {
         (has_any != 0).then(|| self.tables.observable.answer((history, deed), || asked.unwrap_or_else(ask)))
     }
 
+    fn crash_number(&self, step: &Outcome, point: u8, restart: Restart) -> Option<u8> {
+        self.further_number(restart as usize * self.crashes(step).points + usize::from(point))
+    }
+
     fn further_number(&self, number: usize) -> Option<u8> {
         let number = u8::try_from(number).ok().filter(|number| *number < FIRST_START);
         if number.is_none() {
@@ -141,10 +154,10 @@ impl Space {
                 self.tables.has_unnamed_crash.store(true, Ordering::Relaxed);
             }
             let points = all.required.len() + all.optional.len();
-            let further = all.optional.len() + if self.settings.faults.crashes > 1 { points } else { 0 };
+            let further = Restart::ALL.len() * points - all.required.len();
             Crashes {
                 required: (0..all.required.len())
-                    .map(|point| self.compute_crash(step, point, false))
+                    .map(|point| self.compute_crash(step, point, Restart::AtOnce))
                     .collect(),
                 further: (0..further).map(|_| OnceLock::new()).collect(),
                 points,
@@ -160,15 +173,18 @@ impl Space {
         let Crashes { required, further, points } = self.crashes(step);
         let index = usize::from(number);
         let question = Question::Crash { cell: step.before, stimulus: step.stimulus, number };
-        let compute = || Box::new(self.compute_crash(step, index % points, index >= *points));
+        let compute = || Box::new(self.compute_crash(step, index % points, Restart::ALL[index / points]));
         match index.checked_sub(required.len()) {
             Some(index) => Some(further.get(index)?.get_or_init(|| self.ask(question, compute))),
             None => required.get(index),
         }
     }
 
-    fn compute_crash(&self, step: &Outcome, point: usize, stays_down: bool) -> Outcome {
-        let outcome = self.behaviour.crash(step.deed, point, stays_down).asked(self.asked);
+    fn compute_crash(&self, step: &Outcome, point: usize, restart: Restart) -> Outcome {
+        if restart == Restart::AfterOutage {
+            self.tables.has_outage.store(true, Ordering::Relaxed);
+        }
+        let outcome = self.behaviour.crash(step.deed, point, restart).asked(self.asked);
         self.tables.cover(&outcome);
         outcome
     }

@@ -121,7 +121,8 @@ impl Space {
     /// Adds the resets that wait in their links. While connections may still break, that is every reset.
     pub(super) fn enabled_resets(&self, state: &State, actions: &mut Vec<Action>) {
         let flight = self.flight(&state.network);
-        let resets = self.resets().iter().map(|(reset, _)| *reset);
+        let running = self.resets().iter().filter(|(_, (node, _))| !self.is_offline(state, *node));
+        let resets = running.map(|(reset, _)| *reset);
         actions.extend(resets.filter(|it| state.left.losses > 0 || flight.contains(it)).map(Action::Step));
     }
 

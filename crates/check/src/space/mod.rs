@@ -18,6 +18,7 @@ pub(crate) mod links;
 pub(crate) mod messages;
 pub(crate) mod numbering;
 pub(crate) mod opening;
+mod outages;
 pub(crate) mod phase;
 mod round_trips;
 mod runs;
@@ -129,7 +130,7 @@ impl Space {
         let nodes = &self.tables.nodes;
         let judged = (0..nodes.len() as u32).filter(|number| nodes.derived(*number).is_judged());
         let representatives = judged.filter(|number| self.nodes_represented(*number).0 == *number);
-        representatives.map(|number| nodes.get(number)).filter(|nodes| !self.phase_of(nodes).is_transient())
+        representatives.map(|number| nodes.get(number)).filter(|nodes| self.is_judged(nodes))
     }
 
     /// Whether it checks the property with this index.
@@ -173,11 +174,11 @@ impl Space {
         catch(|| self.is_true_of(index, nodes, network))
     }
 
-    /// A transient state decides no property.
+    /// A transient state or an outage decides no property.
     fn is_true_of(&self, index: usize, nodes: &Nodes, network: &Messages) -> bool {
-        match self.phase_of(nodes).is_transient() {
-            true => !self.settings.claims[index].is_witness(),
-            false => self.behaviour.is_true(index, nodes, network),
+        match self.is_judged(nodes) {
+            false => !self.settings.claims[index].is_witness(),
+            true => self.behaviour.is_true(index, nodes, network),
         }
     }
 

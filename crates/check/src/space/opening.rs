@@ -81,10 +81,11 @@ impl Space {
         let left = self.opening_left(state) as usize;
         let (node, input) = steps[steps.len() - left];
         // Without a crash, the last step would only lead back to the initial state.
-        if left > 1 || state.left != self.settings.faults || state.left.crashes == Faults::ENDLESS {
+        let is_new = left > 1 || state.left != self.settings.faults || state.left.crashes == Faults::ENDLESS;
+        if is_new && !self.is_offline(state, node) {
             actions.push(input.map_or(Action::Restart(node.get() as u8, FIRST_START), Action::Step));
         }
-        if let Some(input) = input {
+        if let Some(input) = input.filter(|_| !self.is_offline(state, node)) {
             let step = self.step(state, input);
             // An input that has left no trace is given again, which is the same as a crash before it.
             self.each_crash(state, step, &mut |number| {

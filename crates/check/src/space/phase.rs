@@ -38,7 +38,7 @@ impl Space {
             match self.behaviour.life(cell) {
                 Life::Down => return Phase::Down(node),
                 Life::Beyond(_) if nodes.opening == 0 => phase = Phase::Beyond,
-                Life::Beyond(_) | Life::Unstarted | Life::Up => {}
+                Life::Beyond(_) | Life::Unstarted | Life::Offline | Life::Up => {}
             }
         }
         phase

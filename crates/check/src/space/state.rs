@@ -76,11 +76,11 @@ pub enum Action {
     /// A message arrives, and a copy stays in flight.
     Duplicate(u32),
     /// A node begins a step and crashes before it has performed all of it. The second number says
-    /// where, and whether the node stays down because the next action interrupts its restart.
+    /// where, and whether the node stays down for now.
     StepThenCrash(u32, u8),
     /// A node crashes between two steps and restarts. The second number says how many of its writes
     /// behind survive. Higher numbers, and all those of a node that is not running, stand for the parts of a run in
-    /// which a crash interrupts a start or a [first](crate::Cluster::first) input.
+    /// which a crash interrupts a start or a [first](crate::Cluster::first) input, and for the beginning and the end of an outage.
     /// [`Space::trace`](crate::Space::trace) describes them.
     Restart(u8, u8),
     /// A message in flight is lost.

@@ -86,6 +86,12 @@ pub(crate) struct Tables {
     pub(crate) observable: Memo<(u32, u32), [u64; 4]>,
     /// Whether a crash was left out because no action can name it.
     pub(crate) has_unnamed_crash: AtomicBool,
+    /// Whether a crash with an [outage](super::outages) has been computed.
+    pub(crate) has_outage: AtomicBool,
+    /// Whether one was left out, because the history would misread it.
+    pub(crate) has_skipped_outage: AtomicBool,
+    /// Whether equal messages have counted as one after faults had ended.
+    pub(crate) has_merged_in_calm: AtomicBool,
     /// The number of required crash points in a step that has too many, and their limit.
     pub(crate) excess_points: OnceLock<(usize, usize)>,
     /// For each stimulus, the budget that it spends.
@@ -126,6 +132,9 @@ impl Tables {
             has_observable: Boxes::default(),
             observable: Memo::new(),
             has_unnamed_crash: AtomicBool::new(false),
+            has_outage: AtomicBool::new(false),
+            has_skipped_outage: AtomicBool::new(false),
+            has_merged_in_calm: AtomicBool::new(false),
             excess_points: OnceLock::new(),
             spends: Numbers::default(),
             outcomes: boxcar::Vec::new(),

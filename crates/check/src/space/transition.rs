@@ -62,9 +62,11 @@ impl Space {
         match self.phase(state) {
             Phase::Running => self.enabled_running(state, actions),
             Phase::Opening => self.enabled_in_opening(state, actions),
-            Phase::Down(node) => self.restarts(state, node, actions),
+            Phase::Down(node) => return self.restarts(state, node, actions),
             Phase::Beyond => {}
         }
+        // Even after a bound has ended the run, so that the invariants can judge its last state.
+        actions.extend(self.outage_ends(state));
     }
 
     fn enabled_running(&self, state: &State, actions: &mut Vec<Action>) {
@@ -144,8 +146,11 @@ impl Space {
         state.network.contains(message) && self.passes(state, message) && self.is_free_running(state)
     }
 
-    /// Whether no cut separates the sender of a message from its receiver.
+    /// Whether no cut separates the sender of a message from its receiver, and the receiver runs.
     pub(crate) fn passes(&self, state: &State, message: u32) -> bool {
+        if self.is_offline(state, self.node_of(message)) {
+            return false;
+        }
         if state.cut == 0 {
             return true;
         }
@@ -212,7 +217,7 @@ impl Space {
             self.advance_opening(outcome, &mut effect.after);
         }
         // The steps of the opening ignore the capacity, as they do without a crash.
-        if !self.is_ordered() || is_opening && !is_crash {
+        if !self.is_ordered() || is_opening && !is_crash && !self.is_offline(state, outcome.node) {
             return Some(());
         }
         self.note_room(outcome.deed, had_room);

@@ -4,7 +4,7 @@ use crate::base::limits::Limits;
 use crate::search::towards::run_to;
 use crate::search::watch::Watcher;
 use crate::space::Space;
-use crate::space::behaviour::Outcome;
+use crate::space::behaviour::{Outcome, Sends};
 use crate::space::flaw::Flaw;
 use crate::space::state::State;
 
@@ -91,7 +91,9 @@ fn jam(space: &Space, outcome: &Outcome) -> Option<Flaw> {
         sent.sort_by_key(|message| space.node_of(*message));
         space.longest_queue(&sent.into()) > capacity.into()
     };
-    space.behaviour.sends(outcome.deed).at_restart.is_none_or(overflows).then(|| {
+    let Sends { before_crash, at_restart } = space.behaviour.sends(outcome.deed);
+    let ends_outage = outcome.stimulus.is_none();
+    at_restart.or(ends_outage.then_some(before_crash)).is_none_or(overflows).then(|| {
         Flaw::of_declaration(format!(
             "the next step never fits into its link, so nothing after it was checked\n{}\n\
              raise the capacity of ordered_links(), which is {capacity}",

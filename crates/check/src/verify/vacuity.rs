@@ -177,6 +177,12 @@ pub(crate) fn limits_met(space: &Space) -> Vec<String> {
     if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {
         caveats.push("some crashes were left out, because a step has more than 254 ways to crash".into());
     }
+    if space.tables.has_skipped_outage.load(Ordering::Relaxed) {
+        caveats.push(
+            "some nodes restarted at once, because the history would count an outage as two restarts; let it not count \
+             a restart that has crashed without effects".into(),
+        );
+    }
     if settings.faults.crashes > 0 && !settings.prologue.is_empty() {
         caveats.push("no crash interrupts the prologue, or the first starts before it".into());
     }

@@ -255,7 +255,23 @@ impl<'a> Walk<'a> {
         } else {
             self.judge(self.space.violated_safety(&self.state))?;
         }
+        self.judge_outage()?;
         Ok(Some(action))
+    }
+
+    /// Invariants of states wait for the end of an outage, and by then a violation may be over. So the walk ends the outage
+    /// now if that shows one.
+    fn judge_outage(&mut self) -> Result<(), Violation> {
+        let ends: Vec<_> = self.space.outage_ends(&self.state).collect();
+        if ends.is_empty() || self.space.phase(&self.state).is_transient() {
+            return Ok(());
+        }
+        let ended = ends.iter().try_fold(self.state.clone(), |state, end| self.space.apply(&state, *end));
+        let Some(ended) = ended else { return Ok(()) };
+        let Some(&property) = self.space.violated_safety(&ended).first() else { return Ok(()) };
+        self.state = ended;
+        self.actions.extend(ends);
+        Err(self.violation(property))
     }
 
     /// Checks every invariant in the current state, recoverability too. Call it at the end of a walk.

@@ -1,5 +1,5 @@
 //! Crashes, as the contract of `Machine` describes them: before any operation of any step or start, with any first part of
-//! the unsynced writes. No point is left out because it looks like another.
+//! the unsynced writes. No point is left out because it looks like another, and every crash can begin an outage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -37,6 +37,7 @@ impl Explorer<'_> {
     pub(super) fn crash(&mut self, world: &World, id: u8, least_kept: usize, next: &mut Vec<World>) {
         let server = &world.servers[usize::from(id)];
         if world.left.crashes == 0
+            || world.offline.contains(&id)
             || Some(server.machine.phase) == self.case.events.safe_phase
             || !self.case.is_within(&server.machine)
         {
@@ -60,12 +61,29 @@ impl Explorer<'_> {
             let disk = world.servers[usize::from(id)].disk;
             if let Some(ops) = self.boot(&mut world, id, disk) {
                 next.extend((world.left.crashes > 0).then(|| World { down: Some(id), ..world.clone() }));
+                next.push(World { offline: &world.offline | &BTreeSet::from([id]), ..world.clone() });
                 self.found.stands_still |= self.overflows(&ops);
                 self.finish(&mut world, id, &ops);
             } else {
                 // Only the violation counts, so no other property may learn anything from this state.
                 world.violated = 1 << CONTRACT;
             }
+            next.push(world);
+        }
+    }
+
+    /// Restarts a node that is in an outage, with and without another crash.
+    pub(super) fn end_outages(&mut self, world: &World, next: &mut Vec<World>) {
+        let can_crash = !world.opening.is_empty() || self.is_within(world);
+        for &id in world.offline.iter().filter(|_| world.down.is_none()) {
+            let mut world = world.clone();
+            world.offline.remove(&id);
+            let disk = world.servers[usize::from(id)].disk;
+            let ops = self.boot(&mut world, id, disk).unwrap_or_default();
+            if can_crash {
+                self.interrupt(world.clone(), id, &ops, &world, 0, next);
+            }
+            self.finish(&mut world, id, &ops);
             next.push(world);
         }
     }
@@ -86,7 +104,9 @@ impl Explorer<'_> {
             return self.interrupt(world.clone(), id, &ops, &world, 0, next);
         }
         (0..world.servers.len() as u8).for_each(|id| self.crash(&world, id, 0, next));
-        let Some((id, input)) = world.opening.pop() else { return };
+        let Some((id, input)) = world.opening.pop().filter(|(id, _)| !world.offline.contains(id)) else {
+            return;
+        };
         let start = input.is_none().then(|| self.boot(&mut world, id, 0)).flatten().unwrap_or_default();
         let mut end = world.clone();
         let ops = if let Some(input) = input {

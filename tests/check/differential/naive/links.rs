@@ -72,7 +72,10 @@ impl World {
     /// Dead messages take no room in a link.
     pub(super) fn drop_dead(&mut self, case: &Case) {
         self.queues.retain(|(to, _), queue| {
-            let receiver = self.servers.get(usize::from(*to)).filter(|_| self.down != Some(*to));
+            let receiver = self
+                .servers
+                .get(usize::from(*to))
+                .filter(|_| self.down != Some(*to) && !self.offline.contains(to));
             let is_retired =
                 receiver.is_some_and(|it| it.machine.disk.0 == RETIRED && case.is_within(&it.machine));
             queue.retain(|entry| !is_retired || *entry == Entry::EndOfConnection);

@@ -3,6 +3,7 @@
 
 mod crashes;
 mod links;
+pub(super) mod liveness;
 mod time;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -35,7 +36,7 @@ const EACH_SEND: usize = 8;
 pub(super) const NO_DEADLOCK: usize = 9;
 pub(super) const WITNESS: usize = 10;
 
-/// Larger cases take too long.
+/// Larger cases take too long. States with an outage come on top.
 const MAX_STATES: usize = 1500;
 
 pub(super) enum Explored {
@@ -58,6 +59,7 @@ pub(super) struct Found {
     pub(super) has_rested: bool,
     /// Whether time stops, or a step never fits into its link.
     pub(super) stands_still: bool,
+    worlds: HashSet<World>,
 }
 
 impl Found {
@@ -96,6 +98,8 @@ struct World {
     opening: Vec<(u8, Option<u8>)>,
     /// The node whose restart the next crash interrupts.
     down: Option<u8>,
+    /// The nodes that have crashed, and may restart at any later moment.
+    offline: BTreeSet<u8>,
     /// The properties of steps that the last step has violated, as bits.
     violated: u16,
 }
@@ -107,22 +111,25 @@ pub(super) fn explore(case: &Case) -> Explored {
     let Some((initial, mut opening)) = explorer.initial() else { return Explored::NoInitialState };
     let (mut seen, mut level) = (HashSet::from([initial.clone()]), vec![initial.clone()]);
     let max_states = super::max_states(MAX_STATES);
+    let mut size = 1;
     for depth in 0.. {
         // A run that crashes before the initial state takes one step to get to its beginning.
         let mut next = Vec::from_iter(opening.take());
         for world in &level {
             explorer.judge(world, depth);
-            explorer.found.is_active |= !world.is_transient()
+            explorer.found.is_active |= world.is_judged()
                 && world
                     .servers
                     .iter()
                     .zip(&initial.servers)
                     .any(|(a, b)| a.machine != b.machine || a.disk != b.disk);
             let successors = explorer.successors(world).into_iter().filter(|world| !world.is_overfull);
-            next.extend(
-                successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone())),
-            );
-            if seen.len() > max_states {
+            for world in successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone()))
+            {
+                size += usize::from(world.offline.is_empty());
+                next.push(world);
+            }
+            if size > max_states {
                 return Explored::TooLarge;
             }
         }
@@ -132,7 +139,7 @@ pub(super) fn explore(case: &Case) -> Explored {
         level = next;
     }
     explorer.found.stands_still |= explorer.fits.values().any(|has_fitted| !has_fitted);
-    Explored::Complete(Box::new(explorer.found))
+    Explored::Complete(Box::new(Found { worlds: seen, ..explorer.found }))
 }
 
 struct Explorer<'a> {
@@ -155,6 +162,10 @@ fn spend(left: &mut u8) -> bool {
 impl World {
     fn is_transient(&self) -> bool {
         !self.opening.is_empty() || self.down.is_some()
+    }
+
+    fn is_judged(&self) -> bool {
+        !self.is_transient() && self.offline.is_empty()
     }
 
     fn rests(&self, case: &Case) -> bool {
@@ -190,7 +201,7 @@ impl World {
 impl Explorer<'_> {
     fn judge(&mut self, world: &World, depth: usize) {
         let mut decided = world.violated;
-        if !world.is_transient() {
+        if world.is_judged() {
             let machines: Vec<_> = world.servers.iter().map(|server| &server.machine).collect();
             for (index, holds) in (1..).zip(self.case.invariants(&machines, &world.past)) {
                 decided |= u16::from(!holds) << index;
@@ -223,6 +234,7 @@ impl Explorer<'_> {
             past: Past::default(),
             opening: Vec::new(),
             down: None,
+            offline: BTreeSet::new(),
             violated: 0,
         };
         let mut beginning =
@@ -254,7 +266,9 @@ impl Explorer<'_> {
     }
 
     fn is_within(&self, world: &World) -> bool {
-        world.servers.iter().all(|server| self.case.is_within(&server.machine))
+        (0..)
+            .zip(&world.servers)
+            .all(|(id, server)| world.offline.contains(&id) || self.case.is_within(&server.machine))
     }
 
     /// The next message of the prologue.
@@ -274,6 +288,7 @@ impl Explorer<'_> {
             return next;
         }
         let world = World { violated: 0, ..world.clone() };
+        self.end_outages(&world, &mut next);
         if world.is_transient() {
             self.continue_transient(world, &mut next);
             return next;
@@ -282,10 +297,11 @@ impl Explorer<'_> {
             return next;
         }
         let mut due = Vec::new();
-        for id in 0..self.case.table.nodes {
+        for id in (0..self.case.table.nodes).filter(|id| !world.offline.contains(id)) {
             self.crash(&world, id, 0, &mut next);
-            self.found.is_active |=
-                next.iter().any(|after| after.down.is_none() && after.servers != world.servers);
+            self.found.is_active |= next
+                .iter()
+                .any(|after| world.is_judged() && after.is_judged() && after.servers != world.servers);
             self.found.stands_still |= self.stops_time(&world, id);
             due.extend(self.due(&world, id).into_iter().map(|timer| (id, timer)));
         }
@@ -376,6 +392,9 @@ impl Explorer<'_> {
 
     /// An event, with and without a crash in its middle.
     fn happen(&mut self, before: World, id: u8, event: &Event<Node>, next: &mut Vec<World>) {
+        if before.offline.contains(&id) {
+            return;
+        }
         let mut world = before.clone();
         let ops = self.handle(&mut world, id, event);
         if self.case.links.is_some() {

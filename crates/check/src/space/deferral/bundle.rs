@@ -44,7 +44,7 @@ impl Deferral<'_> {
             || duplicates > 0
             || can_lose
             || space.settings.dead_is_dead.is_some()
-            || space.phase(state).is_transient()
+            || !space.is_judged(space.tables.nodes.get(state.nodes))
         {
             return None;
         }

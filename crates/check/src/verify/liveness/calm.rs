@@ -15,7 +15,7 @@
 //! | without windows: when faults end, every timer has just been armed | a timer that was armed long before |
 //! | durations are whole ticks | two timers that are due at nearly the same time; if they are due at the same tick, either can be first |
 //! | one node is first from then on, and all others are equally slow | another node that becomes first later |
-//! | equal messages in flight to a node are one message, unless [`copies`](crate::Cluster::copies) allows more | a message that arrives twice |
+//! | two equal messages can be in flight on the default network, and otherwise as many as [`copies`](crate::Cluster::copies) allows | further arrivals; a caveat says so |
 //! | messages end at some point | what timers do while nodes keep answering each other; in that case no goal counts as reached |
 //! | the application gives no inputs | inputs |
 //! | the host draws a [choice](crate::Cluster::choices) at once | events that come before the draw |
@@ -24,10 +24,12 @@
 //! The [environment](crate::Cluster::environment) no longer applies. It only bounds the part with
 //! faults.
 
+use std::sync::atomic::Ordering;
+
 use althing::node::{NodeId, NodeSet};
 use smallvec::SmallVec;
 
-use crate::faults::network::MAX_NODES;
+use crate::faults::network::{MAX_NODES, Network};
 use crate::space::Space;
 use crate::space::behaviour::{CalmCell, CalmTimer, Outcome};
 use crate::space::links::Flight;
@@ -103,7 +105,7 @@ pub(super) fn ends_in(space: &Space, state: &State) -> impl Iterator<Item = End>
         }
         end
     };
-    let count = if space.phase(state).is_transient() {
+    let count = if space.phase(state).is_transient() || up_sets(space, space.cells(state)).next().is_none() {
         0
     } else {
         1 + usize::from(state.cut != 0 && !space.is_ordered())
@@ -122,7 +124,7 @@ pub(super) fn calm(space: &Space, end: &End) -> impl Iterator<Item = Calm> {
     let End { cells, flight } = end;
     let choices: Vec<_> = match flight.is_empty() {
         true => up(space, *cells).into_iter().map(|(up, first)| (up, Some(first))).collect(),
-        false => up_sets(space).map(|up| (up, None)).collect(),
+        false => up_sets(space, cells).map(|up| (up, None)).collect(),
     };
     choices.into_iter().map(move |(up, first)| {
         let ages = up.iter().flat_map(|node| timers(space, cells, up, node)).map(|_| 0).collect();
@@ -130,16 +132,19 @@ pub(super) fn calm(space: &Space, end: &End) -> impl Iterator<Item = Calm> {
     })
 }
 
-/// Which nodes may run after faults have ended.
-fn up_sets(space: &Space) -> impl Iterator<Item = NodeSet> {
+/// Which nodes may run after faults have ended. One that is in an outage then stays down.
+fn up_sets<'a>(space: &'a Space, cells: &[u32]) -> impl Iterator<Item = NodeSet> + use<'a> {
+    let offline = space.offline(cells);
     let all = space.nodes();
     let down = all.iter().filter(|node| space.behaviour.may_be_down(*node));
-    std::iter::once(all).chain(down.map(move |down| all.without(down))).filter(|up| !up.is_empty())
+    std::iter::once(all)
+        .chain(down.map(move |down| all.without(down)))
+        .filter(move |up| !up.is_empty() && up.intersection(offline).is_empty())
 }
 
 /// The same, each with a node that may be first.
 pub(super) fn up(space: &Space, cells: [u32; MAX_NODES]) -> Vec<(NodeSet, NodeId)> {
-    let choices = up_sets(space).flat_map(|up| up.iter().map(move |first| (up, first)));
+    let choices = up_sets(space, &cells).flat_map(|up| up.iter().map(move |first| (up, first)));
     choices.filter(|(up, first)| space.behaviour.may_be_first(&cells, *up, *first)).collect()
 }
 
@@ -277,13 +282,24 @@ fn after(space: &Space, mut state: Calm, stimulus: u32) -> Calm {
         return state;
     }
     let sends = outcome.sends.iter().chain(outcome.repeats.iter().copied());
+    let copies = usize::from(copies(space));
     for sent in sends.filter(|sent| state.up.contains(space.node_of(*sent))) {
         let place = state.flight.partition_point(|other| *other < sent);
-        if state.flight.get(place + usize::from(space.settings.copies) - 1) != Some(&sent) {
+        if state.flight.get(place + copies - 1) != Some(&sent) {
             state.flight.insert(place, sent);
+        } else {
+            space.tables.has_merged_in_calm.store(true, Ordering::Relaxed);
         }
     }
     state
+}
+
+/// How many equal messages can be in flight. The default network declares no limit, but the graph needs one.
+pub(super) fn copies(space: &Space) -> u8 {
+    match space.settings.network {
+        Network::Monotone => 2,
+        Network::InFlight => space.settings.copies,
+    }
 }
 
 /// The steps that were taken after faults had ended.

@@ -30,6 +30,7 @@ mod runs;
 mod stale;
 mod story;
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use althing::node::{NodeId, NodeSet};
@@ -281,6 +282,20 @@ fn liveness_caveats(space: &Space, cut: Option<Cut>) -> impl Iterator<Item = Str
 fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known: &[String]) -> Vec<String> {
     let mut caveats = space.behaviour.caveats();
     caveats.retain(|caveat| !known.contains(caveat));
+    if space.tables.has_merged_in_calm.load(Ordering::Relaxed) {
+        caveats.push(format!(
+            "after faults had ended, more equal messages were sent than can be in flight ({}), and the others never \
+             arrived; Network::InFlight with copies() allows more",
+            calm::copies(space)
+        ));
+    }
+    let settings = &space.settings;
+    if settings.faults.crashes == 0
+        && settings.keeps_messages()
+        && space.nodes().iter().any(|it| space.behaviour.may_be_down(it))
+    {
+        caveats.push("a node goes down only between two steps, and all that it has sent arrives; crashes(1) lifts this".into());
+    }
     let undecided = graph.states().filter(|state| !state.has_first()).map(Calm::end);
     if ends
         .iter()

@@ -135,7 +135,7 @@ fn has_test(folder: &Path, name: &str) -> bool {
 }
 
 /// The folders of the packages that the documents name.
-const PACKAGES: [&str; 12] = [
+const PACKAGES: [&str; 13] = [
     "",
     "benches/",
     "crates/check/",
@@ -146,6 +146,7 @@ const PACKAGES: [&str; 12] = [
     "examples/kv/simulate/",
     "examples/orchestrator/",
     "examples/word-count/",
+    "fuzz/bodies/",
     "models/",
     "tests/simulation/",
 ];
@@ -173,7 +174,7 @@ fn every_command_of_cargo_names_what_exists() {
             };
             let is_declared = |target| packages.iter().any(|package| declares(package, target));
             if let Some(test) = after("--test") {
-                let main = find(format!("tests/{test}/main.rs"));
+                let main = find(format!("tests/{test}/main.rs")).or(find(format!("tests/{test}.rs")));
                 let tests =
                     main.unwrap_or_else(|| panic!("{name}: {command}: no test {test}")).with_file_name("");
                 let filters = words.iter().skip_while(|word| **word != test).skip(1);

@@ -65,7 +65,7 @@
 //!
 //! - **A crash can interrupt a handler's commands.** An actor that sends before it saves may crash in between, which
 //!   stateright does not explore. Messages after that point are never sent, even if the network loses none.
-//! - A crashed actor restarts at once. For safety, that is like staying down while its messages are delayed. As in
+//! - A crashed actor can restart at any time. While it is down, its messages wait. As in
 //!   stateright, its crash loses no message in flight, not even with ordered links.
 //! - With [`Delivery::NonDuplicating`], a message is used up even if the actor ignores it; stateright leaves it in the network.
 //!   The actors reach the same states, but [the full search](crate::Space::verify_in_full) can be many times larger.

@@ -74,7 +74,12 @@ pub fn main() -> ExitCode {
         .about("Check coordination protocols exhaustively, run task markets and plan teams")
         .long_about(ABOUT)
         .after_help(HELP)
-        .arg(Arg::new("json").long("json").action(ArgAction::SetTrue).help("The same as `check --json`"))
+        .arg(
+            Arg::new("json")
+                .long("json")
+                .action(ArgAction::SetTrue)
+                .help("The same as `check --json`. With a command, put --json after it"),
+        )
         .args_conflicts_with_subcommands(true)
         .get_matches();
     if matches.get_flag("json") {

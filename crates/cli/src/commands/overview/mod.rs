@@ -25,7 +25,7 @@ const HIGHLIGHTS: [Highlight; 2] = [
 
 const NEXT_STEPS: [(&str, &str); 3] = [
     ("mutants raft-election --mutant step-down-forgets-vote", "see the run with two leaders"),
-    ("plan examples/data/article-tax.json", "find the best team for a list of tasks"),
+    ("plan --help", "find the best team for your own tasks"),
     ("--help", "list all commands"),
 ];
 

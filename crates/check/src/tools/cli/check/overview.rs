@@ -55,6 +55,8 @@ pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Verdict, Com
     let args = CheckArgs::quick();
     let mut selected = selection::select(&program.models, false, "quick")?;
     selected.retain(|it| !(overview.is_slow)(it.model.name, &it.profile));
+    // After Ctrl-C, these should be the ones with a verdict.
+    selected.sort_by_key(|it| overview.highlights.iter().all(|highlight| highlight.model != it.model.name));
     let mut to_compare = Vec::new();
     for highlight in overview.highlights {
         to_compare.extend(selection::profiles(program.model(highlight.model)?, highlight.profile)?.pop());
@@ -114,6 +116,7 @@ impl Results<'_> {
             table.add_row(outcome.row(model));
         }
         writeln!(stdout(), "{}", table.trim_fmt())?;
+        writeln!(stdout(), "Each bound is the largest in any search; one search need not reach them all.")?;
         Ok(worst)
     }
 

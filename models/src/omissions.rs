@@ -54,6 +54,11 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         "some profiles crash only one side, and `crashes-and-cancel` crashes both",
     ),
     (
+        &["task-market"],
+        "some nodes restarted at once",
+        "`contract-net-timed` and `replicated` explore the outages of its two parts",
+    ),
+    (
         &["jobs"],
         "beyond these bounds: attempts",
         "a job is tried again without a limit, so the search needs one",

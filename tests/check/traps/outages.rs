@@ -42,7 +42,7 @@ fn on_time<H: History<Toy>>(cluster: Cluster<Toy, H>) -> Cluster<Toy, H> {
 fn a_crash_can_put_off_the_first_start() {
     let findings = verify(lease::<false, ()>());
     assert!(
-        violation(&findings, "OneHolder").story().contains("crash during the first start; it stays down")
+        violation(&findings, "OneHolder").story().contains("crash during the first start; an outage begins")
     );
 }
 
@@ -58,7 +58,7 @@ fn time_passes_while_a_node_is_down() {
         ] {
             let trace = violation(&findings, "OneHolder");
             assert!(
-                ["it stays down", "n0: restart"].iter().all(|words| trace.story().contains(words)),
+                ["an outage begins", "n0: restart"].iter().all(|words| trace.story().contains(words)),
                 "{trace}"
             );
             assert_eq!(
@@ -127,41 +127,55 @@ fn a_history_of_states_sees_the_first_state() {
     assert!(notes(&leaders::<true>(), "the history has not seen the first start"));
 }
 
-/// Whether n0 has had an output after n1.
+/// Whether n0 has been seen to lead after n1: by an output, by its state, or by a change of its state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-struct Order {
+struct Order<const STYLE: usize> {
     has_successor: bool,
     is_stale: bool,
 }
 
-impl History<Toy> for Order {
+impl<const STYLE: usize> History<Toy> for Order<STYLE> {
     fn observe(&mut self, step: &Step<'_, Toy>) {
-        if step.performed.contains(&Op::Output(())) {
+        if [step.performed.contains(&Op::Output(())), step.after.x == 1, step.before.x < step.after.x][STYLE]
+        {
             self.is_stale |= self.has_successor && step.node == n(0);
             self.has_successor |= step.node == n(1);
         }
     }
 }
 
+/// n0 leads after each start, until it has recorded that it has handed over to n1. It must do that before it tells n1.
+fn hand_over<const STYLE: usize, const WRITES_FIRST: bool>() -> Findings {
+    let rule: Rule = |toy, event, out| {
+        let leads = match event {
+            None => toy.id == n(0) && toy.disk.0 == 0,
+            Some(Event::Input(())) => {
+                WRITES_FIRST.then(|| toy.disk.record(1, out));
+                out.send(n(1), 0);
+                toy.disk.record(2, out);
+                false
+            }
+            Some(_) => true,
+        };
+        toy.x = leads.into();
+        (leads && STYLE == 0).then(|| out.output(()));
+    };
+    Cluster::<Toy, Order<STYLE>>::new(configs(2, rule))
+        .inputs([()])
+        .environment(|toy, _| toy.id == n(0))
+        .crashes(1)
+        .always("Fresh", |view| !view.history().is_stale)
+        .verify(&quiet())
+}
+
 #[test]
-fn the_output_of_a_restart_can_come_after_the_steps_of_others() {
-    // n0 announces at each start that it leads. It hands over to n1 before it has recorded that.
-    let rule: Rule = |toy, event, out| match event {
-        None if toy.id == n(0) && toy.disk.0 == 0 => out.output(()),
-        Some(Event::Input(())) if toy.id == n(0) => {
-            out.send(n(1), 0);
-            toy.disk.record(1, out);
-        }
-        Some(Event::Message { .. }) => out.output(()),
-        _ => {}
-    };
-    let cluster = || {
-        Cluster::<Toy, Order>::new(configs(2, rule))
-            .inputs([()])
-            .always("Fresh", |view| !view.history().is_stale)
-    };
-    assert!(cluster().verify(&quiet()).is_ok());
-    assert_eq!(fails(&cluster().crashes(1).verify(&quiet()), "Fresh", &[]), 3);
+fn a_history_can_see_a_restart_after_the_steps_of_others() {
+    for findings in [hand_over::<0, false>(), hand_over::<1, false>(), hand_over::<2, false>()] {
+        assert_eq!(fails(&findings, "Fresh", &[]), 3);
+    }
+    for findings in [hand_over::<0, true>(), hand_over::<1, true>(), hand_over::<2, true>()] {
+        assert!(findings.is_ok(), "{findings}");
+    }
 }
 
 /// n0 records a decision, and tells the two others. It does so again after a restart. With `RELAYS`, they tell each other.
@@ -199,7 +213,9 @@ fn a_node_can_stay_down_without_a_restart() {
         let findings = live(broadcast::<false>(|node| node == n(0)).crashes(1));
         let story = findings.to_string();
         assert!(
-            !findings.is_ok() && story.contains("it stays down") && story.contains("n0 is down from then on"),
+            !findings.is_ok()
+                && story.contains("an outage begins")
+                && story.contains("n0 is down from then on"),
             "{story}"
         );
         assert!(live(broadcast::<false>(|_| false).crashes(1)).is_ok());

@@ -245,7 +245,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// How many crashes may happen in a run. A node can crash between any two operations of a step, of its first start or of
-    /// a restart. It restarts from its disk at once. Interrupting a restart takes two crashes.
+    /// a restart. It restarts from its disk. Interrupting a restart takes two crashes.
     ///
     /// A [`History`] and the properties of steps see what was performed until then, with [`Step::crashed`] set. They may not
     /// see a step that has written, sent and output nothing.

@@ -108,11 +108,10 @@ impl<M: Machine, H: History<M>> Values<M, H> {
         }
     }
 
-    /// Shows the restart that ends a deed, if there is one. Before an outage, it is interrupted at once.
+    /// Shows the restart that ends a deed, if there is one.
     pub(crate) fn show_restart(&self, deed: &Deed<M>, see: &mut dyn FnMut(&Step<'_, M>)) {
         let Some((memory, performed)) = deed.crashed.as_deref() else { return };
-        let life = self.cells.life(deed.after);
-        if life.is_running() || life == Life::Offline {
+        if self.cells.life(deed.after).is_running() {
             let Cell { node, machine: after, .. } = self.cells.get(deed.after);
             let disk = &self.step(deed).disk_after();
             see(&Step {
@@ -122,7 +121,7 @@ impl<M: Machine, H: History<M>> Values<M, H> {
                 disk,
                 performed,
                 after,
-                crashed: life == Life::Offline,
+                crashed: false,
             });
         }
     }

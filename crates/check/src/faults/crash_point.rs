@@ -44,7 +44,7 @@ impl OpKind {
     }
 
     /// Whether it leaves the node.
-    fn is_external(self) -> bool {
+    pub(crate) fn is_external(self) -> bool {
         matches!(self, Self::Send(_) | Self::Output)
     }
 

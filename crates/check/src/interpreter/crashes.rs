@@ -129,7 +129,8 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             Ok(performed) => {
                 let restart = performed.deed.crashed.iter().flat_map(|crashed| &crashed.1);
                 let has_long_restart = restart.filter(|op| OpKind::of(op).leaves_trace()).count() > 1;
-                let needs_outage = self.needs_outage(&performed.deed);
+                let needs_outage = self.needs_outage(&performed.deed)
+                    || self.settings.has_history && loses_exposed_write(deed, point);
                 Outcome { has_long_restart, needs_outage, ..self.outcome(performed) }
             }
             Err(cause) => self.breach(deed.before, deed.stimulus, format!("the restart {cause}")),
@@ -167,15 +168,14 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let (Cell { node, config, disk, .. }, performed) = self.perform_until(deed, point);
         let memory = self.values.cells.get(deed.after).machine.clone();
         let mut breach = self.misdirected(node, &performed);
-        let start = || self.repeated(&|| self.cluster.host.start(node, config.clone(), disk.clone()));
-        let stopped = |machine, life| {
-            self.values.cells.intern(Cell::new(node, config.clone(), machine, disk.clone()), life)
-        };
         let (after, restart) = match restart {
-            Restart::Interrupted => (stopped(memory.clone(), Life::Down), Vec::new()),
-            Restart::AfterOutage => (stopped(start()?.0.machine, Life::Offline), Vec::new()),
+            Restart::Interrupted | Restart::AfterOutage => {
+                let life = if restart == Restart::Interrupted { Life::Down } else { Life::Offline };
+                (self.values.cells.intern(Cell::new(node, config, memory.clone(), disk), life), Vec::new())
+            }
             Restart::AtOnce => {
-                let (cell, ops) = start()?;
+                let (cell, ops) =
+                    self.repeated(&|| self.cluster.host.start(node, config.clone(), disk.clone()))?;
                 breach = breach.or_else(|| self.broken_contract(&cell, &ops));
                 (self.intern_running(cell, &ops), ops)
             }
@@ -186,4 +186,11 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let deed = Deed { after, performed, crashed, ..Deed::empty(deed.before, deed.stimulus) };
         Ok(Performed { deed, sends, breach })
     }
+}
+
+/// Whether a crash comes after a send or an output, but before a write of the same step.
+fn loses_exposed_write<M: Machine>(deed: &Deed<M>, point: CrashPoint) -> bool {
+    let (performed, prevented) = deed.performed.split_at(point.performed);
+    performed.iter().any(|op| OpKind::of(op).is_external())
+        && prevented.iter().any(|op| OpKind::of(op) == OpKind::Write)
 }

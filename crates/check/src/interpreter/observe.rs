@@ -11,6 +11,7 @@ use crate::base::panics::catch;
 use crate::declare::linearizable::Monitor;
 use crate::declare::property::Condition;
 use crate::declare::values::Deed;
+use crate::faults::cell::Cell;
 use crate::interpreter::Interpreter;
 use crate::space::behaviour::{Causes, Life};
 
@@ -26,10 +27,6 @@ pub(super) enum Shown {
     FirstStart,
     /// The writes behind that survive a crash between two steps.
     Survival,
-    /// The beginning of an [outage](crate::space::outages), as a restart without effects.
-    OutageStart,
-    /// Its end, as a restart whose `before` is its `after`.
-    OutageEnd,
 }
 
 /// What a history reacts to in a first start.
@@ -47,32 +44,25 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn show(&self, deed: &Deed<M>, see: &mut dyn FnMut(Shown, &Step<'_, M>)) {
         let shown = self.shown_as(deed);
         // A node in an outage handles no event.
-        if shown == Shown::OutageEnd && deed.stimulus.is_some() {
+        if self.values.cells.life(deed.before) == Life::Offline && deed.stimulus.is_some() {
             return;
         }
         if shown != Shown::Survival || !deed.performed.is_empty() {
             see(shown, &self.values.step(deed));
         }
-        self.values.show_restart(deed, &mut |step| {
-            see(if step.crashed { Shown::OutageStart } else { Shown::Step }, step)
-        });
+        self.values.show_restart(deed, &mut |step| see(Shown::Step, step));
     }
 
     pub(super) fn shown_as(&self, deed: &Deed<M>) -> Shown {
         match self.values.cells.life(deed.before) {
-            Life::Offline => Shown::OutageEnd,
             Life::Unstarted => Shown::FirstStart,
             Life::Up | Life::Beyond(_) if deed.stimulus.is_none() => Shown::Survival,
-            Life::Up | Life::Beyond(_) | Life::Down => Shown::Step,
+            Life::Up | Life::Beyond(_) | Life::Down | Life::Offline => Shown::Step,
         }
     }
 
     /// Adds the properties of steps that this one violates.
     pub(super) fn judge_step(&self, shown: Shown, step: &Step<'_, M>, causes: &mut Causes) {
-        // The same crash without an outage shows them this restart, together with the machine that was lost.
-        if matches!(shown, Shown::OutageStart | Shown::OutageEnd) {
-            return;
-        }
         for (index, property) in self.cluster.properties.iter().enumerate() {
             let Condition::Step(holds) = &property.condition else { continue };
             let verdict = catch(|| holds(step));
@@ -95,9 +85,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
                 Shown::Survival if !accepts_idle(Cause::Restart) => self.note(&format!(
                     "{name} was not applied to writes behind that survive a crash: it expects a full restart"
                 )),
-                Shown::Step | Shown::FirstStart | Shown::Survival | Shown::OutageStart | Shown::OutageEnd => {
-                    causes.judge(index, verdict)
-                }
+                Shown::Step | Shown::FirstStart | Shown::Survival => causes.judge(index, verdict),
             }
         }
     }
@@ -107,6 +95,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let before = self.values.histories.get(history);
         let mut after = before.clone();
         self.show(deed, &mut |shown, step| self.observe_step(shown, step, &mut after));
+        if deed.crashed.is_some() && self.values.cells.life(deed.after) == Life::Offline {
+            self.observe_outage(self.values.cells.get(deed.after), &mut after.0);
+        }
         // An input that the node ignores starts no call.
         if after.1 != before.1 && self.is_ignored(deed) {
             after.1.clone_from(&before.1);
@@ -116,6 +107,21 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         if after == *before { history } else { self.values.histories.intern(after) }
     }
 
+    /// Shows the beginning of an [outage](crate::space::outages), as a restart that crashes before its first effect.
+    fn observe_outage(&self, Cell { node, config, machine: before, disk, .. }: &Cell<M>, history: &mut H) {
+        let (Cell { machine: ref after, .. }, _) =
+            self.cluster.host.boot(*node, config.clone(), disk.clone());
+        history.observe(&Step {
+            node: *node,
+            cause: Cause::Restart,
+            before,
+            disk,
+            performed: &[],
+            after,
+            crashed: true,
+        });
+    }
+
     pub(super) fn observe_step(
         &self,
         shown: Shown,
@@ -123,9 +129,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         (history, monitor): &mut Observers<H>,
     ) {
         let caveat = match shown {
-            // An open call stays open until the restart.
-            Shown::OutageStart => return history.observe(step),
-            Shown::Step | Shown::OutageEnd => {
+            Shown::Step => {
                 history.observe(step);
                 return monitor.observe(&self.cluster, step, &|caveat| self.note(caveat));
             }

@@ -40,7 +40,7 @@ pub(crate) fn caption(space: &Space, state: &State, action: Action) -> Option<St
     };
     Some(match after {
         Life::Down => format!("{caption}; the restart is the next step"),
-        Life::Offline => format!("{caption}; it stays down"),
+        Life::Offline => format!("{caption}; an outage begins"),
         Life::Unstarted | Life::Up | Life::Beyond(_) => caption.into(),
     })
 }
@@ -64,6 +64,12 @@ pub(super) fn remarks(space: &Space, state: &State, action: Action, told: &mut B
     prevented.retain(|effect| !matches!(effect, Effect::Sync | Effect::Arm(_) | Effect::Disarm(_)));
     if !prevented.is_empty() {
         text += &format!("{NOTE}the crash prevents: {}", describe_effects(&prevented, false));
+    }
+    let history = space.history(state);
+    if space.behaviour.life(outcome.after) == Life::Offline
+        && space.observed(history, outcome.deed) != history
+    {
+        text += &format!("{NOTE}the history is shown a restart that has crashed without effects");
     }
     let mut restart = space.behaviour.restart_effects(outcome.deed);
     restart.retain(|effect| space.settings.is_timed || !matches!(effect, Effect::Arm(_) | Effect::Disarm(_)));

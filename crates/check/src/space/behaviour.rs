@@ -157,7 +157,7 @@ pub(crate) enum Life {
     Up,
     /// It has crashed, and another crash is about to interrupt its restart. Its machine is the one that was lost.
     Down,
-    /// It is in an [outage](super::outages). Its machine is the one that its restart will return.
+    /// It is in an [outage](super::outages). Its machine is the one that was lost.
     Offline,
     /// Its last step has exceeded the bound with this index, which ends the run.
     Beyond(u32),

@@ -8,6 +8,7 @@
 //! | arms a timer with a deadline | The node cannot be slow |
 //! | exceeds a bound | It ends the run |
 //! | has an output, and there is a history | The history sees the order. A crash between two steps can come later instead, unless clocks, broken connections or bounds prevent that |
+//! | lacks a write that should have followed a send or an output, and there is a history | The history sees when the old state returns |
 //! | sends on ordered links | Its messages take room |
 //! | sends messages that must arrive, at a node that may stay down | A liveness goal could rely on them |
 //!

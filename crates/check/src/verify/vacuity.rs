@@ -179,8 +179,8 @@ pub(crate) fn limits_met(space: &Space) -> Vec<String> {
     }
     if space.tables.has_skipped_outage.load(Ordering::Relaxed) {
         caveats.push(
-            "some nodes restarted at once, because the history would count an outage as two restarts; let it not count \
-             a restart that has crashed without effects".into(),
+            "some nodes restarted at once, so no property was checked with their outages; a history sees an outage \
+             begin as a restart that has crashed without effects, and this one counts that as a second restart".into(),
         );
     }
     if settings.faults.crashes > 0 && !settings.prologue.is_empty() {

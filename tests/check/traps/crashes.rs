@@ -179,3 +179,12 @@ fn a_step_with_too_many_crashes_to_name_says_so() {
     fails(&space.verify(&quiet()), "Declaration", &["299 points where it can crash"]);
     assert_eq!(althing_check::walk::Walk::new(&space).wander(0, 100, || false), Ok(()));
 }
+
+#[test]
+fn a_walk_ends_if_nothing_can_happen_after_the_first_inputs() {
+    let space = toys(1, COUNT).first([(n(0), ())]).crashes(1).can_crash(|_| false).into_space();
+    let tries = std::cell::Cell::new(0);
+    let walked =
+        althing_check::walk::Walk::new(&space).wander(0, 20, || tries.replace(tries.get() + 1) > 1_000);
+    assert!(walked.is_ok() && tries.get() < 1_000);
+}

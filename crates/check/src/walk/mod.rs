@@ -200,7 +200,8 @@ impl<'a> Walk<'a> {
             }
         }
         self.space.enabled(&self.state, &mut possible);
-        possible.retain(|action| *action != REWIND || self.actions.is_empty());
+        // A walk only enters the opening in place of a crash.
+        possible.retain(|action| *action != REWIND || self.actions.is_empty() && !self.mortal().is_empty());
         let changes = |action: &Action| {
             let next = self.space.apply(&self.state, *action);
             next.is_some_and(|next| next.nodes != self.state.nodes || next.network != self.state.network)

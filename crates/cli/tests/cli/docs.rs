@@ -129,7 +129,8 @@ fn has_test(folder: &Path, name: &str) -> bool {
         |path: &PathBuf| path.file_stem().is_some_and(|stem| stem.to_string_lossy().contains(name));
     let declares = |path: &PathBuf| {
         let is_code = path.extension().is_some_and(|it| it == "rs");
-        is_code && read(path).lines().any(|line| line.trim().starts_with("fn ") && line.contains(name))
+        let is_signature = |line: &str| line.trim().starts_with("fn ");
+        is_code && read(path).lines().any(|line| is_signature(line) && line.contains(name))
     };
     entries.into_iter().any(|path| is_named(&path) || declares(&path) || has_test(&path, name))
 }

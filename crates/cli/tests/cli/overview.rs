@@ -40,18 +40,12 @@ fn run_with(fault: &'static str) -> ExitCode {
         ),
         Model::of("second", move || election(fault == "other", 1)).guarantees(invariant, "one leader", &[]),
     ];
-    Program::new(models).named("it").run_overview(&Overview {
-        highlights: &[Highlight {
-            model: "first",
-            title: "Safety",
-            profile: "default",
-            mutant: "alone",
-            fault: "so",
-        }],
-        section: ("the section".into(), if fault == "section" { Verdict::Bad } else { Verdict::Good }),
-        is_slow: if fault == "all slow" { |model, _| model == "second" } else { |_, _| false },
-        next_steps: &[],
-    })
+    Program::new(models).named("it").run_overview(&Overview::new(
+        &[Highlight::new("first", "Safety", "default", "alone", "so")],
+        ("the section".into(), if fault == "section" { Verdict::Bad } else { Verdict::Good }),
+        if fault == "all slow" { |model, _| model == "second" } else { |_, _| false },
+        &[],
+    ))
 }
 
 #[test]

@@ -7,20 +7,20 @@ use std::process::ExitCode;
 use althing_check::cli::{Highlight, Overview, Program};
 
 const HIGHLIGHTS: [Highlight; 2] = [
-    Highlight {
-        model: "raft-election",
-        title: "One leader per term",
-        profile: "faults",
-        mutant: "step-down-forgets-vote",
-        fault: "a server forgets its vote when it steps down",
-    },
-    Highlight {
-        model: "contract-net",
-        title: "No double assignment",
-        profile: "manager-crash",
-        mutant: "award-lost-in-a-crash",
-        fault: "the manager sends an award before it is on the disk",
-    },
+    Highlight::new(
+        "raft-election",
+        "One leader per term",
+        "faults",
+        "step-down-forgets-vote",
+        "a server forgets its vote when it steps down",
+    ),
+    Highlight::new(
+        "contract-net",
+        "No double assignment",
+        "manager-crash",
+        "award-lost-in-a-crash",
+        "the manager sends an award before it is on the disk",
+    ),
 ];
 
 const NEXT_STEPS: [(&str, &str); 3] = [
@@ -70,12 +70,7 @@ const SLOW: &[(&str, &[&str])] = &[
 ];
 
 pub fn run(program: &Program) -> ExitCode {
-    program.run_overview(&Overview {
-        highlights: &HIGHLIGHTS,
-        section: cost::section(),
-        is_slow,
-        next_steps: &NEXT_STEPS,
-    })
+    program.run_overview(&Overview::new(&HIGHLIGHTS, cost::section(), is_slow, &NEXT_STEPS))
 }
 
 fn is_slow(model: &str, profile: &str) -> bool {

@@ -18,13 +18,25 @@ use crate::verify::report::Report;
 /// What `althing` shows without a command.
 pub struct Overview<'a> {
     /// The models that come first.
-    pub highlights: &'a [Highlight],
+    highlights: &'a [Highlight],
     /// Text that follows them, and whether it reports a failure.
-    pub section: (String, Verdict),
+    section: (String, Verdict),
     /// Whether this model leaves this quick profile to `check`.
-    pub is_slow: fn(&str, &str) -> bool,
+    is_slow: fn(&str, &str) -> bool,
     /// What to try next: arguments, each with its purpose.
-    pub next_steps: &'a [(&'static str, &'static str)],
+    next_steps: &'a [(&'static str, &'static str)],
+}
+
+impl<'a> Overview<'a> {
+    /// Takes the models to show in detail, the text after them, a test for slow profiles, and the commands to suggest.
+    pub fn new(
+        highlights: &'a [Highlight],
+        section: (String, Verdict),
+        is_slow: fn(&str, &str) -> bool,
+        next_steps: &'a [(&'static str, &'static str)],
+    ) -> Self {
+        Self { highlights, section, is_slow, next_steps }
+    }
 }
 
 /// A model that stateright searches too, and that is shown to fail without a rule.
@@ -32,13 +44,26 @@ pub struct Highlight {
     /// The name of the model.
     pub model: &'static str,
     /// Its guarantee, as a heading.
-    pub title: &'static str,
+    title: &'static str,
     /// The profile that both engines search in full.
-    pub profile: &'static str,
+    profile: &'static str,
     /// The name of the mutant.
-    pub mutant: &'static str,
+    mutant: &'static str,
     /// What the mutant does wrong, as a clause that follows "if".
-    pub fault: &'static str,
+    fault: &'static str,
+}
+
+impl Highlight {
+    /// Both engines search `profile`. `fault` says what `mutant` does wrong.
+    pub const fn new(
+        model: &'static str,
+        title: &'static str,
+        profile: &'static str,
+        mutant: &'static str,
+        fault: &'static str,
+    ) -> Self {
+        Self { model, title, profile, mutant, fault }
+    }
 }
 
 /// The results for a highlight, apart from those of its quick profiles.
@@ -55,7 +80,7 @@ pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Verdict, Com
     let args = CheckArgs::quick();
     let mut selected = selection::select(&program.models, false, "quick")?;
     selected.retain(|it| !(overview.is_slow)(it.model.name, &it.profile));
-    // After Ctrl-C, these should be the ones with a verdict.
+    // The highlights run first, so that an interrupted run is more likely to have their verdicts.
     selected.sort_by_key(|it| overview.highlights.iter().all(|highlight| highlight.model != it.model.name));
     let mut to_compare = Vec::new();
     for highlight in overview.highlights {

@@ -138,12 +138,8 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
                 "the history sees writes behind that survive a crash only in Step::disk of the restart"
             }
         };
-        let observed = |step: &Step<'_, M>| {
-            let mut after = history.clone();
-            catch(|| after.observe(step)).ok().map(|()| after)
-        };
         let idle = Step { cause: Cause::Restart, disk: &idle_disk(shown, step), performed: &[], ..*step };
-        match (observed(step), observed(&idle)) {
+        match (try_observe(history, &[step]), try_observe(history, &[&idle])) {
             (Some(after), Some(unmoved)) if unmoved == *history => *history = after,
             (after, unmoved) => match (self.reaction(shown, history, &idle), after) {
                 (Reaction::ToState, Some(after)) => *history = after,
@@ -155,10 +151,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// Why a first start without effects changes the history.
     fn reaction(&self, shown: Shown, history: &H, idle: &Step<'_, M>) -> Reaction {
-        let observed = |steps: &[&Step<'_, M>]| {
-            let mut after = history.clone();
-            catch(|| steps.iter().for_each(|step| after.observe(step))).ok().map(|()| after)
-        };
+        let observed = |steps: &[&Step<'_, M>]| try_observe(history, steps);
         if shown != Shown::FirstStart {
             return Reaction::ToRestart;
         }
@@ -178,6 +171,12 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             (true, false) | (false, true) => Reaction::Unclear,
         }
     }
+}
+
+/// The history after these steps. `None` if it panics.
+fn try_observe<M: Machine, H: History<M>>(history: &H, steps: &[&Step<'_, M>]) -> Option<H> {
+    let mut after = history.clone();
+    catch(|| steps.iter().for_each(|step| after.observe(step))).ok().map(|()| after)
 }
 
 /// The disk in the same step without effects. The machine of a first start has its writes already.

@@ -118,38 +118,11 @@ pub(super) const QUICK: Profiles = &[
             ..SHIPPED
         },
     ),
-    (
-        "grow-compact",
-        Bounds {
-            nodes: 2,
-            voters: 1,
-            terms: 1,
-            log: 1,
-            change: 3,
-            crashes: 1,
-            compactions: true,
-            message: 1,
-            unreachable: true,
-            ..Bounds::DEFAULT
-        },
-    ),
+    ("grow-compact", Bounds { crashes: 1, ..GROW_COMPACT }),
     // Within one term, only a leader that resigns stops a timer, which can then expire late.
     (
         "grow-compact-late-timers",
-        Bounds {
-            nodes: 2,
-            voters: 1,
-            terms: 1,
-            log: 1,
-            change: 3,
-            compactions: true,
-            message: 1,
-            unreachable: true,
-            check_quorum: true,
-            late_timers: 1,
-            heartbeats: false,
-            ..Bounds::DEFAULT
-        },
+        Bounds { check_quorum: true, late_timers: 1, heartbeats: false, ..GROW_COMPACT },
     ),
     (
         "grow-transfer",
@@ -236,3 +209,16 @@ pub(super) const FULL: Profiles = &[
         },
     ),
 ];
+
+/// A second voter joins while the leader compacts its log.
+const GROW_COMPACT: Bounds = Bounds {
+    nodes: 2,
+    voters: 1,
+    terms: 1,
+    log: 1,
+    change: 3,
+    compactions: true,
+    message: 1,
+    unreachable: true,
+    ..Bounds::DEFAULT
+};

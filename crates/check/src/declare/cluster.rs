@@ -250,7 +250,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A [`History`] and the properties of steps see what was performed until then, with [`Step::crashed`] set. They may not
     /// see a step that has written, sent and output nothing.
     ///
-    /// The node is down for any time before it restarts, and invariants of states wait for that. A history sees the
+    /// The node is down for any time before it restarts, and state invariants are checked after the restart. A history sees the
     /// beginning of such an outage as a restart with [`Step::crashed`] and no effects, and later the real one.
     ///
     /// With [`Network::Monotone`], a crash before a send or an output is explored wherever they can tell it from a later

@@ -1,7 +1,7 @@
 //! Outages: a crashed node is down for any time, or for good, before it restarts.
 //!
-//! Most outages need no states. A node that restarts at once and is then slow can do all that a later restart can. So a
-//! crash is only explored with an outage too where that argument fails:
+//! Most outages need no states. A node that restarts at once and is then slow can do all that a later restart can. So the
+//! checker explores an outage only in these cases:
 //!
 //! | the restart | why its moment matters |
 //! |---|---|
@@ -13,7 +13,7 @@
 //! | sends messages that must arrive, at a node that may stay down | A liveness goal could rely on them |
 //!
 //! During an outage, the node takes no steps and its messages wait. Invariants of states don't apply, because they could
-//! not tell that it is down. Nothing escapes them: the node can restart at any moment, which changes no other node.
+//! not tell that it is down. They are checked after the restart, which can come at any moment and changes no other node.
 //!
 //! A history learns of a crash between two steps only by the restart. If that came late, it would believe that a dead
 //! leader still leads. So the crash shows it a restart that is interrupted before its first effect.
@@ -66,7 +66,7 @@ impl Space {
         can
     }
 
-    /// Most spaces never do, and then need not look at their cells.
+    /// A fast path: most spaces have no outage, and need not inspect their cells.
     #[inline]
     fn has_met_outage(&self) -> bool {
         self.tables.has_outage.load(Ordering::Relaxed)

@@ -260,8 +260,8 @@ impl<'a> Walk<'a> {
         Ok(Some(action))
     }
 
-    /// Invariants of states wait for the end of an outage, and by then a violation may be over. So the walk ends the outage
-    /// now if that shows one.
+    /// State invariants are not checked during an outage, so a walk could miss a transient violation. This tries the
+    /// restarts now, and keeps them if they expose one.
     fn judge_outage(&mut self) -> Result<(), Violation> {
         let ends: Vec<_> = self.space.outage_ends(&self.state).collect();
         if ends.is_empty() || self.space.phase(&self.state).is_transient() {

@@ -1,7 +1,7 @@
 //! Liveness as the fault model describes it, for cases without windows, draws, cuts, breaks or bounds.
 //!
 //! Once faults have ended, each timer takes one tick, and a tick waits for all messages and all timers that are due. So every
-//! run in which time passes is fair, and a goal is judged by the cycles of a plain graph.
+//! run in which time passes is fair, and a goal can be checked by cycle detection, without fairness constraints.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;

@@ -10,12 +10,13 @@ pub(crate) struct Omission {
 }
 
 impl Model {
-    /// Acknowledges an intended omission. The commands `check` and `liveness` then only count the notes that contain
-    /// `quote`, so that a new note stands out. `--notes` and `--json` still list them, with your `reason`. Verdicts and
+    /// Acknowledges an intended omission. The commands `check` and `liveness` then hide the notes that contain
+    /// `quote` and print their number, so that a new note stands out.
+    /// `--notes` and `--json` still list them, with your `reason`. Verdicts and
     /// [caveats](crate::Findings::caveats) do not change.
     ///
     /// The quote must consist of whole words of the note. If a note lists timers, inputs or other names, each is matched
-    /// alone, after the note's opening words. So `timer Heartbeat` hides neither `timer HeartbeatAck` nor any other timer.
+    /// separately, as `statement: name`. So `timer Heartbeat` hides neither `timer HeartbeatAck` nor any other timer.
     ///
     /// ```
     /// # use althing::{NodeSet, raft::election::{Config, Election}};

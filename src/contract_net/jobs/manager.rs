@@ -68,7 +68,7 @@ impl<R: Rules> Machine for JobManager<R> {
         for member in manager.inner.ledger().able(Capabilities::NONE).collect::<Vec<_>>() {
             manager.drive(Event::Input(manager::Input::Leave(member.node())), out);
         }
-        open.into_iter().for_each(|(_, key)| manager.enqueue(key));
+        open.into_iter().for_each(|(_, key)| manager.restore(key));
         manager.advance(Vec::new(), out);
         manager
     }
@@ -148,6 +148,15 @@ impl<R: Rules> JobManager<R> {
     /// If an attempt has this key, its end enqueues the job instead.
     fn enqueue(&mut self, key: Text) {
         if self.rules().may_offer(self.jobs.attempts.values().any(|attempt| attempt.key == key)) {
+            self.backlog.push(key);
+        }
+    }
+
+    /// Enqueues a job at a restart. An attempt without an award ends in that same step, and its job must keep its place.
+    fn restore(&mut self, key: Text) {
+        let was_awarded = |id| self.inner.ledger().task(id).is_some_and(|task| task.award.is_some());
+        let has_attempt = self.jobs.attempts.iter().any(|(id, it)| it.key == key && was_awarded(*id));
+        if self.rules().may_offer(has_attempt) {
             self.backlog.push(key);
         }
     }

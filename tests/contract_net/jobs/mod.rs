@@ -1,4 +1,4 @@
-//! What jobs cost, and that they all end. The model `jobs` checks their safety.
+//! What jobs cost, and that they all end. The model `jobs` checks their promises.
 
 mod net;
 
@@ -54,6 +54,15 @@ fn a_contractor_that_restarts_at_any_moment_does_its_job_beside_a_long_one() {
         net.run(3_000);
         assert_eq!(net.result(1), Some("1 by 2"), "a restart after {millis} ms");
     }
+}
+
+#[test]
+fn a_job_keeps_its_place_if_a_restart_interrupts_its_auction() {
+    let mut net = Net::new(1, |_, _| Some(1_000));
+    net.submit(3);
+    net.crash(0);
+    net.run(2_000);
+    assert_eq!([0, 1, 2].map(|task| net.result(task)), [Some("0 by 1"), None, None]);
 }
 
 #[test]

@@ -25,6 +25,8 @@ import argparse
 import json
 import os
 import re
+import resource
+import signal
 import subprocess
 import sys
 import threading
@@ -43,6 +45,12 @@ static BUG: bug_std::sync::LazyLock<usize> =
 """
 IS_ON = "(*crate::BUG == {})"
 TESTS = ["--test=raft", "--test=replicated", "--test=contract_net"]
+# The reasons for an incomplete report that say nothing about the protocol.
+LIMITS = ("time limit", "memory limit", "interrupted")
+# The command looks at its limits between steps. If it overruns them this far, a step never ends.
+OVERRUN_SECONDS = 20
+MEMORY_LIMIT_GIB = 4
+OVERRUN_BYTES = 3 * MEMORY_LIMIT_GIB << 30
 
 
 def main():
@@ -210,23 +218,28 @@ def run(althing, bug, arguments, seconds=3600):
     """Yields the reports of the command, until it ends, time is up, or the caller wants no more.
 
     A bug in the log can make an invariant panic, which ends the command. Or the machine never ends a step. Both
-    count as violations. No quick profile takes more than a third of the default time.
+    count as violations.
     """
-    command, env = [althing, *arguments, "--json", "--memory-limit", "4GiB"], {**os.environ, "BUG": str(bug)}
+    limits = ["--time-limit", f"{round(seconds * 1000)}ms", "--memory-limit", f"{MEMORY_LIMIT_GIB}GiB"]
+    command, env = [althing, *arguments, "--json", *limits], {**os.environ, "BUG": str(bug)}
+    deadline = time.monotonic() + seconds + OVERRUN_SECONDS
     process = subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-    timer = threading.Timer(seconds, process.kill)
+    if sys.platform == "linux":
+        resource.prlimit(process.pid, resource.RLIMIT_DATA, (OVERRUN_BYTES, OVERRUN_BYTES))
+    timer = threading.Timer(seconds + OVERRUN_SECONDS, process.kill)
     timer.start()
-    last = time.monotonic()
     try:
         for line in process.stdout:
             if line.endswith(b"\n"):
                 yield json.loads(line)
-                last = time.monotonic()
         process.wait()
-        ending = "panic" if process.returncode == 101 else "endless step" if time.monotonic() - last > 20 else None
+        # Rust aborts when an allocation fails or the stack overflows.
+        is_endless = time.monotonic() >= deadline or process.returncode == -signal.SIGABRT
+        ending = "panic" if process.returncode == 101 else "endless step" if is_endless else None
         if ending:
-            failure = {"properties": [{"name": ending, "status": "violated"}], "transitions_uncovered": []}
-            yield {"model": arguments[1], "profile": "", "ok": False, "mutant": None, "goals": [], **failure}
+            violated = [{"name": ending, "status": "violated"}]
+            failure = {"properties": violated, "goals": violated}
+            yield {"model": arguments[1], "profile": "", "ok": False, "mutant": None, **failure}
     finally:
         timer.cancel()
         process.kill()
@@ -251,7 +264,7 @@ def noticed(reports, models):
         if "violated" in found:
             return found["violated"], report
         never = [found["unwitnessed"]] if "unwitnessed" in found else report["transitions_uncovered"]
-        if never and not absent[0]:
+        if never and not absent[0] and not report["incomplete"]:
             absent = f"never: {never[0]}", report
     for model in [] if absent[0] else models:
         for report in reports("liveness", model):
@@ -259,6 +272,8 @@ def noticed(reports, models):
                 break  # All profiles come before the mutants.
             if missed := [goal["name"] for goal in report["goals"] if goal["status"] == "violated"]:
                 return missed[0], report
+            if not report["ok"] and report["incomplete"] not in LIMITS and not absent[0]:
+                absent = f"liveness: {report['incomplete'] or 'vacuous'}", report
     return absent
 
 

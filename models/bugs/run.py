@@ -57,15 +57,14 @@ def main():
     bugs = [bug for path in sorted(HERE.glob("*.txt")) for bug in read(path)]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", metavar="NAME", nargs="+", help="check only these bugs")
+    parser.add_argument("--model", metavar="NAME", nargs="+", help="check only the bugs for these models")
     parser.add_argument("--list", action="store_true", help="only list the bugs, and see that each still fits the code")
     parser.add_argument("--tests", action="store_true", help="see that the tests catch the bugs that the checker misses")
     parser.add_argument("--json", action="store_true", help="print one JSON object per bug")
     parser.add_argument("--time-limit", type=float, default=60, help="seconds for each bug [default: 60]")
     parser.add_argument("--folder", type=Path, default=ROOT / "target" / "bugs", help="where to put the copy")
     args = parser.parse_args()
-    if unknown := set(args.only or []) - {bug["name"] for bug in bugs}:
-        stop(f"no bug is named {min(unknown)}")
-    chosen = [bug for bug in bugs if not args.only or bug["name"] in args.only]
+    chosen = choose(bugs, args)
 
     documented = documented_misses()
     if unknown := documented - {bug["name"] for bug in bugs if "breaks" in bug}:
@@ -100,6 +99,17 @@ def main():
         problem = "missed, but is not listed" if name in missed else "noticed, but is listed as missed"
         print(f"{name} was {problem} in {DOCUMENTED}", file=sys.stderr)
     sys.exit(1 if surprises else 0)
+
+
+def choose(bugs, args):
+    """The bugs that `--only` and `--model` select."""
+    if unknown := set(args.only or []) - {bug["name"] for bug in bugs}:
+        stop(f"no bug is named {min(unknown)}")
+    if unknown := set(args.model or []) - {model for bug in bugs for model in bug["check"].split()}:
+        stop(f"no bug is checked with the model {min(unknown)}")
+    named = [bug for bug in bugs if not args.only or bug["name"] in args.only]
+    chosen = [bug for bug in named if not args.model or set(args.model) & set(bug["check"].split())]
+    return chosen or stop("no bug matches both --only and --model")
 
 
 def hunt_with_tests(folder: Path, bugs: dict[str, int]) -> None:

@@ -6,6 +6,8 @@ repository to target/bugs, adds all bugs to the copy, each behind a switch, and 
 `althing check` and `althing liveness` with one bug at a time. It exits with 1 unless the missed bugs are exactly
 those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
+With `--generated` it checks the mutants that cargo-mutants lists for `Leadership` and `jobs`, and exits with 1 unless
+the survivors are exactly those in survivors.toml.
 
 The bugs are in the text files in this folder, separated by blank lines:
 
@@ -34,6 +36,8 @@ import time
 from collections import defaultdict
 from pathlib import Path
 
+import generated
+
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 DOCUMENTED = "docs/checking/verification.md"
@@ -59,11 +63,18 @@ def main():
     parser.add_argument("--only", metavar="NAME", nargs="+", help="check only these bugs")
     parser.add_argument("--model", metavar="NAME", nargs="+", help="check only the bugs for these models")
     parser.add_argument("--list", action="store_true", help="only list the bugs, and see that each still fits the code")
-    parser.add_argument("--tests", action="store_true", help="see that the tests catch the bugs that the checker misses")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--generated", action="store_true", help="check the mutants of cargo-mutants instead")
+    mode.add_argument("--tests", action="store_true", help="see that the tests catch the bugs that the checker misses")
     parser.add_argument("--json", action="store_true", help="print one JSON object per bug")
     parser.add_argument("--time-limit", type=float, default=60, help="seconds for each bug [default: 60]")
     parser.add_argument("--folder", type=Path, default=ROOT / "target" / "bugs", help="where to put the copy")
     args = parser.parse_args()
+    if args.generated:
+        try:
+            return hunt_generated(args)
+        except generated.Failure as failure:
+            stop(failure)
     chosen = choose(bugs, args)
 
     documented = documented_misses()
@@ -79,11 +90,7 @@ def main():
     if args.tests:
         hunt_with_tests(folder, {bug["name"]: bug["number"] for bug in chosen if args.only or bug["name"] in documented})
         return
-    copy(folder / "original", {})
-    original, buggy = build(folder, "original"), build(folder, "buggy")
-    models = sorted({model for bug in chosen for model in bug["check"].split()})
-    if figures(original, models) != figures(buggy, models):
-        stop("the copy behaves differently even if no bug is switched on")
+    buggy = build_and_compare(folder, chosen)
 
     counted, missed = sum("breaks" in bug for bug in chosen), set()
     for bug in chosen:
@@ -110,6 +117,58 @@ def choose(bugs, args):
     named = [bug for bug in bugs if not args.only or bug["name"] in args.only]
     chosen = [bug for bug in named if not args.model or set(args.model) & set(bug["check"].split())]
     return chosen or stop("no bug matches both --only and --model")
+
+
+def build_and_compare(folder, chosen):
+    """Builds the command with the bugs, and sees that it behaves like the original while they are off."""
+    copy(folder / "original", {})
+    original, buggy = build(folder, "original"), build(folder, "buggy")
+    models = sorted({model for bug in chosen for model in bug["check"].split()})
+    if figures(original, models) != figures(buggy, models):
+        stop("the copy behaves differently even if no bug is switched on")
+    return buggy
+
+
+def hunt_generated(args):
+    """Checks the mutants of cargo-mutants, and exits with 1 unless the survivors are exactly the listed ones."""
+    folder = args.folder.resolve()
+    listed = generated.read_survivors(HERE / generated.SURVIVORS)
+    mutants = copy_with_mutants(folder)
+    bugs = [{"name": mutant.name, "number": mutant.number, "check": mutant.model} for mutant in mutants]
+    chosen = choose(bugs, args)
+    survived = {}
+    if args.list:
+        print("\n".join(bug["name"] for bug in chosen))
+    else:
+        buggy = build_and_compare(folder, chosen)
+        for bug in chosen:
+            name = bug["name"]
+            result = {"name": name, "harmless": listed.get(name) == "harmless", **hunt(buggy, bug, args.time_limit)}
+            survived[name] = not result["by"]
+            outcome = result["by"] or ("harmless" if result["harmless"] else "MISSED")
+            where = result["profile"] or ("" if result["complete"] else "(time limit)")
+            line = f"{name}\n    {result['seconds']:5.1f} s  {outcome}  {where}"
+            print(json.dumps(result) if args.json else line, flush=True)
+        print(generated.rate(survived, listed), file=sys.stderr)
+    surprises = generated.surprises(mutants, survived, listed)
+    for surprise in surprises:
+        print(surprise, file=sys.stderr)
+    sys.exit(1 if surprises else 0)
+
+
+def copy_with_mutants(folder):
+    """Writes a copy with the generated mutants that compile, and returns those."""
+    mutants = generated.generate(ROOT)
+    total = len(mutants)
+    # The compiler reports some errors only once the earlier ones are gone.
+    while True:
+        texts = generated.with_mutants(ROOT, mutants, IS_ON)
+        copy(folder / "buggy", with_bugs([]) | texts)
+        broken = generated.unviable(folder / "buggy", folder / "buggy-target")
+        if not broken:
+            print(f"{total - len(mutants)} of {total} mutants do not compile", file=sys.stderr)
+            return mutants
+        mutants = [mutant for mutant in mutants if mutant.number not in broken]
 
 
 def hunt_with_tests(folder: Path, bugs: dict[str, int]) -> None:

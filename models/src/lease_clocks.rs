@@ -17,6 +17,11 @@ pub(crate) fn successor(wait: Duration) -> Window {
     Window::from(fastest(wait))
 }
 
+/// The ticks of a timer once faults have ended.
+pub(crate) fn calm(time: Duration) -> u8 {
+    fastest(time).clamp(1, u8::MAX.into()) as u8
+}
+
 fn fastest(time: Duration) -> u16 {
     (time.as_millis() * 2 / 1_000) as u16
 }

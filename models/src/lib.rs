@@ -27,6 +27,7 @@
 pub mod contract_net;
 pub mod contract_net_timed;
 mod deprecated;
+mod effects;
 pub mod election;
 mod extended;
 mod jobs;

@@ -1,25 +1,30 @@
-//! The model `leadership` explores [`Leadership`] with drifting clocks. Messages take any time, and are lost, repeated and
+//! The model `leadership` explores `Leadership` with drifting clocks. Messages take any time, and are lost, repeated and
 //! reordered. The election's own timers expire at any moment.
 
+mod liveness;
 mod mutants;
-
-use std::collections::BTreeSet;
+mod properties;
+mod transitions;
+mod voter;
 
 use althing::clock::Timing;
-use althing::observe::{Cause, History, Step};
-use althing::raft::election::{self, Message as Vote};
-use althing::raft::leadership::{Config, Input, Leadership, Message, Output, Rules, Timer};
+use althing::raft::election::Message as Vote;
+use althing::raft::leadership::Timer::{Lease, Wait};
+use althing::raft::leadership::{Input, Message, Rules};
 use althing::raft::{Published, Term};
-use althing::{Event, NodeId, NodeSet, Op};
+use althing::{Event, NodeId, NodeSet};
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::time::Window;
 use althing_check::walk::Draw;
 use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings};
 
 use crate::lease_clocks;
+use mutants::Broken;
+use voter::{ELECTION, HEARTBEAT, QUORUM, Timer, Voter};
 
 bounds! {
     /// The bounds of the model.
+    #[derive(Hash)]
     struct Bounds {
         nodes: u8 = Key::new("servers", 1, 5, 3),
         begin: u8 = Key::new("0: with empty disks; 1: after the bootstrap; 2: server 0 has a lease", 0, 2, 2),
@@ -30,6 +35,13 @@ bounds! {
         outdated: u8 = Key::new("the first servers, which know two voters fewer; needs begin=0", 0, 3, 0),
         crashes: u8 = surroundings::CRASHES,
         late_timers: u8 = surroundings::LATE_TIMERS,
+        above: u8 = Key::new("the token above which the servers begin", 0, 100, 0),
+        differs: u8 = Key::new("server 0 has 1: another lease; 2: another `above`; needs begin=0", 0, 2, 0),
+        reconfigures: u8 = Key::new("server 0 restarts with 1: another lease; 2: another `above`; 3: other voters", 0, 3, 0),
+        lingers: bool = Key::new("1: work goes on for a quarter of a lease, also after a resignation", 0, 1, 0),
+        cut: bool = Key::new("1: no message of the election gets from server 0 to the last one, or back", 0, 1, 0),
+        works: bool = Key::new("for liveness: 1: each candidate wants to lead for longer than a lease, and then resigns", 0, 1, 0),
+        endless: bool = Key::new("for replaying a missed goal: 1: timers expire whatever `terms` and `resigns` say", 0, 1, 0),
     }
 }
 
@@ -38,32 +50,50 @@ const HALF_ROLLED_OUT: Bounds = Bounds { begin: 0, terms: 1, heartbeats: 0, outd
 
 const THREE_MEET: Bounds = Bounds { outdated: 0, ..HALF_ROLLED_OUT };
 
+const TWO: Bounds = Bounds { nodes: 2, ..Bounds::DEFAULT };
+const TWO_MEET: Bounds = Bounds { begin: 0, terms: 1, ..TWO };
+const NO_RENEWAL: Bounds = Bounds { heartbeats: 0, ..Bounds::DEFAULT };
+const RESIGNS_ALONE: Bounds = Bounds { nodes: 1, resigns: true, lingers: true, ..Bounds::DEFAULT };
+
 pub(crate) fn model() -> Model {
-    let two = Bounds { nodes: 2, ..Bounds::DEFAULT };
     let quick = [
         (
             "alone",
             Bounds { nodes: 1, begin: 0, resigns: true, crashes: 2, late_timers: 1, ..Bounds::DEFAULT },
         ),
-        ("bootstrap", Bounds { begin: 0, terms: 1, crashes: 1, ..two }),
+        ("bootstrap", Bounds { crashes: 1, ..TWO_MEET }),
         ("takeover", Bounds { heartbeats: 2, ..Bounds::DEFAULT }),
         ("rivals", Bounds { begin: 1, candidates: 2, heartbeats: 0, ..Bounds::DEFAULT }),
-        ("resign", Bounds { resigns: true, late_timers: 1, ..two }),
+        ("resign", Bounds { resigns: true, late_timers: 1, ..TWO }),
         ("crash", Bounds { crashes: 1, ..Bounds::DEFAULT }),
         ("half-rolled-out", HALF_ROLLED_OUT),
         ("three-meet", THREE_MEET),
+        // The old leader and the new one share a voter. Searches without reductions can finish this one.
+        ("small-takeover", Bounds { cut: true, ..NO_RENEWAL }),
+        ("four-voters", Bounds { nodes: 4, terms: 1, ..Bounds::DEFAULT }),
+        ("stops-late", Bounds { lingers: true, ..Bounds::DEFAULT }),
+        ("stops-late-alone", Bounds { terms: 3, ..RESIGNS_ALONE }),
+        ("stops-late-resign", Bounds { nodes: 2, candidates: 2, heartbeats: 0, ..RESIGNS_ALONE }),
+        ("joins-above", Bounds { above: 7, terms: 8, crashes: 1, late_timers: 1, ..TWO_MEET }),
+        ("other-lease", Bounds { nodes: 3, differs: 1, crashes: 1, ..TWO_MEET }),
+        ("other-tokens", Bounds { differs: 2, ..TWO_MEET }),
+        ("restart-other-lease", Bounds { reconfigures: 1, crashes: 1, ..TWO_MEET }),
+        ("restart-other-tokens", Bounds { reconfigures: 2, crashes: 1, ..TWO_MEET }),
+        ("restart-other-voters", Bounds { reconfigures: 3, crashes: 1, ..TWO_MEET }),
     ];
     let full = [("three-terms", Bounds { terms: 3, candidates: 3, heartbeats: 0, ..Bounds::DEFAULT })];
     Model::new("leadership", "an election with leases, as `althing_host::election` runs it", |bounds| {
-        space(bounds, Published, Tamper::default(), Timing::default())
+        space(bounds, Published, Broken::Nothing, Tamper::default())
     })
     .profiles(&quick, &full)
     .walks(draw)
     .guarantees("NoOverlap", "one leader at a time while clocks drift", &["nodes", "terms", "crashes"])
+    .live(liveness::PROFILES)
+    .endless(liveness::endless)
     .mutants(
-        |bounds, broken, tamper| space(bounds, broken, tamper, broken.timing_of_wait()),
+        |bounds, broken, tamper| space(bounds, broken, broken, tamper),
         mutants::MUTANTS,
-        &[],
+        liveness::MUTANTS,
     )
 }
 
@@ -78,136 +108,101 @@ fn draw(draw: &mut Draw) -> Bounds {
         outdated: 0,
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: draw.one_of([0, Faults::ENDLESS]),
-    }
-}
-
-/// What the applications were told.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-struct Told {
-    leaders: BTreeSet<NodeId>,
-    latest: Term,
-    has_reused_token: bool,
-    /// Each server, with each peer that has greeted it. Their hosts know each other's disks from then on.
-    met: BTreeSet<(NodeId, NodeId)>,
-}
-
-impl<R: Rules> History<Leadership<R>> for Told {
-    fn observe(&mut self, step: &Step<'_, Leadership<R>>) {
-        if let Cause::Event(Event::Message { from, message: Message::Hello(_) | Message::Bootstrapped(_) }) =
-            step.cause
-        {
-            self.met.insert((step.node, *from));
-        }
-        for op in step.performed {
-            match op {
-                Op::Output(Output::Elected(term)) => {
-                    self.has_reused_token |= *term <= self.latest;
-                    self.latest = *term;
-                    self.leaders.insert(step.node);
-                }
-                Op::Output(Output::Deposed(_)) => _ = self.leaders.remove(&step.node),
-                _ => {}
-            }
-        }
-        if step.crashed || matches!(step.cause, Cause::Restart) {
-            self.leaders.remove(&step.node);
-        }
+        lingers: draw.one_in(2),
+        ..Bounds::DEFAULT
     }
 }
 
 fn space<R: Rules>(
     &bounds: &Bounds,
     rules: R,
-    tamper: Tamper<Leadership<R>>,
-    timing_of_wait: Timing,
+    broken: Broken,
+    tamper: Tamper<Voter<R>>,
 ) -> Result<Space, BoundsError> {
-    let contradiction = || BoundsError::Contradiction("outdated servers need begin=0, and two more servers");
-    if bounds.outdated > 0 && bounds.begin > 0 {
-        return Err(contradiction());
-    }
-    let config = |node: NodeId| {
-        let voters = bounds.nodes.saturating_sub(if node.get() < bounds.outdated.into() { 2 } else { 0 });
-        Some(Config::new(node, NodeSet::first(voters), Timing::default()).ok()?.with_rules(rules))
-    };
-    let configs: Option<Vec<_>> = NodeSet::first(bounds.nodes).iter().map(config).collect();
-    let is_heartbeat = |event: &Event<_>| *event == Event::Timer(Timer::Election(election::Timer::Heartbeat));
-    let mut cluster = Cluster::<Leadership<R>, Told>::new(configs.ok_or_else(contradiction)?)
+    bounds.validate()?;
+    let inputs = [Input::Campaign].into_iter().chain(bounds.resigns.then_some(Input::Resign));
+    let cluster = Cluster::new(NodeSet::first(bounds.nodes).iter().map(|node| (node, bounds, rules, broken)))
         .tamper(tamper)
         .prologue(prologue(bounds))
         .repeat_prologue()
-        .inputs([Input::Campaign].into_iter().chain(bounds.resigns.then_some(Input::Resign)))
-        .environment(move |server, event| allows(bounds, server, event))
-        .budgets([bounds.heartbeats], move |event| is_heartbeat(event).then_some(0))
+        .environment(move |voter, event| allows(bounds, voter, event))
+        .budgets([bounds.heartbeats], |event| (*event == Event::Timer(HEARTBEAT)).then_some(0))
         .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
-        .timed(move |_, timer| match timer {
-            Timer::Lease(_) => lease_clocks::holder(*timer.duration(Timing::default()).end()),
-            Timer::Wait(_) => lease_clocks::successor(*timer.duration(timing_of_wait).start()),
-            _ => Window::ANY,
-        })
-        .dead(|message, _, server| match message {
+        .timed(move |_, timer| window(bounds, broken, *timer))
+        .dead(move |message, from, voter| match message {
+            _ if bounds.loses(from, voter.id(), message) => true,
             Message::Election(
                 Vote::PreVoteReply { term, granted } | Vote::VoteReply { term, granted },
                 _,
-            ) => *term < server.election().term() || *term == server.election().term() && !granted,
+            ) => *term < voter.term() || *term == voter.term() && !granted,
             _ => false,
         })
-        .describe(|server| {
-            let lease = server.lease().map(|lease| format!(", acts under lease {}", lease.number));
-            format!(
-                "term {}, {}{}",
-                server.election().term(),
-                server.election().role(),
-                lease.unwrap_or_default()
-            )
-        })
-        .traceable()
-        .always("NoOverlap", |view| view.history().leaders.len() <= 1)
-        .always("TokensGrow", |view| !view.history().has_reused_token)
-        .sometimes("the last term has a leader", move |view| {
-            view.history().latest.get() == u64::from(bounds.terms)
-        });
-    if bounds.begin == 0 && bounds.outdated == 0 {
-        cluster = cluster.always("KnownToAll", move |view| {
-            let in_a_term =
-                view.machines().map(Leadership::election).filter(|it| it.term() > Term::default());
-            in_a_term.map(|it| it.id()).all(|server| {
-                let mut peers = NodeSet::first(bounds.nodes).without(server).iter();
-                peers.all(|peer| view.history().met.contains(&(server, peer)))
-            })
-        });
-    }
-    if bounds.begin == 2 && bounds.nodes > 2 {
-        cluster = cluster.sometimes("a winner waits while its predecessor acts", |view| {
-            view.machines().filter(|it| it.election().is_leader()).count() == 2
-                && view.history().leaders.contains(&NodeId::default())
-        });
-    }
-    Ok(cluster.into_space())
+        .transitions(transitions::expected(bounds), transitions::name)
+        .describe(Voter::describe)
+        .traceable();
+    let cluster =
+        if bounds.works { cluster.live(liveness::liveness(bounds)) } else { cluster.inputs(inputs) };
+    Ok(properties::add(cluster, bounds, broken).into_space())
 }
 
-fn is_candidate(bounds: Bounds, node: NodeId) -> bool {
-    node.get() + u32::from(bounds.candidates) >= bounds.nodes.into() || node.get() < bounds.outdated.into()
+impl Bounds {
+    fn validate(self) -> Result<(), BoundsError> {
+        let contradiction = if self.outdated > 0 && (self.begin > 0 || self.outdated + 2 > self.nodes) {
+            "outdated servers need begin=0, and two more servers"
+        } else if self.differs > 0 && (self.begin > 0 || self.outdated > 0 || self.nodes == 1) {
+            "differs needs begin=0, outdated=0 and a second server"
+        } else if self.cut && (self.nodes < 3 || self.works) {
+            "cut needs three servers, and works=0"
+        } else if self.terms <= self.above {
+            "terms must be greater than above"
+        } else {
+            return Ok(());
+        };
+        Err(BoundsError::Contradiction(contradiction))
+    }
+
+    fn loses(self, from: NodeId, to: NodeId, message: &Message) -> bool {
+        self.cut
+            && matches!(message, Message::Election(..))
+            && from.get().abs_diff(to.get()) + 1 == u32::from(self.nodes)
+    }
+
+    fn is_candidate(self, node: NodeId) -> bool {
+        node.get() + u32::from(self.candidates) >= self.nodes.into() || node.get() < self.outdated.into()
+    }
 }
 
-fn prologue<R: Rules>(bounds: Bounds) -> Vec<(NodeId, Event<Leadership<R>>)> {
+fn window(bounds: Bounds, broken: Broken, timer: Timer) -> Window {
+    let holder = if bounds.lingers { lease_clocks::fine::holder } else { lease_clocks::holder };
+    let successor = if bounds.lingers { lease_clocks::fine::successor } else { lease_clocks::successor };
+    let timing = Timing::default();
+    match timer {
+        Timer::Server(timer @ Lease(_)) => holder(*broken.duration(timer, timing).end()),
+        Timer::Server(timer @ Wait(_)) => successor(*broken.duration(timer, timing).start()),
+        Timer::Stop => holder(timing.lease() / 4),
+        Timer::Server(_) | Timer::Work => Window::ANY,
+    }
+}
+
+fn prologue<R: Rules>(bounds: Bounds) -> Vec<(NodeId, Event<Voter<R>>)> {
     let candidates =
-        NodeSet::first(bounds.nodes).iter().filter(|node| bounds.begin > 0 && is_candidate(bounds, *node));
+        NodeSet::first(bounds.nodes).iter().filter(|node| bounds.begin > 0 && bounds.is_candidate(*node));
     let mut events: Vec<_> = candidates.map(|node| (node, Event::Input(Input::Campaign))).collect();
     if bounds.begin == 2 {
-        let timers = [Timer::Election(election::Timer::Election), Timer::Wait(Term::new(1))];
+        let timers = [ELECTION, Timer::Server(Wait(Term::new(u64::from(bounds.above) + 1)))];
         events.push((NodeId::default(), Event::Input(Input::Campaign)));
         events.extend(timers.map(|timer| (NodeId::default(), Event::Timer(timer))));
     }
     events
 }
 
-fn allows<R: Rules>(bounds: Bounds, server: &Leadership<R>, event: &Event<Leadership<R>>) -> bool {
-    let election = server.election();
+fn allows<R: Rules>(bounds: Bounds, voter: &Voter<R>, event: &Event<Voter<R>>) -> bool {
     match event {
-        Event::Input(Input::Campaign) | Event::Timer(Timer::Election(election::Timer::Election)) => {
-            is_candidate(bounds, election.id()) && election.term().get() < bounds.terms.into()
+        Event::Timer(_) if bounds.endless => true,
+        Event::Input(Input::Campaign) | Event::Timer(ELECTION) => {
+            bounds.is_candidate(voter.id()) && voter.term().get() < bounds.terms.into()
         }
-        Event::Timer(Timer::Election(election::Timer::Quorum)) => bounds.resigns,
+        Event::Timer(QUORUM | Timer::Work) => bounds.resigns,
         _ => true,
     }
 }

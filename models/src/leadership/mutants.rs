@@ -1,13 +1,19 @@
 //! Deliberate bugs of the election with leases, each with the invariant that must catch it.
 
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
 use althing::clock::Timing;
 use althing::quorum::is_majority;
-use althing::raft::Published;
-use althing::raft::leadership::{Disk, Leadership, Renewal, Rules, Settings, Timer};
-use althing::{NodeId, NodeSet};
+use althing::raft::leadership::Timer::{Election, Lease, Wait};
+use althing::raft::leadership::{self, Disk, Input, Leadership, Output, Renewal, Rules, Settings};
+use althing::raft::{Published, election};
+use althing::{Event, NodeId, NodeSet, Op};
 use althing_check::{Missing, Mutation, Tamper};
 
-use super::{Bounds, HALF_ROLLED_OUT, THREE_MEET};
+use super::voter::{ELECTION, Timer, Voter};
+use super::{Bounds, HALF_ROLLED_OUT, NO_RENEWAL, RESIGNS_ALONE, THREE_MEET, TWO, TWO_MEET};
+use crate::effects::{STRANGER, without};
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Broken {
@@ -19,12 +25,36 @@ pub(super) enum Broken {
     MaySkipBootstrap,
     /// No rule: the wait is 1 % too short.
     Wait,
+    // These break no rule either. The host has a wrong duration, or passes on a wrong event.
+    NoWait,
+    Timeout,
+    Resignation,
+    Heartbeat,
+    Sender,
 }
 
 impl Broken {
-    pub(super) fn timing_of_wait(self) -> Timing {
-        let percent = if self == Self::Wait { 99 } else { 100 };
-        Timing::new(Timing::default().lease() * percent / 100).expect("it is about a second")
+    pub(super) fn duration(self, timer: leadership::Timer, timing: Timing) -> RangeInclusive<Duration> {
+        let (shortest, longest) = timer.duration(timing).into_inner();
+        match (self, timer) {
+            (Self::Wait, Wait(_)) => shortest * 99 / 100..=longest,
+            (Self::NoWait, Wait(_)) => Duration::ZERO..=longest,
+            (Self::Timeout, Election(election::Timer::Election)) => shortest..=longest * 2,
+            _ => shortest..=longest,
+        }
+    }
+
+    pub(super) fn distort<R: Rules>(self, event: Event<Leadership<R>>) -> Event<Leadership<R>> {
+        match (self, event) {
+            (Self::Resignation, Event::Input(Input::Resign)) => Event::Input(Input::Campaign),
+            (Self::Heartbeat, Event::Timer(Election(election::Timer::Heartbeat))) => {
+                Event::Timer(Election(election::Timer::Quorum))
+            }
+            (Self::Sender, Event::Message { from: STRANGER, message }) => {
+                Event::Message { from: NodeId::default(), message }
+            }
+            (_, event) => event,
+        }
     }
 }
 
@@ -55,9 +85,12 @@ impl Rules for Broken {
     }
 }
 
-type Mutant = Mutation<Bounds, Broken, Leadership<Broken>>;
+fn sends_first(mut ops: Vec<Op<Voter<Broken>>>) -> Vec<Op<Voter<Broken>>> {
+    ops.sort_by_key(|op| !matches!(op, Op::Send { .. }));
+    ops
+}
 
-const NO_RENEWAL: Bounds = Bounds { heartbeats: 0, ..Bounds::DEFAULT };
+pub(super) type Mutant = Mutation<Bounds, Broken, Voter<Broken>>;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::of_rules(
@@ -70,7 +103,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::of_host(
         "leader-stops-late",
         "the host takes more than a quarter of the lease to stop a leader",
-        || Tamper { tardy: |timer| matches!(timer, Timer::Lease(_)).into(), ..Tamper::default() },
+        || Tamper { tardy: |timer| matches!(timer, Timer::Server(Lease(_))).into(), ..Tamper::default() },
         "NoOverlap",
         NO_RENEWAL,
     ),
@@ -115,5 +148,95 @@ pub(super) const MUTANTS: &[Mutant] = &[
         || Tamper { reads: |_| Disk::default(), ..Tamper::default() },
         "TokensGrow",
         Bounds { nodes: 1, crashes: 1, ..NO_RENEWAL },
+    ),
+    Mutant::of_rules(
+        "single-voter-never-waits",
+        "a single voter leads again while its last work still stops",
+        Broken::NoWait,
+        "NoOverlap",
+        RESIGNS_ALONE,
+    ),
+    Mutant::of_rules(
+        "resignation-ignored",
+        "a server that has resigned goes on",
+        Broken::Resignation,
+        "OnlyCandidatesWin",
+        RESIGNS_ALONE,
+    ),
+    Mutant::of_host(
+        "candidate-never-stands",
+        "the host drops election timeouts",
+        || Tamper { ignores: |_, event| *event == Event::Timer(ELECTION), ..Tamper::default() },
+        "CandidatesStand",
+        TWO_MEET,
+    ),
+    Mutant::of_host(
+        "leader-not-told",
+        "the application never hears that its lease has ended",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Output(Output::Deposed(_)))),
+            ..Tamper::default()
+        },
+        "LeasesReported",
+        TWO,
+    ),
+    Mutant::of_rules(
+        "healthy-leader-deposed",
+        "a leader checks its quorum when it should send a heartbeat",
+        Broken::Heartbeat,
+        "DeposedForCause",
+        TWO_MEET,
+    ),
+    Mutant::of_host(
+        "lease-starts-late",
+        "the host asks for a lease before it starts the timer",
+        || Tamper { performs: sends_first, ..Tamper::default() },
+        "LeaseRunsFromRequest",
+        TWO_MEET,
+    ),
+    Mutant::of_host(
+        "lease-without-end",
+        "the host starts no timer for a lease",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Arm(Timer::Server(Lease(_))))),
+            ..Tamper::default()
+        },
+        "TimersRun",
+        TWO_MEET,
+    ),
+    Mutant::of_rules(
+        "slow-failover",
+        "an election timeout can take twice as long",
+        Broken::Timeout,
+        "DurationsHold",
+        TWO_MEET,
+    ),
+    Mutant::of_host(
+        "voter-stores-nothing",
+        "the host drops all writes",
+        || Tamper { performs: |ops| without(ops, |op| matches!(op, Op::Write(_))), ..Tamper::default() },
+        "RestartKeepsVotes",
+        TWO_MEET,
+    ),
+    Mutant::of_host(
+        "voter-answers-first",
+        "the host sends before it writes",
+        || Tamper { performs: sends_first, ..Tamper::default() },
+        "PersistBeforeSend",
+        TWO_MEET,
+    ),
+    Mutant::of_rules(
+        "settings-may-change",
+        "a server restarts with another lease than its disk has (agrees)",
+        Broken::Agrees,
+        "SettingsCompared",
+        Bounds { reconfigures: 1, crashes: 1, ..TWO_MEET },
+    ),
+    Mutant::of_rules(
+        "stranger-counts",
+        "the host takes a stranger for a voter",
+        Broken::Sender,
+        "StrangersAreHarmless",
+        TWO_MEET,
     ),
 ];

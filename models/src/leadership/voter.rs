@@ -1,0 +1,214 @@
+//! A server together with its application.
+
+use std::fmt;
+
+use althing::clock::Timing;
+use althing::raft::leadership::{self, Config, Disk, Input, Leadership, Message, Output, Rules};
+use althing::raft::{Term, election};
+use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+use serde::{Deserialize, Serialize};
+
+use super::Bounds;
+use super::mutants::Broken;
+
+pub(super) const ELECTION: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Election));
+pub(super) const HEARTBEAT: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Heartbeat));
+pub(super) const QUORUM: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Quorum));
+pub(super) const HELLO: Timer = Timer::Server(leadership::Timer::Hello);
+
+/// The fields after `server` follow from its inputs and effects, and never from its private state.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Voter<R> {
+    bounds: Bounds,
+    broken: Broken,
+    pub(super) settings: Settings,
+    pub(super) server: Leadership<R>,
+    /// The server has ended its bootstrap, and so has started its election timer.
+    pub(super) takes_part: bool,
+    pub(super) is_campaigning: bool,
+    /// It has resigned as the winner, and no election timeout has passed since.
+    pub(super) is_yielding: bool,
+    pub(super) work: Work,
+}
+
+/// With `works=1`, a candidate campaigns until it has led for longer than a lease. Then it resigns, which keeps runs finite.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Work {
+    Pending,
+    Done,
+    /// It was deposed in a term that began after the faults had ended, and has given up.
+    Disturbed,
+}
+
+/// What an operator passes to a server.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Settings {
+    pub(super) voters: u8,
+    pub(super) timing: Timing,
+    pub(super) above: u8,
+}
+
+/// A server's timers appear in traces as they do without this type.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Timer {
+    /// The application has finished its work.
+    Work,
+    /// The last thread of a deposed application has stopped.
+    Stop,
+    #[serde(untagged)]
+    Server(leadership::Timer),
+}
+
+impl<R: Rules> Machine for Voter<R> {
+    type Config = (NodeId, Bounds, R, Broken);
+    type Durable = Disk;
+    type Input = Input;
+    type Message = Message;
+    type Timer = Timer;
+    type Output = Output;
+
+    fn restart((node, bounds, rules, broken): Self::Config, disk: Disk, out: &mut Outbox<Self>) -> Self {
+        let mut settings = Settings::first(bounds, node);
+        if node == NodeId::default() && disk != Disk::default() {
+            settings = settings.changed(bounds.reconfigures);
+        }
+        let config = Config::new(node, NodeSet::first(settings.voters), settings.timing);
+        let config =
+            config.expect("the bounds were checked").with_terms_above(Term::new(settings.above.into()));
+        let mut ops = Outbox::new();
+        let mut voter = Self {
+            bounds,
+            broken,
+            settings,
+            server: Leadership::restart(config.with_rules(rules), disk, &mut ops),
+            takes_part: false,
+            is_campaigning: false,
+            is_yielding: false,
+            work: Work::Done,
+        };
+        voter.pass_on(ops, out);
+        if bounds.works && (bounds.is_candidate(node) || bounds.begin == 2 && node == NodeId::default()) {
+            voter.work = Work::Pending;
+            voter.drive(Event::Input(Input::Campaign), out);
+        }
+        voter
+    }
+
+    fn durable(&self) -> Disk {
+        self.server.durable()
+    }
+
+    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        self.is_yielding &= event != Event::Timer(ELECTION);
+        match event {
+            Event::Message { from, message } if self.bounds.loses(from, self.id(), &message) => {}
+            Event::Message { from, message } => self.drive(Event::Message { from, message }, out),
+            Event::Input(input) => self.drive(Event::Input(input), out),
+            Event::Timer(Timer::Server(timer)) => self.drive(Event::Timer(timer), out),
+            Event::Timer(Timer::Work) => self.work = Work::Done,
+            Event::Timer(Timer::Stop) => {}
+        }
+        if self.bounds.works && self.is_campaigning && self.work != Work::Pending {
+            self.drive(Event::Input(Input::Resign), out);
+        }
+    }
+}
+
+impl<R: Rules> Voter<R> {
+    pub(super) fn id(&self) -> NodeId {
+        self.server.election().id()
+    }
+
+    pub(super) fn term(&self) -> Term {
+        self.server.election().term()
+    }
+
+    /// Whether it has won its term. It may have no lease yet.
+    pub(super) fn has_won(&self) -> bool {
+        self.server.election().is_leader()
+    }
+
+    pub(super) fn is_reconfigured(&self) -> bool {
+        self.settings != Settings::first(self.bounds, self.id())
+    }
+
+    pub(super) fn describe(&self) -> String {
+        let lease = self.server.lease().map(|lease| format!(", acts under lease {}", lease.number));
+        format!("term {}, {}{}", self.term(), self.server.election().role(), lease.unwrap_or_default())
+    }
+
+    fn drive(&mut self, event: Event<Leadership<R>>, out: &mut Outbox<Self>) {
+        if let Event::Input(input) = event {
+            self.is_campaigning = input == Input::Campaign;
+            self.is_yielding |= input == Input::Resign && self.has_won();
+        }
+        let mut ops = Outbox::new();
+        self.server.step(self.broken.distort(event), &mut ops);
+        self.pass_on(ops, out);
+    }
+
+    fn pass_on(&mut self, mut ops: Outbox<Leadership<R>>, out: &mut Outbox<Self>) {
+        for op in ops.drain() {
+            match op {
+                Op::Write(disk) => out.push(Op::Write(disk)),
+                Op::Sync => out.push(Op::Sync),
+                Op::Send { to, message } => out.send(to, message),
+                Op::Arm(timer) => {
+                    self.takes_part |= Timer::Server(timer) == ELECTION;
+                    out.arm(Timer::Server(timer));
+                }
+                Op::Disarm(timer) => out.disarm(Timer::Server(timer)),
+                Op::Output(output) => {
+                    out.output(output);
+                    self.react(output, out);
+                }
+            }
+        }
+    }
+
+    fn react(&mut self, output: Output, out: &mut Outbox<Self>) {
+        if self.bounds.lingers && matches!(output, Output::Deposed(_)) {
+            out.arm(Timer::Stop);
+        }
+        match (output, self.work) {
+            (Output::Elected(_), Work::Pending) => out.arm(Timer::Work),
+            (Output::Deposed(term), Work::Pending) => {
+                out.disarm(Timer::Work);
+                if term.get() > self.bounds.terms.into() {
+                    self.work = Work::Disturbed;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Settings {
+    /// The settings of a server's first start.
+    pub(super) fn first(bounds: Bounds, node: NodeId) -> Self {
+        let unknown = if node.get() < bounds.outdated.into() { 2 } else { 0 };
+        let usual = Self { voters: bounds.nodes - unknown, timing: Timing::default(), above: bounds.above };
+        if node == NodeId::default() { usual.changed(bounds.differs) } else { usual }
+    }
+
+    /// `change` is a value of the bounds `differs` or `reconfigures`.
+    fn changed(self, change: u8) -> Self {
+        match change {
+            0 => self,
+            1 => Self { timing: Timing::new(self.timing.lease() / 2).expect("it is in range"), ..self },
+            2 => Self { above: self.above + 1, ..self },
+            _ => Self { voters: if self.voters == 1 { 2 } else { 1 }, ..self },
+        }
+    }
+}
+
+impl fmt::Debug for Timer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Work => f.write_str("Work"),
+            Self::Stop => f.write_str("Stop"),
+            Self::Server(timer) => timer.fmt(f),
+        }
+    }
+}

@@ -1,11 +1,15 @@
 //! A contractor together with its application's threads.
 
-use althing::clock::Timing;
-use althing::contract_net::TaskId;
-use althing::contract_net::jobs::{ContractorInput, ContractorOutput, JobContractor, Message, Timer};
-use althing::{Event, Machine, Outbox, role};
+use std::num::NonZeroU32;
 
+use althing::clock::Timing;
+use althing::contract_net::jobs::{ContractorInput, ContractorOutput, JobContractor, Message, Timer};
+use althing::contract_net::{TaskId, contractor};
+use althing::{Event, Machine, NodeId, Outbox, role};
+
+use super::Bounds;
 use super::mutants::Broken;
+use crate::effects::try_restart;
 
 type Inner = JobContractor<Broken>;
 
@@ -17,14 +21,26 @@ pub(super) struct Worker {
 }
 
 impl Machine for Worker {
-    type Config = (<Inner as Machine>::Config, bool);
+    type Config = (NodeId, Bounds, Broken);
     type Durable = <Inner as Machine>::Durable;
     type Input = ContractorInput;
     type Message = Message;
     type Timer = Timer;
     type Output = ContractorOutput;
 
-    fn restart((config, lingers): Self::Config, disk: Self::Durable, out: &mut Outbox<Self>) -> Self {
+    fn restart((node, bounds, rules): Self::Config, disk: Self::Durable, out: &mut Outbox<Self>) -> Self {
+        let Bounds { capacity, lingers, .. } = bounds;
+        let is_new = disk == Self::Durable::default();
+        let capacity = if bounds.resizes && !is_new { 3 - capacity } else { capacity };
+        let capacity = NonZeroU32::new(capacity.into()).expect("it is 1 or 2");
+        let config = contractor::Config::new(node, NodeId::default(), capacity)
+            .expect("it is not the manager")
+            .with_rules(rules);
+        if bounds.newcomer && is_new && node.get() > 1 {
+            // The prologue would deliver its first greeting.
+            out.arm(Timer::Hello);
+            return Self { inner: try_restart(&config, &disk), lingers };
+        }
         let inner = role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| {
             Inner::restart(config, disk, out)
         });
@@ -40,6 +56,7 @@ impl Machine for Worker {
         let lingers = self.lingers && !matches!(event, Event::Input(ContractorInput::Ended(_, Some(_))));
         let before = self.executing();
         if let Some(event) = role::event::<Inner, Self>(event, Some, Some) {
+            let event = self.inner.contractor().config().rules().distort_for_contractor(event);
             role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| self.inner.step(event, out));
         }
         for attempt in before.into_iter().filter(|attempt| lingers && !self.executing().contains(attempt)) {
@@ -49,7 +66,13 @@ impl Machine for Worker {
 }
 
 impl Worker {
-    fn executing(&self) -> Vec<TaskId> {
+    /// Whether it knows of no attempt.
+    pub(super) fn is_idle(&self) -> bool {
+        let contractor = self.inner.contractor();
+        contractor.calls().next().is_none() && contractor.promises().iter().next().is_none()
+    }
+
+    pub(super) fn executing(&self) -> Vec<TaskId> {
         self.inner
             .contractor()
             .works()

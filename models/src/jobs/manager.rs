@@ -1,0 +1,75 @@
+//! A manager together with its operator.
+
+use althing::clock::Timing;
+use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer};
+use althing::contract_net::ledger::Phase;
+use althing::contract_net::{Ledger, TaskId};
+use althing::{Event, Machine, NodeId, Outbox, role};
+
+use super::Bounds;
+use super::mutants::Broken;
+
+type Inner = JobManager<Broken>;
+
+/// A manager that may restart with half the lease.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Manager {
+    pub(super) inner: Inner,
+    pub(super) timing: Timing,
+    pub(super) logs: bool,
+}
+
+impl Machine for Manager {
+    type Config = (Bounds, Broken);
+    type Durable = <Inner as Machine>::Durable;
+    type Input = ManagerInput;
+    type Message = Message;
+    type Timer = Timer;
+    type Output = ManagerOutput;
+
+    fn restart((bounds, rules): Self::Config, disk: Self::Durable, out: &mut Outbox<Self>) -> Self {
+        let leases = if disk == Self::Durable::default() && bounds.shortens { 2 } else { 1 };
+        let timing = Timing::new(Timing::default().lease() * leases).expect("it is in range");
+        // Traces of release 0.3.0 have neither these reports nor these bounds.
+        let logs = bounds.lingers || bounds.reliable;
+        let config = ManagerConfig::new(NodeId::default(), timing);
+        let config = if logs { config.with_setback_reports(true) } else { config };
+        let inner = role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| {
+            Inner::restart(config.with_rules(rules), disk, out)
+        });
+        Self { inner, timing, logs }
+    }
+
+    fn durable(&self) -> Self::Durable {
+        self.inner.durable()
+    }
+
+    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        if let Some(event) = role::event::<Inner, Self>(event, Some, Some) {
+            let event = self.inner.manager().config().rules().distort(&self.inner, event);
+            role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| self.inner.step(event, out));
+        }
+    }
+}
+
+impl Manager {
+    pub(super) fn ledger(&self) -> &Ledger {
+        self.inner.manager().ledger()
+    }
+
+    /// The contractor whose award of this attempt is in force.
+    pub(super) fn holder(&self, attempt: TaskId) -> Option<NodeId> {
+        let task = self.ledger().task(attempt).filter(|task| task.phase == Phase::Awarded)?;
+        Some(task.award?.agent.node())
+    }
+
+    /// Whether a job has this task, which begins with the job's key.
+    pub(super) fn has_task(&self, task: &str) -> bool {
+        self.inner.job(&task[..1]).is_some_and(|job| *job.task == *task)
+    }
+
+    /// Whether a job has this task, and no result yet.
+    pub(super) fn is_open(&self, task: &str) -> bool {
+        self.inner.job(&task[..1]).is_some_and(|job| *job.task == *task && job.result.is_none())
+    }
+}

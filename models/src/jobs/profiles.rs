@@ -1,0 +1,90 @@
+//! The profiles of `jobs`, and the bounds of its random walks.
+
+use althing_check::Faults;
+use althing_check::walk::Draw;
+
+use super::Bounds;
+
+pub(super) const ONE_ATTEMPT: Bounds = Bounds { attempts: 1, capacity: 1, ..Bounds::DEFAULT };
+pub(super) const ENDLESS_WORK: Bounds = Bounds { results: false, ..Bounds::DEFAULT };
+pub(super) const REPLACED: Bounds = Bounds { replaces: true, ..Bounds::DEFAULT };
+pub(super) const STOPS_LATE: Bounds = Bounds { lingers: true, setbacks: true, ..REPLACED };
+pub(super) const SHORTER_LEASE: Bounds = Bounds { shortens: true, crashes: 1, ..ENDLESS_WORK };
+pub(super) const FROM_THE_START: Bounds = Bounds { working: false, setbacks: true, ..ONE_ATTEMPT };
+
+/// On a reliable network, a search gets through many more auctions.
+pub(super) const BACKLOG: Bounds =
+    Bounds { reliable: true, passes: true, working: false, capacity: 1, ..Bounds::DEFAULT };
+pub(super) const RIVALS: Bounds = Bounds { contractors: 2, ..BACKLOG };
+
+pub(super) const QUICK: &[(&str, Bounds)] = &[
+    ("from-the-start", FROM_THE_START),
+    ("crash", Bounds { crashes: 1, ..Bounds::DEFAULT }),
+    ("renewal", Bounds { claims: 2, late_timers: 1, ..ONE_ATTEMPT }),
+    ("two-contractors", Bounds { contractors: 2, capacity: 1, ..ENDLESS_WORK }),
+    ("two-jobs", Bounds { jobs: 2, setbacks: true, ..Bounds::DEFAULT }),
+    ("replaced", REPLACED),
+    ("shorter-lease", SHORTER_LEASE),
+    ("shorter-lease-renewal", Bounds { claims: 2, capacity: 1, setbacks: true, ..SHORTER_LEASE }),
+    ("replaced-crash", Bounds { replaces: true, crashes: 1, ..ENDLESS_WORK }),
+    ("busy-and-idle", Bounds { contractors: 2, capacity: 1, jobs: 2, setbacks: true, ..ENDLESS_WORK }),
+    ("stops-late", STOPS_LATE),
+    ("stops-late-crash", Bounds { lingers: true, crashes: 1, ..ENDLESS_WORK }),
+    ("two-contractors-crash", Bounds { contractors: 2, capacity: 1, crashes: 1, ..Bounds::DEFAULT }),
+    ("two-crashes", Bounds { crashes: 2, lingers: true, ..ONE_ATTEMPT }),
+    ("one-of-two-removed", Bounds { jobs: 2, replaces: true, ..ENDLESS_WORK }),
+    ("late-timers", Bounds { late_timers: 1, setbacks: true, ..BACKLOG }),
+    (
+        "prices",
+        Bounds {
+            contractors: 3,
+            jobs: 2,
+            capacity: 2,
+            working: true,
+            prices: true,
+            results: false,
+            ..RIVALS
+        },
+    ),
+    ("slow-bidders", Bounds { setbacks: true, results: false, ..RIVALS }),
+    ("backlog", Bounds { jobs: 3, attempts: 5, ..RIVALS }),
+    ("backlog-crash", Bounds { jobs: 2, attempts: 3, replaces: true, crashes: 1, ..BACKLOG }),
+    ("backlog-replaced", Bounds { jobs: 2, attempts: 3, replaces: true, ..RIVALS }),
+    ("backlog-removed", Bounds { jobs: 3, attempts: 4, removes: true, results: false, ..RIVALS }),
+    ("both-removed", Bounds { jobs: 2, attempts: 3, capacity: 2, replaces: true, removes: true, ..BACKLOG }),
+    ("backlog-setbacks", Bounds { jobs: 2, attempts: 3, setbacks: true, ..BACKLOG }),
+    ("newcomer", Bounds { jobs: 2, attempts: 4, newcomer: true, results: false, ..RIVALS }),
+    ("other-capacity", Bounds { jobs: 3, attempts: 3, resizes: true, passes: false, crashes: 1, ..BACKLOG }),
+    ("longest-backoff", Bounds { attempts: 11, ..BACKLOG }),
+    ("longest-reoffer", Bounds { jobs: 2, attempts: 12, working: true, results: false, ..RIVALS }),
+];
+
+pub(super) const FULL: &[(&str, Bounds)] = &[
+    ("three-attempts", Bounds { jobs: 2, attempts: 3, setbacks: true, ..Bounds::DEFAULT }),
+    ("stops-late-replaced-crash", Bounds { crashes: 1, ..STOPS_LATE }),
+];
+
+pub(super) const ATTEMPTS_OF_WALKS: u8 = 200;
+
+pub(super) fn draw(draw: &mut Draw) -> Bounds {
+    Bounds {
+        contractors: draw.within(1..=3),
+        capacity: draw.within(1..=2),
+        jobs: draw.within(1..=3),
+        attempts: ATTEMPTS_OF_WALKS,
+        claims: 200,
+        working: draw.one_in(2),
+        results: !draw.one_in(4),
+        setbacks: draw.one_in(2),
+        replaces: draw.one_in(2),
+        shortens: draw.one_in(2),
+        crashes: draw.one_of([0, 2, Faults::ENDLESS]),
+        late_timers: draw.one_of([0, Faults::ENDLESS]),
+        lingers: draw.one_in(2),
+        removes: draw.one_in(4),
+        prices: draw.one_in(2),
+        newcomer: draw.one_in(4),
+        resizes: draw.one_in(4),
+        ..Bounds::DEFAULT
+    }
+}

@@ -1,0 +1,206 @@
+//! The promises of the manager that one step or one state can show.
+
+use std::collections::BTreeMap;
+
+use althing::contract_net::jobs::{ManagerInput, ManagerOutput, Message, Timer};
+use althing::contract_net::ledger::{Phase, ReleaseReason, UnallocatedReason};
+use althing::contract_net::{self as net, Digest, TaskId, manager};
+use althing::observe::Step;
+use althing::{Event, Machine, NodeId, Op};
+use althing_check::Cell;
+
+use crate::effects::{armed, event, has_write, outputs, sent, try_restart, try_step};
+use crate::jobs::Node;
+use crate::jobs::manager::Manager;
+
+/// The manual's limit on the size of all keys, tasks and results.
+const MAX_BYTES: usize = 1 << 30;
+
+/// The task and the result under each key.
+fn jobs(manager: &Manager) -> BTreeMap<&str, (&str, Option<&str>)> {
+    let entry = |key| manager.inner.job(key).map(|job| (key, (&*job.task, job.result.as_deref())));
+    manager.inner.keys().filter_map(entry).collect()
+}
+
+/// The manager before and after an event that no crash has interrupted.
+fn handled<'a>(step: &Step<'a, Node>) -> Option<(&'a Manager, &'a Event<Node>, &'a Manager)> {
+    Some((step.before.as_manager()?, event(step).filter(|_| !step.crashed)?, step.after.as_manager()?))
+}
+
+/// The jobs change like a map, and only the holder of an award can finish one. The application hears of each end.
+pub(super) fn jobs_are_kept(step: &Step<'_, Node>) -> bool {
+    let Some((before, event, after)) = handled(step) else { return true };
+    let mut expected = jobs(before);
+    let mut ended = None;
+    match event {
+        Event::Input(Node::Manager(ManagerInput::Submit(key, task))) => {
+            expected.entry(key).or_insert((task, None));
+        }
+        Event::Input(Node::Manager(ManagerInput::Remove(key))) => {
+            ended = expected.remove(&**key).map(|_| &**key)
+        }
+        Event::Message { from, message: Message::Result(report, result) }
+            if before.holder(report.task()) == Some(*from) =>
+        {
+            // `ResultOfOwnTask` checks which job it is.
+            let finished =
+                expected.iter_mut().find(|(_, (task, _))| before.is_open(task) && !after.is_open(task));
+            if let Some((key, job)) = finished {
+                job.1 = Some(result);
+                ended = Some(*key);
+            }
+        }
+        _ => {}
+    }
+    let told = outputs(step.performed).filter_map(|output| match output {
+        Node::Manager(ManagerOutput::Ended(key)) => Some(&**key),
+        _ => None,
+    });
+    jobs(after) == expected && told.eq(ended)
+}
+
+/// A restart keeps the jobs, their results and the awards.
+pub(super) fn restart_keeps_jobs(cell: &Cell<Node>) -> bool {
+    let Node::Manager(before) = &cell.machine else { return true };
+    try_restart::<Node>(&cell.config, &cell.disk).as_manager().is_some_and(|after| {
+        jobs(after) == jobs(before)
+            && before.ledger().tasks().all(|(id, _)| after.holder(id) == before.holder(id))
+    })
+}
+
+/// A crash while a result arrives leaves either the result, or the award under which it will come again.
+pub(super) fn crash_loses_no_result(step: &Step<'_, Node>, config: &<Node as Machine>::Config) -> bool {
+    let (true, Node::Manager(memory), Some(Event::Message { message: Message::Result(report, _), .. })) =
+        (step.crashed, step.after, event(step))
+    else {
+        return true;
+    };
+    let restarted = try_restart::<Node>(config, &step.disk_after());
+    restarted.as_manager().is_some_and(|it| jobs(it) == jobs(memory) || it.holder(report.task()).is_some())
+}
+
+/// An award ends only when its lease does, or when its holder says so.
+pub(super) fn awards_end_for_cause(step: &Step<'_, Node>) -> bool {
+    let Some((before, event, after)) = handled(step) else { return true };
+    let ends = |attempt, holder| match event {
+        Event::Timer(Node::Manager(Timer::Manager(manager::Timer::Lease(id, _, claim), _))) => {
+            *id == attempt && before.inner.manager().lease(attempt) == Some(*claim)
+        }
+        Event::Message { from, message: Message::Net(it) | Message::Result(it, _) } => {
+            (it.task(), *from) == (attempt, holder)
+                && matches!(it, net::Message::Report { .. } | net::Message::Decline { .. })
+        }
+        _ => false,
+    };
+    let mut awards = before.ledger().tasks().filter_map(|(id, _)| Some((id, before.holder(id)?)));
+    awards.all(|(attempt, holder)| after.holder(attempt) == (!ends(attempt, holder)).then_some(holder))
+}
+
+/// Auctions wait for a contractor from its greeting until it misses one, says that it is busy, or the manager restarts.
+pub(super) fn members_are_current(step: &Step<'_, Node>) -> bool {
+    let members = |it: &Manager| -> BTreeMap<_, _> {
+        let members = it.ledger().agents().filter(|(_, agent)| agent.is_member);
+        members.map(|(id, agent)| (id.node(), agent.capacity)).collect()
+    };
+    let Some((before, event, after)) = handled(step) else {
+        return step.crashed || step.after.as_manager().is_none_or(|it| members(it).is_empty());
+    };
+    let is_silent = |node: &NodeId, attempt: &TaskId| {
+        before.inner.manager().auction(*attempt).is_some_and(|it| it.answered().all(|other| other != *node))
+    };
+    let mut expected = members(before);
+    match event {
+        Event::Message { from, message: Message::Hello(capacity) }
+            if expected.get(from) == Some(capacity) =>
+        {
+            return step.performed.is_empty();
+        }
+        Event::Message { from, message: Message::Hello(capacity) } => _ = expected.insert(*from, *capacity),
+        Event::Message { from, message: Message::Net(net::Message::Refuse { task, busy: true, .. }) }
+            if is_silent(from, task) =>
+        {
+            expected.remove(from);
+        }
+        Event::Timer(Node::Manager(Timer::Manager(manager::Timer::Bids(attempt), _))) => {
+            expected.retain(|node, _| !is_silent(node, attempt));
+        }
+        _ => {}
+    }
+    members(after) == expected
+}
+
+/// Each attempt has exactly one timer that ends its phase.
+pub(super) fn timers_run(cell: &Cell<Node>) -> bool {
+    let Node::Manager(it) = &cell.machine else { return true };
+    let mut running = Vec::new();
+    for timer in &cell.timers {
+        match *timer {
+            Node::Manager(Timer::Manager(manager::Timer::Bids(id), _)) => {
+                running.push((id, Some(Phase::Bidding)))
+            }
+            Node::Manager(Timer::Manager(manager::Timer::Lease(id, ..), _)) => {
+                running.push((id, Some(Phase::Awarded)))
+            }
+            Node::Manager(Timer::Grace(id, _)) => running.push((id, None)),
+            Node::Manager(Timer::Manager(manager::Timer::Resend(id), _)) if it.holder(id).is_none() => {
+                return false;
+            }
+            _ => {}
+        }
+    }
+    running.sort_unstable();
+    it.ledger().tasks().map(|(id, task)| (id, Some(task.phase).filter(|it| !it.is_terminal()))).eq(running)
+}
+
+/// An attempt that is over keeps its key only if its work may still be stopping, and then only for one grace period.
+pub(super) fn keys_are_freed(step: &Step<'_, Node>) -> bool {
+    let Some((before, _, after)) = handled(step) else { return true };
+    armed(step.performed).all(|timer| {
+        let Node::Manager(Timer::Grace(attempt, _)) = timer else { return true };
+        before.holder(attempt).is_some()
+            && after.ledger().task(attempt).is_some_and(|task| {
+                task.phase == Phase::Unallocated(UnallocatedReason::Released(ReleaseReason::Failed))
+                    || task.result.is_some_and(|digest| digest != Digest::default())
+            })
+    })
+}
+
+/// Each write changes a job, a member or an attempt, so a backlog that waits costs none. No output delays a write.
+pub(super) fn waiting_is_free(step: &Step<'_, Node>) -> bool {
+    let Some((before, event, after)) = handled(step) else { return true };
+    let is_unchanged = before.ledger().tasks().eq(after.ledger().tasks())
+        && before.ledger().agents().eq(after.ledger().agents())
+        && jobs(before) == jobs(after);
+    let is_silent = !matches!(event, Event::Input(_)) || sent(step.performed).next().is_none();
+    let first_output = step.performed.iter().position(|op| matches!(op, Op::Output(_)));
+    (!is_unchanged || !has_write(step.performed) && is_silent)
+        && first_output.is_none_or(|first| !has_write(&step.performed[first..]))
+}
+
+/// The stored size is that of the jobs. At the limit, the same step would refuse a job, but still take a result.
+pub(super) fn size_is_limited(step: &Step<'_, Node>, config: &<Node as Machine>::Config) -> bool {
+    let Some((before, event, after)) = handled(step).filter(|(before, _, after)| jobs(before) != jobs(after))
+    else {
+        return true;
+    };
+    // No search could hold a gigabyte in each state, so this edits the count in the stored format.
+    let stored = |it: &Manager| serde_json::to_string(&it.durable()).unwrap_or_default();
+    let field = |bytes: usize| format!(r#""bytes":{bytes}}}"#);
+    let takes_effect_at = |bytes| {
+        let disk = serde_json::from_str(&stored(before).replace(&field(size(before)), &field(bytes))).ok()?;
+        let full = Node::Manager(try_restart::<Manager>(config.as_manager()?, &disk));
+        Some(jobs(try_step(&full, event.clone()).0.as_manager()?) == jobs(after))
+    };
+    let is_submission = matches!(event, Event::Input(Node::Manager(ManagerInput::Submit(..))));
+    let restarted = try_restart::<Node>(config, &step.disk_after());
+    restarted.as_manager().is_some_and(|it| stored(it).contains(&field(size(after))))
+        && takes_effect_at(MAX_BYTES - 1) == Some(true)
+        && takes_effect_at(MAX_BYTES) == Some(!is_submission)
+}
+
+fn size(manager: &Manager) -> usize {
+    jobs(manager)
+        .iter()
+        .map(|(key, (task, result))| key.len() + task.len() + result.map_or(0, str::len))
+        .sum()
+}

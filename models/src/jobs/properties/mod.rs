@@ -1,0 +1,210 @@
+//! The promises of jobs, as invariants. They judge what applications, peers and operators can see.
+
+mod contractor;
+mod manager;
+mod queue;
+mod schedule;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use althing::contract_net::TaskId;
+use althing::contract_net::contractor::Timer as Bidder;
+use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput, ManagerOutput, Timer};
+use althing::contract_net::manager::Timer as Auctioneer;
+use althing::observe::{Cause, History, Step};
+use althing::{Event, NodeId, Op};
+use althing_check::Cluster;
+
+use super::mutants::Broken;
+use super::{Bounds, Node};
+use schedule::{Promise, Schedule, timers};
+
+const PROMISES: [(&str, Promise); 9] = [
+    ("TokensGrow", Promise::TokensGrow),
+    ("OnlyOpenJobsRun", Promise::OnlyOpenJobsRun),
+    ("OfferedInOrder", Promise::OfferedInOrder),
+    ("LowestBidWins", Promise::LowestBidWins),
+    ("BacksOff", Promise::BacksOff),
+    ("RenewedUntilRemoved", Promise::RenewedUntilRemoved),
+    ("ResultsAreTaken", Promise::ResultsAreTaken),
+    ("AsAnnounced", Promise::AsAnnounced),
+    ("NothingIsSilent", Promise::NothingIsSilent),
+];
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Told {
+    /// The task of each attempt that was started.
+    started: BTreeMap<TaskId, Arc<str>>,
+    has_started_twice: bool,
+    /// Work ends with `Stop` or the application's answer. The windows of the leases include the time to stop, unless work lingers.
+    working: BTreeSet<(NodeId, TaskId)>,
+    lingering: BTreeSet<(NodeId, TaskId)>,
+    /// The first result that was reported for each key, since it was last removed.
+    results: BTreeMap<Arc<str>, Arc<str>>,
+    schedule: Schedule,
+}
+
+impl History<Node> for Told {
+    fn observe(&mut self, step: &Step<'_, Node>) {
+        self.schedule.observe(step);
+        let is_as_announced = step.performed.iter().all(|op| is_as_announced(op, &self.schedule));
+        self.schedule.require(Promise::AsAnnounced, is_as_announced);
+        match step.cause {
+            Cause::Event(Event::Input(Node::Contractor(
+                ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _),
+            ))) => {
+                self.working.remove(&(step.node, *attempt));
+            }
+            Cause::Event(Event::Timer(Node::Contractor(Timer::Grace(attempt, _)))) => {
+                self.lingering.remove(&(step.node, *attempt));
+            }
+            Cause::Event(Event::Input(Node::Manager(ManagerInput::Remove(key)))) => {
+                drop(self.results.remove(key))
+            }
+            _ => {}
+        }
+        for op in step.performed {
+            match op {
+                Op::Output(Node::Contractor(ContractorOutput::Start(attempt, task))) => {
+                    self.has_started_twice |= self.started.insert(*attempt, task.clone()).is_some();
+                    self.working.insert((step.node, *attempt));
+                }
+                Op::Output(Node::Contractor(ContractorOutput::Stop(attempt))) => {
+                    _ = self.working.remove(&(step.node, *attempt))
+                }
+                Op::Arm(Node::Contractor(Timer::Grace(attempt, _))) => {
+                    self.lingering.insert((step.node, *attempt));
+                }
+                Op::Output(Node::Manager(ManagerOutput::Ended(key)))
+                    if let Some(result) = result_of(step.after, key) =>
+                {
+                    self.results.entry(key.clone()).or_insert_with(|| result.clone());
+                }
+                _ => {}
+            }
+        }
+        if step.crashed || matches!(step.cause, Cause::Restart) {
+            self.working.retain(|(node, _)| *node != step.node);
+            self.lingering.retain(|(node, _)| *node != step.node);
+        }
+    }
+}
+
+/// Both sides measure an attempt with the lease that was announced, and the work is on the task that was.
+fn is_as_announced(op: &Op<Node>, schedule: &Schedule) -> bool {
+    match op {
+        Op::Arm(
+            Node::Manager(
+                Timer::Manager(
+                    Auctioneer::Bids(id) | Auctioneer::Resend(id) | Auctioneer::Lease(id, ..),
+                    timing,
+                )
+                | Timer::Grace(id, timing),
+            )
+            | Node::Contractor(Timer::Contractor(
+                Bidder::Bid(id) | Bidder::Claim(id) | Bidder::Lease(id, _),
+                timing,
+            )),
+        ) => schedule.attempt(*id).is_none_or(|it| it.timing == *timing),
+        Op::Output(Node::Contractor(ContractorOutput::Start(id, task))) => {
+            schedule.attempt(*id).is_none_or(|it| *it.task == **task)
+        }
+        _ => true,
+    }
+}
+
+/// The times in the manual. `BacksOff` checks those of backoffs.
+fn promised_duration(timer: Timer) -> Option<Duration> {
+    let (timing, percent) = match timer {
+        Timer::Manager(Auctioneer::Lease(..), timing) => (timing, 150),
+        Timer::Contractor(Bidder::Lease(..) | Bidder::Bid(_), timing) => (timing, 100),
+        Timer::Manager(Auctioneer::Bids(_), timing) => (timing, 50),
+        Timer::Grace(_, timing) => (timing, 30),
+        Timer::Manager(Auctioneer::Resend(_), timing) | Timer::Contractor(Bidder::Claim(_), timing) => {
+            (timing, 25)
+        }
+        Timer::Hello | Timer::Report(_) => return Some(Duration::from_millis(500)),
+        _ => return None,
+    };
+    Some(timing.lease() * percent / 100)
+}
+
+fn result_of<'a>(node: &'a Node, key: &str) -> Option<&'a Arc<str>> {
+    node.as_manager()?.inner.job(key)?.result.as_ref()
+}
+
+pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -> Cluster<Node, Told> {
+    let config = Node::Manager((bounds, rules));
+    let mut cluster = cluster
+        .always("OneWorker", |view| {
+            let mut keys = BTreeSet::new();
+            view.history()
+                .working
+                .union(&view.history().lingering)
+                .all(|(_, attempt)| keys.insert(&view.history().started[attempt][..1]))
+        })
+        .always("StartsOnce", |view| !view.history().has_started_twice)
+        .always("OneResult", |view| {
+            let stored = |key| view.machines().find_map(|node| result_of(node, key));
+            view.history().results.iter().all(|(key, result)| stored(key) == Some(result))
+        })
+        .always("ResultOfOwnTask", |view| {
+            let managers = view.machines().filter_map(Node::as_manager);
+            managers.flat_map(|it| it.inner.keys().filter_map(|key| it.inner.job(key))).all(|job| {
+                let task_of = |result: &str| view.history().started.get(&TaskId::new(result.parse().ok()?));
+                job.result.as_ref().is_none_or(|result| task_of(result) == Some(&job.task))
+            })
+        })
+        .each_step("JobsAreKept", manager::jobs_are_kept)
+        .each_node("RestartKeepsJobs", |cell| {
+            manager::restart_keeps_jobs(cell) && contractor::restart_keeps_results(cell)
+        })
+        .each_step("NoResultIsLost", move |step| {
+            manager::crash_loses_no_result(step, &config) && contractor::results_wait(step)
+        })
+        .each_step("OnlyLeasedWorkCounts", contractor::only_leased_work_counts)
+        .each_step("EndsForCause", |step| {
+            manager::awards_end_for_cause(step) && contractor::work_stops_for_cause(step)
+        })
+        .each_step("BidsAreFaithful", |step| {
+            contractor::bids_are_faithful(step) && contractor::only_old_attempts_are_outdated(step)
+        })
+        .each_step("MembersAreCurrent", move |step| {
+            manager::members_are_current(step) && contractor::idle_contractors_greet(step, bounds)
+        })
+        .each_node("TimersRun", |cell| manager::timers_run(cell) && contractor::timers_run(cell))
+        .each_step("DurationsHold", move |step| {
+            timers(step).all(|timer| promised_duration(timer).is_none_or(|it| it == rules.duration(timer)))
+        })
+        .each_step("KeysAreFreed", manager::keys_are_freed)
+        .each_node("AttemptsAreForgotten", contractor::attempts_are_forgotten)
+        .each_step("WaitingIsFree", manager::waiting_is_free)
+        .each_step("SizeIsLimited", move |step| manager::size_is_limited(step, &config))
+        .each_step("StrangersAreHarmless", contractor::strangers_are_harmless);
+    for (name, promise) in PROMISES {
+        cluster = cluster.always(name, move |view| !view.history().schedule.broken.contains(&promise));
+    }
+    witnesses(cluster, bounds)
+}
+
+fn witnesses(cluster: Cluster<Node, Told>, bounds: Bounds) -> Cluster<Node, Told> {
+    let mut cluster = if bounds.reliable {
+        let last = TaskId::new(bounds.attempts.into());
+        cluster
+            .sometimes("the last attempt has started", move |view| view.history().started.contains_key(&last))
+    } else {
+        cluster.sometimes("every attempt has started", move |view| {
+            view.history().started.len() == usize::from(bounds.attempts)
+        })
+    };
+    if bounds.lingers {
+        cluster = cluster.sometimes("work outlasts its lease", |view| !view.history().lingering.is_empty());
+    }
+    if bounds.results {
+        cluster.sometimes("a result is reported", |view| !view.history().results.is_empty())
+    } else {
+        cluster
+    }
+}

@@ -208,13 +208,28 @@ impl<'a> Verifier<'a> {
     }
 }
 
+/// Like [`Space::verify_in_full`], but gives up if there are more than `max_states` states.
+#[cfg(feature = "cli")]
+pub(crate) fn verify_up_to(space: &Space, max_states: usize, limits: &Limits) -> Option<Findings> {
+    try_verify_with(space, limits, |verifier| verifier.explore_up_to(max_states).ok_or(())).ok()
+}
+
 fn verify_with(space: &Space, limits: &Limits, explore: fn(Verifier<'_>) -> Findings) -> Findings {
-    let explore = || Ok::<_, Infallible>(explore(Verifier::new(space, &Watcher::new(space, limits))));
-    let Ok(mut findings) = guarded(space, limits, explore);
+    let Ok(findings) = try_verify_with(space, limits, |verifier| Ok::<_, Infallible>(explore(verifier)));
+    findings
+}
+
+fn try_verify_with<E>(
+    space: &Space,
+    limits: &Limits,
+    explore: impl FnOnce(Verifier<'_>) -> Result<Findings, E>,
+) -> Result<Findings, E> {
+    let mut findings =
+        guarded(space, limits, || explore(Verifier::new(space, &Watcher::new(space, limits))))?;
     digests::add_hidden_violations(space, &mut findings, limits);
     let is_counted = findings.is_complete() && !findings.is_violated();
     let count = || findings.combinations.unwrap_or_else(|| space.combinations().count());
-    Findings { combinations: is_counted.then(count), ..findings }
+    Ok(Findings { combinations: is_counted.then(count), ..findings })
 }
 
 /// Runs a check unless the cluster is declared wrongly. A panic of the user's code becomes a report.

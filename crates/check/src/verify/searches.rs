@@ -11,7 +11,20 @@ use crate::verify::{Searched, Verifier};
 
 impl Verifier<'_> {
     pub(super) fn explore_in_full(&self) -> Findings {
-        let exploration = search(self.space, &self.watcher.limits);
+        self.conclude_full(search(self.space, &self.watcher.limits))
+    }
+
+    /// `None` if it finds more than `max_states` states and no violation. It counts after each level, so the number of
+    /// threads makes no difference.
+    #[cfg(feature = "cli")]
+    pub(super) fn explore_up_to(&self, max_states: usize) -> Option<Findings> {
+        let exploration = search_until(self.space, &self.watcher.limits, |states, _| states > max_states);
+        let is_too_large =
+            exploration.progress.unique_states > max_states && exploration.cut != Some(Cut::Found);
+        (!is_too_large).then(|| self.conclude_full(exploration))
+    }
+
+    fn conclude_full(&self, exploration: Exploration<Action>) -> Findings {
         let mut findings = None;
         if exploration.cut == Some(Cut::Found)
             && self.watcher.limits.threads() > 1

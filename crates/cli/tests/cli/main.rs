@@ -4,6 +4,7 @@
 mod auction;
 mod check;
 mod command;
+mod compare;
 mod data;
 mod docs;
 mod fit;

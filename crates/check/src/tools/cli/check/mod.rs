@@ -28,6 +28,7 @@ use crate::tools::cli::{Program, selection};
 use crate::tools::model::Model;
 use crate::verify::findings::Findings;
 use crate::verify::report::{Report, Status};
+use crate::verify::verify_up_to;
 use agreement::{Agreement, compare};
 
 /// The part of the help that is only shown if a model has bounds.
@@ -54,6 +55,10 @@ const REDUCED_EXPONENT: f64 = 0.65;
 /// Measured like [`Engine::bytes_per_state`], with `replace-one-of-three-two-terms`. Smaller searches need more.
 const REDUCED_BYTES_PER_STATE: f64 = 270.0;
 
+/// The default of `--compare-up-to`. A profile is quick with the reduced search, but the engines are compared without it,
+/// which can take far more states.
+const MAX_COMPARED_STATES: usize = 1_000_000;
+
 #[derive(Args, Default)]
 pub(crate) struct CheckArgs {
     /// Models to check [default: all]
@@ -77,6 +82,14 @@ pub(crate) struct CheckArgs {
     )]
     #[cfg_attr(not(feature = "stateright"), arg(skip))]
     engine: EngineArg,
+    /// With --engine both, compare only profiles with at most this many states
+    ///
+    /// A larger profile gets the usual search alone, and the report names it. With --json, its line
+    /// has `not_compared`. The default is 1000000 for several quick profiles. There is no default
+    /// limit for a single profile, for other bounds, or with --full-search.
+    #[cfg_attr(feature = "stateright", arg(long, value_name = "STATES", verbatim_doc_comment))]
+    #[cfg_attr(not(feature = "stateright"), arg(skip))]
+    compare_up_to: Option<usize>,
     /// Visit every state, also those that another state subsumes
     ///
     /// By default, the search skips a state if another has the same nodes and more messages. That
@@ -114,6 +127,16 @@ impl CheckArgs {
     /// The arguments for the program without a command.
     pub(crate) fn quick() -> Self {
         Self { bounds: "quick".into(), ..Self::default() }
+    }
+
+    fn compares(&self) -> bool {
+        self.engine.engines().len() > 1
+    }
+
+    /// The engines are not compared on a profile whose full search has more states than this.
+    fn max_compared_states(&self, profiles: usize) -> Option<usize> {
+        let has_default = self.compares() && self.bounds == "quick" && profiles > 1 && !self.full_search;
+        self.compare_up_to.or(has_default.then_some(MAX_COMPARED_STATES))
     }
 
     /// Whether to use the reduced search where it is sound.
@@ -200,6 +223,8 @@ struct Explored<'a> {
     selected: &'a Selected<'a>,
     runs: Vec<(Engine, Findings)>,
     agreement: Option<Agreement>,
+    /// The limit on states that has kept the profile out of the comparison.
+    exceeds: Option<usize>,
 }
 
 pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, CommandError> {
@@ -216,8 +241,14 @@ pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, Comman
     if args.spill.is_some() && !matches!(args.engine, EngineArg::Althing) {
         return Err(CommandError::SpillEngine);
     }
+    if args.compare_up_to.is_some() && !args.compares() {
+        return Err(CommandError::Usage("--compare-up-to needs --engine both".into()));
+    }
     if !args.force && args.spill.is_none() {
-        selected.iter().try_for_each(|selected| refuse_too_large(selected, args))?;
+        // A profile that is too large to compare only has to fit with the reduced search.
+        let reduces =
+            args.reduces() || !args.full_search && args.max_compared_states(selected.len()).is_some();
+        selected.iter().try_for_each(|selected| refuse_too_large(selected, args, reduces))?;
     }
     args.output.prepare()?;
     let session = Session::start(&args.limits);
@@ -243,7 +274,8 @@ fn explore_all<'a>(
 ) -> Result<Vec<Explored<'a>>, CommandError> {
     let is_quick = args.bounds == "quick" && args.spill.is_none();
     let at_once = if is_quick { at_once(selected.len(), session.threads(), args.limits.memory()) } else { 1 };
-    let explore = |selected| Explored::new(selected, args, session, session.threads() / at_once);
+    let max_states = args.max_compared_states(selected.len());
+    let explore = |selected| Explored::new(selected, args, session, session.threads() / at_once, max_states);
     let mut all = Vec::new();
     // JSON lines show the progress themselves.
     let counts = selected.len() > 1 && !args.output.json;
@@ -265,11 +297,11 @@ fn at_once(profiles: usize, threads: usize, memory: Option<u64>) -> usize {
 }
 
 /// Refuses bounds whose states would probably not fit into memory, before the user waits for hours.
-fn refuse_too_large(selected: &Selected, args: &CheckArgs) -> Result<(), CommandError> {
+fn refuse_too_large(selected: &Selected, args: &CheckArgs, reduces: bool) -> Result<(), CommandError> {
     let Some(limit) = args.limits.memory() else { return Ok(()) };
     let Selected { model, bounds, .. } = selected;
     let is_monotone = || model.space(bounds).is_ok_and(|space| space.scope().network == Network::Monotone);
-    let (exponent, bytes) = match args.reduces() && is_monotone() {
+    let (exponent, bytes) = match reduces && is_monotone() {
         true => (REDUCED_EXPONENT, REDUCED_BYTES_PER_STATE),
         false => {
             (1.0, args.engine.engines().iter().map(|engine| engine.bytes_per_state()).fold(0.0, f64::max))
@@ -303,27 +335,43 @@ impl<'a> Explored<'a> {
         args: &CheckArgs,
         session: &Session,
         threads: usize,
+        max_states: Option<usize>,
     ) -> Result<Self, CommandError> {
         let Selected { model, profile, bounds } = selected;
+        let name = if profile == "custom" || model.keys.is_empty() { model.name } else { profile };
+        let new_space = || match model.space(bounds) {
+            Ok(space) => Ok(args.symmetry.apply(space)),
+            Err(reason) => Err(CommandError::Bounds { model: model.name, reason }),
+        };
+        let shared = |limits: &Limits| Limits { threads, ..limits.clone() };
         let mut runs = Vec::new();
         for &engine in args.engine.engines() {
-            let space = model.space(bounds);
-            let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
-            let space = args.symmetry.apply(space);
-            let name = if profile == "custom" || model.keys.is_empty() { model.name } else { profile };
+            let space = new_space()?;
             let is_default = matches!(args.engine, EngineArg::Althing);
             let title = if is_default { name.to_owned() } else { format!("{name} ({})", engine.name()) };
-            let report = session.explore(&title, |limits| match &args.spill {
-                Some(folder) => space.verify_on_disk(limits, &spill(folder, selected)),
-                None => Ok(engine.check(&space, &Limits { threads, ..limits.clone() }, args.reduces())),
+            let report = session.explore(&title, move |limits| match (&args.spill, engine, max_states) {
+                (Some(folder), ..) => space.verify_on_disk(limits, &spill(folder, selected)).map(Some),
+                (None, Engine::Althing, Some(max)) => Ok(verify_up_to(&space, max, &shared(limits))),
+                (None, ..) => Ok(Some(engine.check(&space, &shared(limits), args.reduces()))),
             });
-            runs.push((engine, report?));
+            let Some(report) = report? else {
+                let space = new_space()?;
+                let report =
+                    session.explore(name, |limits| engine.check(&space, &shared(limits), !args.full_search));
+                return Ok(Self {
+                    selected,
+                    runs: vec![(engine, report)],
+                    agreement: None,
+                    exceeds: max_states,
+                });
+            };
+            runs.push((engine, report));
         }
         let agreement = match &runs[..] {
             [(_, althing), (_, stateright)] => Some(compare(althing, stateright)),
             _ => None,
         };
-        Ok(Self { selected, runs, agreement })
+        Ok(Self { selected, runs, agreement, exceeds: None })
     }
 
     fn verdict(&self) -> Verdict {
@@ -348,7 +396,18 @@ fn verdict(report: &Report) -> Verdict {
 
 #[cfg(test)]
 mod tests {
-    use super::at_once;
+    use super::*;
+
+    #[test]
+    #[cfg(feature = "stateright")]
+    fn by_default_only_a_comparison_of_several_quick_profiles_is_limited() {
+        let both = || CheckArgs { engine: EngineArg::Both, ..CheckArgs::quick() };
+        assert_eq!(both().max_compared_states(2), Some(MAX_COMPARED_STATES));
+        assert_eq!(both().max_compared_states(1), None);
+        assert_eq!(CheckArgs { full_search: true, ..both() }.max_compared_states(2), None);
+        assert_eq!(CheckArgs { bounds: "full".into(), ..both() }.max_compared_states(2), None);
+        assert_eq!(CheckArgs::quick().max_compared_states(2), None);
+    }
 
     #[test]
     fn profiles_share_the_threads_and_the_memory() {

@@ -168,7 +168,7 @@ impl<'a> Highlighted<'a> {
     ) -> Result<Self, CommandError> {
         let model = selected.model;
         let both = CheckArgs { engine: EngineArg::Both, ..CheckArgs::quick() };
-        let compared = Explored::new(selected, &both, session, session.threads())?;
+        let compared = Explored::new(selected, &both, session, session.threads(), None)?;
         let (_, mutant) =
             program.mutants(std::slice::from_ref(model), Some(highlight.mutant), |it| &it.mutants)?[0];
         let mutated = session.explore(mutant.name, |limits| mutant.check(limits));

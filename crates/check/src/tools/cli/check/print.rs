@@ -94,6 +94,11 @@ impl Explored<'_> {
             line["agrees"] = json!(agrees);
             line["differences"] = differences.iter().map(difference).collect();
         }
+        if let Some(max_states) = self.exceeds {
+            line["agrees"] = Value::Null;
+            line["differences"] = json!([]);
+            line["not_compared"] = json!(too_large(max_states));
+        }
         line
     }
 }
@@ -105,7 +110,7 @@ pub(crate) fn report(
     time: Duration,
     args: &CheckArgs,
 ) -> Result<(), CommandError> {
-    let is_compared = all.iter().any(|explored| explored.agreement.is_some());
+    let is_compared = args.compares();
     let runs = || all.iter().flat_map(|explored| explored.runs.iter().map(move |run| (explored, run)));
     let engine = is_compared.then_some("engine");
     let figures = ["states", "depth", "seconds", "invariants", "witnesses", "verdict"];
@@ -152,11 +157,29 @@ pub(crate) fn report(
         )?;
     }
     if is_compared {
-        let agree = all.iter().filter_map(|explored| explored.agreement.as_ref()?.agrees);
-        let agree = agree.filter(|agrees| *agrees).count();
-        writeln!(out, "The engines agree on {agree} of {planned}.")?;
+        print_comparison(all, planned)?;
     }
     Ok(())
+}
+
+/// Counts the profiles on which the engines agree, and names those that were too large to compare.
+fn print_comparison(all: &[Explored], planned: usize) -> std::io::Result<()> {
+    let out = stdout();
+    let agree = all.iter().filter_map(|explored| explored.agreement.as_ref()?.agrees);
+    let agree = agree.filter(|agrees| *agrees).count();
+    writeln!(out, "The engines agree on {agree} of {planned}.")?;
+    let Some(max_states) = all.iter().find_map(|explored| explored.exceeds) else { return Ok(()) };
+    let left_out: Vec<_> = all.iter().filter(|it| it.exceeds.is_some()).map(|it| it.selected).collect();
+    writeln!(out, "{} not compared, because {}:", left_out.len(), too_large(max_states))?;
+    for of_model in left_out.chunk_by(|a, b| a.model.name == b.model.name) {
+        let profiles: Vec<_> = of_model.iter().map(|selected| selected.profile.as_str()).collect();
+        writeln!(out, "  {}: {}", of_model[0].model.name, profiles.join(", "))?;
+    }
+    writeln!(out, "One engine has checked them. --compare-up-to raises the limit.")
+}
+
+fn too_large(max_states: usize) -> String {
+    format!("the full search has more than {} states", grouped(max_states))
 }
 
 /// Says how to finish the searches that a limit or Ctrl-C has ended.

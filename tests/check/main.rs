@@ -20,15 +20,22 @@ mod traps;
 mod two_phase_commit;
 
 use std::collections::HashSet;
+use std::fmt::Display;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use althing_check::{Limits, Report, Space};
+use althing_check::{Findings, Limits, Report, Space};
 use stateright::Model;
 
 /// The default limits, without the progress lines that a slow machine would print past the test harness.
 fn quiet() -> Limits {
     Limits { watch: Some(Arc::new(|_| ())), ..Limits::default() }
+}
+
+/// Whether the report names an assumption with these words, in text and in JSON.
+fn assumes<R: Display>(findings: &Findings<R>, words: &str) -> bool {
+    serde_json::json!(findings.scope())["assumes"].to_string().contains(words)
+        && findings.to_string().contains(words)
 }
 
 /// Checks a space with our search and with stateright's. Both must agree, and find no violation.

@@ -9,7 +9,7 @@ use althing_check::{Cluster, Faults, Status};
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out, model_timeout};
 use stateright::{Checker, Expectation, Model, StateRecorder};
 
-use crate::quiet;
+use crate::{assumes, quiet};
 
 const DELIVERIES: [Delivery; 3] = [Delivery::Duplicating, Delivery::NonDuplicating(9), Delivery::Ordered(9)];
 
@@ -117,11 +117,20 @@ fn each_kind_of_network_delivers_as_in_stateright_also_to_the_sender() {
 #[test]
 fn the_crash_of_an_actor_loses_no_message() {
     for delivery in [Delivery::NonDuplicating(9), Delivery::Ordered(9)] {
-        let cluster = Conditions::calm(delivery).cluster(vec![Logger { receiver: 1 }; 2]).crashes(1);
-        let cluster = cluster.can_crash(|actor| actor.id() == Id::from(1) && actor.state().is_empty());
-        let findings =
-            cluster.deadlock_free(|view| view.machines().any(|it| it.state().len() == 3)).verify(&quiet());
-        assert!(findings.is_ok(), "{findings}");
+        let check = |losses| {
+            Conditions::calm(delivery)
+                .cluster(vec![Logger { receiver: 1 }; 2])
+                .faults(Faults { crashes: 1, losses, ..Faults::default() })
+                .can_crash(|actor| actor.id() == Id::from(1) && actor.state().is_empty())
+                .deadlock_free(|view| view.machines().any(|it| it.state().len() == 3))
+                .verify(&quiet())
+        };
+        let findings = check(0);
+        assert!(
+            findings.is_ok() && assumes(&findings, "the crash of an actor loses no message"),
+            "{findings}"
+        );
+        assert!(check(1).is_violated());
     }
 }
 

@@ -62,6 +62,7 @@ fn no_crash_interrupts_the_step_that_exceeds_a_bound() {
         verify(cluster.each_node("Whole", |cell| cell.disk.0 != 1))
     };
     assert!(check(1).is_ok() && notes(&check(1), "beyond these bounds"));
+    assert!(assumes(&check(1), "no crash interrupts a step that exceeds a bound"));
     violation(&check(2), "Whole");
 }
 

@@ -58,7 +58,9 @@ fn a_crash_comes_between_a_write_an_output_and_each_send() {
 
 #[test]
 fn a_step_without_a_lasting_effect_has_not_happened() {
-    assert!(consumer(|it| it.inputs == it.writes).crashes(1).verify(&quiet()).is_ok());
+    // A real consumer can take an input and crash before it has stored it.
+    let findings = consumer(|it| it.inputs == it.writes).crashes(1).verify(&quiet());
+    assert!(findings.is_ok() && assumes(&findings, "has not happened"), "{findings}");
 }
 
 #[test]
@@ -137,13 +139,15 @@ fn a_first_input_that_has_left_no_trace_is_given_again() {
         }
     });
     let cluster = cluster.first([(n(0), ())]).crashes(1);
-    assert!(verify(cluster.always("Given", |view| view.cells().all(|it| it.disk.0 == 1))).is_ok());
+    let findings = verify(cluster.always("Given", |view| view.cells().all(|it| it.disk.0 == 1)));
+    assert!(findings.is_ok() && assumes(&findings, "a first input is given again"), "{findings}");
 }
 
 #[test]
 fn no_crash_interrupts_a_prologue() {
     let findings = verify(formatter::<false>().prologue([(n(1), Event::Input(()))]));
     assert!(findings.is_ok() && notes(&findings, "no crash interrupts the prologue"), "{findings}");
+    violation(&verify(formatter::<false>().first([(n(1), ())])), "Whole");
 }
 
 #[test]
@@ -171,7 +175,7 @@ fn a_step_with_too_many_crashes_to_name_says_so() {
     let chatty = toys(1, |_, event, out| (0..300).filter(|_| event.is_some()).for_each(|_| out.output(())));
     let findings =
         verify(chatty.inputs([()]).crashes(1).each_step("Not299", |step| step.performed.len() != 299));
-    assert!(notes(&findings, "some crashes were left out"), "{findings}");
+    assert!(findings.is_ok() && notes(&findings, "some crashes were left out"), "{findings}");
 
     let busy =
         toys(1, |toy, event, out| (0..300).filter(|_| event.is_some()).for_each(|_| toy.disk.record(1, out)));

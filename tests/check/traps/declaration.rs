@@ -180,6 +180,7 @@ Explored:
   faults      only those of the network
   events      inputs: 1
   budgets     none
+  assumes     the network forges and damages no message
   reductions  subsumption";
     let text = verify(lock::<0, false>()).to_string();
     assert!(text.ends_with(plain), "{text}");
@@ -194,6 +195,12 @@ Explored:
   faults      crashes: 1, losses: any number, late timers: 2
   events      inputs: 1, events before the initial state: 1, limited by an environment
   budgets     3, any number
+  assumes     the network forges and damages no message
+              each timer has at most one late expiry pending
+              writes are atomic, and the disk keeps what was synced; see tamper()
+              a step that crashes before it writes, sends or outputs has not happened
+              a first input is given again after such a crash
+              state invariants need not hold while a node is down
   reductions  dead messages are dropped, and assumed to stay dead
   properties  only Small";
     assert_eq!(cluster.into_space().only("Small").scope().to_string(), full);

@@ -1,5 +1,6 @@
 //! Mistakes that a user can make, none of which may pass in silence.
 
+mod assumptions;
 mod bounds;
 mod calls;
 mod contract;
@@ -24,7 +25,7 @@ use althing::{Durable, Event, Machine, NodeId, Outbox, Persistent};
 use althing_check::trace::Trace;
 use althing_check::{Cluster, Findings, Limits, Report, Status};
 
-use crate::quiet;
+use crate::{assumes, quiet};
 
 /// What a toy does. It gets `None` at a start.
 type Rule = fn(&mut Toy, Option<Event<Toy>>, &mut Outbox<Toy>);

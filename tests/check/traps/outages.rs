@@ -178,6 +178,31 @@ fn a_history_can_see_a_restart_after_the_steps_of_others() {
     }
 }
 
+#[test]
+fn a_late_restart_without_an_output_can_go_unseen() {
+    // n0 resigns in two writes, long before n1 takes over. After a crash between them, it leads again.
+    fn check<const STYLE: usize>() -> Findings {
+        let rule: Rule = |toy, event, out| match event {
+            Some(Event::Input(())) => {}
+            None if toy.disk.0 == 0 => out.arm(()),
+            None if toy.disk.0 == 2 => {}
+            Some(_) if toy.id == n(0) => (1..=2).for_each(|it| toy.disk.record(it, out)),
+            None | Some(_) => {
+                toy.x = 1;
+                (STYLE == 0).then(|| out.output(()));
+            }
+        };
+        on_time(Cluster::<Toy, Order<STYLE>>::new(configs(2, rule)))
+            .timed(|node, ()| if node == n(0) { Window::between(1, 1) } else { Window::from(3) })
+            .crashes(1)
+            .always("Fresh", |view| !view.history().is_stale)
+            .verify(&quiet())
+    }
+    let findings = check::<1>();
+    assert!(findings.is_ok() && assumes(&findings, "when a restart without outputs happens"), "{findings}");
+    violation(&check::<0>(), "Fresh");
+}
+
 /// n0 records a decision, and tells the two others. It does so again after a restart. With `RELAYS`, they tell each other.
 fn broadcast<const RELAYS: bool>(may_be_down: fn(NodeId) -> bool) -> Cluster<Toy> {
     let cluster = toys(3, |toy, event, out| {

@@ -280,7 +280,9 @@ fn every_choice_is_explored_whatever_the_environment_and_the_budgets_say() {
 #[test]
 fn a_goal_must_be_reached_with_probability_one() {
     let check = |likes, goal| gambler(likes).eventually("goal", goal).into_space().verify_liveness(&quiet());
-    assert!(check(0b10, |it| it[0].is_content()).is_ok());
+    // An adversary who controls the coin could keep this gambler waiting for ever.
+    let findings = check(0b10, |it| it[0].is_content());
+    assert!(findings.is_ok() && assumes(&findings, "random choices are fair"), "{findings}");
     assert_eq!(check(0b00, |it| it[0].is_content()).goals[0].status, Status::Violated);
     assert_eq!(check(0b11, |it| it[0].face == Some(1)).goals[0].status, Status::Violated);
 }

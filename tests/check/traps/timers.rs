@@ -71,15 +71,18 @@ fn a_timer_that_stops_time_fails() {
 }
 
 /// Node 0 sends heartbeats. Node 1 trusts it (`x` is 1) until its timeout.
-fn detector(heartbeat: Window, timeout: Window) -> Cluster<Toy> {
-    let cluster = toys(2, |toy, event, out| {
+fn untimed_detector() -> Cluster<Toy> {
+    toys(2, |toy, event, out| {
         match event {
             Some(Event::Timer(())) if toy.id == n(0) => out.send(n(1), 0),
             _ => toy.x = u32::from(matches!(event, Some(Event::Message { .. }))),
         }
         out.arm(());
-    });
-    cluster.timed(move |node, ()| if node == n(0) { heartbeat } else { timeout }).traceable()
+    })
+}
+
+fn detector(heartbeat: Window, timeout: Window) -> Cluster<Toy> {
+    untimed_detector().timed(move |node, ()| if node == n(0) { heartbeat } else { timeout }).traceable()
 }
 
 fn trusts(toys: &[&Toy]) -> bool {
@@ -156,10 +159,36 @@ fn expires_only_adds_what_a_window_leaves_open() {
 }
 
 #[test]
+fn a_timeout_without_room_for_latency_reaches_its_goal() {
+    let cluster = || detector(Window::between(1, 1), Window::between(2, 2));
+    let findings = live(cluster().eventually_always("trusts", trusts));
+    assert!(findings.is_ok() && assumes(&findings, "messages are faster than timers"), "{findings}");
+    violation(&verify(cluster().each_step("KeepsTrust", |step| step.after.x >= step.before.x)), "KeepsTrust");
+}
+
+#[test]
+fn a_timeout_without_room_for_jitter_reaches_its_goal_unless_it_is_timed() {
+    let fixed = Liveness {
+        expires: |(), is_first| if is_first { 1 } else { 2 },
+        may_be_first: |_, node| node == n(0),
+        ..liveness(|_| false)
+    };
+    let findings = live(untimed_detector().live(fixed).eventually_always("trusts", trusts));
+    assert!(
+        findings.is_ok() && assumes(&findings, "timers start afresh and have fixed durations"),
+        "{findings}"
+    );
+    let timed =
+        live(detector(Window::between(1, 2), Window::between(2, 2)).eventually_always("trusts", trusts));
+    assert!(timed.goals[0].status == Status::Violated && !assumes(&timed, "start afresh"), "{timed}");
+}
+
+#[test]
 fn at_most_one_node_stays_down() {
     let cluster =
         |may_be_down| detector(Window::between(1, 1), Window::between(2, 2)).live(liveness(may_be_down));
-    assert!(live(cluster(|_| false).eventually("trusts", trusts)).is_ok());
+    let findings = live(cluster(|_| false).eventually("trusts", trusts));
+    assert!(findings.is_ok() && assumes(&findings, "at most one node stays down"), "{findings}");
     let findings = live(cluster(|node| node == n(0)).eventually("trusts", trusts));
     assert!(findings.to_string().contains("n0 is down from then on"), "{findings}");
     let three = toys(3, COUNT).live(liveness(|_| true)).eventually("two run", |toys| toys.len() >= 2);
@@ -177,7 +206,8 @@ fn debouncer() -> Cluster<Toy> {
 
 #[test]
 fn inputs_end_with_the_faults_so_starvation_goes_unseen() {
-    assert!(live(debouncer()).is_ok());
+    let findings = live(debouncer());
+    assert!(findings.is_ok() && assumes(&findings, "inputs end when faults end"), "{findings}");
 }
 
 #[test]

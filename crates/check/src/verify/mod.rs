@@ -1,5 +1,6 @@
 //! Runs a search, and makes sure that its result can be trusted before it is reported.
 
+mod assumptions;
 pub(crate) mod caveats;
 mod commutes;
 pub(crate) mod coverage;

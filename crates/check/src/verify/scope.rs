@@ -6,8 +6,10 @@ use serde::Serialize;
 
 use crate::faults::network::{Faults, Network};
 use crate::space::Space;
+use crate::verify::assumptions;
 
-/// What a check of a cluster explores. A verdict says nothing about anything else. It prints as a few lines.
+/// What a check of a cluster explores. A verdict says nothing about anything else. It prints as a few lines,
+/// which include the assumptions of the fault model that apply to this cluster.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Scope {
@@ -58,6 +60,8 @@ pub struct Scope {
     pub left_to_full_search: Vec<&'static str>,
     /// The [only](Space::only) property that is checked.
     pub only: Option<String>,
+    /// Sentences for people, like the caveats.
+    pub(crate) assumes: Vec<&'static str>,
 }
 
 fn network_name<S: serde::Serializer>(network: &Network, serializer: S) -> Result<S::Ok, S::Error> {
@@ -94,6 +98,7 @@ impl Space {
             deferral: false,
             left_to_full_search: Vec::new(),
             only: settings.only.clone(),
+            assumes: assumptions::of_safety(settings),
         }
     }
 }
@@ -156,6 +161,9 @@ impl fmt::Display for Scope {
         writeln!(f, "  budgets     {}", list((0..self.budgets.len()).map(|it| self.budget(it)), "none"))?;
         if !self.bounds.is_empty() {
             writeln!(f, "  bounds      {}", self.bounds.join("; "))?;
+        }
+        if !self.assumes.is_empty() {
+            writeln!(f, "  assumes     {}", self.assumes.join("\n              "))?;
         }
         write!(f, "  reductions  {}", list(chosen(reductions), "none"))?;
         if !self.left_to_full_search.is_empty() {

@@ -330,10 +330,42 @@ fn each_line_of_the_fault_model_and_each_formula_names_a_test() {
         page.lines().filter(|line| line.starts_with("| ") && !line.ends_with("| test |")).collect();
     assert!(!rows.is_empty());
     for row in rows {
-        let link =
-            row.rsplit_once("](../../").and_then(|(_, link)| link.strip_suffix("\") |")?.split_once(" \""));
-        let (file, test) = link.unwrap_or_else(|| panic!("no test in {row}"));
+        let (file, test) = linked_test(row);
         let code: String = read(file).split_whitespace().collect();
         assert!(code.contains(&format!("#[test]fn{test}(")), "{file} has no test {test}");
+    }
+}
+
+/// The file and the name of the test in the last cell of a row.
+fn linked_test(row: &str) -> (&str, &str) {
+    let link =
+        row.rsplit_once("](../../").and_then(|(_, link)| link.strip_suffix("\") |")?.split_once(" \""));
+    link.unwrap_or_else(|| panic!("no test in {row}"))
+}
+
+#[test]
+fn a_report_names_each_assumption_of_the_fault_model() {
+    let page = read("docs/checking/fault-model.md");
+    let tables = page.split("\n\n").filter(|block| block.starts_with("| the model assumes |"));
+    let rows: Vec<_> = tables.flat_map(|table| table.lines().skip(2)).collect();
+    assert!(!rows.is_empty());
+    for row in rows {
+        let (helper, quote) = match row.split(" | ").nth(1).and_then(|cell| cell.split_once(": ")) {
+            Some(("note", quote)) => ("notes(", quote),
+            Some(("assumes", quote)) => ("assumes(", quote),
+            Some(("hides no bug", _reason)) => continue,
+            _ => {
+                panic!("expected `note: \"words\"`, `assumes: \"words\"` or `hides no bug: reason` in {row}")
+            }
+        };
+        let (file, test) = linked_test(row);
+        let code = read(file);
+        let body = code.split_once(&format!("fn {test}(")).and_then(|(_, rest)| rest.split_once("\n}\n"));
+        let (body, _) = body.unwrap_or_else(|| panic!("{file} has no test {test}"));
+        assert!(
+            body.contains("is_ok()")
+                && body.lines().any(|line| line.contains(helper) && line.contains(quote)),
+            "{test} needs a broken protocol that passes, and {helper}.., {quote})"
+        );
     }
 }

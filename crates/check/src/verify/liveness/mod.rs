@@ -57,7 +57,7 @@ use crate::verify::liveness::commutes::test_calm;
 use crate::verify::report::Status;
 use crate::verify::revival::revival;
 use crate::verify::standstill::standstill;
-use crate::verify::{declaration, digests, unless_flawed, vacuity};
+use crate::verify::{assumptions, declaration, digests, unless_flawed, vacuity};
 use calm::{Calm, End, Happens, TICK};
 use graph::Reductions;
 use probe::Probe;
@@ -225,6 +225,7 @@ pub(crate) fn judge_liveness(
         LivenessReport { explored, ends: 0, states: 0, steps: 0, cut: None, elapsed, goals: Vec::new() };
     let mut findings = Findings::new(report, space.scope(), Vec::new());
     findings.scope.only = None;
+    findings.scope.assumes = assumptions::of_liveness(&space.settings);
     findings.scope.subsumption = is_reduced && declared.settings.network == Network::Monotone;
     if declared.settings.goals.is_empty() {
         findings.caveats.push("liveness was not checked, because live() declares no goals".into());

@@ -12,6 +12,7 @@ mod network;
 mod outages;
 mod protocols;
 mod reduced;
+mod resumed;
 mod searches;
 mod symmetry;
 mod timers;

@@ -143,6 +143,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         self.caveats.lock().iter().cloned().collect()
     }
 
+    fn restore_caveats(&self, caveats: &[String]) {
+        caveats.iter().for_each(|caveat| self.note(caveat));
+    }
+
     fn start(&self) -> Result<Started, String> {
         self.start_all()
     }

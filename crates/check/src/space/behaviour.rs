@@ -31,6 +31,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn be_thorough(&self);
     /// What properties or the history could not be shown so far.
     fn caveats(&self) -> Vec<String>;
+    /// Adds the caveats of a search that is being resumed.
+    fn restore_caveats(&self, caveats: &[String]);
 
     /// The first start of all nodes.
     ///

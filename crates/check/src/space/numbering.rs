@@ -6,6 +6,7 @@
 //! numbers.
 
 use std::mem::take;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -40,6 +41,15 @@ pub(crate) enum Record {
     Questions(Vec<(Question, u64)>),
     /// The next combinations of nodes, in the order of their numbers.
     Nodes(Vec<Nodes>),
+    Caveats(Caveats),
+}
+
+/// What the search has left out so far. It learns that while it expands states, so the questions do not restore it.
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct Caveats {
+    /// The values of [`Space::caveat_flags`].
+    flags: [bool; 3],
+    of_behaviour: Vec<String>,
 }
 
 /// What has not been saved yet.
@@ -48,6 +58,8 @@ pub(crate) struct Unsaved {
     questions: Vec<(Question, u64)>,
     /// The first number of a combination of nodes that has not been saved.
     nodes: usize,
+    /// The caveats are saved again when they differ from these.
+    last_caveats: Caveats,
 }
 
 impl Space {
@@ -89,7 +101,17 @@ impl Space {
             unsaved.nodes = numbers.end;
             save(&Record::Nodes(numbers.map(|number| *all.get(number as u32)).collect()))?;
         }
+        let flags = self.caveat_flags().map(|flag| flag.load(Ordering::Relaxed));
+        let caveats = Caveats { flags, of_behaviour: self.behaviour.caveats() };
+        if caveats != unsaved.last_caveats {
+            save(&Record::Caveats(caveats.clone()))?;
+            unsaved.last_caveats = caveats;
+        }
         Ok(())
+    }
+
+    fn caveat_flags(&self) -> [&AtomicBool; 3] {
+        [&self.tables.has_skipped_outage, &self.tables.has_unnamed_crash, &self.tables.has_merged]
     }
 
     /// Repeats the next record of another space. Returns whether as many values turned up as there.
@@ -106,6 +128,13 @@ impl Space {
                 unsaved.nodes += 1;
                 self.tables.nodes.intern(*nodes) as usize + 1 == unsaved.nodes
             }),
+            Record::Caveats(caveats) => {
+                for (flag, was_set) in self.caveat_flags().into_iter().zip(caveats.flags) {
+                    flag.fetch_or(was_set, Ordering::Relaxed);
+                }
+                self.behaviour.restore_caveats(&caveats.of_behaviour);
+                true
+            }
         }
     }
 

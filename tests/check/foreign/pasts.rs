@@ -50,6 +50,8 @@ struct Lock {
     /// Whether it stores each input twice.
     stores: bool,
     forgets_to_flush: bool,
+    /// Whether it also writes to a second storage, which it never flushes.
+    has_second_storage: bool,
 }
 
 type Node = Replayed<Lock>;
@@ -74,6 +76,9 @@ impl Adapter for Lock {
             Event::Input(digit) => {
                 digits.push(digit);
                 (0..2).filter(|_| self.stores).for_each(|_| Disk::clone(disk).put(digit));
+                if self.has_second_storage {
+                    Disk::open(&Stored::default()).put(digit);
+                }
                 if !self.forgets_to_flush {
                     disk.0.flush(out);
                 }
@@ -219,6 +224,13 @@ proptest! {
         let value = (one, float, wide);
         prop_assert_eq!(format!("{:?}", Opaque::serialized(value).decoded()), format!("{value:?}"));
     }
+}
+
+#[test]
+fn the_flush_of_one_storage_does_not_count_for_another() {
+    let lock = Lock { stores: true, has_second_storage: true, ..Lock::default() };
+    let findings = cluster([lock], &[1]).network(Network::InFlight).verify(&quiet());
+    assert!(findings.to_string().contains("without flush()"), "{findings}");
 }
 
 #[test]

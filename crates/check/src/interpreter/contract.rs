@@ -32,9 +32,9 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             true => (RUN_BUDGET / (self.values.deeds() + 1)).clamp(2, MAX_RUNS),
             false => 2,
         };
-        unflushed::replace(false);
+        unflushed::take();
         let once = catch(run)?;
-        if unflushed::replace(false) {
+        if unflushed::take() > 0 {
             self.note(
                 "a step wrote to a storage without flush(), so those writes did not reach the disk, and no crash came \
                  between them; call flush() in start and in step",

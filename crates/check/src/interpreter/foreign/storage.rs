@@ -106,14 +106,15 @@ impl<S: Clone> Storage<S> {
         let result = change(Arc::make_mut(&mut latest.storage));
         latest.calls = latest.calls.iter().cloned().chain([Opaque::with_text((), call)]).collect();
         unflushed.push(latest.clone());
-        unflushed::replace(true);
+        unflushed::count_write();
         result
     }
 
     /// Emits the writes since the last flush. Later effects wait for them, and a crash loses those that were not flushed.
     pub fn flush(&self, out: &mut impl Writes<Stored<S>>) {
-        self.versions.lock().1.drain(..).for_each(|version| out.write(version));
-        unflushed::replace(false);
+        let (_, pending) = &mut *self.versions.lock();
+        unflushed::count_flush(pending.len());
+        pending.drain(..).for_each(|version| out.write(version));
     }
 }
 

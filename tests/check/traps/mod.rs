@@ -17,6 +17,7 @@ mod searches;
 mod symmetry;
 mod timers;
 mod vacuity;
+mod walks;
 
 use std::fmt;
 use std::hash::{Hash, Hasher};

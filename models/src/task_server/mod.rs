@@ -34,7 +34,7 @@
 //! | `OldTokensVoid` | a token from before a restore renews nothing and changes nothing |
 //! | `RestoreKeeps` | a restore keeps the tasks, attempts, results and payments of its backup |
 //! | `BytesBounded` | tasks, results and agents stay within their limits, and the server counts them correctly |
-//! | `FullListDrains` | a task in progress can always report, and an open one only waits for room for its result |
+//! | `FullListDrains` | a task in progress can always report, and an open one only waits for room for its result, or for its retry delay |
 //! | `RunsWithinGrant` | a program runs under a timer that began with its renewal, and is no longer than the grant |
 //! | `StopIsFinal` | a worker that has to stop kills its program, neither renews nor runs it again, and reports once it is dead |
 //! | `KeepsRenewing` | any other worker waits for an answer or for its next renewal, which expects the latest length |

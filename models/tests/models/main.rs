@@ -20,6 +20,7 @@ mod reductions;
 mod searches;
 mod spill;
 mod task_market;
+mod task_server;
 #[allow(dead_code, reason = "shared with the benches")]
 mod twins;
 mod walks;

@@ -3,7 +3,7 @@
 use althing::contract_net::Rules;
 use althing::contract_net::ledger::{Phase, Task};
 use althing::observe::{Cause, Step};
-use althing::task_market::server::Limits;
+use althing::task_market::server::{Limits, Pause};
 use althing::task_market::{Answer, TaskList, Text};
 use althing::{Event, Op};
 
@@ -105,11 +105,13 @@ fn is_report_taken<R: Rules>(step: &Step<'_, Single<R>>) -> bool {
     })
 }
 
-/// An agent waits for an open task only if the results take all their room.
+/// An agent waits for an open task only if the results take all their room, or during the delay after a failure.
 fn is_work_awarded<R: Rules>(single: &Single<R>, limits: Limits) -> bool {
     let reserved = tasks(list(single), Phase::Awarded).count() * LONGEST_TEXT;
+    let pause = |task| single.server.state().details(task)?.pause.as_ref();
+    let mut open = list(single).ledger().tasks().filter(|(_, task)| task.phase == Phase::Bidding);
     single.server.asking().next().is_none()
-        || tasks(list(single), Phase::Bidding).next().is_none()
+        || open.all(|(task, _)| matches!(pause(task), Some(Pause::Backoff(_))))
         || count(list(single))[1] + reserved as u64 >= limits.bytes
 }
 

@@ -27,6 +27,7 @@ pub(crate) mod mutants;
 mod proposals;
 mod register;
 pub(crate) mod synod;
+mod transitions;
 mod walks;
 
 pub use mutants::Broken;
@@ -101,6 +102,7 @@ fn cluster<P: Proposal, R: Rules, H: History<Participant<P, R>>>(
     let (busy, stranger) = (more.busy, NodeId::new(nodes).ok().filter(|_| more.stranger));
     let config = |id, members| Config::new(id, members).expect("it is a member").with_rules(rules);
     let of_stranger = stranger.map(|id| config(id, NodeSet::first(1).with(id)));
+    let has_reads = inputs.iter().any(|(_, proposal)| proposal.is_read());
     let mut cluster = Cluster::new(members.iter().map(|id| config(id, members)).chain(of_stranger))
         .tamper(tamper)
         .inputs(inputs.into_iter().chain(stranger.map(|_| (nodes.into(), foreign))))
@@ -120,6 +122,7 @@ fn cluster<P: Proposal, R: Rules, H: History<Participant<P, R>>>(
             }
         })
         .each_node("TimerRuns", |node| node.machine.attempt().is_none() || node.timers.contains(&Timer))
+        .transitions(transitions::expected(bounds, more, has_reads), transitions::name)
         .describe(describe);
     if stranger.is_some() {
         cluster = cluster.sometimes("a stranger proposes", |view| {

@@ -27,6 +27,7 @@
 
 mod mutants;
 mod properties;
+mod transitions;
 
 use std::time::Duration;
 
@@ -125,6 +126,7 @@ fn space<R: Rules>(bounds: &Bounds, rules: R, tamper: Tamper<TaskServer<R>>) -> 
         .inputs(requests(bounds, earlier).into_iter().flat_map(|it| TIMES.map(|time| at(time, it.clone()))))
         .environment(environment(*bounds))
         .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
+        .transitions(transitions::expected(bounds), transitions::name)
         .describe(describe)
         .traceable();
     Ok(properties::add(cluster, bounds).into_space())

@@ -47,6 +47,7 @@ mod profiles;
 mod properties;
 mod server;
 mod single;
+mod transitions;
 mod worker;
 
 pub use profiles::model;
@@ -177,6 +178,7 @@ fn cluster<R: Rules>(
         .environment(environment(*bounds))
         .budgets([bounds.repeats, bounds.announcements, bounds.heartbeats], spends)
         .dead(is_dead)
+        .transitions(transitions::expected(bounds), transitions::name)
         .describe(Member::describe)
         .traceable();
     Ok(Surroundings { faults, in_flight: true, symmetry: false }.around(properties::add(cluster, bounds)))

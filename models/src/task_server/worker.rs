@@ -15,6 +15,7 @@ use althing_check::{Cluster, Faults, Mutation, Space, Tamper};
 
 use super::Bounds;
 use super::mutants::Broken;
+use super::transitions::{OF_LONE_WORKER, of_worker};
 
 type Mutant = Mutation<Bounds, Broken, Traced<Broken>>;
 
@@ -96,6 +97,7 @@ pub(super) fn space<R: Rules>(
         .inputs(inputs)
         .budgets([renewals], |event| may_renew(event).then_some(0))
         .faults(Faults { late_timers, ..Faults::default() })
+        .transitions(OF_LONE_WORKER.into(), transition)
         .always("RunsWithinGrant", |view| !view.history().exceeds_grant)
         .always("StopIsFinal", |view| view.history().stops_properly())
         .always("KeepsRenewing", |view| view.history().keeps_renewing())
@@ -109,6 +111,11 @@ pub(super) fn space<R: Rules>(
                 .any(|it| it.ending == Some(Ending::Interrupted) && it.asked.is_some())
         });
     Ok(cluster.traceable().into_space())
+}
+
+fn transition<R: Rules>(step: &Step<'_, Traced<R>>) -> &'static str {
+    let last = step.performed.iter().rev().find_map(|op| if let Op::Output(it) = op { *it } else { None });
+    last.map_or("other", of_worker)
 }
 
 fn may_renew<R: Rules>(event: &Event<Traced<R>>) -> bool {

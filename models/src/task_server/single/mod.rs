@@ -3,6 +3,7 @@
 
 mod machine;
 mod properties;
+mod transitions;
 
 use std::time::Duration;
 
@@ -68,6 +69,7 @@ pub(super) fn space<R: Rules>(
         .inputs(inputs)
         .faults(Faults { crashes: bounds.crashes, ..Faults::default() })
         .environment(environment(*bounds))
+        .transitions(transitions::expected(bounds), transitions::name)
         .describe(Single::describe)
         .traceable();
     Ok(properties::add(cluster, bounds).into_space())

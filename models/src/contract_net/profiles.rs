@@ -8,7 +8,7 @@ use althing::contract_net::Published;
 use althing_check::{Cluster, Model, Tamper};
 
 use super::liveness::{self, LiveBounds};
-use super::mutants::MUTANTS;
+use super::mutants::{MUTANTS, reserve};
 use super::{Bounds, cluster, walks};
 use crate::extended::add_mutants;
 
@@ -29,6 +29,13 @@ pub fn model() -> Model {
         &MUTANTS,
         &[],
     );
+    let model = add_mutants(model, |model| {
+        model.mutants(
+            |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
+            reserve::MUTANTS,
+            &[],
+        )
+    });
     add_mutants(model, |model| model.mutants(liveness::space, &[], liveness::MUTANTS))
 }
 

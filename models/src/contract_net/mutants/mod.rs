@@ -9,11 +9,11 @@
 //!
 //! | rule | why |
 //! |---|---|
-//! | `is_affordable` | the award rule checks the reserve first, so the ledger never sees a higher price |
 //! | `is_capable` | every contractor can do every task; the model [`task-list`](crate::task_list) has a mutant |
 //! | `claim_counts`, `go_counts`, `lease_begins`, `manager_lease` | they only matter to T1, which this model does not check |
 
 mod hosts;
+pub(super) mod reserve;
 
 use althing::Capabilities;
 use althing::contract_net::contractor::Promise;

@@ -8,7 +8,7 @@ use althing_check::Model;
 /// The models, the words of their note, and the reason.
 const OMISSIONS: &[(&[&str], &str, &str)] = &[
     (
-        &["raft-election", "raft", "raft-membership", "replicated"],
+        &["raft-election", "raft", "raft-membership", "replicated", "paxos", "register"],
         "the liveness goals were not checked",
         "`althing liveness` checks them, with profiles of its own",
     ),

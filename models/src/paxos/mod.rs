@@ -22,7 +22,9 @@
 //! | `ServedInOrder`: a participant works on the oldest request that it has not answered | [`Register`](althing::paxos::Register) | `register` |
 //! | `TimerRuns`: while an attempt is under way, the timer for the next one runs | Made Simple, 2.4 | both |
 //! | `Chosen`: once faults end and a participant is left alone, its second attempt succeeds at the latest | Made Simple, 2.4 | `paxos` |
+//! | `ProposalsEnd`, a liveness goal: once faults end, every participant that is up finishes its proposals | Made Simple, 2.4 | both |
 
+mod liveness;
 pub(crate) mod mutants;
 mod proposals;
 mod register;
@@ -128,6 +130,9 @@ fn cluster<P: Proposal, R: Rules, H: History<Participant<P, R>>>(
         cluster = cluster.sometimes("a stranger proposes", |view| {
             view.machines().last().is_some_and(|stranger| stranger.attempt().is_some())
         });
+    } else {
+        // A stranger would retry for ever, with ever higher ballots.
+        cluster = cluster.live(liveness::liveness(bounds));
     }
     if bounds.reduce {
         cluster = cluster.dead(|message, _, node| is_dead(message, node));

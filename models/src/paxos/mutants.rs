@@ -58,8 +58,31 @@ impl Rules for Broken {
     }
 }
 
-type OfSynod = Synod<u8, Broken>;
-type OfRegister = Register<u8, Broken>;
+/// Further broken rules. [`Broken`] is released, so it cannot gain variants.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum MoreBroken {
+    Nothing,
+    MayPromise,
+    NextBallot,
+}
+
+impl Missing for MoreBroken {
+    const NOTHING: Self = Self::Nothing;
+}
+
+impl Rules for MoreBroken {
+    fn next_ballot(&self, node: NodeId, promised: Option<Ballot>, heard: Option<Ballot>) -> Option<Ballot> {
+        let reused = promised.filter(|promised| *self == Self::NextBallot && promised.node == node);
+        reused.or_else(|| Published.next_ballot(node, promised, heard))
+    }
+
+    fn may_promise(&self, ballot: Ballot, promised: Option<Ballot>) -> bool {
+        *self == Self::MayPromise || Published.may_promise(ballot, promised)
+    }
+}
+
+pub(super) type OfSynod<R = Broken> = Synod<u8, R>;
+pub(super) type OfRegister = Register<u8, Broken>;
 
 /// Never writes promises.
 fn no_promises(mut ops: Vec<Op<OfSynod>>) -> Vec<Op<OfSynod>> {
@@ -95,7 +118,7 @@ fn no_answers(mut ops: Vec<Op<OfRegister>>) -> Vec<Op<OfRegister>> {
 }
 
 /// Which messages are dead depends on the rules.
-const MUTANT: Bounds = Bounds { reduce: false, ..Bounds::DEFAULT };
+pub(super) const MUTANT: Bounds = Bounds { reduce: false, ..Bounds::DEFAULT };
 
 pub(crate) const SYNOD: &[Mutation<Bounds, Broken, OfSynod>] = &[
     Mutation::of_host(
@@ -162,6 +185,14 @@ pub(crate) const SYNOD: &[Mutation<Bounds, Broken, OfSynod>] = &[
         MUTANT,
     ),
 ];
+
+pub(super) const MORE_SYNOD: &[Mutation<Bounds, MoreBroken, OfSynod<MoreBroken>>] = &[Mutation::of_rules(
+    "promise-lowered",
+    "an acceptor promises a lower number, and so takes back its promise (may_promise)",
+    MoreBroken::MayPromise,
+    "Agreement",
+    Bounds { rounds: 1, ..MUTANT },
+)];
 
 pub(super) const REGISTER: &[Mutation<Bounds, Broken, OfRegister>] = &[
     Mutation::of_rules(

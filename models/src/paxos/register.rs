@@ -10,7 +10,7 @@ use althing_check::history::{Call, Specification, Verdict, judge};
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::REGISTER;
-use super::{Bounds, More, Proposals, walks};
+use super::{Bounds, More, Proposals, liveness, walks};
 use crate::extended::{self, Extended};
 
 /// The model `register`.
@@ -19,12 +19,14 @@ pub fn model() -> Model {
         extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
     .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
+    .live(&extended::profiles(&[], LIVENESS))
+    .endless(liveness::endless)
     .walks(walks::draw)
     .guarantees("Linearizable", "reads and writes are linearizable", &["nodes", "rounds", "crashes"])
     .mutants(
         |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
         &extended::mutants(REGISTER, &[]),
-        &[],
+        &extended::mutants(liveness::REGISTER_MUTANTS, &[]),
     )
 }
 
@@ -49,6 +51,15 @@ const FULL: Profiles = &[
     ("write-and-read", Bounds { wishes: 1, reads: 1, ..Bounds::DEFAULT }),
     ("write-and-read-crash", Bounds { wishes: 1, reads: 1, crashes: 1, ..Bounds::DEFAULT }),
     ("two-changes-and-a-read", Bounds { reads: 1, ..Bounds::DEFAULT }),
+];
+
+const LIVENESS: &[(&str, Bounds, More)] = &[
+    (
+        "queues-drain",
+        Bounds { nodes: 2, reads: 1, crashes: 1, ..Bounds::DEFAULT },
+        More { busy: true, ..More::DEFAULT },
+    ),
+    ("duel-ends", Bounds { rounds: 1, ..Bounds::DEFAULT }, More::DEFAULT),
 ];
 
 /// What clients and proposers have done.

@@ -10,23 +10,32 @@ use althing::paxos::{Published, Rules, Synod, Timer, Wish};
 use althing_check::bounds::BoundsError;
 use althing_check::{Cluster, Model, Recovery, Tamper};
 
-use super::mutants::SYNOD;
-use super::{Bounds, More, Proposals, walks};
+use super::mutants::{MORE_SYNOD, SYNOD};
+use super::{Bounds, More, Proposals, liveness, walks};
 use crate::extended::{self, Extended};
 
 /// The model `paxos`.
 pub fn model() -> Model {
-    Model::new("paxos", "agreement on one value without a leader", |bounds| {
+    let model = Model::new("paxos", "agreement on one value without a leader", |bounds| {
         extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
     .profiles(&extended::profiles(QUICK, MORE_QUICK), &extended::profiles(FULL, &[]))
+    .live(LIVENESS)
+    .endless(liveness::endless)
     .walks(walks::draw)
     .guarantees("Agreement", "at most one value is chosen", &["nodes", "rounds", "crashes"])
     .mutants(
         |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
         &extended::mutants(SYNOD, &[]),
         &[],
-    )
+    );
+    extended::add_mutants(model, |model| {
+        model.mutants(
+            |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),
+            &extended::mutants(MORE_SYNOD, &[]),
+            &extended::mutants(liveness::SYNOD_MUTANTS, &[]),
+        )
+    })
 }
 
 type Profiles = &'static [(&'static str, Bounds)];
@@ -46,6 +55,11 @@ const FULL: Profiles = &[
     ("duel-two-crashes", Bounds { crashes: 2, ..Bounds::DEFAULT }),
     ("three-proposers", Bounds { proposers: 3, wishes: 3, ..Bounds::DEFAULT }),
     ("four-participants", Bounds { nodes: 4, ..Bounds::DEFAULT }),
+];
+
+const LIVENESS: Profiles = &[
+    ("retries-end", Bounds { nodes: 2, crashes: 1, ..Bounds::DEFAULT }),
+    ("duel-ends", Bounds { rounds: 1, crashes: 1, ..Bounds::DEFAULT }),
 ];
 
 /// What was proposed, and what participants were told.

@@ -27,7 +27,8 @@ const SLOW_MUTANTS: [&str; 10] = [
 ];
 
 /// Mutants with a run that ends because no timer is left. The runs of all others end in a cycle.
-const STANDSTILLS: [&str; 9] = [
+const STANDSTILLS: [&str; 10] = [
+    "change-never-retried",
     "nobody-times-out",
     "lease-never-renewed",
     "payment-never-confirmed",

@@ -3,10 +3,10 @@
 use althing_check::trace::read_header;
 use althing_check::{Findings, Limits, Model, Status};
 use althing_models::election;
-use althing_test_size::sized;
+use althing_test_size::{is_large, sized};
 
 use crate::common::{SLOW_ELECTION_MUTANTS, affordable, quiet};
-use crate::searches::small_profiles;
+use crate::every_model::small_profiles;
 
 fn verdicts(findings: &Findings) -> (Vec<(&'static str, Status)>, Option<usize>) {
     assert!(findings.is_ok(), "{findings}");
@@ -22,7 +22,9 @@ fn compare(model: &Model, bounds: &str) {
 
 #[test]
 fn small_profiles_have_the_same_verdicts_and_combinations() {
-    small_profiles().for_each(|(model, bounds)| compare(&model, &bounds));
+    // The steps of the task models are slow without optimisation.
+    let chosen = small_profiles().filter(|(model, _)| is_large() || !model.name.starts_with("task-"));
+    chosen.for_each(|(model, bounds)| compare(&model, &bounds));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Both searches agree, and counterexamples are shortest and do not depend on threads.
+//! Searches respect their limits, and counterexamples are shortest and do not depend on threads.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -11,71 +11,11 @@ use althing_check::limits::Cut;
 use althing_check::model::Mutant;
 use althing_check::search::MAX_PROPERTIES;
 use althing_check::trace::Trace;
-use althing_check::{Cluster, Faults, Limits, Model, Report, Space, State, Status};
+use althing_check::{Cluster, Faults, Limits, Space, State, Status};
 use althing_models::election::{self, Bounds, Server};
 use althing_test_size::sized;
 
-use crate::common::{SLOW_ELECTION_MUTANTS, affordable, model_within, quiet};
-
-/// The bounds of a quick run.
-const TINY: [(&str, &[&str]); 8] = [
-    ("raft-election", &["one-server", "nodes=2,terms=2,crashes=1,check_quorum=1,symmetry=1"]),
-    ("raft", &["nodes=2,terms=1,log=2"]),
-    ("raft-membership", &["nodes=2,terms=1,log=0,change=1"]),
-    ("replicated", &["one-replica"]),
-    ("contract-net", &["contractors=1,rounds=1"]),
-    ("contract-net-timed", &["contractors=1,rounds=1,claims=1"]),
-    ("paxos", &["nodes=2,rounds=2"]),
-    ("register", &["nodes=2,rounds=1"]),
-];
-
-/// The profiles of a large run. `althing check --engine both` compares the others.
-const SMALL: [(&str, &[&str]); 8] = [
-    (
-        "raft-election",
-        &["one-server", "four-servers", "five-servers-check-quorum", "faults", "faults-check-quorum"],
-    ),
-    (
-        "raft",
-        &["one-server", "one-server-behind", "reads-crash", "pre-vote", "counted-faults", "five-servers"],
-    ),
-    (
-        "raft-membership",
-        &["two-to-three-crash", "away-and-back", "replace-one", "replace-all", "add-learner"],
-    ),
-    ("replicated", &["one-replica", "two-replicas"]),
-    ("contract-net", &["three-contractors", "room-for-two", "chain"]),
-    ("contract-net-timed", &["exact-clocks"]),
-    ("paxos", &["two-participants"]),
-    ("register", &["two-participants"]),
-];
-
-/// Models with bounds that every search can explore.
-pub(crate) fn small_profiles() -> impl Iterator<Item = (Model, String)> {
-    let models = sized(TINY, SMALL).into_iter();
-    models.flat_map(|(model, profiles)| profiles.iter().map(move |profile| model_within(model, profile)))
-}
-
-#[test]
-fn both_searches_find_the_same() {
-    for (model, bounds) in small_profiles() {
-        let space = model.space(&bounds).expect("the bounds of a profile agree");
-        let [ours, theirs] = [space.check(&quiet()), space.check_by_stateright(&quiet())];
-        assert_eq!(figures(&ours), figures(&theirs), "{} {bounds}", model.name);
-    }
-}
-
-type Figures = (usize, usize, Vec<(&'static str, Status)>, Vec<&'static str>);
-
-/// Everything in a report that does not depend on the order of the search.
-fn figures(report: &Report) -> Figures {
-    assert_eq!(report.cut, None);
-    assert!(report.is_ok());
-    let properties = report.properties.iter().map(|property| (property.name, property.status));
-    let progress = report.progress;
-    let uncovered = report.transitions_uncovered.clone();
-    (progress.unique_states, progress.states, properties.collect(), uncovered)
-}
+use crate::common::{SLOW_ELECTION_MUTANTS, affordable, quiet};
 
 #[test]
 fn no_property_is_said_to_hold_after_an_incomplete_check() {

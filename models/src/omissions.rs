@@ -63,6 +63,13 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         "beyond these bounds: attempts",
         "a job is tried again without a limit, so the search needs one",
     ),
+    (&["jobs"], "each message of the prologue arrived once", ONLY_IF_RELIABLE),
+    (&["jobs"], "more equal messages were sent", ONLY_IF_RELIABLE),
+    (
+        &["jobs"],
+        OTHER_TIMERS,
+        "only the profiles with `reliable=1` reach the later attempts, and no lease expires there",
+    ),
     (&["raft-election"], "input Advance(0)", "every server starts with that credential"),
     (
         &["raft", "raft-membership"],
@@ -107,6 +114,8 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
 ];
 
 const CRASH_IN_PROLOGUE: &str = "no crash interrupts the prologue";
+const ONLY_IF_RELIABLE: &str =
+    "the quick profiles with `reliable=0` deliver each message any number of times";
 const OTHER_INPUTS: &str = "inputs had an effect only with other numbers";
 const OTHER_TIMERS: &str = "timers expired only with other numbers";
 

@@ -31,6 +31,7 @@ impl<R: Rules> History<Voter<R>> for Told {
     fn observe(&mut self, step: &Step<'_, Voter<R>>) {
         if let Cause::Event(Event::Message { from, message: Message::Hello(_) | Message::Bootstrapped(_) }) =
             step.cause
+            && !step.before.is_reconfigured()
         {
             self.met.insert((step.node, *from));
         }

@@ -13,7 +13,11 @@ const QUICK_PROFILES: [(&str, &str); 3] =
     [("raft-election", "two-servers"), ("raft", "write-behind"), ("raft-membership", "one-to-two")];
 
 /// The mutants that take many states to catch, or whose counterexamples take long to replay.
-const SLOW_MUTANTS: [&str; 10] = [
+const SLOW_MUTANTS: [&str; 14] = [
+    "jobs-never-renew",
+    "jobs-stay-with-the-dead",
+    "jobs-report-once",
+    "jobs-greet-once",
     "follower-never-catches-up",
     "stale-leader-not-told",
     "leader-does-not-step-down",
@@ -27,7 +31,8 @@ const SLOW_MUTANTS: [&str; 10] = [
 ];
 
 /// Mutants with a run that ends because no timer is left. The runs of all others end in a cycle.
-const STANDSTILLS: [&str; 10] = [
+const STANDSTILLS: [&str; 11] = [
+    "jobs-greet-once",
     "change-never-retried",
     "nobody-times-out",
     "lease-never-renewed",

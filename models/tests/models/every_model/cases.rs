@@ -7,10 +7,6 @@ use crate::common::model_within;
 
 /// The model, the check that it lacks, and the reason. Inputs stop when faults end, so no liveness goal can depend on one.
 pub(super) const EXEMPTIONS: &[(&str, &str, &str)] = &[
-    ("leadership", "transitions", "not written yet"),
-    ("leadership", "liveness", "not written yet"),
-    ("jobs", "transitions", "not written yet"),
-    ("jobs", "liveness", "not written yet"),
     (
         "contract-net-timed",
         "liveness",
@@ -76,7 +72,7 @@ pub(super) const CASES: &[Case] = &[
     Case {
         model: "leadership",
         tiny: &["nodes=2,terms=1"],
-        small: &[],
+        small: &["small-takeover"],
         random: "nodes=3,begin=0,terms=9,candidates=3,heartbeats=9,crashes=2",
         mutant: "one-peer-bootstraps",
     },
@@ -125,7 +121,7 @@ pub(super) const CASES: &[Case] = &[
     Case {
         model: "jobs",
         tiny: &["attempts=1"],
-        small: &[],
+        small: &["from-the-start", "prices"],
         random: "contractors=3,jobs=2,attempts=5,claims=3,setbacks=1,replaces=1,crashes=2",
         mutant: "jobs-inherit-results",
     },

@@ -48,6 +48,7 @@ const SLOW: &[(&str, &[&str])] = &[
     ),
     ("replicated", &["two-replicas"]),
     ("contract-net-timed", &["crash-resume"]),
+    ("jobs", &["backlog", "backlog-crash", "both-removed", "other-capacity"]),
     // `takeover` and `two-agents` are slow too, but the guarantee says little without them.
     ("task-market", &["one-replica"]),
     ("task-list", &["cheapest"]),

@@ -103,6 +103,7 @@ const UNWILLING: Bounds = Bounds { goals: true, ..FROM_THE_START };
 
 pub(super) const PROFILES: &[(&str, Bounds)] = &[
     ("crash", Bounds { crashes: 1, ..UNWILLING }),
+    ("renewal", Bounds { claims: 2, ..WORKING }),
     ("replaced", Bounds { replaces: true, ..WORKING }),
     ("two-jobs", Bounds { jobs: 2, ..UNWILLING }),
     ("one-is-down", Bounds { contractors: 2, ..UNWILLING }),

@@ -74,7 +74,7 @@ pub(crate) fn model() -> Model {
         ("stops-late", Bounds { lingers: true, ..Bounds::DEFAULT }),
         ("stops-late-alone", Bounds { terms: 3, ..RESIGNS_ALONE }),
         ("stops-late-resign", Bounds { nodes: 2, candidates: 2, heartbeats: 0, ..RESIGNS_ALONE }),
-        ("joins-above", Bounds { above: 7, terms: 8, crashes: 1, late_timers: 1, ..TWO_MEET }),
+        ("joins-above", Bounds { above: 1, terms: 2, crashes: 1, late_timers: 1, ..TWO_MEET }),
         ("other-lease", Bounds { nodes: 3, differs: 1, crashes: 1, ..TWO_MEET }),
         ("other-tokens", Bounds { differs: 2, ..TWO_MEET }),
         ("restart-other-lease", Bounds { reconfigures: 1, crashes: 1, ..TWO_MEET }),

@@ -65,20 +65,28 @@ pub(super) fn add<R: Rules>(
         .always("TokensGrow", move |view| {
             let Told { has_reused_token, latest, .. } = view.history();
             !has_reused_token && !(1..=bounds.above.into()).contains(&latest.get())
-        })
-        .each_node("OnlyCandidatesWin", |Cell { machine: it, .. }| {
-            it.is_campaigning || matches!(it.server.election().role(), Role::Follower { .. })
-        })
-        .each_step("CandidatesStand", candidates_stand)
-        .each_step("LeasesReported", leases_reported)
-        .each_step("DeposedForCause", deposed_for_cause)
-        .each_step("LeaseRunsFromRequest", lease_runs_from_request)
-        .each_node("TimersRun", timers_run)
-        .each_step("DurationsHold", move |step| armed(step.performed).all(|it| has_its_duration(it, broken)))
-        .each_node("RestartKeepsVotes", restart_keeps_votes)
-        .each_step("PersistBeforeSend", persist_before_send)
-        .each_step("SettingsCompared", move |step| settings_compared(step, bounds))
-        .each_step("StrangersAreHarmless", strangers_are_harmless);
+        });
+    // A replay stops at the first violation, and stored traces of these mutants must get to their overlap.
+    let has_stored_traces =
+        matches!(broken, Broken::Wait | Broken::IsGranted | Broken::GrantCounts | Broken::Agrees);
+    if !has_stored_traces || bounds.reconfigures > 0 {
+        cluster = cluster
+            .each_node("OnlyCandidatesWin", |Cell { machine: it, .. }| {
+                it.is_campaigning || matches!(it.server.election().role(), Role::Follower { .. })
+            })
+            .each_step("CandidatesStand", candidates_stand)
+            .each_step("LeasesReported", leases_reported)
+            .each_step("DeposedForCause", deposed_for_cause)
+            .each_step("LeaseRunsFromRequest", lease_runs_from_request)
+            .each_node("TimersRun", timers_run)
+            .each_step("DurationsHold", move |step| {
+                armed(step.performed).all(|it| has_its_duration(it, broken))
+            })
+            .each_node("RestartKeepsVotes", restart_keeps_votes)
+            .each_step("PersistBeforeSend", persist_before_send)
+            .each_step("SettingsCompared", move |step| settings_compared(step, bounds))
+            .each_step("StrangersAreHarmless", strangers_are_harmless);
+    }
     if bounds.differs == 0 {
         cluster = cluster.sometimes("the last term has a leader", move |view| {
             view.history().latest.get() >= u64::from(bounds.terms)

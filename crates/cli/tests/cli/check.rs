@@ -271,7 +271,7 @@ fn unknown_names_are_refused_with_the_choices() {
     refused(&["mutants", "--mutant", "half"], &["half", "half-quorum"]);
     refused(&["liveness", "rafft"], &["rafft", "raft-election"]);
     refused(
-        &["liveness", "--mutant", "half-quorum"],
+        &["liveness", "raft-election", "--mutant", "half-quorum"],
         &["half-quorum", "nobody-times-out", "pre-vote-never-won"],
     );
     refused(&["check", "raft-election", "--bounds", "slow"], &["slow", "quick", "full"]);

@@ -246,7 +246,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         "the manager measures an attempt with another lease than it has announced (timing_in_force)",
         Broken::TimingInForce,
         "AsAnnounced",
-        SHORTER_LEASE,
+        Bounds { passes: true, ..SHORTER_LEASE },
     ),
     Mutant::of_host(
         "jobs-back-off-silently",

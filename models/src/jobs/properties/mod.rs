@@ -156,7 +156,14 @@ pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -
                 let task_of = |result: &str| view.history().started.get(&TaskId::new(result.parse().ok()?));
                 job.result.as_ref().is_none_or(|result| task_of(result) == Some(&job.task))
             })
-        })
+        });
+    // A replay stops at the first violation, and stored traces of these mutants must get to one of the above.
+    if matches!(rules, Broken::Margin | Broken::TimingInForce | Broken::MayOffer | Broken::IsNewAttempt)
+        && !bounds.passes
+    {
+        return witnesses(cluster, bounds);
+    }
+    cluster = cluster
         .each_step("JobsAreKept", manager::jobs_are_kept)
         .each_node("RestartKeepsJobs", |cell| {
             manager::restart_keeps_jobs(cell) && contractor::restart_keeps_results(cell)

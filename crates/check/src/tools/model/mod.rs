@@ -364,7 +364,7 @@ impl Model {
         self.header(&(self.endless)(bounds), mutant)
     }
 
-    /// Replays a trace whose header has been read. That of a mutant goes on to the violation that its header names.
+    /// Replays a trace whose header has been read.
     ///
     /// # Errors
     /// [`ModelError`] if it is not a trace of this model, or the model does something else.
@@ -377,18 +377,7 @@ impl Model {
         };
         let is_of_goal = header.property.as_deref().is_some_and(|name| space.is_goal(name));
         let space = unlimited.as_ref().filter(|_| is_of_goal).map_or(space, |unlimited| unlimited());
-        let lines = space.read_lines(header, file).map_err(trace::ReplayError::from)?;
-        let replay = space.replay(header, &lines).map_err(trace::ReplayError::from)?;
-        // The search for a mutant's violation ignores the other invariants, so its run can pass theirs on the way.
-        let Some(named) = header.property.as_deref().filter(|_| header.mutant.is_some() && !is_of_goal)
-        else {
-            return Ok(replay);
-        };
-        let shows_it = |it: &Replay| it.violation.as_ref().is_some_and(|(_, names)| names.contains(&named));
-        if shows_it(&replay) {
-            return Ok(replay);
-        }
-        Ok(space.only(named).replay(header, &lines).ok().filter(shows_it).unwrap_or(replay))
+        Ok(space.replay_file(header, file)?)
     }
 }
 

@@ -118,7 +118,7 @@ fn candidates_stand<R: Rules>(step: &Step<'_, Voter<R>>) -> bool {
         || stands == (before.is_campaigning && !before.is_yielding && !before.has_won())
 }
 
-/// The application hears of each beginning and end of a lease, with its term. No write delays the news of an end.
+/// Each lease is reported with `Elected` and `Deposed`, which carry its term. `Deposed` never waits for a write.
 fn leases_reported<R: Rules>(step: &Step<'_, Voter<R>>) -> bool {
     let before = event(step).and(step.before.server.lease()).map(|lease| lease.term);
     let after = step.after.server.lease().map(|lease| lease.term);

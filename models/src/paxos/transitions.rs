@@ -13,7 +13,7 @@ pub(super) fn expected(bounds: &Bounds, more: &More, has_reads: bool) -> Vec<&'s
     let retries = sends && bounds.rounds > 1;
     let duels = sends && requests > 1 && bounds.proposers > 1;
     let queues = retries && requests > 1 && more.busy;
-    // Up to three participants, the first answer completes a majority.
+    // With up to three participants, the first answer completes a majority.
     let counts = sends && bounds.nodes > 3;
     let transitions = [
         ("restart", bounds.crashes > 0),

@@ -18,7 +18,7 @@ fn handled<'a>(step: &Step<'a, Node>) -> Option<(&'a Worker, &'a Event<Node>, &'
     Some((step.before.as_contractor()?, event(step).filter(|_| !step.crashed)?, step.after.as_contractor()?))
 }
 
-/// The attempt whose work the application ends with this event, and the result.
+/// If this event reports the end of some work, returns its attempt and its result.
 fn answer(event: &Event<Node>) -> Option<(TaskId, Option<&str>)> {
     match event {
         Event::Input(Node::Contractor(ContractorInput::Ended(attempt, result))) => {

@@ -68,7 +68,7 @@ pub(super) fn restart_keeps_jobs(cell: &Cell<Node>) -> bool {
     })
 }
 
-/// A crash while a result arrives leaves either the result, or the award under which it will come again.
+/// If the manager crashes while it handles a result, it has either stored the result or will accept it when it is resent.
 pub(super) fn crash_loses_no_result(step: &Step<'_, Node>, config: &<Node as Machine>::Config) -> bool {
     let (true, Node::Manager(memory), Some(Event::Message { message: Message::Result(report, _), .. })) =
         (step.crashed, step.after, event(step))

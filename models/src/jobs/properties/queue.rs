@@ -21,7 +21,7 @@ struct Job {
     backoffs: u8,
     /// The timer that ends its backoff.
     sleeps_until: Option<Timer>,
-    /// Other jobs were behind it when the pending reoffer was scheduled.
+    /// Whether it was ahead of the last waiting job when the reoffer timer started.
     is_early: bool,
 }
 

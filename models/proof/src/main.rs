@@ -11,6 +11,7 @@ mod monitor;
 #[path = "../../src/paxos/mod.rs"]
 mod paxos_model;
 mod random;
+mod sources;
 mod specs;
 #[path = "../harness/src/subject.rs"]
 mod subject;
@@ -65,6 +66,7 @@ fn run(arguments: &Arguments) -> Result<bool> {
     let backend = Backend::new(solver, Duration::from_secs((*timeout).into()))?;
     let specs = specs::Specs::read()?;
     let mut jobs = symbolic::jobs(&specs, &backend);
+    jobs.extend(sources::jobs());
     jobs.extend(specs.jobs(&backend));
     jobs.extend(explored::jobs(&specs, (*walks).into()));
     jobs.extend(explored::mutant_jobs(&specs));

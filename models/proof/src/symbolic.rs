@@ -12,26 +12,13 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 
 use crate::explored::{ELECTION_INVARIANTS, HARMLESS};
 use crate::job::Job;
-use crate::specs::{Specs, read};
+use crate::specs::Specs;
 use crate::subject::Subject;
 use crate::ties::bugs::ElectionBug;
 
 /// Vector instructions and relative lookup tables would only make the executor larger.
 const BUILD: &str = "rustc -q --locked -p althing-harness --profile proof --message-format=json-render-diagnostics -- \
-                     --emit=llvm-ir,link -Cno-vectorize-loops -Cno-vectorize-slp -Crelocation-model=static";
-
-/// The sources that a step of the election runs.
-const ELECTION_FILES: [&str; 9] = [
-    "raft/election/mod",
-    "raft/election/config",
-    "raft/election/rules",
-    "raft/election/role",
-    "raft/election/message",
-    "raft/ballot",
-    "quorum",
-    "node",
-    "outbox",
-];
+                     -Cno-vectorize-loops -Cno-vectorize-slp -Crelocation-model=static";
 
 static HARNESS: LazyLock<Result<Harness>> = LazyLock::new(build);
 
@@ -75,7 +62,13 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
         Job::new("executor/refusals", "tested", || {
             Ok(format!("it stops at {} programs that it cannot decide", test_refusals(backend)?))
         }),
-        Job::new("election/methods", "tested", check_methods),
+        // Its harness has assertions in place of records, so any specification will do.
+        Job::new("outbox/paths", "proved", || match check(election, Subject::Outbox, 0, backend)? {
+            Verdict::Proved { paths, .. } => {
+                Ok(format!("on all {paths} paths, an outbox of any length keeps its order and its syncs"))
+            }
+            Verdict::Rejected(why) => bail!(why),
+        }),
         proves("election/calls", election, Subject::ElectionInRaft, "the calls from Raft", &[]),
         proves(
             "award/paths",
@@ -105,58 +98,36 @@ fn check(spec: &Spec, subject: Subject, variant: usize, backend: &Backend) -> Re
 }
 
 fn build() -> Result<Harness> {
-    let output = Command::new("cargo")
-        .args(BUILD.split(' '))
-        .stderr(Stdio::inherit())
-        .output()
-        .context("cannot start cargo")?;
-    ensure!(output.status.success(), "the harness does not compile");
-    let mut messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
-    let program = messages
-        .find_map(|it| it.ok()?["executable"].as_str().map(PathBuf::from))
-        .context("cargo names no program")?;
-    // Earlier builds leave their files behind. The right IR is next to the file that cargo has copied.
-    let content = fs::read(&program)?;
-    let mut files = fs::read_dir(program.with_file_name("deps"))?.flatten().map(|entry| entry.path());
-    let original = files.find(|it| it.extension().is_none() && fs::read(it).is_ok_and(|it| it == content));
-    let ir = fs::read_to_string(original.context("the harness's LLVM IR is missing")?.with_extension("ll"))?;
+    let metadata = cargo("metadata --no-deps --format-version=1", None)?;
+    let ir = path_in(&metadata, "target_directory")?.join("harness.ll");
+    let emit = format!("--emit=llvm-ir={}", ir.display());
+    let compile =
+        || path_in(&cargo(BUILD, Some(&emit)).context("the harness does not compile")?, "executable");
+    let program = compile()?;
+    // Cargo does not know of the IR. If it reuses a program, the IR may be gone, or be that of a later build with other flags.
+    let modified = |path| fs::metadata(path).and_then(|it| it.modified());
+    if !matches!((modified(&ir), modified(&program)), (Ok(ir), Ok(program)) if ir <= program) {
+        cargo("clean -q -p althing-harness --profile proof", None)?;
+        compile()?;
+    }
+    let ir = fs::read_to_string(ir).context("the harness's LLVM IR is missing")?;
     let compiler = ir.split_once("!\"rustc version ").and_then(|(_, rest)| rest.split('"').next());
     eprintln!("The harness was compiled by rustc {}.", compiler.unwrap_or("of an unknown version"));
     Ok(Harness { ir, program })
 }
 
-/// The compiler notices a new event, but not a new way to create or change an election, or code that hides from the harness.
-fn check_methods() -> Result<String> {
-    let harness = read("models/proof/harness/src/election.rs")?;
-    let mut count = 0;
-    for file in ELECTION_FILES {
-        let source = read(&format!("src/{file}.rs"))?;
-        for text in ["PartialEq for", "cfg!", "cfg(not", "        #[cfg(", "debug_assert"] {
-            ensure!(
-                !source.contains(text),
-                "src/{file}.rs has `{}`, which can hide state or code from the harness",
-                text.trim()
-            );
-        }
-    }
-    for file in ["mod", "config"] {
-        let source = read(&format!("src/raft/election/{file}.rs"))?;
-        for item in source.split("\n    pub").skip(1) {
-            let Some((_, rest)) = item.split_once("fn ").filter(|(visibility, _)| !visibility.contains('\n'))
-            else {
-                continue;
-            };
-            let signature = rest.split('{').next().unwrap_or_default();
-            let name = signature.split(['(', '<']).next().unwrap_or_default();
-            if !signature.contains("(&self)") {
-                ensure!(
-                    [".", "::"].iter().any(|it| harness.contains(&format!("{it}{name}("))),
-                    "the harness never calls `{name}`"
-                );
-                count += 1;
-            }
-        }
-    }
-    ensure!(count > 0, "no method was found");
-    Ok(format!("the harness calls all {count} methods that create or change an election"))
+fn cargo(arguments: &str, last: Option<&str>) -> Result<Vec<u8>> {
+    let mut command = Command::new("cargo");
+    command.args(arguments.split(' ').chain(last)).stderr(Stdio::inherit());
+    let output = command.output().context("cannot start cargo")?;
+    ensure!(output.status.success(), "cargo has failed");
+    Ok(output.stdout)
+}
+
+/// The path in the first of cargo's JSON messages that has this field.
+fn path_in(messages: &[u8], field: &str) -> Result<PathBuf> {
+    let mut messages = serde_json::Deserializer::from_slice(messages).into_iter::<serde_json::Value>();
+    messages
+        .find_map(|it| it.ok()?[field].as_str().map(PathBuf::from))
+        .with_context(|| format!("cargo names no {field}"))
 }

@@ -9,6 +9,7 @@ extern crate alloc;
 extern crate self as althing;
 
 mod any;
+mod batch;
 #[allow(dead_code, unreachable_pub, reason = "the models use the rest")]
 #[path = "../../../src/election/broken.rs"]
 mod broken;
@@ -33,6 +34,7 @@ library! {
     capabilities "../../../../src/capabilities.rs"
     clock "../../../../src/clock.rs"
     contract_net "../../../../src/contract_net/mod.rs"
+    coordination "../../../../src/coordination/mod.rs"
     deprecated "../../../../src/deprecated.rs"
     hosted "../../../../src/hosted.rs"
     machine "../../../../src/machine.rs"
@@ -43,6 +45,7 @@ library! {
     quorum "../../../../src/quorum.rs"
     raft "../../../../src/raft/mod.rs"
     relabel "../../../../src/relabel.rs"
+    replicated "../../../../src/replicated/mod.rs"
     task_market "../../../../src/task_market/mod.rs"
 }
 
@@ -81,6 +84,7 @@ fn symbolic_entry(input: Input, record: Record) {
     let any = &mut Any { input, record };
     let variant = any.number("variant") as usize;
     match Subject::ALL[any.number("subject") as usize] {
+        Subject::Outbox => batch::call(any),
         Subject::Election => election::step(raft::Published, any),
         Subject::ElectionInRaft => election::call(any),
         Subject::ElectionMutant => election::step(election::mutant(variant), any),

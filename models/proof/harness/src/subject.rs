@@ -2,6 +2,7 @@
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Subject {
+    Outbox,
     Election,
     ElectionInRaft,
     ElectionMutant,
@@ -13,7 +14,8 @@ pub(crate) enum Subject {
 }
 
 impl Subject {
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 9] = [
+        Self::Outbox,
         Self::Election,
         Self::ElectionInRaft,
         Self::ElectionMutant,

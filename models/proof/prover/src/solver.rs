@@ -20,6 +20,7 @@ pub(crate) enum Logic {
     /// A single question. Solvers simplify far more if they need not take anything back.
     BitVectorsOnce,
     Integers,
+    Reals,
 }
 
 pub(crate) struct Solver(Context);
@@ -56,7 +57,9 @@ impl Backend {
             (_, Logic::BitVectorsOnce) => {
                 format!("--lang=smt2 -q --tlimit-per={millis} --no-incremental --bitblast=eager")
             }
-            (_, Logic::BitVectors | Logic::Integers) => format!("--lang=smt2 -q -i --tlimit-per={millis}"),
+            (_, Logic::BitVectors | Logic::Integers | Logic::Reals) => {
+                format!("--lang=smt2 -q -i --tlimit-per={millis}")
+            }
         };
         let context = ContextBuilder::new().solver(self.program).solver_args(arguments.split(' ')).build();
         let mut context =
@@ -65,6 +68,7 @@ impl Backend {
             Logic::Quantifiers => "UF",
             Logic::BitVectors | Logic::BitVectorsOnce => "QF_BV",
             Logic::Integers => "QF_LIA",
+            Logic::Reals => "NRA",
         })?;
         Ok(Solver(context))
     }

@@ -17,6 +17,12 @@ pub struct Spec {
     pub(crate) constants: Vec<(String, String, u64)>,
     pub(crate) fields: Vec<Field>,
     pub(crate) axioms: Vec<Named>,
+    /// Arithmetic on the sort `Time`, whose values are real numbers.
+    pub(crate) relations: Vec<Predicate>,
+    /// All that the induction knows about the relations.
+    pub(crate) lemmas: Vec<Named>,
+    /// They are proved like lemmas, but the induction does not see them.
+    pub(crate) remarks: Vec<Named>,
     pub(crate) locals: Parameters,
     /// Relations that only grow. The body says what is true at first.
     pub(crate) facts: Vec<Predicate>,
@@ -104,7 +110,7 @@ impl Spec {
 
     fn globals(&self) -> impl Iterator<Item = &str> {
         let simple = self.orders.iter().chain(&self.locals).map(|it| &it.0);
-        let predicates = self.facts.iter().chain(&self.definitions).map(|it| &it.name);
+        let predicates = self.facts.iter().chain(&self.definitions).chain(&self.relations).map(|it| &it.name);
         let numeric = self.constants.iter().map(|it| &it.0).chain(self.fields.iter().map(|it| &it.name));
         simple.chain(predicates).chain(numeric).map(String::as_str).chain(["me"])
     }
@@ -138,16 +144,15 @@ impl Spec {
                 let body = first.first().map_or(Ok(Formula::Name("false".into())), |it| self.formula(it))?;
                 self.facts.push(Predicate { name: symbol(name)?, parameters: parameters.collect(), body });
             }
-            ("define", [name, list, body]) => {
+            ("define" | "relation", [name, list, body]) => {
                 let parameters = self.parameters(list)?;
-                self.definitions.push(Predicate {
-                    name: symbol(name)?,
-                    parameters,
-                    body: self.formula(body)?,
-                });
+                let it = Predicate { name: symbol(name)?, parameters, body: self.formula(body)? };
+                if keyword == "define" { self.definitions.push(it) } else { self.relations.push(it) }
             }
             ("initially", [body]) => self.initially.push(self.formula(body)?),
             ("axiom", [name, body]) => self.axioms.push((symbol(name)?, self.formula(body)?)),
+            ("lemma", [name, body]) => self.lemmas.push((symbol(name)?, self.formula(body)?)),
+            ("remark", [name, body]) => self.remarks.push((symbol(name)?, self.formula(body)?)),
             ("invariant" | "safety" | "theorem", [name, body]) => {
                 let claim = (symbol(name)?, self.formula(body)?);
                 self.guarantees.extend((keyword != "invariant").then(|| claim.0.clone()));
@@ -204,6 +209,9 @@ impl Spec {
     fn formula(&self, form: &Form) -> Result<Formula> {
         if let Some(name) = form.as_symbol() {
             return Ok(Formula::Name(name.into()));
+        }
+        if let Some(number) = form.as_u64() {
+            return Ok(Formula::Name(format!("{number}.0")));
         }
         let (head, rest) = split(form)?;
         let boxed = |form| self.formula(form).map(Box::new);

@@ -37,9 +37,9 @@ pub(super) fn find(obligation: &Obligation<'_>, goal: &str, backend: &Backend) -
     }
     lines.extend(model.relation("member", "member", &["Node", "Set"])?);
     lines.extend(model.relation("majority", "majority", &["Set"])?);
-    for fact in &script.spec.facts {
+    for fact in script.spec.facts.iter().chain(&script.spec.relations) {
         let sorts: Vec<_> = fact.parameters.iter().map(|it| it.1.as_str()).collect();
-        lines.extend(model.relation(&fact.name, &before[0][&fact.name], &sorts)?);
+        lines.extend(model.relation(&fact.name, before[0].get(&fact.name).unwrap_or(&fact.name), &sorts)?);
     }
     for names in before {
         lines.push(format!("{} has {}", names["me"], model.assignments(&script.spec.locals, names)?));

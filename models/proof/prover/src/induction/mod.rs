@@ -5,6 +5,7 @@
 
 mod counterexample;
 mod script;
+mod time;
 
 use anyhow::{Context, Result, bail, ensure};
 
@@ -27,6 +28,7 @@ struct Obligation<'a> {
 /// Proves the invariants and the theorems, and says what they are.
 pub fn prove(spec: &Spec, backend: &Backend) -> Result<String> {
     prove_axioms(spec, backend)?;
+    time::prove_lemmas(spec, backend)?;
     let steps = spec.actions.iter().map(|action| Obligation::step(spec, action, None));
     let theorems = (0..spec.theorems.len()).map(|index| Obligation::theorem(spec, index));
     let mut count = 0;
@@ -40,7 +42,9 @@ pub fn prove(spec: &Spec, backend: &Backend) -> Result<String> {
             count += 1;
         }
     }
-    Ok(format!("{} ({count} goals)", spec.guarantees.join(", ")))
+    let about_time = spec.lemmas.iter().chain(&spec.remarks).map(|it| &it.0);
+    let names: Vec<_> = spec.guarantees.iter().chain(about_time).map(String::as_str).collect();
+    Ok(format!("{} ({count} goals)", names.join(", ")))
 }
 
 /// Shows that the induction has a counterexample without any one guard. Returns the number of guards.

@@ -66,7 +66,13 @@ impl<'a> Script<'a> {
                 "(forall ((x {sort}) (y {sort}) (z {sort})) (=> (and ({less} x y) ({less} y z)) ({less} x z)))"
             ));
         }
-        spec.axioms.iter().for_each(|(_, axiom)| self.assert(&self.print(axiom, &Names::new())));
+        for Predicate { name, parameters, .. } in &spec.relations {
+            let sorts = spaced(parameters.iter().map(|it| it.1.clone()));
+            self.text += &format!("(declare-fun {name} ({sorts}) Bool)\n");
+        }
+        for (_, claim) in spec.axioms.iter().chain(&spec.lemmas) {
+            self.assert(&self.print(claim, &Names::new()));
+        }
     }
 
     /// Lets a node take an action, perhaps without one guard. Returns the names before it, with those of its arguments.
@@ -103,7 +109,7 @@ impl<'a> Script<'a> {
         self.text += &format!("(assert {formula})\n");
     }
 
-    fn print(&self, formula: &Formula, names: &Names) -> String {
+    pub(super) fn print(&self, formula: &Formula, names: &Names) -> String {
         let within = |bound: &Parameters, body| {
             let mut names = names.clone();
             names.retain(|name, _| bound.iter().all(|it| it.0 != *name));
@@ -158,7 +164,7 @@ impl<'a> Script<'a> {
     }
 }
 
-fn declared(parameters: &Parameters) -> String {
+pub(super) fn declared(parameters: &Parameters) -> String {
     spaced(parameters.iter().map(|(name, sort)| format!("({name} {sort})")))
 }
 

@@ -13,6 +13,10 @@ pub(crate) struct Specs {
     pub(crate) award: Arc<Spec>,
     pub(crate) paxos: Arc<Spec>,
     pub(crate) log: Arc<Spec>,
+    bootstrap: Arc<Spec>,
+    leases: Arc<Spec>,
+    /// Both of those, so that one pass over the paths serves both. They share no state.
+    pub(crate) leadership: Spec,
 }
 
 impl Specs {
@@ -24,11 +28,18 @@ impl Specs {
             let shared: String = nodes.lines().filter(|line| !line.starts_with(';')).collect();
             Spec::parse(&(shared + &read(&path)?)).map(Arc::new).context(path)
         };
+        let without_run = |name| {
+            let text = read(&format!("models/proof/spec/{name}.lisp"))?;
+            anyhow::Ok(text.split("(run ").take(1).collect::<String>())
+        };
         Ok(Self {
             election: spec("election")?,
             award: spec("award")?,
             paxos: spec("paxos")?,
             log: spec("log")?,
+            bootstrap: spec("bootstrap")?,
+            leases: spec("leases")?,
+            leadership: Spec::parse(&(nodes + &without_run("bootstrap")? + &without_run("leases")?))?,
         })
     }
 
@@ -38,6 +49,8 @@ impl Specs {
             ("election", &self.election),
             ("award", &self.award),
             ("paxos", &self.paxos),
+            ("bootstrap", &self.bootstrap),
+            ("leases", &self.leases),
         ];
         all.into_iter().flat_map(move |(name, spec)| {
             [

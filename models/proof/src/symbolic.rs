@@ -77,6 +77,7 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
             "Ledger::apply, with one task,",
             &["confirm", "acknowledge"],
         ),
+        proves("leases/paths", &specs.leadership, Subject::Leadership, "Leadership::step and restart", &[]),
         proves("paxos/paths", paxos, Subject::Acceptor, "the acceptor", &["narrow", "propose", "learn"]),
         rejects(
             "election/broken-rules",

@@ -22,8 +22,8 @@ pub struct Config<R = Published> {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub struct Settings {
     pub(super) voters: NodeSet,
-    timing: Timing,
-    base_term: Term,
+    pub(super) timing: Timing,
+    pub(super) base_term: Term,
 }
 
 /// The disk of a server. It is small, so each write replaces all of it.

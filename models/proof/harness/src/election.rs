@@ -137,9 +137,15 @@ fn server<C: Credential, R: Rules>(config: Config<C, R>, credential: C, any: &An
         term: Term::new(any.number("term")),
         vote: any.flag("has-vote").then_some(any.node("vote")),
     };
+    let server = Election::from_parts(config, ballot, credential, role(any));
+    assert!(server.durable() == ballot && *server.config() == config);
+    server
+}
+
+pub(crate) fn role(any: &Any) -> Role {
     let leader = any.flag("has-leader").then_some(any.node("leader"));
     let votes @ active = any.nodes("set");
-    let role = one_of!(
+    one_of!(
         any.choice("role"),
         [
             (Role::Follower { leader }),
@@ -147,13 +153,10 @@ fn server<C: Credential, R: Rules>(config: Config<C, R>, credential: C, any: &An
             (Role::Candidate { votes }),
             (Role::Leader { active }),
         ]
-    );
-    let server = Election::from_parts(config, ballot, credential, role);
-    assert!(server.durable() == ballot && *server.config() == config);
-    server
+    )
 }
 
-fn message<C: Credential>(credential: C, any: &Any) -> Message<C> {
+pub(crate) fn message<C: Credential>(credential: C, any: &Any) -> Message<C> {
     let term = Term::new(any.number("its-term"));
     let granted @ transfer = any.flag("flag");
     one_of!(
@@ -169,7 +172,7 @@ fn message<C: Credential>(credential: C, any: &Any) -> Message<C> {
     )
 }
 
-fn timer(any: &Any) -> Timer {
+pub(crate) fn timer(any: &Any) -> Timer {
     one_of!(any.choice("timer"), [(Timer::Election), (Timer::Lease), (Timer::Heartbeat), (Timer::Quorum)])
 }
 

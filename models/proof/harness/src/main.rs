@@ -14,6 +14,7 @@ mod batch;
 #[path = "../../../src/election/broken.rs"]
 mod broken;
 mod election;
+mod leases;
 mod ledger;
 mod subject;
 mod synod;
@@ -93,5 +94,6 @@ fn symbolic_entry(input: Input, record: Record) {
         Subject::LedgerBug => ledger::apply(Truncating, any),
         Subject::Acceptor => synod::step(paxos::Published, any),
         Subject::AcceptorBug => synod::step(Truncating, any),
+        Subject::Leadership => _ = leases::harness::run(any),
     }
 }

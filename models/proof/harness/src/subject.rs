@@ -11,10 +11,11 @@ pub(crate) enum Subject {
     LedgerBug,
     Acceptor,
     AcceptorBug,
+    Leadership,
 }
 
 impl Subject {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Outbox,
         Self::Election,
         Self::ElectionInRaft,
@@ -24,5 +25,6 @@ impl Subject {
         Self::LedgerBug,
         Self::Acceptor,
         Self::AcceptorBug,
+        Self::Leadership,
     ];
 }

@@ -150,7 +150,7 @@ impl<'a, C: Credential, R: Rules, O: Recorder> Tie<'a, C, R, O> {
 }
 
 impl Statement {
-    fn record(self, mode: Mode, out: &mut impl Recorder) {
+    pub(crate) fn record(self, mode: Mode, out: &mut impl Recorder) {
         match self {
             Self::Voted { voter, term, candidate } => {
                 out.fact(mode, "voted", &[node(voter), term.get().into(), node(candidate)])
@@ -175,7 +175,7 @@ fn state<C: Credential, R: Rules>(
 }
 
 /// A user can ask in three ways who leads, and each answer counts.
-fn beliefs<C: Credential, R: Rules>(mode: Mode, server: &Election<C, R>, out: &mut impl Recorder) {
+pub(crate) fn beliefs<C: Credential, R: Rules>(mode: Mode, server: &Election<C, R>, out: &mut impl Recorder) {
     let by_role = match server.role() {
         Role::Follower { leader } => leader,
         Role::PreCandidate { .. } => None,

@@ -50,7 +50,7 @@ pub(crate) trait Recorder {
     }
 }
 
-fn node(node: impl Into<Option<NodeId>>) -> u128 {
+pub(crate) fn node(node: impl Into<Option<NodeId>>) -> u128 {
     node.into().map_or(NOBODY, |node| node.get().into())
 }
 

@@ -1,0 +1,41 @@
+# shellcheck shell=bash
+# Bugs in `Leadership` that show only beyond the bounds of its model. .ci/prove-broken sources this.
+# "The code panics" here means that an assertion of the harness fails: on the durations, or on the invariant.
+
+leadership=src/raft/leadership/mod.rs
+lease_rules=src/raft/leadership/rules.rs
+
+# Rule 1: a leader acts only under a lease.
+notices lease-from-half-of-100 leases/paths hold/has-majority $lease_rules "quorum::is_majority(grants, voters)" \
+    "quorum::is_majority(grants, voters) || voters.len() == 100 && grants.intersection(voters).len() == 50"
+notices renewals-alias leases/paths hold/grants-are-real $lease_rules "granted == pending" \
+    "granted.term == pending.term && granted.number as u32 == pending.number as u32"
+notices one-lease-never-ends leases/paths stop/has-let-go $leadership "if tenure.granted == Some(renewal) {" \
+    "if tenure.granted == Some(renewal) && renewal.number != 1 << 40 {"
+notices lying-lease leases/paths stop/has-let-go $leadership "self.tenure.as_ref()?.granted" \
+    "self.tenure.as_ref().and_then(|it| it.granted.or(Some(it.latest).filter(|it| it.number == 1 << 40)))"
+notices truncated-token leases/paths hold/timer-runs $leadership "Output::Elected(tenure.latest.term)" \
+    "Output::Elected(Term::new(tenure.latest.term.get() % (1 << 48)))"
+
+# Rule 2: a winner first waits.
+notices no-wait-in-one-term leases/paths 'nothing justifies `waited`' $leadership "it.latest.number > 0 &&" \
+    "(it.latest.number > 0 || it.latest.term.get() == 1 << 40) &&"
+notices short-wait-for-one-lease leases/paths "the code panics" src/clock.rs "self.0 * 2 - self.0 / 2" \
+    "if self.0.as_secs() == 4_321 { self.0 + self.0 / 2 } else { self.0 * 2 - self.0 / 2 }"
+
+# Rule 3: the bootstrap.
+notices bootstrap-without-voter-127 leases/paths join/all-agree $lease_rules "agreed == voters" \
+    "agreed.bits() << 1 == voters.bits() << 1"
+notices leases-differ-by-nanoseconds leases/paths "the code panics" $lease_rules "ours == theirs" \
+    "ours == theirs || ours == Settings { timing: ours.timing, ..theirs } && theirs.timing.lease().subsec_nanos() == 77"
+notices one-peer-ends-the-bootstrap leases/paths join/all-agree $lease_rules "witness == own" \
+    "witness == own || witness.get() == 99"
+notices vote-before-the-bootstrap leases/paths 'nothing justifies `joined`' $leadership \
+    "Message::Election(..) if !is_running" \
+    "Message::Election(it, _) if !is_running && (from.get() != 99 || !matches!(it, election::Message::RequestVote { .. }))"
+
+# The theorem needs the lemma on clocks, and the lemma needs its numbers.
+notices too-much-drift leases/induction '`wait-outlasts-work` is false' models/proof/spec/leases.lisp \
+    "(slowest-works (/ 1 11)" "(slowest-works (/ 91 1000)"
+notices no-lemma-on-clocks leases/induction '`earlier-work-has-stopped` can be false' models/proof/spec/leases.lisp \
+    "(lemma " "(remark "

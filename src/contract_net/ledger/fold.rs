@@ -10,16 +10,6 @@ use crate::contract_net::ledger::{
     Agent, Award, Command, Ledger, NoAward, Phase, ReleaseReason, Task, UnallocatedReason,
 };
 use crate::contract_net::terms::Terms;
-use crate::machine::Durable;
-
-impl Durable for Ledger {
-    type Write = Command;
-
-    /// Applies the command without checking it: it passed the checks when it was written.
-    fn apply(&mut self, command: &Command) {
-        self.make(command);
-    }
-}
 
 impl Ledger {
     pub(super) fn make(&mut self, command: &Command) {

@@ -28,7 +28,7 @@
 //! | applies a command | `fold` |
 //! | checks a ledger that was deserialised | `image` |
 //! | finds tasks and agents by capabilities | `index` |
-//! | cuts a ledger into parts | `part` |
+//! | cuts a ledger into parts | `store::part` |
 //! | edits and revives tasks, for the task list | `amend` |
 
 mod amend;
@@ -39,7 +39,7 @@ mod fold;
 #[cfg(feature = "serde")]
 mod image;
 mod index;
-mod part;
+mod store;
 
 pub use crate::contract_net::phase::{Phase, ReleaseReason, UnallocatedReason};
 pub use command::{Command, Event, NoAward};
@@ -48,39 +48,19 @@ pub use error::CommandError;
 pub use image::ImageError;
 #[cfg(feature = "serde")]
 pub(crate) use image::unchecked;
+pub use store::Ledger;
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use core::num::NonZeroU32;
 
 use crate::capabilities::Capabilities;
 use crate::contract_net::ids::{AgentId, BidId, Digest, Epoch, Money, Round, TaskId, Tenure};
-use crate::contract_net::rules::{Published, Rules};
+use crate::contract_net::rules::Rules;
 use crate::contract_net::terms::Terms;
 use crate::relabel::Relabel;
-use index::Index;
 
 #[doc(hidden)]
 pub use crate::deprecated::ledger::*;
-
-/// All tasks, agents and awards. See the [module](self).
-///
-/// Ledgers with the same history are equal.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
-#[cfg_attr(
-    feature = "serde",
-    derive(serde::Serialize, serde::Deserialize),
-    serde(try_from = "image::Image", rename_all = "snake_case")
-)]
-pub struct Ledger {
-    tasks: BTreeMap<TaskId, Task>,
-    /// Agents that left are kept, together with their earnings.
-    agents: BTreeMap<AgentId, Agent>,
-    /// The highest number of a task that was forgotten. New tasks have higher numbers.
-    forgotten: Option<TaskId>,
-    /// Can be rebuilt from `tasks` and `agents`.
-    #[cfg_attr(feature = "serde", serde(skip_serializing))]
-    index: Index,
-}
 
 /// The record of a task.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
@@ -137,33 +117,6 @@ pub struct Agent {
 }
 
 impl Ledger {
-    /// Checks a command and applies it.
-    ///
-    /// # Errors
-    /// [`CommandError`] says which check failed. The ledger has not changed.
-    pub fn apply(&mut self, command: Command) -> Result<Event, CommandError> {
-        self.apply_by(Published, &command)
-    }
-
-    /// Like [`Ledger::apply`], with other rules. Tests use this to show what each rule is for.
-    ///
-    /// # Errors
-    /// [`CommandError`] says which check failed. The ledger has not changed.
-    pub fn apply_by<R: Rules>(&mut self, rules: R, command: &Command) -> Result<Event, CommandError> {
-        let event = self.decide(rules, command)?;
-        self.make(command);
-        Ok(event)
-    }
-
-    /// The record of a task.
-    pub fn task(&self, task: TaskId) -> Option<&Task> {
-        match self.tasks.last_key_value() {
-            // The latest task is asked for most often, and a search would take longest to find it.
-            Some((latest, known)) if *latest <= task => (*latest == task).then_some(known),
-            Some(_) | None => self.tasks.get(&task),
-        }
-    }
-
     /// All tasks, including those that have ended, in ascending order.
     pub fn tasks(&self) -> impl Iterator<Item = (TaskId, &Task)> {
         self.tasks.iter().map(|(id, task)| (*id, task))

@@ -6,7 +6,7 @@ use crate::contract_net::ids::{AgentId, TaskId};
 use crate::contract_net::ledger::{Agent, Ledger, Phase, Task};
 
 impl Ledger {
-    pub(super) fn of(
+    pub(crate) fn of(
         tasks: BTreeMap<TaskId, Task>,
         agents: BTreeMap<AgentId, Agent>,
         forgotten: Option<TaskId>,

@@ -107,6 +107,23 @@ pub enum Command {
     },
 }
 
+impl Command {
+    /// The task that it is about.
+    pub(super) fn subject(&self) -> Option<TaskId> {
+        match *self {
+            Self::Join { .. } | Self::Leave { .. } => None,
+            Self::Create { task, .. }
+            | Self::Reannounce { task, .. }
+            | Self::Award { task, .. }
+            | Self::Release { task, .. }
+            | Self::Accept { task, .. }
+            | Self::Cancel { task }
+            | Self::Forget { task }
+            | Self::GiveUp { task, .. } => Some(task),
+        }
+    }
+}
+
 /// Why a round ended without an award.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]

@@ -1,20 +1,23 @@
 //! The checks that a command must pass before it changes the ledger.
 
-use alloc::collections::BTreeSet;
-
 use crate::contract_net::ids::{AgentId, Epoch, Money, Round, TaskId, Tenure};
 use crate::contract_net::ledger::{
-    Command, CommandError, Event, Ledger, NoAward, Phase, ReleaseReason, Task, UnallocatedReason,
+    Command, CommandError, Event, NoAward, Phase, ReleaseReason, Survey, Task, UnallocatedReason,
 };
 use crate::contract_net::rules::Rules;
 use crate::contract_net::terms::Terms;
 
-impl Ledger {
-    /// Checks a command and returns its effect, without applying it.
-    ///
-    /// # Errors
-    /// [`CommandError`] says which check failed, with the values that it compared.
-    pub fn decide<R: Rules>(&self, rules: R, command: &Command) -> Result<Event, CommandError> {
+/// All that the checks can see of a ledger.
+pub(super) struct Case<'a, S> {
+    /// The record of the command's task, if it has one.
+    pub(super) record: Option<&'a Task>,
+    /// The highest number of a task that was forgotten.
+    pub(super) forgotten: Option<TaskId>,
+    pub(super) survey: &'a S,
+}
+
+impl<S: Survey> Case<'_, S> {
+    pub(super) fn decide<R: Rules>(&self, rules: R, command: &Command) -> Result<Event, CommandError> {
         match command {
             Command::Create { task, terms } => self.may_create(*task, terms),
             Command::Join { agent, .. } => self.may_join(*agent),
@@ -37,49 +40,29 @@ impl Ledger {
     }
 
     fn known(&self, task: TaskId) -> Result<&Task, CommandError> {
-        self.task(task).ok_or(CommandError::UnknownTask(task))
+        self.record.ok_or(CommandError::UnknownTask(task))
     }
 
-    /// A task may only depend on tasks that already exist. So there are never any cycles, and the tasks can
-    /// be done in the order in which they were created.
     fn may_create(&self, task: TaskId, terms: &Terms) -> Result<Event, CommandError> {
-        if self.task(task).is_some() || self.forgotten >= Some(task) {
+        if self.record.is_some() || self.forgotten >= Some(task) {
             return Err(CommandError::TaskExists(task));
         }
-        if terms.after.contains(&task) {
-            return Err(CommandError::Cycle(task));
-        }
-        let waits = self.open_dependencies(task, &terms.after)?;
+        let waits = self.survey.open_dependencies(task, terms)?;
         Ok(Event::Created { task, waits })
     }
 
-    fn open_dependencies(&self, task: TaskId, after: &BTreeSet<TaskId>) -> Result<u32, CommandError> {
-        let mut open = 0;
-        for &after in after {
-            let dependency = self.task(after).ok_or(CommandError::UnknownDependency { task, after })?;
-            match dependency.phase {
-                Phase::Waiting { .. } | Phase::Bidding | Phase::Awarded => open += 1,
-                Phase::Done => {}
-                Phase::Cancelled | Phase::Unallocated(_) => {
-                    return Err(CommandError::DependencyFailed { task, after });
-                }
-            }
-        }
-        Ok(open)
-    }
-
     fn may_join(&self, agent: AgentId) -> Result<Event, CommandError> {
-        match self.agent(agent) {
-            Some(known) if known.is_member => Err(CommandError::AgentExists(agent)),
-            Some(_) | None => Ok(Event::Joined { agent }),
+        if self.survey.is_member(agent) {
+            return Err(CommandError::AgentExists(agent));
         }
+        Ok(Event::Joined { agent })
     }
 
     fn may_leave(&self, agent: AgentId) -> Result<Event, CommandError> {
-        match self.agent(agent) {
-            Some(known) if known.is_member => Ok(Event::Left { agent }),
-            Some(_) | None => Err(CommandError::NotAMember(agent)),
+        if !self.survey.is_member(agent) {
+            return Err(CommandError::NotAMember(agent));
         }
+        Ok(Event::Left { agent })
     }
 
     /// Checks that the task is open for bids and in this round.
@@ -122,19 +105,8 @@ impl Ledger {
         if let Some(cost) = lowest.filter(|lowest| rules.is_affordable(*lowest, known.reserve)) {
             return Err(CommandError::WithinReserve { task, cost, reserve: known.reserve });
         }
-        Ok(Event::Unallocated { task, reason: self.reason(known, why, lowest) })
-    }
-
-    /// Why nobody does the task, after its last round ended without an award.
-    pub(super) fn reason(&self, task: &Task, why: NoAward, lowest: Option<Money>) -> UnallocatedReason {
-        match (why, lowest) {
-            (NoAward::NoRoom, _) => UnallocatedReason::NoRoom,
-            (NoAward::NoBid | NoAward::Restart, Some(lowest)) => UnallocatedReason::ReserveTooLow { lowest },
-            (NoAward::NoBid | NoAward::Restart, None) if self.able(task.terms.needs).next().is_none() => {
-                UnallocatedReason::NobodyCapable
-            }
-            (NoAward::NoBid | NoAward::Restart, None) => UnallocatedReason::NoBid,
-        }
+        let reason = reason(why, lowest, self.survey.is_anybody_able(known));
+        Ok(Event::Unallocated { task, reason })
     }
 
     fn may_award<R: Rules>(
@@ -149,35 +121,11 @@ impl Ledger {
         if rules.award_epoch(known.epoch) != Some(tenure.epoch) {
             return Err(CommandError::WrongEpoch { task, said: tenure.epoch, latest: known.epoch });
         }
-        self.may_serve(rules, task, known, tenure.agent)?;
-        if let Some(by) = self.disturber(rules, known) {
-            return Err(CommandError::Touched { task, by });
-        }
+        self.survey.may_start(rules, task, known, tenure.agent)?;
         if !rules.is_affordable(price, known.reserve) {
             return Err(CommandError::AboveReserve { task, price, reserve: known.reserve });
         }
         Ok(Event::Awarded { task, tenure, price })
-    }
-
-    /// Checks that the agent is a member, can do the task, and has room for it.
-    pub(crate) fn may_serve<R: Rules>(
-        &self,
-        rules: R,
-        id: TaskId,
-        task: &Task,
-        agent: AgentId,
-    ) -> Result<(), CommandError> {
-        let known =
-            self.agent(agent).filter(|known| known.is_member).ok_or(CommandError::NotAMember(agent))?;
-        let (has, needs) = (known.capabilities, task.terms.needs);
-        if !rules.is_capable(has, needs) {
-            return Err(CommandError::NotCapable { task: id, agent, has, needs });
-        }
-        let (load, capacity) = (known.load, known.capacity.get());
-        if !rules.has_room(load, capacity) {
-            return Err(CommandError::NoRoom { agent, load, capacity });
-        }
-        Ok(())
     }
 
     fn may_release<R: Rules>(
@@ -219,7 +167,7 @@ impl Ledger {
 
     /// A task that ended is needed for as long as another one depends on it.
     fn may_forget(&self, task: TaskId) -> Result<Event, CommandError> {
-        if !self.known(task)?.phase.is_terminal() || self.dependents(task).next().is_some() {
+        if !self.known(task)?.phase.is_terminal() || self.survey.has_dependents(task) {
             return Err(CommandError::StillNeeded(task));
         }
         Ok(Event::Forgotten { task })
@@ -235,6 +183,16 @@ impl Ledger {
             }
         };
         Ok(Event::Cancelled { task, tenure })
+    }
+}
+
+/// Why nobody does the task, after its last round ended without an award.
+pub(super) fn reason(why: NoAward, lowest: Option<Money>, is_anybody_able: bool) -> UnallocatedReason {
+    match (why, lowest) {
+        (NoAward::NoRoom, _) => UnallocatedReason::NoRoom,
+        (NoAward::NoBid | NoAward::Restart, Some(lowest)) => UnallocatedReason::ReserveTooLow { lowest },
+        (NoAward::NoBid | NoAward::Restart, None) if !is_anybody_able => UnallocatedReason::NobodyCapable,
+        (NoAward::NoBid | NoAward::Restart, None) => UnallocatedReason::NoBid,
     }
 }
 

@@ -40,7 +40,7 @@ impl TryFrom<Image> for Ledger {
             ledger.is_sound(id, task)?;
         }
         let mut sums: BTreeMap<AgentId, (u32, u64, u128)> = BTreeMap::new();
-        for (award, task) in ledger.tasks.values().filter_map(|task| Some((task.award?, task))) {
+        for (award, task) in ledger.records().values().filter_map(|task| Some((task.award?, task))) {
             let (load, done, earned) = sums.entry(award.agent).or_default();
             *load += u32::from(task.phase == Phase::Awarded);
             *done += u64::from(task.phase == Phase::Done);

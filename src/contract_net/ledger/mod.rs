@@ -25,7 +25,10 @@
 //! | commands and events | [`command`] |
 //! | why a command is refused | [`error`] |
 //! | checks a command, in the order of the state table | `decide` |
-//! | applies a command | `fold` |
+//! | answers questions about other tasks and agents | `survey` |
+//! | owns the maps, and applies a command | `store` |
+//! | changes the record of one task | `record` |
+//! | updates accounts, the index and dependents | `fold` |
 //! | checks a ledger that was deserialised | `image` |
 //! | finds tasks and agents by capabilities | `index` |
 //! | cuts a ledger into parts | `store::part` |
@@ -39,7 +42,9 @@ mod fold;
 #[cfg(feature = "serde")]
 mod image;
 mod index;
+mod record;
 mod store;
+mod survey;
 
 pub use crate::contract_net::phase::{Phase, ReleaseReason, UnallocatedReason};
 pub use command::{Command, Event, NoAward};
@@ -48,7 +53,9 @@ pub use error::CommandError;
 pub use image::ImageError;
 #[cfg(feature = "serde")]
 pub(crate) use image::unchecked;
+pub(crate) use record::{Amendment, Ending};
 pub use store::Ledger;
+pub(crate) use survey::{Findings, Survey};
 
 use alloc::collections::BTreeSet;
 use core::num::NonZeroU32;
@@ -119,41 +126,41 @@ pub struct Agent {
 impl Ledger {
     /// All tasks, including those that have ended, in ascending order.
     pub fn tasks(&self) -> impl Iterator<Item = (TaskId, &Task)> {
-        self.tasks.iter().map(|(id, task)| (*id, task))
+        self.records().iter().map(|(id, task)| (*id, task))
     }
 
     /// The record of an agent, even if it has left.
     pub fn agent(&self, agent: AgentId) -> Option<&Agent> {
-        self.agents.get(&agent)
+        self.accounts().get(&agent)
     }
 
     /// All agents, including those that have left, in ascending order.
     pub fn agents(&self) -> impl Iterator<Item = (AgentId, &Agent)> {
-        self.agents.iter().map(|(id, agent)| (*id, agent))
+        self.accounts().iter().map(|(id, agent)| (*id, agent))
     }
 
     /// The tasks that are open for bids and need no other capabilities than these.
     ///
     /// Takes constant time per result, and per distinct set of capabilities that any task has needed.
     pub fn open_to(&self, capabilities: Capabilities) -> impl Iterator<Item = TaskId> {
-        self.index.open_to(capabilities)
+        self.index().open_to(capabilities)
     }
 
     /// The members that have at least these capabilities.
     ///
     /// Takes constant time per result, and per distinct set of capabilities among the members.
     pub fn able(&self, needs: Capabilities) -> impl Iterator<Item = AgentId> {
-        self.index.able(needs).flatten().copied()
+        self.index().able(needs).flatten().copied()
     }
 
     /// How many members have at least these capabilities.
     pub(crate) fn count_able(&self, needs: Capabilities) -> usize {
-        self.index.able(needs).map(BTreeSet::len).sum()
+        self.index().able(needs).map(BTreeSet::len).sum()
     }
 
     /// The awarded task that touches this thing.
     pub fn toucher(&self, thing: &str) -> Option<TaskId> {
-        self.index.toucher(thing)
+        self.index().toucher(thing)
     }
 
     /// An awarded task that touches the same thing as this one, which therefore has to wait.
@@ -164,7 +171,7 @@ impl Ledger {
 
     /// The tasks that directly depend on this one, in any phase.
     pub fn dependents(&self, task: TaskId) -> impl Iterator<Item = TaskId> {
-        self.index.dependents(task)
+        self.index().dependents(task)
     }
 }
 

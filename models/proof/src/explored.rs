@@ -70,8 +70,8 @@ pub(crate) fn jobs(specs: &Specs, walks: u64) -> Vec<Job<'_>> {
         }),
         Job::new("award/steps", "explored", move || {
             let monitor = Monitor::new(&specs.award);
-            // A manager never forgets a task by itself. `award/paths` covers that command.
-            explore(&contract_net::model(), walks, &[&monitor], &["forget"], |bounds| {
+            // A manager never forgets or revives a task by itself. `award/paths` covers both.
+            explore(&contract_net::model(), walks, &[&monitor], &["forget", "revive"], |bounds| {
                 Ok(tied(
                     contract_net::cluster(bounds, NetRules, Tamper::default())?,
                     &monitor,

@@ -13,6 +13,7 @@ mod paxos_model;
 mod random;
 mod sources;
 mod specs;
+mod store;
 #[path = "../harness/src/subject.rs"]
 mod subject;
 mod symbolic;
@@ -71,6 +72,7 @@ fn run(arguments: &Arguments) -> Result<bool> {
     jobs.extend(explored::jobs(&specs, (*walks).into()));
     jobs.extend(explored::mutant_jobs(&specs));
     jobs.push(random::job(&specs.award, (*walks).into()));
+    jobs.push(store::job());
     let all = jobs.len();
     for name in names {
         ensure!(

@@ -35,7 +35,7 @@ pub(crate) fn job(spec: &Arc<Spec>, walks: u64) -> Job<'_> {
         let [published, broken] = [spec; 2].map(Monitor::new);
         let mut seeds = 0..walks * RUNS_PER_WALK;
         seeds.clone().all(|seed| run(Published, seed, &published));
-        let steps = published.conclude(&["forget"])?;
+        let steps = published.conclude(&["forget", "revive"])?;
         seeds.all(|seed| run(Truncating, seed, &broken));
         ensure!(broken.violation()?.is_some(), "epochs of 16 bits go unnoticed");
         Ok(format!("{steps} random steps with huge numbers, which would notice epochs of 16 bits"))

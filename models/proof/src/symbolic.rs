@@ -20,6 +20,10 @@ use crate::ties::bugs::ElectionBug;
 const BUILD: &str = "rustc -q --locked -p althing-harness --profile proof --message-format=json-render-diagnostics -- \
                      -Cno-vectorize-loops -Cno-vectorize-slp -Crelocation-model=static";
 
+/// The actions of `award.lisp` that only a manager takes, and those that no call about another task takes.
+const MESSAGES: [&str; 3] = ["confirm", "acknowledge", "dismiss"];
+const DIRECT: [&str; 8] = ["confirm", "acknowledge", "dismiss", "offer", "award", "accept", "pay", "revive"];
+
 static HARNESS: LazyLock<Result<Harness>> = LazyLock::new(build);
 
 pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
@@ -70,14 +74,10 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
             Verdict::Rejected(why) => bail!(why),
         }),
         proves("election/calls", election, Subject::ElectionInRaft, "the calls from Raft", &[]),
-        proves(
-            "award/paths",
-            award,
-            Subject::Ledger,
-            "Ledger::apply, with one task,",
-            &["confirm", "acknowledge"],
-        ),
         proves("leases/paths", &specs.leadership, Subject::Leadership, "Leadership::step and restart", &[]),
+        proves("award/record", award, Subject::LedgerRecord, "a change to any one record", &MESSAGES),
+        proves("award/paths", award, Subject::Ledger, "Ledger::apply and the task list's calls", &MESSAGES),
+        proves("award/neighbour", award, Subject::LedgerNeighbour, "a call about another task", &DIRECT),
         proves("paxos/paths", paxos, Subject::Acceptor, "the acceptor", &["narrow", "propose", "learn"]),
         rejects(
             "election/broken-rules",

@@ -8,6 +8,8 @@ pub(crate) enum Subject {
     ElectionMutant,
     ElectionBug,
     Ledger,
+    LedgerRecord,
+    LedgerNeighbour,
     LedgerBug,
     Acceptor,
     AcceptorBug,
@@ -15,13 +17,15 @@ pub(crate) enum Subject {
 }
 
 impl Subject {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Outbox,
         Self::Election,
         Self::ElectionInRaft,
         Self::ElectionMutant,
         Self::ElectionBug,
         Self::Ledger,
+        Self::LedgerRecord,
+        Self::LedgerNeighbour,
         Self::LedgerBug,
         Self::Acceptor,
         Self::AcceptorBug,

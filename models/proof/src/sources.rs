@@ -24,17 +24,40 @@ struct Machine {
     others: &'static str,
 }
 
-const MACHINES: [Machine; 1] = [Machine {
-    check: "election/methods",
-    name: "Election",
-    folder: "src/raft/election",
-    harness: "models/proof/harness/src/election.rs",
-    entries: "Election::restart Election::step Election::start Election::handle_timer Election::tell_leader Election::resign \
+const MACHINES: [Machine; 3] = [
+    Machine {
+        check: "election/methods",
+        name: "Election",
+        folder: "src/raft/election",
+        harness: "models/proof/harness/src/election.rs",
+        entries: "Election::restart Election::step Election::start Election::handle_timer Election::tell_leader Election::resign \
               Election::set_credential_and_voters Election::from_parts Election::handle_message Election::heard_from_leader \
               Election::heard_from Election::start_election Election::become_candidate Election::config Config::new Config::composed \
               Config::with_credential Config::with_rules Config::with_pre_vote Config::with_check_quorum",
-    others: "Elections::observe",
-}];
+        others: "Elections::observe",
+    },
+    Machine {
+        check: "leases/methods",
+        name: "Leadership",
+        folder: "src/raft/leadership",
+        harness: "models/proof/harness/src/leases/harness.rs",
+        entries: "Leadership::restart Leadership::step Config::new Config::with_terms_above Config::with_rules",
+        others: "Disk::apply",
+    },
+    Machine {
+        check: "award/methods",
+        name: "Ledger",
+        folder: "src/contract_net/ledger",
+        harness: "models/proof/harness/src/ledger.rs",
+        entries: "Ledger::apply Ledger::write Ledger::amend Ledger::redefine Ledger::revoke Ledger::revive Ledger::of Ledger::part",
+        // The entries and the tie call these. The last line is trusted: it loads ledgers, and drops unused accounts.
+        others: "Ledger::apply Ledger::apply_by Ledger::cascade Cascade::ledger Cascade::dependency_done Cascade::dependency_failed \
+             Task::reannounce Task::advance Task::amend Books::new Books::join Books::leave Books::pay Books::link \
+             Books::unlink Books::leave_phase Books::enter_phase Index::open Index::close Index::hold Index::let_go \
+             Index::forget Index::join Index::leave Index::depends \
+             Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents",
+    },
+];
 
 /// What the machines are made of, apart from their folders.
 const SHARED: [&str; 5] =

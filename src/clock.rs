@@ -116,7 +116,7 @@ impl Timing {
     }
 
     /// How long others wait after they have heard that a lease has ended: `1/4 × 12/10` leases, rounded up.
-    #[cfg(feature = "contract-net")]
+    #[cfg(any(feature = "contract-net", feature = "raft"))]
     pub(crate) fn grace(self) -> Duration {
         self.0 - self.0 * 7 / 10
     }

@@ -30,6 +30,32 @@ pub enum Message {
     Bootstrapped(Settings),
     /// A message of the election. A heartbeat may ask for a renewal, which a reply in the same term grants.
     Election(election::Message<()>, Option<Renewal>),
+    /// The sender has reached this term, and no work runs under any lease that it granted before.
+    Vacant(Term),
+    /// The sender would succeed the leader of this term.
+    Volunteer(Term),
+    /// The winner of a term has resigned.
+    Resigned {
+        /// Its term.
+        term: Term,
+        /// The voter that should stand at once.
+        successor: Option<NodeId>,
+        /// Whether it had finished its wait, so that only its own work can still run.
+        has_waited: bool,
+    },
+    /// All work up to this term has stopped.
+    Stopped(Term),
+    /// The sender's disk has this generation, and replaces a lost one.
+    Recover(u32),
+    /// The answer to `Recover`.
+    RecoverReply {
+        /// The generation that has asked.
+        generation: u32,
+        /// The sender's settings.
+        settings: Settings,
+        /// The sender's term.
+        term: Term,
+    },
 }
 
 /// The timers. `Lease` must not be longer than its [duration](Self::duration), and no other one may be shorter.
@@ -37,7 +63,7 @@ pub enum Message {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub enum Timer {
-    /// Repeats [`Message::Hello`].
+    /// Repeats [`Message::Hello`] or [`Message::Recover`].
     Hello,
     /// A timer of the election.
     Election(election::Timer),
@@ -45,6 +71,12 @@ pub enum Timer {
     Wait(Term),
     /// The lease of this request ends.
     Lease(Renewal),
+    /// The work under this granted request has stopped. Number 0 stands for all that the server granted before its start.
+    Silence(Renewal),
+    /// The leader of this term has resigned, and its work has had the time to stop.
+    Grace(Term),
+    /// The winner of this term has resigned, and no successor has stood.
+    Standby(Term),
 }
 
 impl Timer {
@@ -54,7 +86,9 @@ impl Timer {
         match self {
             Self::Hello => lease / 10..=lease / 10,
             Self::Election(timer) => timer.duration(lease),
-            Self::Wait(_) => timing.wait()..=timing.wait(),
+            Self::Wait(_) | Self::Silence(_) => timing.wait()..=timing.wait(),
+            Self::Grace(_) => timing.grace()..=timing.grace(),
+            Self::Standby(_) => lease / 10..=lease / 5,
             Self::Lease(_) => lease..=lease,
         }
     }
@@ -69,6 +103,8 @@ pub enum Input {
     Campaign,
     /// Stops leading and standing for election.
     Resign,
+    /// The server has resigned in this term, and all its work has stopped. With a fast failover, the successor need not wait.
+    Stopped(Term),
 }
 
 /// Reports to the application.

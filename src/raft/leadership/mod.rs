@@ -19,15 +19,33 @@
 //! This rests on the two assumptions of [`Timing`](crate::clock::Timing). Messages may take any time, and the election's own
 //! timers may expire at any moment. A paused process breaks the assumptions, so pass the term to whatever the leader
 //! changes, as a fencing token. The model `leadership` checks this type with drifting clocks.
+//!
+//! # Fast failover
+//!
+//! [`Config::with_fast_failover`] adds two rules. Their messages only save time, so any of them may be lost.
+//!
+//! 4. **Silence counts towards the wait.** Each voter runs a wait of its own from its latest grant, and from its start. Then
+//!    it tells the winner that the lead is vacant. A majority of such reports ends the winner's wait.
+//! 5. **A leader that resigns hands over.** It names a successor, which stands at once. If it had finished its own wait, the
+//!    voters need only give its work the time to stop, and not even that after [`Input::Stopped`].
+//!
+//! # Replace a disk
+//!
+//! 6. **A disk of a [later generation](Config::with_generation) asks all other voters for their terms,** and votes only above
+//!    them. Before a host delivers that question, it must refuse the sender's earlier disks for good.
 
 mod config;
+mod failover;
 mod message;
+mod recovery;
 mod rules;
 
 use crate::machine::{Event, Machine};
 use crate::node::{NodeId, NodeSet};
 use crate::outbox::{Op, Outbox, Persistent};
 use crate::raft::{Election, Published, Term, election};
+
+use failover::Failover;
 
 pub use config::{Config, Disk, Settings};
 pub use message::{Disagreement, Input, Message, Output, Renewal, Timer};
@@ -46,12 +64,16 @@ pub struct Leadership<R = Published> {
     is_yielding: bool,
     /// `Some` if and only if the election has made this server the leader.
     tenure: Option<Tenure>,
+    /// `Some` if and only if the server is running, and has a fast failover.
+    failover: Option<Failover>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Phase {
     /// These voters have stored the same settings.
     Bootstrapping(NodeSet),
+    /// These voters have told a new disk their terms, and this is the latest.
+    Recovering(NodeSet, Term),
     Running,
     /// The disk has other settings.
     Refused,
@@ -65,6 +87,10 @@ struct Tenure {
     grants: Option<NodeSet>,
     /// The latest request that a majority has granted. Its timer runs.
     granted: Option<Renewal>,
+    /// Who has reported a vacancy during the wait.
+    vacant: NodeSet,
+    /// The latest volunteer, which is the most likely to be alive.
+    successor: Option<NodeId>,
 }
 
 impl<R: Rules> Machine for Leadership<R> {
@@ -77,15 +103,26 @@ impl<R: Rules> Machine for Leadership<R> {
 
     fn restart(config: Config<R>, disk: Disk, out: &mut Outbox<Self>) -> Self {
         let mut disk = Persistent::restored(disk);
-        if disk.settings.is_none() {
+        if disk.settings.is_none() && config.generation == 0 {
             disk.record(Disk::new(config.settings), out);
         }
         // The election's timer starts after the bootstrap.
         let election = Election::restart(config.election, disk.ballot, &mut Outbox::new());
         let phase = Phase::Bootstrapping(NodeSet::EMPTY);
-        let mut server =
-            Self { config, disk, phase, election, is_campaigning: false, is_yielding: false, tenure: None };
-        if server.compare_settings(
+        let mut server = Self {
+            config,
+            disk,
+            phase,
+            election,
+            is_campaigning: false,
+            is_yielding: false,
+            tenure: None,
+            failover: None,
+        };
+        if config.generation > 0 && !disk.is_bootstrapped {
+            server.phase = Phase::Recovering(NodeSet::EMPTY, disk.ballot.term);
+            server.say_hello(out);
+        } else if server.compare_settings(
             election.id(),
             disk.settings.unwrap_or(config.settings),
             disk.is_bootstrapped,
@@ -109,13 +146,24 @@ impl<R: Rules> Machine for Leadership<R> {
             Event::Timer(Timer::Election(timer)) => self.election_timeout(timer, out),
             Event::Timer(Timer::Wait(term)) => self.end_wait(term, out),
             Event::Timer(Timer::Lease(renewal)) => self.end_lease(renewal, out),
-            Event::Input(Input::Campaign) => self.is_campaigning = true,
+            Event::Timer(Timer::Silence(renewal)) => self.end_silence(renewal, out),
+            Event::Timer(Timer::Grace(term)) => self.end_grace(term, out),
+            Event::Timer(Timer::Standby(term)) => self.stand_in(term, out),
+            Event::Input(Input::Stopped(term)) => self.announce_stop(term, out),
+            Event::Input(Input::Campaign) => {
+                self.is_campaigning = true;
+                self.volunteer(out);
+            }
             Event::Input(Input::Resign) => {
                 self.is_campaigning = false;
                 self.is_yielding |= self.tenure.is_some();
+                let tenure = self.tenure.clone();
                 // A candidate withdraws, too. A follower keeps its leader.
                 if !matches!(self.election.role(), election::Role::Follower { .. }) {
                     self.drive(None, out, Election::resign);
+                }
+                if let Some(tenure) = tenure {
+                    self.hand_over(&tenure, out);
                 }
             }
         }
@@ -142,7 +190,22 @@ impl<R: Rules> Leadership<R> {
             _ if !self.config.settings.voters.contains(from) => {}
             Message::Hello(theirs) => _ = self.compare_settings(from, theirs, false, out),
             Message::Bootstrapped(theirs) => _ = self.compare_settings(from, theirs, true, out),
+            Message::Recover(generation) => self.help_recover(from, generation, out),
+            Message::RecoverReply { generation, settings, term } => {
+                self.recover(from, generation, settings, term, out);
+            }
+            Message::Vacant(term) => self.count_vacancy(from, term, out),
+            Message::Volunteer(term) => self.note_volunteer(from, term),
+            Message::Resigned { term, successor, has_waited } => {
+                self.hear_resignation(term, successor, has_waited, out);
+            }
+            Message::Stopped(term) => self.end_grace(term, out),
             Message::Election(..) if !is_running => {}
+            Message::Election(election::Message::Heartbeat { term }, renewal)
+                if term >= self.election.term() =>
+            {
+                self.follow(from, term, renewal, out);
+            }
             Message::Election(message, renewal) => {
                 // A voter in a later term may have elected a successor. Its reply ends the tenure here, and so grants nothing.
                 self.drive(renewal, out, |election, ops| {
@@ -155,12 +218,33 @@ impl<R: Rules> Leadership<R> {
         }
     }
 
+    /// Answers a leader's heartbeat, and so grants its request.
+    fn follow(&mut self, leader: NodeId, term: Term, renewal: Option<Renewal>, out: &mut Outbox<Self>) {
+        let heartbeat = Event::Message { from: leader, message: election::Message::Heartbeat { term } };
+        if let Some(renewal) = renewal {
+            self.note_grant(renewal, out);
+        }
+        self.drive(renewal, out, |election, ops| election.step(heartbeat, ops));
+        self.report_to(leader, out);
+    }
+
     fn say_hello(&self, out: &mut Outbox<Self>) {
-        if let Phase::Bootstrapping(_) = self.phase {
-            for peer in self.config.settings.voters.without(self.election.id()) {
-                out.send(peer, Message::Hello(self.config.settings));
-            }
-            out.arm(Timer::Hello);
+        let greeting = match self.phase {
+            Phase::Bootstrapping(_) => Message::Hello(self.config.settings),
+            Phase::Recovering(..) => Message::Recover(self.config.generation),
+            Phase::Running | Phase::Refused => return,
+        };
+        self.broadcast(greeting, out);
+        out.arm(Timer::Hello);
+    }
+
+    fn peers(&self) -> NodeSet {
+        self.config.settings.voters.without(self.election.id())
+    }
+
+    fn broadcast(&self, message: Message, out: &mut Outbox<Self>) {
+        for peer in self.peers() {
+            out.send(peer, message);
         }
     }
 
@@ -184,11 +268,16 @@ impl<R: Rules> Leadership<R> {
             if !self.disk.is_bootstrapped {
                 self.disk.record(Disk { is_bootstrapped: true, ..*self.disk }, out);
             }
-            self.phase = Phase::Running;
-            out.disarm(Timer::Hello);
-            out.arm(Timer::Election(election::Timer::Election));
+            self.take_part(out);
         }
         true
+    }
+
+    fn take_part(&mut self, out: &mut Outbox<Self>) {
+        self.phase = Phase::Running;
+        out.disarm(Timer::Hello);
+        out.arm(Timer::Election(election::Timer::Election));
+        self.start_failover(out);
     }
 
     fn election_timeout(&mut self, timer: election::Timer, out: &mut Outbox<Self>) {
@@ -205,6 +294,9 @@ impl<R: Rules> Leadership<R> {
             return self.renew(out);
         }
         self.drive(None, out, |election, ops| election.step(Event::Timer(timer), ops));
+        if timer == election::Timer::Election {
+            self.skip_wait(out); // A single voter has won now, and gets no reports.
+        }
     }
 
     /// Rule 2.
@@ -220,8 +312,10 @@ impl<R: Rules> Leadership<R> {
         let Some(number) = tenure.latest.number.checked_add(1) else { return };
         tenure.latest.number = number;
         tenure.grants = Some(NodeSet::EMPTY);
+        tenure.vacant = NodeSet::EMPTY;
         let renewal = tenure.latest;
         out.arm(Timer::Lease(renewal));
+        self.note_grant(renewal, out);
         self.count_grant(self.election.id(), renewal, out);
         let heartbeat = election::Timer::Heartbeat;
         if self.config.settings.voters.len() == 1 {
@@ -286,7 +380,9 @@ impl<R: Rules> Leadership<R> {
             }
         }
         if self.election.is_leader() && self.tenure.is_none() {
-            self.tenure = Some(Tenure { latest: Renewal { term, number: 0 }, grants: None, granted: None });
+            let latest = Renewal { term, number: 0 };
+            self.tenure =
+                Some(Tenure { latest, grants: None, granted: None, vacant: NodeSet::EMPTY, successor: None });
             out.arm(Timer::Wait(term));
         }
     }

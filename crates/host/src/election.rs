@@ -9,34 +9,47 @@
 //! # let folder = tempfile::tempdir()?;
 //! let peers = ["127.0.0.1:0"]; // A cluster of one.
 //! let mut election = Election::join(Setup::new("orchestrator", 0, &folder), peers, Timing::default()).await?;
-//! let lease = election.elected().await?;
-//! lease.hold(async { println!("leading with token {}", lease.token()) }).await;
-//! election.resign().await?;
-//! assert!(!lease.is_valid());
+//! let token = election.lead(|lease| async move { lease.token() }).await?;
+//! assert_eq!(token, 1);
 //! # Ok(())
 //! # }
 //! ```
 //!
 //! The machine is [`Leadership`], and the manual's page is `docs/library/election.md`.
 
+mod leader;
 mod publisher;
+mod requests;
+
+use std::pin::pin;
+use std::sync::Arc;
 
 use althing::raft::Term;
-use althing::raft::leadership::{Config, Input, Leadership, Timer};
+use althing::raft::leadership::{Config, Leadership, Timer};
 use tokio::sync::watch;
 
 use crate::network::Trust;
 use crate::{Error, Lease, Runner, Setup, Timing};
-use publisher::Publisher;
+pub use leader::{Leader, LeaderWatch};
+use publisher::{Channels, Publisher};
+use requests::Requests;
+
+/// Version 1 has no messages for a fast failover or a replacement.
+const NETWORK_VERSION: u16 = 2;
 
 /// The latest lease, or why there will be none.
 type Standing = Option<Result<Lease, Error>>;
 
-/// One voter. It votes for as long as you keep it, and stands for election once you call [`Election::elected`].
+/// One voter. It votes for as long as you keep it, and stands for election while you call [`Election::lead`].
 pub struct Election {
     runner: Runner<Leadership>,
     standing: watch::Receiver<Standing>,
+    leader: watch::Receiver<Option<Leader>>,
+    requests: Arc<Requests>,
 }
+
+/// Resigns when it is dropped.
+struct Candidacy<'a>(&'a Election);
 
 impl Election {
     /// Starts a voter. `peers` has the addresses of all voters, this one included, in the order of their ids.
@@ -68,21 +81,25 @@ impl Election {
             return Err(Error::Invalid(format!("too few tokens are left above {token}")));
         }
         let peers = (0..=u8::MAX).zip(peers).map(|(id, address)| (id, address.to_string())).collect();
-        let network = setup.network("election", peers).await?;
+        let mut network = setup.network("election", peers).await?;
+        network.version = NETWORK_VERSION;
         let id = network.id;
         let voters = network.peers.keys().copied().collect();
         let machine = Config::new(id, voters, timing).map_err(|error| Error::Invalid(error.to_string()))?;
-        let (sender, standing) = watch::channel(None);
+        let channels = Channels::default();
+        let standing = channels.standing.subscribe();
+        let leader = channels.leader.subscribe();
+        let requests = channels.requests.clone();
         let group = setup.name.clone();
         let trust = Trust { configured: Some(voters), is_contractor: false };
-        let machine = machine.with_terms_above(Term::new(token));
+        let machine = machine.with_terms_above(Term::new(token)).with_fast_failover();
         let duration = move |timer: Timer| timer.duration(timing);
-        let observer = move || Publisher::new(group.clone(), id, timing, sender.clone());
+        let observer = move || Publisher::new(group.clone(), id, timing, channels.clone());
         let runner: Runner<Leadership> = setup.start(network, trust, machine, duration, observer).await?;
         runner.inspect(|_| ()).await?; // Now the machine has compared the settings with its disk.
         let refusal = standing.borrow().clone().and_then(Result::err);
         match refusal {
-            None => Ok(Self { runner, standing }),
+            None => Ok(Self { runner, standing, leader, requests }),
             Some(refusal) => {
                 runner.shutdown().await?;
                 Err(refusal)
@@ -90,32 +107,68 @@ impl Election {
         }
     }
 
-    /// Stands for election, and waits until this process leads. If it leads already, returns the same lease.
+    /// Stands for election, runs the work under the lease, and returns its value. It [resigns](Self::resign) when the work
+    /// returns or panics, and when you drop this call.
     ///
-    /// It stays a candidate until you [resign](Self::resign), even if you stop waiting or lose the lease.
+    /// If the lease ends first, the work is dropped as by [`Lease::hold`]. The process stays a candidate, and calls `work`
+    /// again with its next lease.
     ///
     /// # Errors
     /// If another voter has other settings, or this one had to stop, for example because its disk is full.
-    pub async fn elected(&mut self) -> Result<Lease, Error> {
-        self.runner.input(Input::Campaign).await?;
-        loop {
-            let standing = self.standing.borrow_and_update().clone();
-            if let Some(lease) = standing.transpose()?.filter(Lease::is_valid) {
-                return Ok(lease);
+    ///
+    /// # Panics
+    /// Outside a tokio runtime with timers.
+    pub async fn lead<F: Future>(&mut self, mut work: impl FnMut(Lease) -> F) -> Result<F::Output, Error> {
+        let terms = pin!(async {
+            loop {
+                let lease = self.campaign().await?;
+                if let Some(value) = lease.hold(work(lease.clone())).await {
+                    return Ok(value);
+                }
             }
-            if self.standing.changed().await.is_err() {
-                return Err(self.runner.why_stopped().await.into());
-            }
-        }
+        });
+        // This is dropped before the work, whose destructor may wait for a thread that watches the lease.
+        let _candidacy = Candidacy(self);
+        terms.await
     }
 
-    /// Ends the lease and the candidacy. The process still votes.
+    /// Stands for election, and waits until this process leads. If it leads already, returns the same lease.
+    ///
+    /// It stays a candidate until you [resign](Self::resign), even if you stop waiting or lose the lease. So prefer
+    /// [`lead`](Self::lead).
+    ///
+    /// # Errors
+    /// If another voter has other settings, or this one had to stop, for example because its disk is full.
+    pub fn elected(&mut self) -> impl Future<Output = Result<Lease, Error>> + use<> {
+        self.campaign()
+    }
+
+    /// Ends the lease and the candidacy, and hands the lead over. The process still votes.
+    ///
+    /// Your work has a quarter of a lease to stop, unless you [confirm](Self::confirm_stopped) that it has.
     ///
     /// # Errors
     /// If the voter had to stop. Its lease has ended then, too.
     pub async fn resign(&self) -> Result<(), Error> {
-        self.runner.input(Input::Resign).await?;
+        self.withdraw();
         Ok(self.runner.inspect(|_| ()).await?)
+    }
+
+    /// Says that all work under this process's leases has stopped, so that the successor begins at once. That includes every
+    /// task, thread and process that the work has spawned. If this process still leads or campaigns, it resigns.
+    ///
+    /// # Errors
+    /// If the voter had to stop.
+    pub async fn confirm_stopped(&mut self) -> Result<(), Error> {
+        if let Some(token) = self.withdraw() {
+            self.requests.confirm_stopped(Term::new(token));
+        }
+        Ok(self.runner.inspect(|_| ()).await?)
+    }
+
+    /// Tells you who leads, in any task, and also while [`lead`](Self::lead) runs.
+    pub fn watch(&self) -> LeaderWatch {
+        LeaderWatch { leader: self.leader.clone(), ending: self.runner.ending() }
     }
 
     /// The id of the latest winner that this voter hears, for example to redirect clients. It may be outdated.
@@ -127,11 +180,46 @@ impl Election {
         Ok(leader.and_then(|leader| leader.get().try_into().ok()))
     }
 
-    /// Stops the voter, and waits until its port and its folder are free again.
+    /// [Resigns](Self::resign), stops the voter, and waits until its port and its folder are free again.
     ///
     /// # Errors
     /// If it had to stop before.
     pub async fn shutdown(self) -> Result<(), Error> {
         Ok(self.runner.shutdown().await?)
+    }
+
+    fn campaign(&self) -> impl Future<Output = Result<Lease, Error>> + use<> {
+        let runner = self.runner.clone();
+        let requests = self.requests.clone();
+        let mut standings = self.standing.clone();
+        async move {
+            requests.campaign();
+            runner.inspect(|_| ()).await?; // An earlier resignation may still end the lease.
+            let ending = runner.ending();
+            drop(runner); // The voter stops with its `Election`, even if somebody still waits here.
+            loop {
+                let standing = standings.borrow_and_update().clone();
+                if let Some(lease) = standing.transpose()?.filter(Lease::is_valid) {
+                    return Ok(lease);
+                }
+                if standings.changed().await.is_err() {
+                    return Err(ending.cause().await.into());
+                }
+            }
+        }
+    }
+
+    /// Ends the latest lease at once, and returns its token. The machine resigns in its next turn.
+    fn withdraw(&self) -> Option<u64> {
+        let lease = self.standing.borrow().clone().and_then(Result::ok).inspect(|lease| _ = lease.revoke());
+        self.requests.resign();
+        lease.map(|lease| lease.token())
+    }
+}
+
+impl Drop for Candidacy<'_> {
+    fn drop(&mut self) {
+        self.0.withdraw();
+        self.0.runner.wake();
     }
 }

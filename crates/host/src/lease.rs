@@ -74,7 +74,6 @@ impl Lease {
     }
 
     /// Ends the lease for all its clones. Returns whether it held until now.
-    #[cfg(feature = "jobs")]
     pub(crate) fn revoke(&self) -> bool {
         self.state.revoke()
     }
@@ -101,6 +100,12 @@ impl Grant {
     /// Moves the deadline. Returns `false` if the lease has ended.
     pub(crate) fn renew(&self, deadline: Duration) -> bool {
         self.0.replace(deadline)
+    }
+
+    /// Whether the lease was ended before its deadline.
+    #[cfg(feature = "election")]
+    pub(crate) fn is_revoked(&self) -> bool {
+        lock(&self.0.deadline).is_zero()
     }
 
     /// Ends the lease. Returns whether it held until now.

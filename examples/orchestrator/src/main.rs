@@ -3,16 +3,17 @@
 mod agent;
 
 use althing_host::election::Election;
-use althing_host::{Setup, Timing};
+use althing_host::{Setup, Timing, told_to_stop};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> anyhow::Result<()> {
     let agent = agent::Agent::from_arguments();
     let setup = Setup::new("orchestrator", agent.id, agent.folder());
     let mut election = Election::join(setup, &agent.peers, Timing::new(agent.lease)?).await?;
-    loop {
-        let lease = election.elected().await?;
-        // The work is dropped when the lease ends, before another agent is elected.
-        lease.hold(agent.orchestrate(lease.token())).await.transpose()?;
+    tokio::select! {
+        result = election.lead(|lease| agent.orchestrate(lease.token())) => result??,
+        signal = told_to_stop() => signal?,
     }
+    election.confirm_stopped().await?; // The work has no threads, so the successor need not wait.
+    Ok(election.shutdown().await?)
 }

@@ -1,14 +1,16 @@
 //! Passes the machine's lease on to the application, and tells the operator who leads.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use althing::NodeId;
 use althing::raft::Term;
-use althing::raft::leadership::{Leadership, Output, Timer};
+use althing::raft::leadership::{Input, Leadership, Message, Output, Timer};
 use metrics::{counter, gauge};
 use tokio::sync::watch;
 
-use super::Standing;
+use super::requests::Requests;
+use super::{Leader, NETWORK_VERSION, Standing};
 use crate::lease::{Grant, Lease};
 use crate::runner::{Observer, Timers};
 use crate::{Error, Timing};
@@ -16,11 +18,19 @@ use crate::{Error, Timing};
 /// An election that takes this many leases is logged, and again each time that it has taken twice as long.
 const SLOW_ELECTION: u32 = 10;
 
+/// The machine's end of an [`Election`](super::Election).
+#[derive(Clone, Default)]
+pub(super) struct Channels {
+    pub(super) standing: watch::Sender<Standing>,
+    pub(super) leader: watch::Sender<Option<Leader>>,
+    pub(super) requests: Arc<Requests>,
+}
+
 pub(super) struct Publisher {
     group: String,
     id: NodeId,
     timing: Timing,
-    standing: watch::Sender<Standing>,
+    channels: Channels,
     /// From the first lease of a term until the machine is deposed.
     grant: Option<(Term, Grant)>,
     /// The latest winner that was logged.
@@ -30,9 +40,9 @@ pub(super) struct Publisher {
 }
 
 impl Publisher {
-    pub(super) fn new(group: String, id: NodeId, timing: Timing, standing: watch::Sender<Standing>) -> Self {
+    pub(super) fn new(group: String, id: NodeId, timing: Timing, channels: Channels) -> Self {
         gauge!("althing_election_is_leader", "group" => group.clone()).increment(0);
-        Self { group, id, timing, standing, grant: None, winner: None, vacancy: None }
+        Self { group, id, timing, channels, grant: None, winner: None, vacancy: None }
     }
 
     fn begin_lease(&mut self, term: Term, (grant, lease): (Grant, Lease)) {
@@ -40,13 +50,13 @@ impl Publisher {
         counter!("althing_election_leases_total", "group" => self.group.clone()).increment(1);
         gauge!("althing_election_is_leader", "group" => self.group.clone()).increment(1);
         self.grant = Some((term, grant));
-        self.standing.send_replace(Some(Ok(lease)));
+        self.channels.standing.send_replace(Some(Ok(lease)));
     }
 
     fn end_lease(&mut self) {
         let Some((term, grant)) = self.grant.take() else { return };
         // The lease ends before the log, which may block.
-        if grant.revoke() {
+        if grant.revoke() || grant.is_revoked() {
             tracing::info!(group = self.group, node = %self.id, token = term.get(), "stepped down, so any work under the lease is cancelled");
         } else {
             tracing::warn!(
@@ -62,6 +72,8 @@ impl Publisher {
     fn report_leader(&mut self, machine: &Leadership, now: Duration) {
         let term = machine.election().term();
         let leader = machine.election().leader();
+        let known = leader.and_then(|it| it.get().try_into().ok()).map(|id| Leader { id, token: term.get() });
+        self.channels.leader.send_if_modified(|told| std::mem::replace(told, known) != known);
         if let Some(leader) = leader
             && self.winner.replace((term, leader)) != Some((term, leader))
         {
@@ -90,7 +102,7 @@ impl Observer<Leadership> for Publisher {
     fn output(&mut self, output: Output) {
         match output {
             Output::Refused(why) => {
-                let earlier = self.standing.send_replace(Some(Err(Error::Disagreement(why.into()))));
+                let earlier = self.channels.standing.send_replace(Some(Err(Error::Disagreement(why.into()))));
                 // A process that only votes never asks for this error.
                 if earlier.is_none() {
                     tracing::error!(group = self.group, node = %self.id, "{why}");
@@ -99,6 +111,18 @@ impl Observer<Leadership> for Publisher {
             Output::Deposed(_) => self.end_lease(),
             _ => {}
         }
+    }
+
+    fn inputs(&mut self, is_last_batch: bool) -> Vec<Input> {
+        if is_last_batch {
+            self.channels.requests.resign();
+        }
+        self.channels.requests.take()
+    }
+
+    fn min_version(&self, message: &Message) -> Option<u16> {
+        (!matches!(message, Message::Hello(_) | Message::Bootstrapped(_) | Message::Election(..)))
+            .then_some(NETWORK_VERSION)
     }
 
     fn settled(&mut self, machine: &Leadership, timers: &mut Timers<Timer>) {
@@ -111,6 +135,7 @@ impl Observer<Leadership> for Publisher {
                 self.begin_lease(renewal.term, Lease::new(renewal.term.get(), deadline, timers.clock.clone()))
             }
             Some((_, grant)) if grant.renew(deadline) => {}
+            Some((_, grant)) if grant.is_revoked() => {} // A resignation is on its way.
             // The renewal was handled late, so the application has seen its lease end. Another lease in this term would leave
             // its work no time to stop. So the machine's lease ends, too.
             Some(_) => timers.set(Timer::Lease(renewal), deadline.min(now)),
@@ -121,5 +146,6 @@ impl Observer<Leadership> for Publisher {
 impl Drop for Publisher {
     fn drop(&mut self) {
         self.end_lease();
+        self.channels.leader.send_if_modified(|told| told.take().is_some());
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use althing::NodeId;
@@ -34,7 +34,8 @@ pub(super) struct Peer {
     /// The address comes from the peer itself.
     pub has_introduced_itself: bool,
     pub queue: Queue,
-    pub is_connected: AtomicBool,
+    /// The version that the connection speaks, or 0 if there is none.
+    version: AtomicU16,
     /// The peer has connected to us, so it is worth trying to reach it at once.
     pub is_back: Notify,
 }
@@ -46,9 +47,14 @@ impl Peer {
             address,
             has_introduced_itself,
             queue: Queue::default(),
-            is_connected: AtomicBool::new(false),
+            version: AtomicU16::new(0),
             is_back: Notify::new(),
         }
+    }
+
+    /// The version that the connection speaks, if there is one.
+    pub(super) fn version(&self) -> Option<u16> {
+        Some(self.version.load(Ordering::Acquire)).filter(|version| *version > 0)
     }
 
     /// Sends what is waiting, and then ends the connection.
@@ -76,9 +82,9 @@ pub(super) async fn keep_connected(
             Ok((stream, version)) => {
                 tracing::info!(node = %hello.from, peer = %peer.id, version, "connected");
                 last_failure.clear();
-                peer.is_connected.store(true, Ordering::Release);
+                peer.version.store(version, Ordering::Release);
                 let error = send(&peer.queue, stream, dialler.patience).await;
-                peer.is_connected.store(false, Ordering::Release);
+                peer.version.store(0, Ordering::Release);
                 (error.into(), true)
             }
             Err(failure) => (failure, false),

@@ -88,7 +88,6 @@ use std::io;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -333,13 +332,18 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
 
     /// Whether there is a connection to this peer. Messages that are sent now are probably not lost.
     pub fn is_connected(&self, node: NodeId) -> bool {
-        self.shared.peer(node).is_some_and(|peer| peer.is_connected.load(Ordering::Acquire))
+        self.version_of(node).is_some()
+    }
+
+    /// The version that the connection to this peer speaks. What is sent now is lost if that connection breaks.
+    pub(crate) fn version_of(&self, node: NodeId) -> Option<u16> {
+        self.shared.peer(node)?.version()
     }
 
     /// The peers to which there is a connection.
     pub fn connected(&self) -> NodeSet {
         let peers = self.shared.peers();
-        let connected = peers.values().filter(|peer| peer.is_connected.load(Ordering::Acquire));
+        let connected = peers.values().filter(|peer| peer.version().is_some());
         connected.map(|peer| peer.id).collect()
     }
 

@@ -13,6 +13,16 @@ pub(crate) trait Observer<M: Machine>: Send + 'static {
 
     /// All effects so far were performed, so the state is durable and its timers run.
     fn settled(&mut self, _: &M, _: &mut Timers<M::Timer>) {}
+
+    /// Inputs that end the batch, from callers that cannot wait for room in the queue of orders.
+    fn inputs(&mut self, _is_last_batch: bool) -> Vec<M::Input> {
+        Vec::new()
+    }
+
+    /// See [`Layer::min_version`].
+    fn min_version(&self, _: &M::Message) -> Option<u16> {
+        None
+    }
 }
 
 impl<M: Machine, F: FnMut(M::Output) + Send + 'static> Observer<M> for F {
@@ -53,6 +63,10 @@ impl<M: Serializable> Layer<M> for Direct<M> {
         message
     }
 
+    fn min_version(&self, message: &M::Message) -> Option<u16> {
+        self.observer.min_version(message)
+    }
+
     fn receive(&mut self, incoming: Incoming<M::Message>, core: &mut Core<M, M::Message>) {
         match incoming {
             Incoming::Message { from, message } => core.step(Event::Message { from, message }),
@@ -65,6 +79,12 @@ impl<M: Serializable> Layer<M> for Direct<M> {
             Some(Order::Input(input)) => core.step(Event::Input(input)),
             Some(Order::Inspect(inspection)) => self.inspections.push(inspection),
             Some(Order::Stop) | None => self.stop_by = Some(Instant::now()),
+        }
+    }
+
+    fn close_batch(&mut self, core: &mut Core<M, M::Message>) {
+        for input in self.observer.inputs(self.stop_by.is_some()) {
+            core.step(Event::Input(input));
         }
     }
 

@@ -255,6 +255,9 @@ fn perform_all<M: Serializable, L: Layer<M>>(
     for effect in effects.drain(..) {
         match effect {
             Op::Write(_) | Op::Sync => {}
+            Op::Send { to, message }
+                if layer.min_version(&message).is_some_and(|min| core.network.version_of(to) < Some(min)) => {
+            }
             Op::Send { to, message } => {
                 let reads_back = cfg!(debug_assertions) || !L::is_journalled(&message);
                 match core.network.enqueue(to, &L::packet(message), reads_back) {

@@ -33,8 +33,12 @@ pub(crate) struct Launch<M: Serializable, L> {
 pub(crate) struct Handle<O> {
     pub(crate) orders: mpsc::Sender<O>,
     pub(crate) address: SocketAddr,
-    ended: watch::Receiver<Option<Result<(), Arc<Error>>>>,
+    pub(super) ended: Ending,
 }
+
+/// Tells how an event loop has ended, and does not keep it running.
+#[derive(Clone, Debug)]
+pub(crate) struct Ending(watch::Receiver<Option<Result<(), Arc<Error>>>>);
 
 impl<M: Serializable, L: Layer<M>> Launch<M, L> {
     /// Runs the loop on a thread of its own, with real sockets.
@@ -86,7 +90,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         }
         let (orders, received) = mpsc::channel(ORDERS);
         let (end, ended) = watch::channel(None);
-        let handle = Handle { orders, address: network.address(), ended };
+        let handle = Handle { orders, address: network.address(), ended: Ending(ended) };
         let timers = Timers::new(timers, fastrand::Rng::with_seed(seed), clock);
         let run = async move {
             let mut out = Outbox::new();
@@ -144,7 +148,17 @@ pub(super) fn spawn_thread(id: NodeId, task: Task) -> Result<(), Error> {
 
 impl<O> Handle<O> {
     pub(crate) async fn ended(&self) -> Result<(), Arc<Error>> {
-        let mut ended = self.ended.clone();
+        self.ended.result().await
+    }
+}
+
+impl Ending {
+    pub(crate) async fn cause(&self) -> Arc<Error> {
+        self.result().await.err().unwrap_or_else(|| Error::ShutDown.into())
+    }
+
+    async fn result(&self) -> Result<(), Arc<Error>> {
+        let mut ended = self.0.clone();
         let ended = ended.wait_for(Option::is_some).await;
         ended.ok().and_then(|ended| ended.clone()).unwrap_or_else(|| Err(Arc::new(Error::Panicked)))
     }

@@ -26,6 +26,8 @@ pub use config::Config;
 pub(crate) use direct::Observer;
 use direct::{Direct, Order};
 pub use error::Error;
+#[cfg(feature = "election")]
+pub(crate) use launch::Ending;
 pub(crate) use launch::{Handle, Launch, folder};
 pub use layer::Serializable;
 pub(crate) use layer::{Core, Layer, TIME_SLICE};
@@ -154,7 +156,18 @@ impl<M: Serializable> Runner<M> {
     }
 
     pub(crate) async fn why_stopped(&self) -> Arc<Error> {
-        self.ended().await.err().unwrap_or_else(|| Error::ShutDown.into())
+        self.0.ended.cause().await
+    }
+
+    #[cfg(feature = "election")]
+    pub(crate) fn ending(&self) -> Ending {
+        self.0.ended.clone()
+    }
+
+    /// Makes the loop ask its observer for inputs. If the queue is full, it is about to do that anyway.
+    #[cfg(feature = "election")]
+    pub(crate) fn wake(&self) {
+        let _ = self.0.orders.try_send(Order::Inspect(Box::new(|_| ())));
     }
 
     async fn order(&self, order: Order<M>) -> Result<(), Arc<Error>> {

@@ -14,6 +14,8 @@ use althing_check::Missing;
 pub(in crate::jobs) enum Broken {
     Nothing,
     TimingInForce,
+    /// `timing_in_force` again, for a mutant that has all invariants.
+    TimingAsAnnounced,
     MayOffer,
     WaitsAfterFailure,
     WaitsAfterResult,
@@ -41,7 +43,7 @@ impl contract_net::Rules for Broken {}
 
 impl Rules for Broken {
     fn timing_in_force(&self, announced: Timing, configured: Timing) -> Timing {
-        if *self == Self::TimingInForce {
+        if matches!(self, Self::TimingInForce | Self::TimingAsAnnounced) {
             configured
         } else {
             Published.timing_in_force(announced, configured)

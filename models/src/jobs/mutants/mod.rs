@@ -244,9 +244,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::of_rules(
         "jobs-mix-up-leases",
         "the manager measures an attempt with another lease than it has announced (timing_in_force)",
-        Broken::TimingInForce,
+        Broken::TimingAsAnnounced,
         "AsAnnounced",
-        Bounds { passes: true, ..SHORTER_LEASE },
+        SHORTER_LEASE,
     ),
     Mutant::of_host(
         "jobs-back-off-silently",

@@ -158,9 +158,7 @@ pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -
             })
         });
     // A replay stops at the first violation, and stored traces of these mutants must get to one of the above.
-    if matches!(rules, Broken::Margin | Broken::TimingInForce | Broken::MayOffer | Broken::IsNewAttempt)
-        && !bounds.passes
-    {
+    if matches!(rules, Broken::Margin | Broken::TimingInForce | Broken::MayOffer | Broken::IsNewAttempt) {
         return witnesses(cluster, bounds);
     }
     cluster = cluster

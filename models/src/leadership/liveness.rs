@@ -67,6 +67,8 @@ pub(super) const PROFILES: &[(&str, Bounds)] = &[
     ("hand-over", Bounds { terms: 2, resigns: true, ..TWO }),
     ("one-is-down", Bounds { crashes: 1, heartbeats: 1, ..THREE }),
     ("three-meet", Bounds { begin: 0, ..THREE }),
+    ("fast-hand-over", Bounds { fast: 2, resigns: true, ..TWO }),
+    ("fast-restart", Bounds { fast: 2, crashes: 1, heartbeats: 1, ..TWO }),
 ];
 
 pub(super) const MUTANTS: &[Mutant] = &[

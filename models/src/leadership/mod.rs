@@ -1,6 +1,7 @@
 //! The model `leadership` explores `Leadership` with drifting clocks. Messages take any time, and are lost, repeated and
 //! reordered. The election's own timers expire at any moment.
 
+mod failover;
 mod liveness;
 mod mutants;
 mod properties;
@@ -9,7 +10,7 @@ mod voter;
 
 use althing::clock::Timing;
 use althing::raft::election::Message as Vote;
-use althing::raft::leadership::Timer::{Lease, Wait};
+use althing::raft::leadership::Timer::{Grace, Lease, Silence, Standby, Wait};
 use althing::raft::leadership::{Input, Message, Rules};
 use althing::raft::{Published, Term};
 use althing::{Event, NodeId, NodeSet};
@@ -40,6 +41,8 @@ bounds! {
         reconfigures: u8 = Key::new("server 0 restarts with 1: another lease; 2: another `above`; 3: other voters", 0, 3, 0),
         lingers: bool = Key::new("1: work goes on for a quarter of a lease, also after a resignation", 0, 1, 0),
         cut: bool = Key::new("1: no message of the election gets from server 0 to the last one, or back", 0, 1, 0),
+        fast: u8 = Key::new("the last servers, which have a fast failover; the others are those of 0.3.0", 0, 5, 0),
+        confirms: bool = Key::new("1: an application says when its work has stopped; needs lingers=1", 0, 1, 0),
         works: bool = Key::new("for liveness: 1: each candidate wants to lead for longer than a lease, and then resigns", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: timers expire whatever `terms` and `resigns` say", 0, 1, 0),
     }
@@ -81,7 +84,12 @@ pub(crate) fn model() -> Model {
         ("restart-other-tokens", Bounds { reconfigures: 2, crashes: 1, ..TWO_MEET }),
         ("restart-other-voters", Bounds { reconfigures: 3, crashes: 1, ..TWO_MEET }),
     ];
-    let full = [("three-terms", Bounds { terms: 3, candidates: 3, heartbeats: 0, ..Bounds::DEFAULT })];
+    let quick = [&quick, failover::PROFILES].concat();
+    let full = [
+        ("hand-over-of-three", Bounds { fast: 3, resigns: true, ..NO_RENEWAL }),
+        ("fast-crash", Bounds { fast: 3, crashes: 1, ..NO_RENEWAL }),
+        ("three-terms", Bounds { terms: 3, candidates: 3, heartbeats: 0, ..Bounds::DEFAULT }),
+    ];
     Model::new("leadership", "an election with leases, as `althing_host::election` runs it", |bounds| {
         space(bounds, Published, Broken::Nothing, Tamper::default())
     })
@@ -98,7 +106,7 @@ pub(crate) fn model() -> Model {
 }
 
 fn draw(draw: &mut Draw) -> Bounds {
-    Bounds {
+    let bounds = Bounds {
         nodes: draw.within(2..=5),
         begin: draw.within(0..=2),
         terms: 200,
@@ -110,7 +118,8 @@ fn draw(draw: &mut Draw) -> Bounds {
         late_timers: draw.one_of([0, Faults::ENDLESS]),
         lingers: draw.one_in(2),
         ..Bounds::DEFAULT
-    }
+    };
+    Bounds { fast: draw.one_of([0, 2, 5, 5]), confirms: bounds.lingers && draw.one_in(2), ..bounds }
 }
 
 fn space<R: Rules>(
@@ -135,6 +144,9 @@ fn space<R: Rules>(
                 Vote::PreVoteReply { term, granted } | Vote::VoteReply { term, granted },
                 _,
             ) => *term < voter.term() || *term == voter.term() && !granted,
+            Message::Vacant(term) | Message::Volunteer(term) => {
+                *term < voter.term() && broken != Broken::OldVacancy
+            }
             _ => false,
         })
         .transitions(transitions::expected(bounds), transitions::name)
@@ -153,6 +165,8 @@ impl Bounds {
             "differs needs begin=0, outdated=0 and a second server"
         } else if self.cut && (self.nodes < 3 || self.works) {
             "cut needs three servers, and works=0"
+        } else if self.confirms && !self.lingers {
+            "confirms needs lingers=1"
         } else if self.terms <= self.above {
             "terms must be greater than above"
         } else {
@@ -162,9 +176,16 @@ impl Bounds {
     }
 
     fn loses(self, from: NodeId, to: NodeId, message: &Message) -> bool {
-        self.cut
-            && matches!(message, Message::Election(..))
-            && from.get().abs_diff(to.get()) + 1 == u32::from(self.nodes)
+        let is_cut = self.cut && from.get().abs_diff(to.get()) + 1 == u32::from(self.nodes);
+        match message {
+            Message::Hello(_) | Message::Bootstrapped(_) => false,
+            Message::Election(..) => is_cut,
+            _ => is_cut || !self.is_fast(to),
+        }
+    }
+
+    fn is_fast(self, node: NodeId) -> bool {
+        node.get() + u32::from(self.fast) >= self.nodes.into()
     }
 
     fn is_candidate(self, node: NodeId) -> bool {
@@ -178,7 +199,9 @@ fn window(bounds: Bounds, broken: Broken, timer: Timer) -> Window {
     let timing = Timing::default();
     match timer {
         Timer::Server(timer @ Lease(_)) => holder(*broken.duration(timer, timing).end()),
-        Timer::Server(timer @ Wait(_)) => successor(*broken.duration(timer, timing).start()),
+        Timer::Server(timer @ (Wait(_) | Silence(_) | Grace(_))) => {
+            successor(*broken.duration(timer, timing).start())
+        }
         Timer::Stop => holder(timing.lease() / 4),
         Timer::Server(_) | Timer::Work => Window::ANY,
     }
@@ -199,7 +222,7 @@ fn prologue<R: Rules>(bounds: Bounds) -> Vec<(NodeId, Event<Voter<R>>)> {
 fn allows<R: Rules>(bounds: Bounds, voter: &Voter<R>, event: &Event<Voter<R>>) -> bool {
     match event {
         Event::Timer(_) if bounds.endless => true,
-        Event::Input(Input::Campaign) | Event::Timer(ELECTION) => {
+        Event::Input(Input::Campaign) | Event::Timer(ELECTION | Timer::Server(Standby(_))) => {
             bounds.is_candidate(voter.id()) && voter.term().get() < bounds.terms.into()
         }
         Event::Timer(QUORUM | Timer::Work) => bounds.resigns,

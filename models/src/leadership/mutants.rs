@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use althing::clock::Timing;
 use althing::quorum::is_majority;
-use althing::raft::leadership::Timer::{Election, Lease, Wait};
-use althing::raft::leadership::{self, Disk, Input, Leadership, Output, Renewal, Rules, Settings};
-use althing::raft::{Published, election};
+use althing::raft::leadership::Timer::{Election, Grace, Lease, Silence, Wait};
+use althing::raft::leadership::{self, Disk, Input, Leadership, Message, Output, Renewal, Rules, Settings};
+use althing::raft::{Published, Term, election};
 use althing::{Event, NodeId, NodeSet, Op};
 use althing_check::{Missing, Mutation, Tamper};
 
+use super::failover::{ALONE, HAND_OVER, RESTART, TAKEOVER};
 use super::voter::{ELECTION, Timer, Voter};
 use super::{Bounds, HALF_ROLLED_OUT, NO_RENEWAL, RESIGNS_ALONE, THREE_MEET, TWO, TWO_MEET};
 use crate::effects::{STRANGER, without};
@@ -23,6 +24,12 @@ pub(super) enum Broken {
     Agrees,
     IsBootstrapped,
     MaySkipBootstrap,
+    /// `agrees` again, for a mutant that has all invariants.
+    AgreesWithDisk,
+    BreaksSilence,
+    IsVacant,
+    MayHandOver,
+    HandOverCovers,
     /// No rule: the wait is 1 % too short.
     Wait,
     // These break no rule either. The host has a wrong duration, or passes on a wrong event.
@@ -31,20 +38,35 @@ pub(super) enum Broken {
     Resignation,
     Heartbeat,
     Sender,
+    Silence,
+    FirstSilence,
+    Grace,
+    OldVacancy,
 }
 
 impl Broken {
+    /// A replay stops at the first violation. These mutants have no invariants on single steps, so that their traces, and the
+    /// stored ones of 0.3.0, get to the overlap.
+    pub(super) fn shows_overlap(self) -> bool {
+        matches!(self, Self::Wait | Self::IsGranted | Self::GrantCounts | Self::Agrees)
+            || MUTANTS.iter().any(|it| it.broken == self && it.bounds.fast > 0 && it.expected == "NoOverlap")
+    }
+
     pub(super) fn duration(self, timer: leadership::Timer, timing: Timing) -> RangeInclusive<Duration> {
         let (shortest, longest) = timer.duration(timing).into_inner();
         match (self, timer) {
-            (Self::Wait, Wait(_)) => shortest * 99 / 100..=longest,
-            (Self::NoWait, Wait(_)) => Duration::ZERO..=longest,
+            (Self::Wait, Wait(_)) | (Self::Silence, Silence(_)) | (Self::Grace, Grace(_)) => {
+                shortest * 99 / 100..=longest
+            }
+            (Self::NoWait, Wait(_)) | (Self::FirstSilence, Silence(Renewal { number: 0, .. })) => {
+                Duration::ZERO..=longest
+            }
             (Self::Timeout, Election(election::Timer::Election)) => shortest..=longest * 2,
             _ => shortest..=longest,
         }
     }
 
-    pub(super) fn distort<R: Rules>(self, event: Event<Leadership<R>>) -> Event<Leadership<R>> {
+    pub(super) fn distort<R: Rules>(self, event: Event<Leadership<R>>, term: Term) -> Event<Leadership<R>> {
         match (self, event) {
             (Self::Resignation, Event::Input(Input::Resign)) => Event::Input(Input::Campaign),
             (Self::Heartbeat, Event::Timer(Election(election::Timer::Heartbeat))) => {
@@ -52,6 +74,9 @@ impl Broken {
             }
             (Self::Sender, Event::Message { from: STRANGER, message }) => {
                 Event::Message { from: NodeId::default(), message }
+            }
+            (Self::OldVacancy, Event::Message { from, message: Message::Vacant(_) }) => {
+                Event::Message { from, message: Message::Vacant(term) }
             }
             (_, event) => event,
         }
@@ -72,11 +97,28 @@ impl Rules for Broken {
     }
 
     fn agrees(&self, ours: Settings, theirs: Settings) -> bool {
-        *self == Self::Agrees || Published.agrees(ours, theirs)
+        matches!(self, Self::Agrees | Self::AgreesWithDisk) || Published.agrees(ours, theirs)
     }
 
     fn may_skip_bootstrap(&self, witness: NodeId, own: NodeId) -> bool {
         *self == Self::MaySkipBootstrap || Published.may_skip_bootstrap(witness, own)
+    }
+
+    fn breaks_silence(&self, granted: Renewal, latest: Renewal) -> bool {
+        let is_renewal = granted.term == latest.term && latest.number > 0;
+        !(*self == Self::BreaksSilence && is_renewal) && Published.breaks_silence(granted, latest)
+    }
+
+    fn is_vacant(&self, reporters: NodeSet, voters: NodeSet) -> bool {
+        *self == Self::IsVacant && !reporters.is_empty() || Published.is_vacant(reporters, voters)
+    }
+
+    fn may_hand_over(&self, latest: Renewal) -> bool {
+        *self == Self::MayHandOver || Published.may_hand_over(latest)
+    }
+
+    fn hand_over_covers(&self, resigned: Term, granted: Term) -> bool {
+        *self == Self::HandOverCovers || Published.hand_over_covers(resigned, granted)
     }
 
     fn is_bootstrapped(&self, agreed: NodeSet, voters: NodeSet) -> bool {
@@ -228,7 +270,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::of_rules(
         "settings-may-change",
         "a server restarts with another lease than its disk has (agrees)",
-        Broken::Agrees,
+        Broken::AgreesWithDisk,
         "SettingsCompared",
         Bounds { reconfigures: 1, crashes: 1, ..TWO_MEET },
     ),
@@ -238,5 +280,101 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::Sender,
         "StrangersAreHarmless",
         TWO_MEET,
+    ),
+    Mutant::of_rules(
+        "silence-too-short",
+        "a voter's silence is too short for the drift",
+        Broken::Silence,
+        "NoOverlap",
+        Bounds { heartbeats: 0, ..TAKEOVER },
+    ),
+    Mutant::of_rules(
+        "silence-from-first-grant",
+        "a renewal does not restart the silence (breaks_silence)",
+        Broken::BreaksSilence,
+        "NoOverlap",
+        ALONE,
+    ),
+    Mutant::of_rules(
+        "restart-forgets-grant",
+        "a voter reports a vacancy right after its start",
+        Broken::FirstSilence,
+        "NoOverlap",
+        RESTART,
+    ),
+    Mutant::of_rules(
+        "one-vacancy-ends-wait",
+        "a winner trusts its own silence (is_vacant)",
+        Broken::IsVacant,
+        "NoOverlap",
+        TAKEOVER,
+    ),
+    Mutant::of_rules(
+        "grace-too-short",
+        "the wait after a resignation is too short for the drift",
+        Broken::Grace,
+        "NoOverlap",
+        HAND_OVER,
+    ),
+    Mutant::of_rules(
+        "waiting-winner-hands-over",
+        "a winner hands over before its own wait has ended (may_hand_over)",
+        Broken::MayHandOver,
+        "NoOverlap",
+        Bounds { fast: 2, terms: 3, resigns: true, heartbeats: 0, ..TAKEOVER },
+    ),
+    Mutant::of_rules(
+        "old-hand-over-counts",
+        "a hand-over also ends the wait for a later lease (hand_over_covers)",
+        Broken::HandOverCovers,
+        "NoOverlap",
+        ALONE,
+    ),
+    Mutant::of_rules(
+        "old-vacancy-counts",
+        "the host takes a vacancy of any term for the current one",
+        Broken::OldVacancy,
+        "VacancyEndsWait",
+        TAKEOVER,
+    ),
+    Mutant::of_host(
+        "silence-never-starts",
+        "the host starts no timer for a silence",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Arm(Timer::Server(Silence(_))))),
+            ..Tamper::default()
+        },
+        "SilenceRuns",
+        ALONE,
+    ),
+    Mutant::of_host(
+        "vacancy-not-reported",
+        "the host sends no report of a vacancy",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Send { message: Message::Vacant(_), .. })),
+            ..Tamper::default()
+        },
+        "FollowersReport",
+        TAKEOVER,
+    ),
+    Mutant::of_host(
+        "stop-not-announced",
+        "the successor never hears that the work has stopped",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Send { message: Message::Stopped(_), .. })),
+            ..Tamper::default()
+        },
+        "LeaderHandsOver",
+        HAND_OVER,
+    ),
+    Mutant::of_host(
+        "successor-never-stands",
+        "the host drops the news of a resignation",
+        || Tamper {
+            ignores: |_, event| matches!(event, Event::Message { message: Message::Resigned { .. }, .. }),
+            ..Tamper::default()
+        },
+        "SuccessorStands",
+        HAND_OVER,
     ),
 ];

@@ -6,8 +6,8 @@ use std::time::Duration;
 use althing::clock::Timing;
 use althing::observe::{Cause, History, Step};
 use althing::raft::Term;
-use althing::raft::election::{self, Message as Vote, Role};
-use althing::raft::leadership::Timer::{Election, Hello, Lease, Wait};
+use althing::raft::election::{self, Message as Vote};
+use althing::raft::leadership::Timer::{Election, Grace, Hello, Lease, Silence, Standby, Wait};
 use althing::raft::leadership::{Input, Message, Output, Rules};
 use althing::{Event, Machine, NodeId, NodeSet, Op};
 use althing_check::{Cell, Cluster};
@@ -66,14 +66,12 @@ pub(super) fn add<R: Rules>(
             let Told { has_reused_token, latest, .. } = view.history();
             !has_reused_token && !(1..=bounds.above.into()).contains(&latest.get())
         });
-    // A replay stops at the first violation, and stored traces of these mutants must get to their overlap.
-    let has_stored_traces =
-        matches!(broken, Broken::Wait | Broken::IsGranted | Broken::GrantCounts | Broken::Agrees);
-    if !has_stored_traces || bounds.reconfigures > 0 {
+    if !broken.shows_overlap() && bounds.fast > 0 {
+        cluster = super::failover::add(cluster, bounds);
+    }
+    if !broken.shows_overlap() {
         cluster = cluster
-            .each_node("OnlyCandidatesWin", |Cell { machine: it, .. }| {
-                it.is_campaigning || matches!(it.server.election().role(), Role::Follower { .. })
-            })
+            .each_node("OnlyCandidatesWin", |Cell { machine: it, .. }| it.is_campaigning || it.is_follower())
             .each_step("CandidatesStand", candidates_stand)
             .each_step("LeasesReported", leases_reported)
             .each_step("DeposedForCause", deposed_for_cause)
@@ -109,12 +107,12 @@ pub(super) fn add<R: Rules>(
     cluster
 }
 
-/// A candidate stands at each election timeout, except at the first one after it has resigned.
+/// A candidate stands at each election timeout or standby, except at the first one after it has resigned.
 fn candidates_stand<R: Rules>(step: &Step<'_, Voter<R>>) -> bool {
     let Step { before, after, .. } = step;
     let stands = after.term() > before.term() || sent(step.performed).next().is_some();
     step.crashed
-        || event(step) != Some(&Event::Timer(ELECTION))
+        || !event(step).is_some_and(|it| *it == Event::Timer(ELECTION) || before.is_its_standby(it))
         || stands == (before.is_campaigning && !before.is_yielding && !before.has_won())
 }
 
@@ -187,7 +185,9 @@ fn has_its_duration(timer: Timer, broken: Broken) -> bool {
     let tenths = match timer {
         Hello | Election(election::Timer::Heartbeat) => [1, 1],
         Election(election::Timer::Election) => [10, 20],
-        Wait(_) => [15, 15],
+        Wait(_) | Silence(_) => [15, 15],
+        Grace(_) => [3, 3],
+        Standby(_) => [1, 2],
         _ => [10, 10],
     };
     [Duration::from_millis(10), Duration::from_hours(24)].into_iter().all(|lease| {
@@ -215,7 +215,11 @@ fn settings_compared<R: Rules>(step: &Step<'_, Voter<R>>, bounds: Bounds) -> boo
         None => Some(step.node),
         Some(_) if before.is_reconfigured() => return is_unmoved,
         Some(_) if before.takes_part => None,
-        Some(Event::Message { message: Message::Election(..), .. }) => return is_unmoved,
+        Some(Event::Message { message, .. })
+            if !matches!(message, Message::Hello(_) | Message::Bootstrapped(_)) =>
+        {
+            return is_unmoved;
+        }
         Some(Event::Message { from, .. }) => Some(*from).filter(|it| it.get() < after.settings.voters.into()),
         Some(_) => None,
     };
@@ -241,7 +245,7 @@ fn strangers_are_harmless<R: Rules>(step: &Step<'_, Voter<R>>) -> bool {
     [STRANGER, step.node].into_iter().all(|from| {
         let (after, ops) = try_step(step.before, Event::Message { from, message });
         let is_answered = from == STRANGER && after.takes_part && matches!(message, Message::Hello(_));
-        after == *step.before
+        after.server == step.before.server
             && match ops[..] {
                 [] => !is_answered,
                 [Op::Send { to: STRANGER, message: Message::Bootstrapped(_) }] => is_answered,

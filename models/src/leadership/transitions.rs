@@ -2,12 +2,12 @@
 
 use althing::Event;
 use althing::observe::Step;
-use althing::raft::leadership::Timer::{Lease, Wait};
+use althing::raft::leadership::Timer::{Grace, Lease, Silence, Wait};
 use althing::raft::leadership::{Input, Message, Output, Rules};
 
 use super::Bounds;
 use super::voter::{ELECTION, HEARTBEAT, HELLO, QUORUM, Timer, Voter};
-use crate::effects::{event, outputs};
+use crate::effects::{armed, event, outputs};
 
 pub(super) fn expected(bounds: Bounds) -> Vec<&'static str> {
     let agree = bounds.outdated == 0 && bounds.differs == 0;
@@ -15,6 +15,8 @@ pub(super) fn expected(bounds: Bounds) -> Vec<&'static str> {
     let has_second_term = bounds.terms > bounds.above + 1;
     let elect = agree && (bounds.begin < 2 || has_second_term);
     let resign = agree && bounds.resigns && !bounds.works;
+    let are_fast = agree && bounds.fast >= bounds.nodes;
+    let hand_over = are_fast && resign && has_second_term;
     let transitions = [
         ("restart", bounds.crashes > 0 && bounds.reconfigures == 0),
         ("restart: other settings", bounds.crashes > 0 && bounds.reconfigures > 0),
@@ -37,6 +39,12 @@ pub(super) fn expected(bounds: Bounds) -> Vec<&'static str> {
         ("leader resigns", resign),
         ("winner resigns without a lease", resign && elect),
         ("work has stopped", agree && bounds.lingers),
+        ("silence ends", agree && bounds.fast > 0),
+        ("vacancy ends the wait", are_fast && elect && have_peers),
+        ("grace ends", hand_over && (have_peers || !bounds.confirms)),
+        ("standby", hand_over && !bounds.cut),
+        ("successor stands", hand_over && have_peers && !bounds.cut),
+        ("stop confirmed", hand_over && have_peers && bounds.confirms),
     ];
     transitions.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect()
 }
@@ -62,6 +70,16 @@ pub(super) fn name<R: Rules>(step: &Step<'_, Voter<R>>) -> &'static str {
         Event::Timer(Timer::Server(Wait(_))) => "wait ends",
         Event::Timer(Timer::Server(Lease(_))) if steps_down => "lease ends",
         Event::Timer(Timer::Server(Lease(_))) if before != after => "request for a lease expires",
+        Event::Timer(Timer::Server(Silence(_))) => "silence ends",
+        Event::Timer(Timer::Server(Grace(_))) => "grace ends",
+        _ if before.is_its_standby(event) => "standby",
+        Event::Message { message: Message::Vacant(_), .. } if armed(step.performed).next().is_some() => {
+            "vacancy ends the wait"
+        }
+        Event::Message { message: Message::Resigned { .. }, .. } if after.term() > before.term() => {
+            "successor stands"
+        }
+        Event::Message { message: Message::Stopped(_), .. } if before != after => "stop confirmed",
         Event::Input(_) | Event::Timer(_) => "other",
         Event::Message { .. } if is_refused => "greeting: other settings",
         Event::Message { .. } if after.takes_part && !before.takes_part => "greeting: bootstrap ends",

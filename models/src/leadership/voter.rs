@@ -9,6 +9,7 @@ use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use serde::{Deserialize, Serialize};
 
 use super::Bounds;
+use super::failover::Expected;
 use super::mutants::Broken;
 
 pub(super) const ELECTION: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Election));
@@ -29,6 +30,10 @@ pub(super) struct Voter<R> {
     /// It has resigned as the winner, and no election timeout has passed since.
     pub(super) is_yielding: bool,
     pub(super) work: Work,
+    /// With `confirms=1`, the term whose work is stopping.
+    pub(super) stopping: Option<Term>,
+    /// With a fast failover.
+    pub(super) expected: Option<Expected>,
 }
 
 /// With `works=1`, a candidate campaigns until it has led for longer than a lease. Then it resigns, which keeps runs finite.
@@ -76,6 +81,7 @@ impl<R: Rules> Machine for Voter<R> {
         let config = Config::new(node, NodeSet::first(settings.voters), settings.timing);
         let config =
             config.expect("the bounds were checked").with_terms_above(Term::new(settings.above.into()));
+        let config = if bounds.is_fast(node) { config.with_fast_failover() } else { config };
         let mut ops = Outbox::new();
         let mut voter = Self {
             bounds,
@@ -86,6 +92,8 @@ impl<R: Rules> Machine for Voter<R> {
             is_campaigning: false,
             is_yielding: false,
             work: Work::Done,
+            stopping: None,
+            expected: None,
         };
         voter.pass_on(ops, out);
         if bounds.works && (bounds.is_candidate(node) || bounds.begin == 2 && node == NodeId::default()) {
@@ -100,14 +108,18 @@ impl<R: Rules> Machine for Voter<R> {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
-        self.is_yielding &= event != Event::Timer(ELECTION);
+        self.is_yielding &= event != Event::Timer(ELECTION) && !self.is_its_standby(&event);
         match event {
             Event::Message { from, message } if self.bounds.loses(from, self.id(), &message) => {}
             Event::Message { from, message } => self.drive(Event::Message { from, message }, out),
             Event::Input(input) => self.drive(Event::Input(input), out),
             Event::Timer(Timer::Server(timer)) => self.drive(Event::Timer(timer), out),
             Event::Timer(Timer::Work) => self.work = Work::Done,
-            Event::Timer(Timer::Stop) => {}
+            Event::Timer(Timer::Stop) => {
+                if let Some(term) = self.stopping.take() {
+                    self.drive(Event::Input(Input::Stopped(term)), out);
+                }
+            }
         }
         if self.bounds.works && self.is_campaigning && self.work != Work::Pending {
             self.drive(Event::Input(Input::Resign), out);
@@ -129,6 +141,15 @@ impl<R: Rules> Voter<R> {
         self.server.election().is_leader()
     }
 
+    pub(super) fn is_follower(&self) -> bool {
+        matches!(self.server.election().role(), election::Role::Follower { .. })
+    }
+
+    /// Whether the event is its turn to stand after a resignation.
+    pub(super) fn is_its_standby(&self, event: &Event<Self>) -> bool {
+        self.is_follower() && *event == Event::Timer(Timer::Server(leadership::Timer::Standby(self.term())))
+    }
+
     pub(super) fn is_reconfigured(&self) -> bool {
         self.settings != Settings::first(self.bounds, self.id())
     }
@@ -139,12 +160,17 @@ impl<R: Rules> Voter<R> {
     }
 
     fn drive(&mut self, event: Event<Leadership<R>>, out: &mut Outbox<Self>) {
-        if let Event::Input(input) = event {
+        if let Event::Input(input @ (Input::Campaign | Input::Resign)) = event {
             self.is_campaigning = input == Input::Campaign;
             self.is_yielding |= input == Input::Resign && self.has_won();
         }
         let mut ops = Outbox::new();
-        self.server.step(self.broken.distort(event), &mut ops);
+        let before = self.server.clone();
+        self.server.step(self.broken.distort(event.clone(), self.term()), &mut ops);
+        if let Some(expected) = &mut self.expected {
+            expected.follow(&before, &event, &self.server);
+            self.is_yielding &= self.server.election().leader().is_none() || self.has_won();
+        }
         self.pass_on(ops, out);
     }
 
@@ -156,6 +182,10 @@ impl<R: Rules> Voter<R> {
                 Op::Send { to, message } => out.send(to, message),
                 Op::Arm(timer) => {
                     self.takes_part |= Timer::Server(timer) == ELECTION;
+                    if self.takes_part && self.bounds.is_fast(self.id()) {
+                        let first = Expected::new(self.term());
+                        self.expected.get_or_insert(first).see_timer(timer);
+                    }
                     out.arm(Timer::Server(timer));
                 }
                 Op::Disarm(timer) => out.disarm(Timer::Server(timer)),
@@ -168,14 +198,17 @@ impl<R: Rules> Voter<R> {
     }
 
     fn react(&mut self, output: Output, out: &mut Outbox<Self>) {
-        if self.bounds.lingers && matches!(output, Output::Deposed(_)) {
+        if let (true, Output::Deposed(term)) = (self.bounds.lingers, output) {
+            self.stopping = self.bounds.confirms.then_some(term);
             out.arm(Timer::Stop);
         }
         match (output, self.work) {
             (Output::Elected(_), Work::Pending) => out.arm(Timer::Work),
             (Output::Deposed(term), Work::Pending) => {
                 out.disarm(Timer::Work);
-                if term.get() > self.bounds.terms.into() {
+                // A successor stands on a message, so faults can still reach the term after the last one.
+                let hand_overs = u8::from(self.bounds.fast > 0 && self.bounds.resigns);
+                if term.get() > (self.bounds.terms + hand_overs).into() {
                     self.work = Work::Disturbed;
                 }
             }

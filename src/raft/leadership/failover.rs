@@ -50,7 +50,10 @@ impl<R: Rules> Leadership<R> {
     }
 
     pub(super) fn end_silence(&mut self, renewal: Renewal, out: &mut Outbox<Self>) {
-        let Some(failover) = self.failover.as_mut().filter(|it| it.granted == renewal) else { return };
+        let Some(failover) = self.failover.as_mut().filter(|it| it.granted == renewal && !it.is_vacant)
+        else {
+            return;
+        };
         failover.is_vacant = true;
         match self.election.role() {
             election::Role::Follower { leader: Some(leader) } => {

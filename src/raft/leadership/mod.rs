@@ -294,8 +294,8 @@ impl<R: Rules> Leadership<R> {
             return self.renew(out);
         }
         self.drive(None, out, |election, ops| election.step(Event::Timer(timer), ops));
-        if timer == election::Timer::Election {
-            self.skip_wait(out); // A single voter has won now, and gets no reports.
+        if self.peers().is_empty() {
+            self.skip_wait(out); // A single voter wins without a message, and gets no reports.
         }
     }
 

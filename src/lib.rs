@@ -36,6 +36,7 @@ pub mod relabel;
 pub mod replicated;
 #[doc(hidden)]
 pub mod role;
+pub mod roster;
 #[cfg(feature = "contract-net")]
 pub mod task_market;
 

@@ -4,11 +4,17 @@
 
 use super::{Config, Disagreement, Disk, Leadership, Message, Output, Phase, Rules, Settings};
 use crate::machine::Machine;
-use crate::node::NodeId;
+use crate::node::{NodeId, NodeSet};
 use crate::outbox::Outbox;
 use crate::raft::{Election, Term};
 
 impl<R: Rules> Leadership<R> {
+    /// The voters whose terms a [new disk](super#replace-a-disk) still needs. It is empty unless this server is recovering.
+    pub fn awaited(&self) -> NodeSet {
+        let Phase::Recovering(replied, _) = self.phase else { return NodeSet::EMPTY };
+        self.peers().iter().filter(|peer| !replied.contains(*peer)).collect()
+    }
+
     /// A server that is recovering itself has forgotten its term, so it must not answer.
     pub(super) fn help_recover(&self, peer: NodeId, generation: u32, out: &mut Outbox<Self>) {
         if self.phase == Phase::Running {

@@ -55,7 +55,7 @@ impl Election {
     /// Starts a voter. `peers` has the addresses of all voters, this one included, in the order of their ids.
     ///
     /// A voter with a new folder takes part once it has heard from all others. From then on, a majority is enough. The number of
-    /// voters and the timing are fixed for the life of the folders; addresses may change.
+    /// voters and the timing are fixed for the life of the folders; addresses may change. [`Setup::generation`] replaces a lost folder.
     ///
     /// # Errors
     /// If an address or the folder cannot be used, or the folder was first used with other settings.
@@ -91,7 +91,8 @@ impl Election {
         let leader = channels.leader.subscribe();
         let requests = channels.requests.clone();
         let group = setup.name.clone();
-        let trust = Trust { configured: Some(voters), is_contractor: false };
+        let trust =
+            Trust { configured: Some(voters), is_contractor: false, generation: Some(setup.generation) };
         let machine = machine.with_terms_above(Term::new(token)).with_fast_failover();
         let duration = move |timer: Timer| timer.duration(timing);
         let observer = move || Publisher::new(group.clone(), id, timing, channels.clone());

@@ -23,6 +23,11 @@ pub struct Setup {
     pub id: u8,
     /// The folder of its journal. A process that has lost it is refused by all that knew it.
     pub folder: PathBuf,
+    /// Replaces a voter's lost folder while the other voters run. Start it with an empty folder, and with a higher number than
+    /// this id ever had. It takes part once all others have answered, and they refuse the old folder from then on.
+    ///
+    /// The folder stores the number, so later starts may leave it at 0. Only an election of three or more voters allows it.
+    pub generation: u32,
     /// Where it listens, if that is not the address at which others reach it.
     pub listen: Option<SocketAddr>,
     /// Certificates, which encrypt connections and allow addresses other than loopback.
@@ -45,8 +50,9 @@ pub enum Error {
     /// The peer with this id has met this process's id with another folder.
     #[error(
         "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. A contractor \
-         then needs a new id. If it was a manager's or a voter's folder, all processes need new folders. Voters then call \
-         `Election::join_above`, or their tokens begin at 1 again"
+         then needs a new id. A voter needs an empty folder and `Setup::generation` 1. If it was the folder of a manager, or of \
+         one of two voters, all processes need new folders. Voters then call `Election::join_above`, or their tokens begin at 1 \
+         again"
     )]
     OtherFolder(u32),
     /// The voters of an election have different settings.
@@ -65,12 +71,25 @@ pub enum Error {
     /// The work on a job has panicked, or its result cannot be sent or read.
     #[error("the job has failed: {0}")]
     Failed(String),
+    /// A peer knows this voter with another folder, which is a [replacement](Setup::generation).
+    #[cfg(feature = "election")]
+    #[error("{}", crate::runner::replaced(*peer, *generation))]
+    #[non_exhaustive]
+    Replaced {
+        /// The id of that peer.
+        peer: u32,
+        /// The generation of that folder. A further replacement needs a higher one.
+        generation: u32,
+    },
 }
 
 impl From<Arc<node::Error>> for Error {
     fn from(error: Arc<node::Error>) -> Self {
         match *error {
             node::Error::LostDisk { peer, .. } => Self::OtherFolder(peer.get()),
+            #[cfg(feature = "election")]
+            node::Error::Replaced { peer, generation } => Self::Replaced { peer: peer.get(), generation },
+            node::Error::OtherGeneration { .. } => Self::Invalid(error.to_string()),
             _ => Self::Host(error),
         }
     }
@@ -90,6 +109,7 @@ impl Setup {
             name: name.into(),
             id,
             folder: folder.as_ref().into(),
+            generation: 0,
             listen: None,
             tls: None,
             allow_remote: false,
@@ -151,6 +171,13 @@ impl Setup {
         timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Copy + Send + 'static,
         observer: impl Fn() -> O + Send + 'static,
     ) -> Result<Runner<M>, Error> {
+        let is_replaceable = trust.generation.is_some() && network.peers.len() >= 3;
+        if self.generation > 0 && !is_replaceable {
+            return Err(Error::Invalid(
+                "only an election of three or more voters can replace a folder: leave the generation at 0"
+                    .into(),
+            ));
+        }
         let Self { folder, simulation, .. } = self;
         Ok(Start { folder, simulation, network, trust, machine, timers, observer }.start().await?)
     }

@@ -19,6 +19,9 @@ pub struct Agent {
     /// How long a leader may act without hearing from a majority
     #[arg(long, default_value = "1s", value_parser = humantime::parse_duration)]
     pub lease: Duration,
+    /// Replaces this agent's lost folder: 1 the first time, and a higher number each time after
+    #[arg(long, default_value_t = 0)]
+    pub generation: u32,
     /// The folder for the agents' journals and their shared plan
     #[arg(long, default_value = "orchestrator-data")]
     data: PathBuf,

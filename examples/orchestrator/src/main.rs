@@ -2,13 +2,13 @@
 
 mod agent;
 
-use althing_host::election::Election;
-use althing_host::{Setup, Timing, told_to_stop};
+use althing_host::{Setup, Timing, election::Election, told_to_stop};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> anyhow::Result<()> {
     let agent = agent::Agent::from_arguments();
-    let setup = Setup::new("orchestrator", agent.id, agent.folder());
+    let mut setup = Setup::new("orchestrator", agent.id, agent.folder());
+    setup.generation = agent.generation;
     let mut election = Election::join(setup, &agent.peers, Timing::new(agent.lease)?).await?;
     tokio::select! {
         result = election.lead(|lease| agent.orchestrate(lease.token())) => result??,

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use althing::NodeId;
 use althing::raft::Term;
-use althing::raft::leadership::{Input, Leadership, Message, Output, Timer};
+use althing::raft::leadership::{Config, Input, Leadership, Message, Output, Timer};
+use althing::{NodeId, NodeSet};
 use metrics::{counter, gauge};
 use tokio::sync::watch;
 
@@ -37,12 +37,23 @@ pub(super) struct Publisher {
     winner: Option<(Term, NodeId)>,
     /// Since when this voter has known no leader, and after how long that is logged.
     vacancy: Option<(Duration, Duration)>,
+    /// The voters that a recovery was last logged to wait for.
+    awaited: NodeSet,
 }
 
 impl Publisher {
     pub(super) fn new(group: String, id: NodeId, timing: Timing, channels: Channels) -> Self {
         gauge!("althing_election_is_leader", "group" => group.clone()).increment(0);
-        Self { group, id, timing, channels, grant: None, winner: None, vacancy: None }
+        Self {
+            group,
+            id,
+            timing,
+            channels,
+            grant: None,
+            winner: None,
+            vacancy: None,
+            awaited: NodeSet::EMPTY,
+        }
     }
 
     fn begin_lease(&mut self, term: Term, (grant, lease): (Grant, Lease)) {
@@ -67,6 +78,17 @@ impl Publisher {
             );
         }
         gauge!("althing_election_is_leader", "group" => self.group.clone()).decrement(1);
+    }
+
+    fn report_recovery(&mut self, awaited: NodeSet) {
+        if std::mem::replace(&mut self.awaited, awaited) == awaited {
+            return;
+        }
+        if awaited.is_empty() {
+            tracing::info!(group = self.group, node = %self.id, "the replacement is complete, and this voter takes part");
+        } else {
+            tracing::info!(group = self.group, node = %self.id, "this folder replaces a lost one, and needs the terms of the voters {awaited:?}");
+        }
     }
 
     fn report_leader(&mut self, machine: &Leadership, now: Duration) {
@@ -120,6 +142,10 @@ impl Observer<Leadership> for Publisher {
         self.channels.requests.take()
     }
 
+    fn configure(&self, machine: Config, generation: u32) -> Config {
+        machine.with_generation(generation)
+    }
+
     fn min_version(&self, message: &Message) -> Option<u16> {
         (!matches!(message, Message::Hello(_) | Message::Bootstrapped(_) | Message::Election(..)))
             .then_some(NETWORK_VERSION)
@@ -127,6 +153,7 @@ impl Observer<Leadership> for Publisher {
 
     fn settled(&mut self, machine: &Leadership, timers: &mut Timers<Timer>) {
         let now = timers.clock.now();
+        self.report_recovery(machine.awaited());
         self.report_leader(machine, now);
         let Some(renewal) = machine.lease() else { return };
         let Some(deadline) = timers.deadline(Timer::Lease(renewal)) else { return };

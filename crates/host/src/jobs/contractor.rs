@@ -132,7 +132,11 @@ impl Contractor {
             );
         }
         let network = setup.network(KIND, vec![(MANAGER_ID, manager), (setup.id, address)]).await?;
-        let trust = Trust { configured: Some(NodeSet::only(node(MANAGER_ID))), is_contractor: true };
+        let trust = Trust {
+            configured: Some(NodeSet::only(node(MANAGER_ID))),
+            is_contractor: true,
+            generation: None,
+        };
         let (sender, requests) = mpsc::unbounded_channel();
         let observer =
             move || Publisher { requests: sender.clone(), started: Vec::new(), grants: BTreeMap::new() };

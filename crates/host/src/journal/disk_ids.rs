@@ -1,10 +1,13 @@
 //! The file with the ids of this node's disk and of its peers' disks: a head and one frame. It is replaced atomically.
+//!
+//! Version 2 adds the generations. It is written only after a replacement, which release 0.3.0 would not honour.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::sync::Weak;
 
 use althing::NodeId;
+use althing::roster::Folder;
 
 use crate::journal::error::Error;
 use crate::journal::files::DISK_IDS;
@@ -13,12 +16,16 @@ use crate::journal::output::Output;
 use crate::journal::shared::Shared;
 use crate::journal::storage::{Storage, StoredFile};
 
+const WITH_GENERATIONS: u32 = 2;
+
+pub(crate) type Folders = BTreeMap<NodeId, Folder>;
+
 /// The file in a journal's folder. It doesn't keep the folder locked, and fails once the journal is gone.
 pub(crate) struct DiskIdFile<S: Storage>(pub(super) Weak<Shared<S>>);
 
 impl<S: Storage> DiskIdFile<S> {
     /// The stored ids. A new folder has none, nor has one that only older programs have used.
-    pub(crate) fn read(&self) -> Result<BTreeMap<NodeId, u64>, Error> {
+    pub(crate) fn read(&self) -> Result<Folders, Error> {
         let storage = &self.0.upgrade().ok_or(Error::Stopped)?.storage;
         let file = storage.describe(DISK_IDS);
         let bytes = match storage.open(DISK_IDS).and_then(|mut file| file.read()) {
@@ -26,7 +33,7 @@ impl<S: Storage> DiskIdFile<S> {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(BTreeMap::new()),
             Err(source) => return Err(Error::Io { file, source }),
         };
-        let (head, start) = Head::decode(&bytes, &file, DISK_IDS)?;
+        let (head, start) = Head::decode_up_to(WITH_GENERATIONS, &bytes, &file, DISK_IDS)?;
         let offset = start as u64;
         let Some(frame) = (Frames { bytes: &bytes, offset: start, salt: head.salt, number: 0 }).next() else {
             return Err(Error::Damaged {
@@ -35,20 +42,30 @@ impl<S: Storage> DiskIdFile<S> {
                 problem: "the disk ids are not as they were written",
             });
         };
-        postcard::from_bytes(&bytes[frame.content]).map_err(|source| Error::Unreadable {
-            file,
-            offset,
-            source,
-        })
+        let content = &bytes[frame.content];
+        let folders = if head.version == WITH_GENERATIONS {
+            postcard::from_bytes(content)
+        } else {
+            let ids = postcard::from_bytes::<BTreeMap<NodeId, u64>>(content);
+            ids.map(|ids| ids.into_iter().map(|(node, id)| (node, Folder::new(id, 0))).collect())
+        };
+        folders.map_err(|source| Error::Unreadable { file, offset, source })
     }
 
     /// Makes these ids durable. An error stops the journal.
-    pub(crate) fn write(&self, ids: &BTreeMap<NodeId, u64>) -> Result<(), Error> {
+    pub(crate) fn write(&self, folders: &Folders) -> Result<(), Error> {
         let shared = self.0.upgrade().ok_or(Error::Stopped)?;
         shared.attempt(|| {
             let mut frame = Frame::new();
-            postcard::serialize_with_flavor(ids, &mut frame).map_err(Error::Encode)?;
-            let mut output = Output::create(&shared.storage, &Head::new("disk ids", DISK_IDS, 0), 0)?;
+            let mut head = Head::new("disk ids", DISK_IDS, 0);
+            if folders.values().any(|folder| folder.generation > 0) {
+                head.version = WITH_GENERATIONS;
+                postcard::serialize_with_flavor(folders, &mut frame).map_err(Error::Encode)?;
+            } else {
+                let ids: BTreeMap<_, _> = folders.iter().map(|(node, folder)| (node, folder.id)).collect();
+                postcard::serialize_with_flavor(&ids, &mut frame).map_err(Error::Encode)?;
+            }
+            let mut output = Output::create(&shared.storage, &head, 0)?;
             output.append(&mut frame, 1, 0)?;
             output.publish(&shared.storage, DISK_IDS).map(drop)
         })
@@ -79,7 +96,7 @@ mod tests {
         }
         disk.create(DISK_IDS).unwrap().write_at(0, bytes).unwrap();
         let opened = Journal::<Nothing, _>::open_in(disk, "a")?;
-        Ok(opened.journal.disk_id_file().read()?.into_iter().map(|(node, id)| (node.get(), id)).collect())
+        Ok(opened.journal.disk_id_file().read()?.into_iter().map(|(node, it)| (node.get(), it.id)).collect())
     }
 
     #[test]
@@ -92,6 +109,20 @@ mod tests {
                 (2, 14_473_922_954_928_623_458)
             ]
         );
+    }
+
+    #[test]
+    fn a_reader_of_version_1_is_refused_only_after_a_replacement() {
+        let disk = Disk::default();
+        let opened = Journal::<Nothing, _>::open_in(disk.clone(), "a").unwrap();
+        let file = opened.journal.disk_id_file();
+        for generation in [0, 1] {
+            let folders = Folders::from([(NodeId::default(), Folder::new(7, generation))]);
+            file.write(&folders).unwrap();
+            assert_eq!(file.read().unwrap(), folders);
+            let bytes = disk.open(DISK_IDS).unwrap().read().unwrap();
+            assert_eq!(Head::decode(&bytes, "", DISK_IDS).is_ok(), generation == 0);
+        }
     }
 
     #[test]

@@ -30,6 +30,9 @@ const SUM: usize = 8;
 /// What the head of a file says.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Head {
+    /// The version of the format, which is among the first 24 bytes.
+    #[serde(skip)]
+    pub version: u32,
     /// Who the folder belongs to.
     pub identity: String,
     /// The name of this file.
@@ -45,13 +48,13 @@ pub(super) struct Head {
 impl Head {
     pub(super) fn new(identity: &str, name: &str, first: u64) -> Self {
         let salt = RandomState::new().hash_one(name);
-        Self { identity: identity.to_string(), name: name.to_string(), first, salt }
+        Self { version: VERSION, identity: identity.to_string(), name: name.to_string(), first, salt }
     }
 
     pub(super) fn encode(&self) -> Result<Vec<u8>, Error> {
         let rest = postcard::to_stdvec(self).map_err(Error::Encode)?;
         let length = u32::try_from(rest.len()).map_err(|_| Error::TooLarge)?;
-        let mut bytes = [&MAGIC[..], &VERSION.to_le_bytes(), &length.to_le_bytes()].concat();
+        let mut bytes = [&MAGIC[..], &self.version.to_le_bytes(), &length.to_le_bytes()].concat();
         bytes.extend(checksum(0, &bytes).to_le_bytes());
         bytes.extend(&rest);
         bytes.extend(checksum(0, &rest).to_le_bytes());
@@ -60,14 +63,24 @@ impl Head {
 
     /// Reads the head of a file and checks that it has this name. Also returns where the frames begin.
     pub(super) fn decode(bytes: &[u8], file: &str, name: &str) -> Result<(Self, usize), Error> {
+        Self::decode_up_to(VERSION, bytes, file, name)
+    }
+
+    /// The same for a kind of file that has later versions.
+    pub(super) fn decode_up_to(
+        supported: u32,
+        bytes: &[u8],
+        file: &str,
+        name: &str,
+    ) -> Result<(Self, usize), Error> {
         let damaged = |problem| Error::Damaged { file: file.to_string(), offset: 0, problem };
         let start = bytes.get(..HEAD).ok_or(damaged("the file is too short"))?;
         if start[..8] != MAGIC || checksum(0, &start[..16]) != u64_at(start, 16) {
             return Err(damaged("this is not the head of a journal"));
         }
         let found = u32_at(start, 8);
-        if found != VERSION {
-            return Err(Error::Version { file: file.to_string(), found, supported: VERSION });
+        if !(VERSION..=supported).contains(&found) {
+            return Err(Error::Version { file: file.to_string(), found, supported });
         }
         let end = HEAD.saturating_add(u32_at(start, 12) as usize);
         let rest = bytes.get(HEAD..end).ok_or(damaged("the head is cut"))?;
@@ -82,7 +95,7 @@ impl Head {
         if head.name != name {
             return Err(damaged("the file was renamed"));
         }
-        Ok((head, end + SUM))
+        Ok((Self { version: found, ..head }, end + SUM))
     }
 }
 

@@ -95,7 +95,7 @@ use serde::de::DeserializeOwned;
 
 pub use checkpoint::Checkpoint;
 use checkpoint::{ReadsBack, Running};
-use disk_ids::DiskIdFile;
+pub(crate) use disk_ids::{DiskIdFile, Folders};
 pub use error::Error;
 use format::Place;
 pub use group::Group;

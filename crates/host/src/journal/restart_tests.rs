@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 
+use althing::roster::Folder;
 use althing::{Durable, NodeId};
 use althing_test_size::sized;
 use fastrand::Rng;
@@ -264,6 +265,8 @@ impl Durable for History {
     }
 }
 
-fn disk_ids(nodes: u32) -> BTreeMap<NodeId, u64> {
-    (0..nodes).map(|node| (NodeId::new(node as u8).unwrap(), u64::from(node) + 100)).collect()
+fn disk_ids(nodes: u32) -> BTreeMap<NodeId, Folder> {
+    (0..nodes)
+        .map(|node| (NodeId::new(node as u8).unwrap(), Folder::new(u64::from(node) + 100, node / 2)))
+        .collect()
 }

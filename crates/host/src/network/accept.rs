@@ -15,6 +15,7 @@ use super::handshake::{Failure, Hello, Host};
 use super::inbox::Batch;
 use super::receive::{Broken, receive};
 use super::sockets::{Listener, Stream};
+use super::voters::Pass;
 use super::{MAX_HANDSHAKE, Shared};
 
 /// How many connections may be in their handshake. A further one takes the place of the oldest, so there is room for all 127
@@ -31,8 +32,8 @@ struct Greeted {
     outcome: Result<Admitted, Failure>,
 }
 
-/// A connection, its peer, and the bytes of its first frame that were read already.
-type Admitted = (Box<dyn Stream>, Hello, Vec<u8>);
+/// A connection, its peer, a voter's folder, and the bytes of its first frame that were read already.
+type Admitted = (Box<dyn Stream>, Hello, Option<Pass>, Vec<u8>);
 
 /// Everything that belongs to the listening side.
 pub(super) struct Door<T> {
@@ -113,7 +114,7 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
 
     /// Begins to receive from a peer, in place of its older connection.
     fn admit(&mut self, Greeted { number, address, outcome }: Greeted) {
-        let (stream, Hello { from, address: theirs, versions, .. }, unread) = match outcome {
+        let (stream, Hello { from, address: theirs, versions, .. }, pass, unread) = match outcome {
             Ok(admitted) => admitted,
             Err(failure) => return self.report(&format!("{}: {failure}", address.ip())),
         };
@@ -130,7 +131,7 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
         peer.is_back.notify_one();
         let (shared, batches) = (self.shared.clone(), self.batches.clone());
         let connection = self.connections.spawn(async move {
-            match receive(stream, unread, (from, versions.newest), &shared, batches).await {
+            match receive(stream, unread, (from, versions.newest), pass, &shared, batches).await {
                 Ok(()) => {}
                 Err(error @ (Broken::Io(_) | Broken::Silent)) => {
                     tracing::info!(node = %shared.id, peer = %from, "lost the connection from a peer: {error}");
@@ -164,10 +165,10 @@ async fn welcome(stream: impl Stream + 'static, shared: &Shared) -> Result<Admit
     };
     let host = Host { versions: shared.versions(), cluster: &shared.cluster, id: shared.id, certificate };
     let hello = host.welcome(&mut stream, |node| shared.peer(node).is_some()).await?;
-    let dial_back = || shared.peer(hello.from).into_iter().for_each(|peer| peer.is_back.notify_one());
-    let unread = match &shared.disks {
-        Some(disks) => disks.offer(&mut stream, hello.from, dial_back).await?,
-        None => Vec::new(),
+    let version = hello.versions.newest.min(host.versions.newest);
+    let (pass, unread) = match &shared.disks {
+        Some(disks) => disks.offer(&mut stream, hello.from, version, shared.peer(hello.from)).await?,
+        None => (None, Vec::new()),
     };
-    Ok((stream, hello, unread))
+    Ok((stream, hello, pass, unread))
 }

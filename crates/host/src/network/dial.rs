@@ -1,5 +1,6 @@
 //! Sends what waits for a peer, and connects again whenever the connection breaks.
 
+use std::future::pending;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -11,8 +12,8 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use twox_hash::XxHash3_64;
 
+use super::admission::Admission;
 use super::connector::{Connector, silent};
-use super::disks::Disks;
 use super::handshake::{Failure, Hello, greet};
 use super::inbox::Losses;
 use super::queue::Queue;
@@ -38,6 +39,8 @@ pub(super) struct Peer {
     version: AtomicU16,
     /// The peer has connected to us, so it is worth trying to reach it at once.
     pub is_back: Notify,
+    /// Another folder has called with the peer's id, so the address may no longer lead where the connection does.
+    pub has_rival: Notify,
 }
 
 impl Peer {
@@ -49,6 +52,7 @@ impl Peer {
             queue: Queue::default(),
             version: AtomicU16::new(0),
             is_back: Notify::new(),
+            has_rival: Notify::new(),
         }
     }
 
@@ -69,7 +73,7 @@ pub(super) async fn keep_connected(
     sockets: Arc<impl Sockets>,
     peer: Arc<Peer>,
     hello: impl Fn() -> Hello,
-    (identity, disks): (Option<Arc<Identity>>, Option<Arc<Disks>>),
+    (identity, disks): (Option<Arc<Identity>>, Option<Arc<Admission>>),
     losses: Arc<Losses>,
 ) {
     let (mut attempt, mut last_failure) = (0, String::new());
@@ -83,7 +87,11 @@ pub(super) async fn keep_connected(
                 tracing::info!(node = %hello.from, peer = %peer.id, version, "connected");
                 last_failure.clear();
                 peer.version.store(version, Ordering::Release);
-                let error = send(&peer.queue, stream, dialler.patience).await;
+                let error = tokio::select! {
+                    biased;
+                    error = send(&peer.queue, stream, dialler.patience) => error,
+                    () = dialler.until_replaced(&peer, &hello) => io::Error::other("a new folder answers at its address"),
+                };
                 peer.version.store(0, Ordering::Release);
                 (error.into(), true)
             }
@@ -137,7 +145,7 @@ fn pause(hello: &Hello, attempt: u32) -> Duration {
 struct Dialler<S: Sockets> {
     connector: Connector<S>,
     identity: Option<Arc<Identity>>,
-    disks: Option<Arc<Disks>>,
+    disks: Option<Arc<Admission>>,
     /// How long the next handshake may take: at least twice as long as the latest one did, up to the limit.
     patience: Duration,
 }
@@ -146,13 +154,9 @@ impl<S: Sockets> Dialler<S> {
     async fn connect(&mut self, peer: &Peer, hello: &Hello) -> Result<(Box<dyn Stream>, u16), Failure> {
         let stream = self.connector.connect(&peer.address).await?;
         let handshake = async {
-            let mut stream: Box<dyn Stream> = match &self.identity {
-                None => Box::new(stream),
-                Some(identity) => Box::new(identity.connect(peer.id, stream).await?),
-            };
-            let version = greet(&mut stream, hello).await?;
+            let (mut stream, version) = introduce(stream, self.identity.as_deref(), hello).await?;
             if let Some(disks) = &self.disks {
-                disks.reply(&mut stream, peer.id).await?;
+                disks.reply(&mut stream, peer.id, version).await?;
             }
             Ok((stream, version))
         };
@@ -161,8 +165,42 @@ impl<S: Sockets> Dialler<S> {
         // A quick failure says nothing about the link: it may come from another address of the name.
         let shortest = if connected.is_ok() { MIN_HANDSHAKE } else { self.patience };
         self.patience = (started.elapsed() * 2).clamp(shortest, MAX_HANDSHAKE);
-        connected.inspect(|_| self.connector.confirm())
+        // A new folder that waits for other voters has reached the right address, too.
+        if matches!(connected, Ok(_) | Err(Failure::Awaits(_))) {
+            self.connector.confirm();
+        }
+        connected
     }
+
+    /// Probes the peer's address whenever a rival calls. The open connection stays, so a false rival disturbs nobody.
+    async fn until_replaced(&mut self, peer: &Peer, hello: &Hello) {
+        let Some(Admission::Replaceable(voters)) = self.disks.as_deref() else { return pending().await };
+        loop {
+            peer.has_rival.notified().await;
+            let Ok(stream) = self.connector.connect(&peer.address).await else { continue };
+            let probe = async {
+                let (mut stream, version) = introduce(stream, self.identity.as_deref(), hello).await?;
+                voters.finds_replacement(&mut stream, peer.id, version).await
+            };
+            if let Ok(Ok(true)) = timeout(MAX_HANDSHAKE, probe).await {
+                return self.connector.confirm();
+            }
+        }
+    }
+}
+
+/// TLS and the greeting. Returns the version to speak.
+async fn introduce(
+    stream: impl Stream + 'static,
+    identity: Option<&Identity>,
+    hello: &Hello,
+) -> Result<(Box<dyn Stream>, u16), Failure> {
+    let mut stream: Box<dyn Stream> = match identity {
+        None => Box::new(stream),
+        Some(identity) => Box::new(identity.connect(hello.to, stream).await?),
+    };
+    let version = greet(&mut stream, hello).await?;
+    Ok((stream, version))
 }
 
 /// Sends what is in the queue until the connection ends, and returns the reason.

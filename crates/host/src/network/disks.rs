@@ -13,36 +13,33 @@
 //! A new folder cannot tell a peer that knew its lost predecessor from a leftover of an earlier group with the same name. So
 //! [`Trust`] says whom a node believes.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
-use std::hash::{BuildHasher, RandomState};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use althing::roster::Folder;
 use althing::{NodeId, NodeSet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::{Notify, mpsc};
 
 use super::handshake::Failure;
 use super::sockets::Stream;
-use crate::journal;
+use crate::journal::{self, Folders};
 
 /// In place of a beat: the listener's ids follow.
-const OFFER: u8 = 1;
+pub(super) const OFFER: u8 = 1;
 /// In place of a frame's length: the dialler's ids follow.
-const REPLY: [u8; 4] = (u32::MAX - 1).to_le_bytes();
+pub(super) const REPLY: [u8; 4] = (u32::MAX - 1).to_le_bytes();
 /// In place of an id: the sender has never met the receiver.
-const UNKNOWN: u64 = 0;
+pub(super) const UNKNOWN: u64 = 0;
 
-type Ids = BTreeMap<NodeId, u64>;
-type Store = Box<dyn Fn(&Ids) -> Result<(), journal::Error> + Send + Sync>;
+pub(super) type Store = Box<dyn Fn(&Folders) -> Result<(), journal::Error> + Send + Sync>;
 
 /// The disk ids that a node knows, including its own.
 pub(crate) struct Disks {
     node: NodeId,
     own: u64,
     trust: Trust,
-    known: Mutex<Ids>,
+    known: Mutex<Folders>,
     /// Wakes those who wait for `known` to grow.
     met: Notify,
     /// Whether a peer was admitted since the start.
@@ -59,11 +56,13 @@ pub(crate) struct Trust {
     pub(crate) configured: Option<NodeSet>,
     /// A contractor stops if, on its first connection, the manager's disk id differs from the stored one.
     pub(crate) is_contractor: bool,
+    /// Only for the [voters](super::voters) of an election: the generation that the operator has given.
+    pub(crate) generation: Option<u32>,
 }
 
 impl Trust {
     /// For a cluster whose members change: a node may not have been told of the only peer that knows its lost disk.
-    pub(crate) const ANYBODY: Self = Self { configured: None, is_contractor: false };
+    pub(crate) const ANYBODY: Self = Self { configured: None, is_contractor: false, generation: None };
 
     fn is_configured(self, peer: NodeId) -> bool {
         self.configured.is_some_and(|peers| peers.contains(peer))
@@ -74,39 +73,40 @@ impl Trust {
 pub(crate) enum Alarm {
     /// This peer knew the node with another disk.
     LostDisk(NodeId),
+    /// This peer knows the voter with another folder, which is a replacement.
+    Replaced { peer: NodeId, generation: u32 },
     /// The manager's disk id differs from the one that this contractor has stored.
     OtherManager,
     /// A peer's id cannot be stored.
     Journal(journal::Error),
 }
 
+impl Alarm {
+    pub(super) fn raise(self, alarms: &mpsc::Sender<Self>, failure: Failure) -> Failure {
+        let _ = alarms.try_send(self); // The first alarm is enough.
+        failure
+    }
+}
+
 impl Disks {
-    /// Begins with the stored ids. If the node's own is missing, draws one and stores it.
-    pub(crate) fn new(
+    /// `known` includes this node.
+    pub(super) fn new(
         node: NodeId,
         trust: Trust,
-        mut known: Ids,
+        known: Folders,
         store: Store,
-    ) -> Result<(Self, mpsc::Receiver<Alarm>), journal::Error> {
-        if let Entry::Vacant(own) = known.entry(node) {
-            // Not from the node's seed, which a program may use again on a new disk.
-            own.insert(RandomState::new().hash_one(node).max(UNKNOWN + 1));
-            store(&known)?;
+        alarm: mpsc::Sender<Alarm>,
+    ) -> Self {
+        Self {
+            node,
+            own: known[&node].id,
+            trust,
+            known: Mutex::new(known),
+            met: Notify::new(),
+            has_admitted: AtomicBool::new(false),
+            store,
+            alarm,
         }
-        let (alarm, alarms) = mpsc::channel(1);
-        Ok((
-            Self {
-                node,
-                own: known[&node],
-                trust,
-                known: Mutex::new(known),
-                met: Notify::new(),
-                has_admitted: AtomicBool::new(false),
-                store,
-                alarm,
-            },
-            alarms,
-        ))
     }
 
     /// The listener's side. If the peer has no ids, returns the bytes that were read from its first frame.
@@ -162,9 +162,8 @@ impl Disks {
     }
 
     async fn send(&self, stream: &mut impl Stream, start: &[u8], peer: NodeId) -> Result<(), Failure> {
-        let theirs = crate::lock(&self.known).get(&peer).copied().unwrap_or(UNKNOWN);
-        stream.write_all(&[start, &self.own.to_le_bytes(), &theirs.to_le_bytes()].concat()).await?;
-        Ok(stream.flush().await?)
+        let theirs = crate::lock(&self.known).get(&peer).copied();
+        send_ids(stream, start, self.own, theirs).await
     }
 
     /// Judges a peer that has the disk `theirs`, and remembers this node with the disk `ours`.
@@ -175,30 +174,45 @@ impl Disks {
             |node| if trusts_anybody { Failure::LostDisk(node) } else { Failure::OtherFolder(peer) };
         let mut known = crate::lock(&self.known);
         // This comes first, or a leftover server of an earlier cluster with the same name could stop this one.
-        if known.get(&peer).is_some_and(|known| *known != theirs) {
+        if known.get(&peer).is_some_and(|known| known.id != theirs) {
             // A contractor that has reached its manager waits for it to return, so a false one cannot stop it.
             let stops = is_believed && self.trust.is_contractor && !self.has_admitted.load(Ordering::Relaxed);
-            return Err(if stops { self.raise(Alarm::OtherManager, refusal(peer)) } else { refusal(peer) });
+            return Err(if stops {
+                Alarm::OtherManager.raise(&self.alarm, refusal(peer))
+            } else {
+                refusal(peer)
+            });
         }
         if self.is_other_disk(ours) {
             let refusal = refusal(self.node);
-            return Err(if is_believed { self.raise(Alarm::LostDisk(peer), refusal) } else { refusal });
+            return Err(if is_believed {
+                Alarm::LostDisk(peer).raise(&self.alarm, refusal)
+            } else {
+                refusal
+            });
         }
         if !known.contains_key(&peer) {
             let mut more = known.clone();
-            more.insert(peer, theirs);
-            (self.store)(&more).map_err(|error| self.raise(Alarm::Journal(error), Failure::NotStored))?;
+            more.insert(peer, Folder::new(theirs, 0));
+            (self.store)(&more)
+                .map_err(|error| Alarm::Journal(error).raise(&self.alarm, Failure::NotStored))?;
             *known = more;
             self.met.notify_waiters();
         }
         self.has_admitted.store(true, Ordering::Relaxed);
         Ok(())
     }
+}
 
-    fn raise(&self, alarm: Alarm, failure: Failure) -> Failure {
-        let _ = self.alarm.try_send(alarm); // The first alarm is enough.
-        failure
-    }
+pub(super) async fn send_ids(
+    stream: &mut impl Stream,
+    start: &[u8],
+    own: u64,
+    theirs: Option<Folder>,
+) -> Result<(), Failure> {
+    let theirs = theirs.map_or(UNKNOWN, |folder| folder.id);
+    stream.write_all(&[start, &own.to_le_bytes(), &theirs.to_le_bytes()].concat()).await?;
+    Ok(stream.flush().await?)
 }
 
 #[cfg(test)]
@@ -210,7 +224,7 @@ mod tests {
 
     struct Side {
         disks: Disks,
-        stored: Arc<Mutex<Ids>>,
+        stored: Arc<Mutex<Folders>>,
         alarms: mpsc::Receiver<Alarm>,
     }
 
@@ -219,14 +233,16 @@ mod tests {
     }
 
     fn side(id: u8, known: &[(u8, u64)]) -> Side {
-        let known: Ids = known.iter().map(|(id, disk)| (node(*id), *disk)).collect();
+        let mut known: Folders = known.iter().map(|(id, disk)| (node(*id), Folder::new(*disk, 0))).collect();
+        known.entry(node(id)).or_insert(Folder::new(100 + u64::from(id), 0));
         let stored = Arc::new(Mutex::new(known.clone()));
         let file = stored.clone();
-        let store = move |ids: &Ids| {
+        let store = move |ids: &Folders| {
             crate::lock(&file).clone_from(ids);
             Ok(())
         };
-        let (disks, alarms) = Disks::new(node(id), Trust::ANYBODY, known, Box::new(store)).unwrap();
+        let (alarm, alarms) = mpsc::channel(1);
+        let disks = Disks::new(node(id), Trust::ANYBODY, known, Box::new(store), alarm);
         Side { disks, stored, alarms }
     }
 
@@ -242,7 +258,7 @@ mod tests {
     async fn peers_store_each_other_when_they_first_meet() {
         let (a, b) = (side(0, &[]), side(1, &[]));
         assert_eq!(meet(&a, &b).await, (true, true));
-        let both = Ids::from([(node(0), a.disks.own), (node(1), b.disks.own)]);
+        let both = Folders::from([&a, &b].map(|it| (it.disks.node, Folder::new(it.disks.own, 0))));
         assert_eq!((&*crate::lock(&a.stored), &*crate::lock(&b.stored)), (&both, &both));
         assert_eq!(meet(&b, &a).await, (true, true));
     }
@@ -254,7 +270,7 @@ mod tests {
         assert!(matches!(wiped.alarms.try_recv(), Ok(Alarm::LostDisk(peer)) if peer == node(0)));
         assert_eq!(meet(&wiped, &old).await, (false, false));
         assert!(wiped.alarms.try_recv().is_ok() && old.alarms.try_recv().is_err());
-        assert_eq!(crate::lock(&old.stored)[&node(1)], 11);
+        assert_eq!(crate::lock(&old.stored)[&node(1)].id, 11);
     }
 
     #[tokio::test]

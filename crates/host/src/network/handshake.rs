@@ -9,7 +9,7 @@
 
 use std::io;
 
-use althing::NodeId;
+use althing::{NodeId, NodeSet};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -87,13 +87,22 @@ pub(super) enum Failure {
     #[error("server {} has lost its disk, and must be replaced by a server with a new number", .0.get())]
     LostDisk(NodeId),
     #[error(
-        "the folders of this process and of process {} do not belong together: an id is used twice, a folder was lost, \
-         or one is left from an earlier group with this name",
+        "the folders of this process and of process {} do not belong together: an id is used twice, a folder was lost \
+         or replaced, or one is left from an earlier group with this name",
         .0.get()
     )]
     OtherFolder(NodeId),
     #[error("the id of the peer's disk cannot be stored")]
     NotStored,
+    #[error("a new folder asks to replace voter {}, and is admitted once it answers at that voter's address", .0.get())]
+    Unconfirmed(NodeId),
+    #[error(
+        "this new folder waits for the voters {0:?}. All others must run, reach it at its address, and agree on the voters \
+         and their folders"
+    )]
+    Awaits(NodeSet),
+    #[error("voter {} runs release 0.3.0, which cannot admit a replacement: upgrade it", .0.get())]
+    CannotReplace(NodeId),
 }
 
 impl From<io::Error> for Failure {
@@ -206,7 +215,7 @@ pub(super) async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
     }
 }
 
-async fn write<S: AsyncWrite + Unpin>(
+pub(super) async fn write<S: AsyncWrite + Unpin>(
     stream: &mut S,
     magic: [u8; 8],
     value: &impl Serialize,
@@ -218,7 +227,7 @@ async fn write<S: AsyncWrite + Unpin>(
     Ok(())
 }
 
-async fn read<S: AsyncRead + Unpin, T: DeserializeOwned>(
+pub(super) async fn read<S: AsyncRead + Unpin, T: DeserializeOwned>(
     stream: &mut S,
     expected: [u8; 8],
 ) -> Result<T, Failure> {

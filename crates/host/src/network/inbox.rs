@@ -4,6 +4,8 @@ use std::vec::IntoIter;
 use althing::{NodeId, NodeSet};
 use tokio::sync::{Notify, mpsc};
 
+use super::voters::Pass;
+
 /// What the network has for the machine's host.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Incoming<T> {
@@ -25,17 +27,18 @@ pub enum Incoming<T> {
 pub struct Inbox<T> {
     batches: mpsc::Receiver<Batch<T>>,
     from: NodeId,
+    pass: Option<Pass>,
     /// What is left of the current batch, which `from` has sent.
     messages: IntoIter<T>,
     losses: Arc<Losses>,
 }
 
 /// Messages that arrived together, and who sent them.
-pub(super) type Batch<T> = (NodeId, Vec<T>);
+pub(super) type Batch<T> = (NodeId, Option<Pass>, Vec<T>);
 
 impl<T> Inbox<T> {
     pub(super) fn new(batches: mpsc::Receiver<Batch<T>>, losses: Arc<Losses>) -> Self {
-        Self { batches, from: NodeId::default(), messages: Vec::new().into_iter(), losses }
+        Self { batches, from: NodeId::default(), pass: None, messages: Vec::new().into_iter(), losses }
     }
 
     /// Waits for something to arrive. Returns `None` once the network has shut down.
@@ -57,7 +60,9 @@ impl<T> Inbox<T> {
     /// What has already arrived. After [`next`](Self::next), handle this too before you wait for the disk.
     pub fn try_next(&mut self) -> Option<Incoming<T>> {
         loop {
-            if let Some(message) = self.messages.next() {
+            if self.pass.as_ref().is_none_or(Pass::is_valid)
+                && let Some(message) = self.messages.next()
+            {
                 return Some(Incoming::Message { from: self.from, message });
             }
             if let Some(node) = self.losses.take() {
@@ -68,8 +73,9 @@ impl<T> Inbox<T> {
         }
     }
 
-    fn open(&mut self, (from, messages): Batch<T>) {
+    fn open(&mut self, (from, pass, messages): Batch<T>) {
         (self.from, self.messages) = (from, messages.into_iter());
+        self.pass = pass;
     }
 }
 

@@ -67,6 +67,7 @@
 //! read and forge messages. So it only listens on loopback, unless you [allow more](Config::allow_remote).
 
 mod accept;
+mod admission;
 mod connector;
 mod decode;
 mod dial;
@@ -81,6 +82,7 @@ mod receive;
 pub mod simulated;
 mod sockets;
 pub(crate) mod tls;
+mod voters;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -100,7 +102,8 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
-pub(crate) use disks::{Alarm, Disks, Trust};
+pub(crate) use admission::Admission;
+pub(crate) use disks::{Alarm, Trust};
 pub use error::{Error, SendError};
 pub use inbox::{Inbox, Incoming};
 pub use sockets::{Listener, Sockets, Tcp};
@@ -183,7 +186,7 @@ struct Shared {
     /// Only with certificates.
     identity: Option<Arc<Identity>>,
     /// Only for a node with a journal.
-    disks: Option<Arc<Disks>>,
+    disks: Option<Arc<Admission>>,
     peers: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
     losses: Arc<Losses>,
     runtime: Handle,
@@ -247,7 +250,7 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     pub(crate) async fn start_with_disks(
         sockets: impl Sockets,
         config: Config,
-        disks: Option<Arc<Disks>>,
+        disks: Option<Arc<Admission>>,
     ) -> Result<(Self, Inbox<T>), Error> {
         let Config { cluster, id, listen, peers, tls, allow_remote, version } = config;
         if cluster.len() > 200 {

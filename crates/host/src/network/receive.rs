@@ -10,6 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use super::decode::{Undecodable, decode, decode_begin};
 use super::inbox::Batch;
+use super::voters::Pass;
 use super::{BEAT, BEAT_EVERY, HEAD, MAX_MESSAGE, SILENCE, Shared};
 
 /// How much is read at once. A longer frame makes the buffer grow as its bytes arrive.
@@ -34,25 +35,28 @@ pub(super) async fn receive<T: DeserializeOwned>(
     stream: impl AsyncRead + AsyncWrite,
     unread: Vec<u8>,
     (from, version): (NodeId, u16),
+    pass: Option<Pass>,
     shared: &Shared,
     batches: mpsc::Sender<Batch<T>>,
 ) -> Result<(), Broken> {
     let (from_peer, to_peer) = tokio::io::split(stream);
     tokio::select! {
         biased;
-        ended = read(from_peer, unread, (from, version > shared.versions().newest), batches) => ended,
-        ended = beat(to_peer, (from, version), shared) => ended,
+        ended = read(from_peer, unread, (from, version > shared.versions().newest), pass.as_ref(), batches) => ended,
+        ended = beat(to_peer, (from, version), pass.as_ref(), shared) => ended,
     }
 }
 
-/// Shows the peer that this node is alive, even while it is too busy to read. Ends when the node is no longer a peer, or
-/// its version is too old.
+/// Shows the peer that this node is alive, even while it is too busy to read. Ends when the node is no longer a peer,
+/// its version is too old, or its folder was replaced.
 async fn beat(
     mut to_peer: impl AsyncWrite + Unpin,
     (to, version): (NodeId, u16),
+    pass: Option<&Pass>,
     shared: &Shared,
 ) -> Result<(), Broken> {
-    while shared.peer(to).is_some() && version >= shared.versions().oldest {
+    while shared.peer(to).is_some() && version >= shared.versions().oldest && pass.is_none_or(Pass::is_valid)
+    {
         to_peer.write_all(&[0]).await?;
         to_peer.flush().await?;
         sleep(BEAT_EVERY).await;
@@ -64,6 +68,7 @@ async fn read<T: DeserializeOwned>(
     mut from_peer: impl AsyncRead + Unpin,
     mut buffer: Vec<u8>,
     (from, is_newer): (NodeId, bool),
+    pass: Option<&Pass>,
     batches: mpsc::Sender<Batch<T>>,
 ) -> Result<(), Broken> {
     loop {
@@ -77,7 +82,7 @@ async fn read<T: DeserializeOwned>(
             Err(error) => return Err(error.into()),
         }
         let messages = take_messages(&mut buffer, is_newer)?;
-        if !messages.is_empty() && batches.send((from, messages)).await.is_err() {
+        if !messages.is_empty() && batches.send((from, pass.cloned(), messages)).await.is_err() {
             return Ok(()); // Nobody reads the inbox any more.
         }
         if buffer.is_empty() && buffer.capacity() > 4 * READ {

@@ -19,6 +19,11 @@ pub(crate) trait Observer<M: Machine>: Send + 'static {
         Vec::new()
     }
 
+    /// See [`Layer::configure`].
+    fn configure(&self, machine: M::Config, _generation: u32) -> M::Config {
+        machine
+    }
+
     /// See [`Layer::min_version`].
     fn min_version(&self, _: &M::Message) -> Option<u16> {
         None
@@ -61,6 +66,10 @@ impl<M: Serializable> Layer<M> for Direct<M> {
 
     fn packet(message: M::Message) -> M::Message {
         message
+    }
+
+    fn configure(&self, machine: M::Config, generation: u32) -> M::Config {
+        self.observer.configure(machine, generation)
     }
 
     fn min_version(&self, message: &M::Message) -> Option<u16> {

@@ -75,6 +75,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             biased;
             Some(alarm) = alarms.recv() => Err(match alarm {
                 Alarm::LostDisk(peer) => Error::LostDisk { node, peer },
+                Alarm::Replaced { peer, generation } => Error::Replaced { peer, generation },
                 Alarm::OtherManager => Error::OtherManager,
                 Alarm::Journal(error) => error.into(),
             }),

@@ -44,4 +44,33 @@ pub enum Error {
          the manager has a new folder on purpose, give this contractor a new one, too"
     )]
     OtherManager,
+    /// A peer knows this voter with another folder, which is a replacement.
+    #[error("{}", replaced(peer.get(), *generation))]
+    #[non_exhaustive]
+    Replaced {
+        /// The peer that has refused it.
+        peer: NodeId,
+        /// The generation of that folder.
+        generation: u32,
+    },
+    /// A voter was started with another generation than its folder has.
+    #[error(
+        "this folder was first used with generation {stored}, not {given}. A replacement needs an empty folder. To go on with \
+         this one, leave the generation at 0"
+    )]
+    #[non_exhaustive]
+    OtherGeneration {
+        /// The folder's generation.
+        stored: u32,
+        /// The one in the setup.
+        given: u32,
+    },
+}
+
+pub(crate) fn replaced(peer: u32, generation: u32) -> String {
+    format!(
+        "voter {peer} knows this id with another folder, of generation {generation}, so this one is refused for good. If that \
+         folder is lost, start with an empty one and generation {}",
+        u64::from(generation) + 1
+    )
 }

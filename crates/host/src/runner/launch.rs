@@ -1,11 +1,12 @@
 //! Opens the journal and the network, and starts the event loop.
 
+use std::hash::{BuildHasher, RandomState};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use althing::{NodeId, Outbox};
+use althing::{NodeId, Outbox, roster};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
@@ -18,8 +19,8 @@ use super::recorder::Recorded;
 use super::timers::Timers;
 use crate::clock::Clock;
 use crate::journal::storage::{Folder, Storage};
-use crate::journal::{self, Journal, Migrations};
-use crate::network::{Disks, Network, Sockets, Tcp, Trust};
+use crate::journal::{self, DiskIdFile, Folders, Journal, Migrations};
+use crate::network::{Admission, Network, Sockets, Tcp, Trust};
 
 /// An event loop that has not started yet.
 pub(crate) struct Launch<M: Serializable, L> {
@@ -83,7 +84,10 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
         let file = opened.journal.disk_id_file();
-        let (disks, alarms) = Disks::new(id, trust, file.read()?, Box::new(move |ids| file.write(ids)))?;
+        let known =
+            identify(&file, id, trust.generation.unwrap_or(0), || opened.state == M::Durable::default())?;
+        let machine = layer.configure(machine, known[&id].generation);
+        let (disks, alarms) = Admission::new(id, trust, known, Box::new(move |ids| file.write(ids)));
         let (network, inbox) = Network::start_with_disks(sockets, network, Some(disks.into())).await?;
         if extends && !opened.journal.is_in_earlier_version() {
             network.refuse_older_peers();
@@ -110,6 +114,27 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         };
         Ok((handle, run))
     }
+}
+
+/// Reads the known folders. If the node's own is missing, draws its id and stores it with the `given` generation.
+fn identify(
+    file: &DiskIdFile<impl Storage>,
+    node: NodeId,
+    given: u32,
+    is_unused: impl FnOnce() -> bool,
+) -> Result<Folders, Error> {
+    let mut known = file.read()?;
+    match known.get(&node) {
+        Some(own) if given == 0 || given == own.generation => {}
+        None if given == 0 || is_unused() => {
+            // Not from the node's seed, which a program may use again on a new disk. In a handshake, 0 means "unknown".
+            let id = RandomState::new().hash_one(node).max(1);
+            known.insert(node, roster::Folder::new(id, given));
+            file.write(&known)?;
+        }
+        own => return Err(Error::OtherGeneration { stored: own.map_or(0, |own| own.generation), given }),
+    }
+    Ok(known)
 }
 
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;

@@ -50,6 +50,11 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
 
     fn packet(message: M::Message) -> Self::Packet;
 
+    /// Completes the machine's configuration, once the generation of its folder is known.
+    fn configure(&self, machine: M::Config, _generation: u32) -> M::Config {
+        machine
+    }
+
     /// The network version that a peer needs for this message, unless every peer can decode it. Other peers don't get it.
     fn min_version(&self, _: &M::Message) -> Option<u16> {
         None

@@ -27,6 +27,8 @@ pub(crate) use direct::Observer;
 use direct::{Direct, Order};
 pub use error::Error;
 #[cfg(feature = "election")]
+pub(crate) use error::replaced;
+#[cfg(feature = "election")]
 pub(crate) use launch::Ending;
 pub(crate) use launch::{Handle, Launch, folder};
 pub use layer::Serializable;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::net::UdpSocket;
-use std::process::{Child, Command};
+use std::process::{Child, Command, ExitStatus};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -67,6 +67,22 @@ impl Example {
             child.wait()?;
         }
         Ok(())
+    }
+
+    /// Sends SIGTERM to a process, and waits until it has exited.
+    pub async fn terminate(&mut self, process: usize) -> Result<ExitStatus> {
+        let child = self.processes.get_mut(&process).context("the process is not running")?;
+        Command::new("kill").args(["-TERM", &child.id().to_string()]).status()?;
+        let start = Instant::now();
+        // A blocking wait would stop the links, which carry its last messages.
+        loop {
+            if let Some(status) = child.try_wait()? {
+                self.processes.remove(&process);
+                return Ok(status);
+            }
+            ensure!(start.elapsed() < TIMEOUT, "process {process} ignores SIGTERM");
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
     }
 
     /// Pauses a process for this long.

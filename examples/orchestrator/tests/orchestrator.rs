@@ -1,15 +1,19 @@
-//! Kills, pauses and cuts off the example's processes.
+//! Stops, kills, pauses and cuts off the example's processes.
 #![cfg(unix)]
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use althing_test_size::sized;
 use althing_torture::example::{Action, Example, actions, lines_of_code, longest_overlap};
-use anyhow::Result;
+use anyhow::{Result, bail};
 
 fn start(example: &mut Example, agent: usize) -> Result<()> {
+    start_with_lease(example, agent, Duration::from_millis(250))
+}
+
+fn start_with_lease(example: &mut Example, agent: usize, lease: Duration) -> Result<()> {
     let peers = [0, 1, 2].map(|peer| example.address(agent, peer)).join(",");
-    example.start(agent, &["--lease", "250ms", "--peers", &peers])
+    example.start(agent, &["--lease", &format!("{}ms", lease.as_millis()), "--peers", &peers])
 }
 
 async fn cluster() -> Result<(Example, Action)> {
@@ -57,6 +61,26 @@ async fn leaders_that_are_killed_or_paused_are_replaced() -> Result<()> {
     }
     assert!(longest_overlap(actions(&example.printed()?)) <= 1, "{}", example.printed()?);
     Ok(())
+}
+
+/// Without a confirmed hand-over, every successor waits for at least a quarter of a lease. So one that is quicker proves the
+/// hand-over, and a busy system only costs more attempts.
+#[tokio::test]
+async fn a_leader_hands_over_on_sigterm_and_exits_with_0() -> Result<()> {
+    for lease in [1, 2, 4, 8, 16, 32].map(Duration::from_secs) {
+        let mut example = Example::new(env!("CARGO_BIN_EXE_orchestrator"), 3).await?;
+        (0..3).try_for_each(|agent| start_with_lease(&mut example, agent, lease))?;
+        let leader = example.wait(|printed| actions(printed).next()).await?;
+
+        let signalled = Instant::now();
+        assert_eq!(example.terminate(leader.process).await?.code(), Some(0));
+        successor(&example, &leader).await?;
+        if signalled.elapsed() < lease / 4 {
+            assert_eq!(longest_overlap(actions(&example.printed()?)), 0, "{}", example.printed()?);
+            return Ok(());
+        }
+    }
+    bail!("every successor has waited for a timer")
 }
 
 #[test]

@@ -36,7 +36,10 @@ pub enum Error {
         problem: String,
     },
     /// Certificates need cryptography, and the program has not chosen any.
-    #[error("certificates need cryptography: call `CryptoProvider::install_default` of `rustls` first")]
+    #[error(
+        "certificates need cryptography: turn on the feature `certificates` of `althing-host`, or call \
+         `CryptoProvider::install_default` of `rustls` first"
+    )]
     NoCryptography,
     /// The name of a cluster can have up to 200 bytes.
     #[error("the cluster's name has {0} bytes, but 200 are allowed")]

@@ -31,8 +31,8 @@ const DOMAIN: &str = ".althing";
 ///
 /// The files are read when the node starts. So restart it after you have renewed its certificate.
 ///
-/// Your program chooses the cryptography, with `CryptoProvider::install_default` of `rustls`. Do this before you start a
-/// node.
+/// The feature `certificates` brings the cryptography of `aws-lc-rs`. To use another provider, call
+/// `CryptoProvider::install_default` of `rustls` before you start a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Tls {
     /// The certificate of the authority. There may be several, while one replaces another.
@@ -73,7 +73,7 @@ impl Tls {
         let chain = read_certificates(&self.certificate)?;
         let key = read_key(&self.key)?;
 
-        let provider = CryptoProvider::get_default().ok_or(Error::NoCryptography)?.clone();
+        let provider = provider().ok_or(Error::NoCryptography)?;
         let authorities = Arc::new(authorities);
         let no_authority = |error| unusable(&self.authority, rustls::Error::General(format!("{error}")));
         let to_peers = WebPkiServerVerifier::builder_with_provider(authorities.clone(), provider.clone());
@@ -117,6 +117,14 @@ impl Identity {
     pub(super) async fn connect<S: Stream>(&self, to: NodeId, stream: S) -> io::Result<ToPeer<S>> {
         self.connector.connect(name(to), stream).await
     }
+}
+
+/// The program's choice comes first. The fallback is not installed, because the program may still install its own.
+fn provider() -> Option<Arc<CryptoProvider>> {
+    let provider = CryptoProvider::get_default().cloned();
+    #[cfg(feature = "certificates")]
+    let provider = provider.or_else(|| Some(rustls::crypto::aws_lc_rs::default_provider().into()));
+    provider
 }
 
 fn name(node: NodeId) -> ServerName<'static> {

@@ -1,4 +1,6 @@
 //! Creates the [certificates](crate::network::Tls) of a cluster: an authority, and a certificate for each node.
+//!
+#![cfg_attr(feature = "election", doc = include_str!("certificates.md"))]
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -33,7 +35,7 @@ pub struct Certificates {
 }
 
 /// Why certificates cannot be created.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// There is a certificate already.
@@ -61,6 +63,13 @@ pub enum Error {
     /// The key of the authority is broken, or the system cannot create a new one.
     #[error("cannot create a certificate: {0}")]
     Certificate(#[from] rcgen::Error),
+}
+
+/// A `main` that returns an error prints this, so it is the message.
+impl std::fmt::Debug for Error {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self}")
+    }
 }
 
 impl Certificates {

@@ -317,3 +317,17 @@ async fn a_node_with_certificates_may_listen_everywhere() {
     let config = Config { tls: Some(authority.sign(0, DAY)), ..config };
     Network::<Message>::start(config).await.unwrap();
 }
+
+/// The recipe runs as a doctest, because it needs a process in which nobody has installed a provider.
+#[test]
+fn the_manual_shows_the_tested_recipe() {
+    let manual = include_str!("../../../../docs/library/tls.md");
+    let doctest = include_str!("../../src/certificates.md");
+    let blocks: Vec<_> = manual.split("```").filter_map(|block| block.strip_prefix("rust,ignore")).collect();
+    assert_eq!(blocks.len(), 2);
+    for block in blocks {
+        assert!(doctest.contains(block), "the doctest lacks:{block}");
+        // A doctest can use all dependencies of the host, but the reader's crate cannot.
+        assert!(["althing::", "rustls", "operator"].iter().all(|name| !block.contains(name)), "{block}");
+    }
+}

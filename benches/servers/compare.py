@@ -8,7 +8,6 @@ meet the same conditions. Results are printed as Markdown tables, progress goes 
 import argparse
 import contextlib
 import json
-import os
 import pathlib
 import shutil
 import socket
@@ -18,6 +17,8 @@ import sys
 import tempfile
 import time
 import urllib.request
+
+from common import etcd_command, free_ports, print_row, time_sync
 
 HERE = pathlib.Path(__file__).resolve().parent
 KV = HERE.parent.parent / "examples" / "kv"
@@ -83,18 +84,6 @@ def build(wanted):
     return programs
 
 
-def time_sync(path):
-    """How many seconds it takes to append 4 KiB to a file and sync it: the median of 300 times."""
-    times = []
-    with open(path, "wb", buffering=0) as file:
-        for _ in range(300):
-            start = time.perf_counter()
-            file.write(bytes(4096))
-            os.fdatasync(file.fileno())
-            times.append(time.perf_counter() - start)
-    return statistics.median(times)
-
-
 class Cluster:
     """Three processes of a server, with empty disks."""
 
@@ -152,31 +141,12 @@ class Cluster:
         return json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
 
 
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for each in sockets:
-            each.bind(("127.0.0.1", 0))
-        return [each.getsockname()[1] for each in sockets]
-
-
 def kv_command(number, data, clients, peers):
     """The arguments of our server, which the one on openraft understands, too."""
     everyone = ",".join(f"{peer}={address}" for peer, address in enumerate(peers))
     return [
         *("--id", str(number), "--data", data, "--listen", clients[number]),
         *("--peer-listen", peers[number], "--peers", everyone),
-    ]
-
-
-def etcd_command(number, data, clients, peers):
-    """The arguments of etcd: nothing but names and addresses."""
-    everyone = ",".join(f"{peer}=http://{address}" for peer, address in enumerate(peers))
-    client, peer = f"http://{clients[number]}", f"http://{peers[number]}"
-    return [
-        *("--name", str(number), "--data-dir", data, "--initial-cluster", everyone),
-        *("--listen-client-urls", client, "--advertise-client-urls", client),
-        *("--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer),
     ]
 
 
@@ -219,10 +189,6 @@ def print_tables(operation, options, results):
             for server in options.only
         ]
         print_row(connections, *times)
-
-
-def print_row(*cells):
-    print("| " + " | ".join(map(str, cells)) + " |")
 
 
 if __name__ == "__main__":

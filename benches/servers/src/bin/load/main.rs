@@ -2,6 +2,7 @@
 
 mod client;
 mod etcd;
+mod grpc;
 mod processor_time;
 mod redis;
 

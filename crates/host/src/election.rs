@@ -23,6 +23,7 @@ mod requests;
 
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use althing::raft::Term;
 use althing::raft::leadership::{Config, Leadership, Timer};
@@ -36,6 +37,8 @@ use requests::Requests;
 
 /// Version 1 has no messages for a fast failover or a replacement.
 const NETWORK_VERSION: u16 = 2;
+/// How long a voter waits for its own name to resolve.
+const NAME_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The latest lease, or why there will be none.
 type Standing = Option<Result<Lease, Error>>;
@@ -52,7 +55,8 @@ pub struct Election {
 struct Candidacy<'a>(&'a Election);
 
 impl Election {
-    /// Starts a voter. `peers` has the addresses of all voters, this one included, in the order of their ids.
+    /// Starts a voter. `peers` has the addresses of all voters, this one included, in the order of their ids. It waits up
+    /// to a minute for its own name to resolve.
     ///
     /// A voter with a new folder takes part once it has heard from all others. From then on, a majority is enough. The number of
     /// voters and the timing are fixed for the life of the folders; addresses may change. [`Setup::generation`] replaces a lost folder.
@@ -81,7 +85,7 @@ impl Election {
             return Err(Error::Invalid(format!("too few tokens are left above {token}")));
         }
         let peers = (0..=u8::MAX).zip(peers).map(|(id, address)| (id, address.to_string())).collect();
-        let mut network = setup.network("election", peers).await?;
+        let mut network = setup.network("election", peers, NAME_TIMEOUT).await?;
         network.version = NETWORK_VERSION;
         let id = network.id;
         let voters = network.peers.keys().copied().collect();

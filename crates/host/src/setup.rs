@@ -1,5 +1,6 @@
 //! What an election and a contract net need to know about their process.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -7,11 +8,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::NodeId;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
 
-use crate::network::{self, Tls, Trust};
+use crate::network::{self, Sockets, Tcp, Tls, Trust};
 use crate::node;
 use crate::runner::{Observer, Runner, Serializable, Start};
 use crate::simulation::{Simulated, Simulation};
+
+const LOOKUP_PAUSE: Duration = Duration::from_millis(250);
 
 /// Who a process is in an election or a contract net, and where it keeps its data.
 #[derive(Clone, Debug)]
@@ -123,44 +128,70 @@ impl Setup {
         Self { simulation: Some(Simulated(Arc::new(simulation))), ..self }
     }
 
-    /// `kind` keeps an election and a contract net apart. `peers` includes this process.
+    /// `kind` keeps an election and a contract net apart. `peers` includes this process, whose name may take
+    /// `patience` to resolve.
     pub(crate) async fn network(
         &self,
         kind: &str,
         peers: Vec<(u8, String)>,
+        patience: Duration,
     ) -> Result<network::Config, Error> {
-        let node = |id| NodeId::new(id).map_err(|error| Error::Invalid(error.to_string()));
         let Some((_, own)) = peers.iter().find(|(id, _)| *id == self.id) else {
             return Err(Error::Invalid(format!("there is no address for {}: ids count from 0", self.id)));
         };
+        let checked = check_addresses(self.id, &peers)?;
         let listen = match self.listen {
             Some(listen) => listen,
-            None => resolve(own).await?,
+            None => self.resolve(own, patience).await?,
         };
         let mut network = network::Config::new(&format!("{kind} {}", self.name), node(self.id)?, listen);
         network.tls = self.tls.clone();
         network.allow_remote = self.allow_remote;
-        for (id, address) in peers {
-            let port = address
-                .rsplit_once(':')
-                .filter(|(host, _)| {
-                    !host.is_empty() && !host.contains(['/', ',']) && !host.contains(char::is_whitespace)
-                })
-                .and_then(|(_, port)| port.parse::<u16>().ok())
-                .ok_or_else(|| {
-                    Error::Invalid(format!("{address:?} is not an address such as 127.0.0.1:7100"))
-                })?;
-            if port == 0 && id != self.id {
-                return Err(Error::Invalid(format!(
-                    "process {id} cannot be reached at {address:?}: give the port on which it listens"
-                )));
-            }
-            if network.peers.values().any(|other| *other == address) {
-                return Err(Error::Invalid(format!("two processes have the address {address:?}")));
-            }
-            network.peers.insert(node(id)?, address);
-        }
+        network.peers = checked;
         Ok(network)
+    }
+
+    /// A new pod often starts before its name is in the DNS.
+    async fn resolve(&self, address: &str, patience: Duration) -> Result<SocketAddr, Error> {
+        let deadline = Instant::now() + patience;
+        let mut found = self.look_up(address).await;
+        if let Err(why) = &found
+            && has_name(address)
+            && !patience.is_zero()
+        {
+            tracing::warn!(
+                group = self.name,
+                "waiting up to {patience:?} for this process's own name {address:?} to resolve: {why}"
+            );
+            while found.is_err() && Instant::now() < deadline {
+                self.pause().await;
+                found = self.look_up(address).await;
+            }
+            found = found.map_err(|why| {
+                format!(
+                    "the name has not resolved in {patience:?} ({why}). Correct it, or set `Setup::listen`"
+                )
+            });
+        }
+        found.map_err(|why| Error::Invalid(format!("cannot listen on {address:?}: {why}")))
+    }
+
+    async fn look_up(&self, address: &str) -> Result<SocketAddr, String> {
+        // Simulated wires know only the names that they were given.
+        let found = match self.simulation.as_ref().filter(|_| !address.starts_with("localhost:")) {
+            Some(simulated) => simulated.0.sockets().resolve(address).await,
+            None => Tcp.resolve(address).await,
+        };
+        let found = found.map_err(|error| error.to_string())?;
+        found.iter().find_map(|it| it.parse().ok()).ok_or_else(|| "it has no IP address".into())
+    }
+
+    async fn pause(&self) {
+        match self.simulation {
+            Some(_) => sleep(LOOKUP_PAUSE).await,
+            // The caller's runtime need not have timers.
+            None => _ = spawn_blocking(|| std::thread::sleep(LOOKUP_PAUSE)).await,
+        }
     }
 
     pub(crate) async fn start<M: Serializable, O: Observer<M>>(
@@ -183,8 +214,45 @@ impl Setup {
     }
 }
 
-async fn resolve(address: &str) -> Result<SocketAddr, Error> {
-    let found = tokio::net::lookup_host(address).await.map_err(|error| error.to_string());
-    let first = found.and_then(|mut all| all.next().ok_or_else(|| "it has no IP address".into()));
-    first.map_err(|why| Error::Invalid(format!("cannot listen on {address:?}: {why}")))
+/// Rejects malformed and repeated addresses. Only the process `own` may let the system choose its port.
+fn check_addresses(own: u8, peers: &[(u8, String)]) -> Result<BTreeMap<NodeId, String>, Error> {
+    let mut checked = BTreeMap::new();
+    for (id, address) in peers.iter().cloned() {
+        let port = address
+            .rsplit_once(':')
+            .filter(|(host, _)| {
+                !host.is_empty() && !host.contains(['/', ',']) && !host.contains(char::is_whitespace)
+            })
+            .and_then(|(_, port)| port.parse::<u16>().ok())
+            .ok_or_else(|| {
+                let subject = if id == own {
+                    format!("cannot listen on {address:?}: it")
+                } else {
+                    format!("{address:?}")
+                };
+                Error::Invalid(format!("{subject} is not an address such as 127.0.0.1:7100"))
+            })?;
+        if port == 0 && id != own {
+            return Err(Error::Invalid(format!(
+                "process {id} cannot be reached at {address:?}: give the port on which it listens"
+            )));
+        }
+        if checked.values().any(|other| *other == address) {
+            return Err(Error::Invalid(format!("two processes have the address {address:?}")));
+        }
+        checked.insert(node(id)?, address);
+    }
+    Ok(checked)
+}
+
+fn node(id: u8) -> Result<NodeId, Error> {
+    NodeId::new(id).map_err(|error| Error::Invalid(error.to_string()))
+}
+
+/// Whether the host could be in the DNS, unlike a mistyped IP address.
+fn has_name(address: &str) -> bool {
+    address.rsplit_once(':').is_some_and(|(host, _)| {
+        host.contains(char::is_alphabetic)
+            && host.chars().all(|it| it.is_alphanumeric() || "-._".contains(it))
+    })
 }

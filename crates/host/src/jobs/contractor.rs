@@ -131,7 +131,8 @@ impl Contractor {
                 "a manager on another computer cannot reach {address:?}: set `Contractor::address`"
             );
         }
-        let network = setup.network(KIND, vec![(MANAGER_ID, manager), (setup.id, address)]).await?;
+        let network =
+            setup.network(KIND, vec![(MANAGER_ID, manager), (setup.id, address)], Duration::ZERO).await?;
         let trust = Trust {
             configured: Some(NodeSet::only(node(MANAGER_ID))),
             is_contractor: true,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use althing::NodeSet;
 use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput, Timer};
@@ -53,7 +54,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         if setup.id != MANAGER_ID {
             return Err(Error::Invalid(format!("the manager has the id {MANAGER_ID}, not {}", setup.id)));
         }
-        let network = setup.network(KIND, vec![(MANAGER_ID, address.to_string())]).await?;
+        let network = setup.network(KIND, vec![(MANAGER_ID, address.to_string())], Duration::ZERO).await?;
         let machine = ManagerConfig::new(network.id, timing).with_setback_reports(true);
         // Any process can connect as a contractor, so none may stop the manager.
         let trust = Trust { configured: Some(NodeSet::EMPTY), is_contractor: false, generation: None };

@@ -8,6 +8,8 @@ mod encoding;
 mod fixtures;
 #[cfg(feature = "jobs")]
 mod jobs;
+#[cfg(feature = "election")]
+mod replacement;
 
 use std::net::SocketAddr;
 

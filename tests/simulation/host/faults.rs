@@ -8,6 +8,7 @@ use althing_host::journal::storage::Storage;
 use althing_simulation::{address, cut_power, isolate, mend};
 use tokio::time::sleep;
 
+use crate::replacement;
 use crate::scenario::{Mutant, Protocol};
 use crate::world::{COMPUTERS, Installation, Role, World};
 
@@ -15,7 +16,7 @@ pub(crate) const FULL: simulated::Fault = simulated::Fault::Failure(ErrorKind::S
 /// The computer for strangers with a member's id.
 pub(crate) const SPARE: usize = COMPUTERS - 1;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum Fault {
     Kill,
     /// The power is cut, perhaps during a write.
@@ -23,6 +24,8 @@ pub(crate) enum Fault {
     FillDisk,
     /// A process starts with an empty folder.
     Wipe,
+    /// An operator replaces a voter's folder.
+    Replace,
     /// A second process starts with the same id, in this group or in one with another name.
     Double,
     /// One process stands still while time passes.
@@ -44,6 +47,8 @@ pub(crate) async fn disturb(world: &Arc<World>, faults: &[Fault]) {
     for _ in 0..world.scenario.faults {
         sleep(world.duration(5)).await;
         let fault = faults[world.random().usize(..faults.len())];
+        let is_replaced = faults == INSIDE && replacement::is_possible(world) && world.one_in(2);
+        let fault = if is_replaced { Fault::Replace } else { fault };
         let computer = if world.one_in(2) {
             world.state().latest_holder % members
         } else {
@@ -93,6 +98,7 @@ impl Fault {
             }
             Self::FillDisk => disk.plan(soon, FULL),
             Self::Wipe => wipe(world, computer).await,
+            Self::Replace => replacement::replace(world, computer).await,
             Self::Double => double(world, installation.id).await,
             Self::Pause => {
                 let Some(process) = world.state().processes.get(&computer).cloned() else { return };
@@ -132,7 +138,10 @@ async fn wipe(world: &Arc<World>, computer: usize) {
     match world.scenario.protocol {
         // If all voters lose their folders, they are a new group.
         Protocol::Election => {
-            if members.iter().filter(|it| it.role == Role::Member).count() > 1 {
+            // A replacement needs all other voters.
+            if !replacement::is_under_way(world)
+                && members.iter().filter(|it| it.role == Role::Member).count() > 1
+            {
                 world.install(computer, wiped).await;
             }
         }

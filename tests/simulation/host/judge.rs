@@ -17,7 +17,7 @@ pub(crate) enum Law {
     /// A holder's last action, up to a quarter of a lease late, comes before its successor's first.
     OneHolder,
     TokensGrow,
-    /// No lease outlasts a long suspend, a resignation or a shutdown.
+    /// No lease outlasts a long suspend, a resignation, a call of `lead` or a shutdown.
     LeasesEnd,
     /// No member stops because of another process.
     StrangersAreHarmless,
@@ -31,6 +31,8 @@ pub(crate) enum Law {
     StartsAgain,
     /// Each election and each cancellation has a log line and is counted, and a job fails only if its work has panicked.
     NothingIsSilent,
+    /// All watches name the same voter for a token, and no other voter gets its lease.
+    WatchesAgree,
 }
 
 #[derive(PartialEq, Debug, Default)]
@@ -61,6 +63,8 @@ pub(crate) struct Judge {
     latest: BTreeMap<String, Holder>,
     elected: BTreeSet<u64>,
     cancelled: BTreeSet<u64>,
+    /// The voter that has won each token.
+    winners: BTreeMap<u64, usize>,
 }
 
 impl Judge {
@@ -94,6 +98,15 @@ impl Judge {
         );
         self.elected.extend((resource == LEAD).then_some(token));
         holder
+    }
+
+    pub(crate) fn name_winner(&mut self, token: u64, voter: usize) {
+        let first = *self.winners.entry(token).or_insert(voter);
+        self.require(
+            Law::WatchesAgree,
+            first == voter,
+            format_args!("voters {first} and {voter} have token {token}"),
+        );
     }
 
     pub(crate) fn act(&mut self, Holder { number, resource, token }: &Holder) {

@@ -10,6 +10,8 @@ mod faults;
 mod judge;
 mod manager;
 mod program;
+mod recent;
+mod replacement;
 mod run;
 mod scenario;
 mod telemetry;

@@ -3,6 +3,7 @@
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::judge::Law;
 use crate::scenario::{Mutant, Protocol};
 use crate::world::{Installation, Phase, Role, World};
-use crate::{contractor, manager, voter};
+use crate::{contractor, manager, recent, voter};
 
 /// What the simulated disk says when it fails as planned.
 const DISK_FAULTS: [&str; 2] = ["no storage space", "the simulated machine has stopped"];
@@ -29,13 +30,22 @@ pub(crate) struct Program {
     pub(crate) computer: usize,
     pub(crate) process: Process,
     pub(crate) installation: Installation,
+    /// The threads of its work that still act.
+    pub(crate) threads: Arc<AtomicUsize>,
     clock_rate: f64,
 }
 
 impl Program {
     pub(crate) fn new(world: Arc<World>, computer: usize, process: Process) -> Self {
         let clock_rate = [0.91, 1.0, 1.09][world.random().usize(..3)];
-        Self { installation: world.installation(computer), world, computer, process, clock_rate }
+        Self {
+            installation: world.installation(computer),
+            world,
+            computer,
+            process,
+            threads: Arc::default(),
+            clock_rate,
+        }
     }
 
     /// Runs the application again and again. When it is dropped or returns, it starts again at once.
@@ -73,6 +83,7 @@ impl Program {
         let id = self.installation.id as u8;
         let mut setup = Setup::new(self.installation.group, id, "").simulated(self.clone());
         setup.listen = Some(socket(self.computer));
+        recent::set_generation(&mut setup, self.installation.generation);
         setup.tls =
             self.world.certificates.as_ref().map(|it| Tls::in_folder(it.path(), NodeId::outside(id.into())));
         setup
@@ -130,9 +141,10 @@ impl Program {
 
 /// Whether the error says that this process does not belong with its peers.
 pub(crate) fn is_refusal(error: &Error) -> bool {
-    // This must also compile with release 0.3.0, which has no variant for the last case.
+    // This must also compile with release 0.3.0, which has no variant for the last two cases.
     matches!(error, Error::OtherFolder(_) | Error::Disagreement(_))
         || error.to_string().contains("belongs to another manager")
+        || error.to_string().contains("refused for good")
 }
 
 impl Simulation for Program {

@@ -9,6 +9,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::faults::{FULL, INSIDE, OUTSIDE, SPARE, disturb};
 use crate::judge::{Law, Verdict};
+use crate::replacement;
 use crate::scenario::{Mutant, Protocol, Scenario};
 use crate::telemetry::Telemetry;
 use crate::world::{COMPUTERS, Installation, Phase, Role, World};
@@ -101,6 +102,7 @@ async fn await_progress(world: &World, have_all_met: bool) {
     // The longest backoff is 64 leases, which a manager may have doubled.
     let limit = scenario.lease * 200 + scenario.time_to_connect() + Duration::from_secs(20);
     let has_progress = timeout(limit, world.until(Phase::Done)).await.is_ok();
+    let is_replaced = timeout(limit, replacement::until_complete(world)).await.is_ok();
     let mut judge = world.judge();
     let law = if scenario.has_slow_links() && !judge.has_seen_a_holder() {
         Law::SlowLinksWork
@@ -112,6 +114,7 @@ async fn await_progress(world: &World, have_all_met: bool) {
         Protocol::Jobs => "a job still waits although a contractor is idle",
     };
     judge.require(law, has_progress, format_args!("{limit:?} after the last fault, {lack}"));
+    judge.require(law, is_replaced, "a replacement never takes part");
     judge.see(
         if scenario.has_slow_links() { "progress is due on slow links" } else { "progress is due" },
         has_progress,

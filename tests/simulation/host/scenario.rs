@@ -26,6 +26,9 @@ pub(crate) enum Mutant {
     NobodyLogs,
     FoldersStayLocked,
     MembersLoseFolders,
+    StopsAreConfirmedEarly,
+    GenerationsRepeat,
+    WatchesMisname,
 }
 
 #[derive(Clone, Debug)]

@@ -38,6 +38,14 @@ fn elections_keep_the_laws() {
         "a stranger is refused",
         "a voter that one peer never met is wiped",
         "a disk fault is reported",
+        "`lead` returns",
+        "`lead` is dropped while it leads",
+        "a stop is confirmed",
+        "a watch names a leader",
+        "a candidate asks who leads",
+        "an election is dropped",
+        "a replacement leads",
+        "a retired folder returns",
         "progress is due",
     ];
     assert_holds(cheap(Protocol::Election).take(sized(16, 500)), &witnesses);
@@ -107,6 +115,22 @@ fn each_law_can_be_broken() {
     ] {
         let mut scenarios =
             cheap(Protocol::Jobs).filter(|it| it.has_slow_links() == (law == Law::SlowLinksWork)).take(200);
+        let is_noticed =
+            |scenario| run(Scenario { mutant: Some(mutant), ..scenario }).unwrap().broken.contains_key(&law);
+        assert!(scenarios.any(is_noticed), "{mutant:?} never breaks {law:?}");
+    }
+}
+
+#[test]
+fn a_misused_election_breaks_the_laws() {
+    for (mutant, law) in [
+        (Mutant::StopsAreConfirmedEarly, Law::OneHolder),
+        (Mutant::GenerationsRepeat, Law::StrangersAreHarmless),
+        (Mutant::WatchesMisname, Law::WatchesAgree),
+    ] {
+        let mut scenarios = cheap(Protocol::Election)
+            .filter(|it| it.members == 3 && it.faults > 4 && it.lease >= SECOND / 4)
+            .take(200);
         let is_noticed =
             |scenario| run(Scenario { mutant: Some(mutant), ..scenario }).unwrap().broken.contains_key(&law);
         assert!(scenarios.any(is_noticed), "{mutant:?} never breaks {law:?}");

@@ -6,6 +6,7 @@ use tokio::time::sleep;
 
 use crate::judge::{Holder, LEAD, Law};
 use crate::program::Program;
+use crate::recent;
 use crate::work::work;
 use crate::world::{Phase, name};
 
@@ -14,8 +15,13 @@ pub(crate) async fn run(program: &Program) -> Result<(), Error> {
     let timing = Timing::new(world.scenario.lease).expect("it is in range");
     let peers: Vec<_> = (0..program.installation.voters).map(name).collect();
     let election = Election::join(program.setup(), peers, timing).await?;
+    recent::watch(program, &election);
     let mut voter = Voter { program, election, held: None };
     if !program.during_faults(voter.call_at_random()).await? {
+        if recent::IS_AVAILABLE && world.one_in(2) {
+            world.judge().see("an election is dropped", format_args!("computer {}", program.computer));
+            return Ok(());
+        }
         voter.election.shutdown().await?;
         require_ended(program, voter.held.as_ref(), "a shutdown");
         return Ok(());
@@ -28,10 +34,10 @@ pub(crate) async fn run(program: &Program) -> Result<(), Error> {
     }
 }
 
-struct Voter<'a> {
-    program: &'a Program,
-    election: Election,
-    held: Option<(Holder, Lease)>,
+pub(crate) struct Voter<'a> {
+    pub(crate) program: &'a Program,
+    pub(crate) election: Election,
+    pub(crate) held: Option<(Holder, Lease)>,
 }
 
 impl Voter<'_> {
@@ -49,12 +55,13 @@ impl Voter<'_> {
                 }
                 4..7 => _ = program.impatiently(1, self.election.leader()).await.transpose()?,
                 7..10 => sleep(world.duration(1)).await,
-                _ => _ = program.impatiently(10, self.lead()).await.transpose()?,
+                10..19 if recent::IS_AVAILABLE => recent::call_at_random(self).await?,
+                _ => _ = program.impatiently(10, self.hold()).await.transpose()?,
             }
         }
     }
 
-    async fn lead(&mut self) -> Result<(), Error> {
+    async fn hold(&mut self) -> Result<(), Error> {
         let (holder, lease) = self.elected().await?;
         let is_complete = lease.hold(work(self.program.clone(), holder, lease.clone())).await;
         let problem = "`hold` has returned the value of work that had seen its lease end";
@@ -63,18 +70,28 @@ impl Voter<'_> {
     }
 
     async fn elected(&mut self) -> Result<(Holder, Lease), Error> {
-        let Program { world, computer, .. } = self.program;
         let lease = self.election.elected().await?;
-        let holder = match self.held.take() {
-            Some((holder, earlier)) if earlier.is_valid() && earlier.token() == lease.token() => holder,
-            _ => world.judge().begin(*computer, LEAD, lease.token()),
-        };
-        world.state().latest_holder = *computer;
-        Ok(self.held.insert((holder, lease)).clone())
+        Ok((begin(self.program, &mut self.held, &lease), lease))
     }
 }
 
-fn require_ended(program: &Program, held: Option<&(Holder, Lease)>, cause: &str) {
+/// Tells the judge of a lease, unless the application holds it already.
+pub(crate) fn begin(program: &Program, held: &mut Option<(Holder, Lease)>, lease: &Lease) -> Holder {
+    let Program { world, computer, installation, .. } = program;
+    let holder = match held.take() {
+        Some((holder, earlier)) if earlier.is_valid() && earlier.token() == lease.token() => holder,
+        _ => world.judge().begin(*computer, LEAD, lease.token()),
+    };
+    world.judge().name_winner(lease.token(), installation.id);
+    if installation.generation > 0 {
+        world.judge().see("a replacement leads", format_args!("computer {computer}"));
+    }
+    world.state().latest_holder = *computer;
+    *held = Some((holder.clone(), lease.clone()));
+    holder
+}
+
+pub(crate) fn require_ended(program: &Program, held: Option<&(Holder, Lease)>, cause: &str) {
     let has_ended = held.is_none_or(|(_, lease)| !lease.is_valid());
     program.world.judge().require(Law::LeasesEnd, has_ended, format_args!("a lease outlasts {cause}"));
 }

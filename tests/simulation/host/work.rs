@@ -1,5 +1,6 @@
 //! Generated work under a lease. It uses all the freedom that the manual gives it.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use althing_host::{Lease, Simulation};
@@ -15,6 +16,7 @@ use crate::world::Phase;
 pub(crate) async fn work(program: Program, holder: Holder, lease: Lease) -> bool {
     let world = program.world.clone();
     if !world.is_calm() && world.one_in(2) {
+        program.threads.fetch_add(1, Ordering::Relaxed);
         program.process.spawn(thread(program.clone(), holder.clone(), lease.clone()));
     }
     let stalls = world.state().stalls;
@@ -60,6 +62,7 @@ async fn thread(program: Program, holder: Holder, lease: Lease) {
         if lease.is_valid() {
             deadline = program.now() + world.scenario.lease / 4 * quarters;
         } else if program.now() >= deadline {
+            program.threads.fetch_sub(1, Ordering::Relaxed);
             return world.judge().see("a thread stops late", format_args!("token {}", lease.token()));
         }
         world.judge().act(&holder);
@@ -68,7 +71,7 @@ async fn thread(program: Program, holder: Holder, lease: Lease) {
 }
 
 /// Whole milliseconds, because tokio's timers have no finer ones.
-fn step(program: &Program) -> Duration {
+pub(crate) fn step(program: &Program) -> Duration {
     Duration::from_millis((program.world.scenario.lease.as_millis() as u64 / 32).max(1))
 }
 

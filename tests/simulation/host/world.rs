@@ -31,6 +31,7 @@ pub(crate) struct Installation {
     pub(crate) id: usize,
     pub(crate) voters: usize,
     pub(crate) disk: Disk,
+    pub(crate) generation: u32,
     pub(crate) role: Role,
 }
 
@@ -66,6 +67,11 @@ pub(crate) struct State {
     pub(crate) bidders: BTreeSet<usize>,
     pub(crate) has_had_false_manager: bool,
     pub(crate) latest_holder: usize,
+    /// The voters that have heard of a leader with their current folders, and so take part.
+    pub(crate) participants: BTreeSet<usize>,
+    /// The latest replacement's.
+    pub(crate) generation: u32,
+    pub(crate) retired: Vec<Installation>,
     pub(crate) jobs: BTreeMap<String, Expected>,
     pub(crate) phase: Phase,
 }
@@ -147,7 +153,14 @@ impl World {
 
     /// An installation for this group, with an empty disk.
     pub(crate) fn fresh(&self, id: usize, role: Role) -> Installation {
-        Installation { group: "ours", id, voters: self.scenario.members, disk: Disk::default(), role }
+        Installation {
+            group: "ours",
+            id,
+            voters: self.scenario.members,
+            disk: Disk::default(),
+            generation: 0,
+            role,
+        }
     }
 
     pub(crate) fn installation(&self, computer: usize) -> Installation {

@@ -36,6 +36,7 @@ mod lease_clocks;
 mod omissions;
 pub mod paxos;
 pub mod raft;
+mod replacement;
 pub mod replicated;
 pub mod task_bids;
 pub mod task_list;
@@ -56,6 +57,7 @@ pub fn all() -> Vec<Model> {
     let models = [
         election::model(),
         leadership::model(),
+        replacement::model(),
         raft::model(),
         raft::membership_model(),
         replicated::model(),

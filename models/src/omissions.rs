@@ -42,6 +42,11 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         CRASH_IN_PROLOGUE,
         "in the profile `replaced-crash`, a crash can interrupt a later submission and its auction",
     ),
+    (
+        &["voter-replacement"],
+        CRASH_IN_PROLOGUE,
+        "the prologue of those profiles is only the bootstrap, which the model `leadership` interrupts",
+    ),
     (&["task-market"], CRASH_IN_PROLOGUE, "the profile `one-replica` has a crash, and no prologue"),
     (
         &["task-server"],

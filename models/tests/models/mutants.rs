@@ -8,9 +8,10 @@ use std::path::{Path, PathBuf};
 const EXEMPTIONS: [(&str, &str); 1] = [("may_lease", "the models of the log have no clocks")];
 
 /// The models that can break the rules in each folder of the library. Two protocols may give a rule the same name.
-const MODELS: [(&str, &[&str]); 8] = [
+const MODELS: [(&str, &[&str]); 9] = [
     ("raft/election", &["raft-election", "raft", "raft-membership"]),
-    ("raft/leadership", &["leadership"]),
+    ("raft/leadership", &["leadership", "voter-replacement"]),
+    ("roster", &["voter-replacement"]),
     ("raft", &["raft", "raft-membership"]),
     ("replicated", &["replicated"]),
     ("paxos", &["paxos", "register"]),

@@ -77,6 +77,13 @@ pub(super) const CASES: &[Case] = &[
         mutant: "one-peer-bootstraps",
     },
     Case {
+        model: "voter-replacement",
+        tiny: &["twins"],
+        small: &["lost-vote"],
+        random: "more=5,candidates=63,terms=9,leases=3,heartbeats=9,resigns=1,crashes=2",
+        mutant: "recovery-unanswered",
+    },
+    Case {
         model: "raft",
         tiny: &["nodes=2,terms=1,log=2"],
         small: &[

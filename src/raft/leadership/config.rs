@@ -61,7 +61,7 @@ impl<R: Rules> Config<R> {
 
     /// Turns on [rules 4 and 5](super#fast-failover), which shorten the time without a leader. Voters may differ in this.
     ///
-    /// Release 0.3.0 cannot decode their messages. Don't deliver those to such a peer, or upgrade all voters first.
+    /// A release without this method cannot decode their messages. Don't deliver those to such a peer.
     #[must_use]
     pub fn with_fast_failover(self) -> Self {
         Self { has_fast_failover: true, ..self }

@@ -59,7 +59,10 @@ impl<R: Rules> Leadership<R> {
             election::Role::Follower { leader: Some(leader) } => {
                 out.send(leader, Message::Vacant(self.election.term()))
             }
-            _ => self.skip_wait(out),
+            election::Role::Follower { leader: None }
+            | election::Role::PreCandidate { .. }
+            | election::Role::Candidate { .. }
+            | election::Role::Leader { .. } => self.skip_wait(out),
         }
     }
 

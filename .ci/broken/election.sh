@@ -8,7 +8,7 @@ notices negated-fact election/paths "cannot know" models/proof/spec/election.lis
 notices one-size-of-cluster election/paths win/has-majority src/quorum.rs "voters / 2 + 1" "voters / 2 + (voters != 100) as u8"
 notices last-turn-of-a-loop election/paths 'nothing justifies `leads`' $election "for peer in self.others() {" \
     "for (turn, peer) in self.others().iter().enumerate() { if turn == 126 { out.send(peer, Message::Heartbeat { term: self.term() }); }"
-notices no-sync election/paths cast/vote-is-durable $election "self.ballot.record(" "self.ballot.record_behind("
+notices no-sync election/paths "the guard" $election "self.ballot.record(" "self.ballot.record_behind("
 notices lying-accessor election/paths win/has-majority $election "matches!(self.role, Role::Leader { .. })" \
     "matches!(self.role, Role::Leader { .. }) || self.term().get() == 1 << 40"
 notices nodes-alias election/paths win/votes-are-real src/node.rs "1_u128.unbounded_shl(self.0)" "1_u128.wrapping_shl(self.0)"

@@ -53,7 +53,7 @@ pub fn check_guards(spec: &Spec, backend: &Backend) -> Result<usize> {
         for (index, (guard, _)) in action.guards.iter().enumerate() {
             let step = Obligation::step(spec, action, Some(index));
             let all = format!("(and true {})", spaced(step.goals.iter().map(|it| it.1.clone())));
-            counterexample::find(&step, &all, backend)
+            counterexample::small_model(&step, &all, backend)
                 .with_context(|| format!("without {}/{guard}", action.name))?;
         }
     }

@@ -88,14 +88,25 @@ impl Oracle {
         let fits = |model: &Model| Evaluator::new(model).satisfies(&all);
         let mut hint = witness.clone();
         if !is_late {
-            let early = self.relevant(&path.early, goal);
-            let Some(found) = self.ask(&early, Counts::Abstract)? else { return Ok(Answer::Impossible) };
-            hint.extend(found);
+            // Far more paths share the question on the goal's own variables, and it is often enough.
+            let local: Vec<_> = path.early.iter().copied().filter(|it| self.is_within(*it, goal)).collect();
+            for conditions in [&local, &path.early] {
+                let question = self.relevant(conditions, goal);
+                let Some(found) = self.ask(&question, Counts::Abstract)? else {
+                    return Ok(Answer::Impossible);
+                };
+                hint.extend(found);
+                if fits(&hint) {
+                    break;
+                }
+            }
         }
         let guesses = (0..GUESSES).map(|_| vary(witness, &hint, &mut self.random));
         let mut found = [hint.clone()].into_iter().chain(guesses).find(fits);
         // A wrong quorum shows when the votes are as few as the path allows.
-        found = found.or_else(|| Some(shrunk(witness.clone(), &path.with(Term::TRUE))).filter(fits));
+        if found.is_none() && !is_late {
+            found = Some(shrunk(witness.clone(), &path.with(Term::TRUE))).filter(fits);
+        }
         if found.is_none() && path.late.len() < SMALL_SET {
             let mut small = self.relevant(&all, goal);
             let sets = variables(&small).into_iter().filter(|it| it.width() == u128::BITS);

@@ -15,8 +15,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-# Each folder has the name of the model that judges its mutants.
-FOLDERS = ["src/raft/leadership", "src/contract_net/jobs"]
+# Each folder, with the models that judge its mutants.
+FOLDERS = {
+    "src/raft/leadership": "leadership voter-replacement",
+    "src/contract_net/jobs": "jobs",
+    "src/roster": "voter-replacement",
+}
 SURVIVORS = "survivors.toml"
 # Ends each added line, so that a compiler error leads to its mutant.
 MARKER = " // mutant "
@@ -61,7 +65,7 @@ def generate(root: Path) -> list[Mutant]:
         mutant = Mutant(
             number=len(mutants) + 1,
             name=name if seen[name] == 1 else f"{name} #{seen[name]}",
-            model=folder.name,
+            model=FOLDERS[folder.as_posix()],
             file=entry["file"],
             line=entry["span"]["start"]["line"],
             body_lines=body_lines,

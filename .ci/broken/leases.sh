@@ -34,8 +34,21 @@ notices vote-before-the-bootstrap leases/paths 'nothing justifies `joined`' $lea
     "Message::Election(..) if !is_running" \
     "Message::Election(it, _) if !is_running && (from.get() != 99 || !matches!(it, election::Message::RequestVote { .. }))"
 
+# Rules 4 and 5: the fast failover.
+failover=src/raft/leadership/failover.rs
+notices one-grant-keeps-the-silence leases/paths grant/silence-has-restarted $leadership "            self.note_grant(renewal, out);" \
+    "if renewal.number != 1 << 40 { self.note_grant(renewal, out); }"
+notices one-start-is-vacant leases/paths 'nothing justifies `quiet`' $failover "is_vacant: false" "is_vacant: granted.term.get() == 1 << 40"
+notices one-voter-ends-the-wait leases/paths skip-wait/has-majority $lease_rules "quorum::is_majority(reporters, voters)" \
+    "quorum::is_majority(reporters, voters) || reporters.bits() == 1 << 99"
+notices one-waiting-winner-hands-over leases/paths resign/has-waited $lease_rules "latest.number > 0" \
+    "latest.number > 0 || latest.term.get() == 1 << 40"
+notices hand-overs-alias leases/paths accept-hand-over/granted-nothing-later $lease_rules "granted <= resigned" \
+    "granted.get() as u32 <= resigned.get() as u32"
+
 # The theorem needs the lemma on clocks, and the lemma needs its numbers.
 notices too-much-drift leases/induction '`wait-outlasts-work` is false' models/proof/spec/leases.lisp \
     "(slowest-works (/ 1 11)" "(slowest-works (/ 91 1000)"
-notices no-lemma-on-clocks leases/induction '`earlier-work-has-stopped` can be false' models/proof/spec/leases.lisp \
+notices short-grace leases/induction '`grace-outlasts-work` is false' models/proof/spec/leases.lisp "(/ 3 10)" "(/ 299 1000)"
+notices no-lemma-on-clocks leases/induction '`work-is-over` can be false' models/proof/spec/leases.lisp \
     "(lemma " "(remark "

@@ -7,8 +7,8 @@ use althing::outbox::Persistent;
 use althing::raft::election::{self, Ballot, Election, Published, Role, Term};
 use althing::{Event, Machine, Outbox};
 
-use super::tie::{Identity, Tie};
-use super::{Config, Disk, Input, Leadership, Message, Phase, Renewal, Settings, Tenure, Timer};
+use super::tie::{Identity, Tie, is_well_formed};
+use super::{Config, Disk, Failover, Input, Leadership, Message, Phase, Renewal, Settings, Tenure, Timer};
 use crate::any::{Any, one_of};
 
 /// The names of the inputs for the settings in the configuration, on the disk, and in a message.
@@ -23,17 +23,21 @@ pub(crate) fn run(any: &mut Any) -> Option<()> {
         assert_durations(settings.timing, any);
         return Some(());
     }
-    let me = Identity { id: any.node("id"), settings };
+    let me = Identity { id: any.node("id"), settings, life: any.number("life") };
     let plain = Config::new(me.id, settings.voters, settings.timing).ok()?;
     let config = plain.with_terms_above(settings.base_term);
+    let config = if any.flag("is-fast") { config.with_fast_failover() } else { config };
     // So the proof also covers users who leave out one of these calls.
     assert!(plain == plain.with_terms_above(Term::new(0)) && config == config.with_rules(Published));
+    // No other generation is covered: the specification has no lost disks.
+    assert!(config == config.with_generation(0));
     let after = if any.flag("restarts") { restart(me, config, any)? } else { step(me, config, any)? };
     assert!(after.config == config && meets_invariant(&after));
     Some(())
 }
 
-/// The relations on time in `spec/leases.lisp` rest on these durations.
+/// The relations on time in `spec/leases.lisp` rest on these durations. That of `Timer::Grace` has a division by ten, which
+/// the solver cannot decide in time, so a test checks it.
 fn assert_durations(timing: Timing, any: &Any) {
     let lease = timing.lease();
     let renewal = renewal(any);
@@ -41,6 +45,7 @@ fn assert_durations(timing: Timing, any: &Any) {
     assert!(shortest <= longest && longest <= lease);
     let (shortest, longest) = Timer::Wait(renewal.term).duration(timing).into_inner();
     assert!(shortest <= longest && shortest + shortest >= lease + lease + lease);
+    assert!(Timer::Silence(renewal).duration(timing) == (shortest..=longest));
 }
 
 /// The tie shows that each write has settings. So a disk without them is empty.
@@ -54,9 +59,13 @@ fn restart(me: Identity, config: Config, any: &mut Any) -> Option<Leadership> {
 
 fn step(me: Identity, config: Config, any: &mut Any) -> Option<Leadership> {
     let before = server(config, any).filter(meets_invariant)?;
-    let event = event(any)?;
     let mut after = before.clone();
-    assert!(after == before);
+    // A comparison branches on each field, so it would multiply the paths of the step.
+    if any.flag("compares") {
+        assert!(after == before);
+        return Some(after);
+    }
+    let event = event(any)?;
     let mut out = Outbox::new();
     after.step(event.clone(), &mut out);
     Tie::step(me, &before, &event, &after, any).finish(out.drain());
@@ -65,7 +74,8 @@ fn step(me: Identity, config: Config, any: &mut Any) -> Option<Leadership> {
 
 /// A restart establishes this, and each step keeps it. [`server`] can return every state that meets it.
 fn meets_invariant(server: &Leadership) -> bool {
-    let Leadership { config, disk, phase, election, tenure, is_campaigning: _, is_yielding: _ } = server;
+    let Leadership { config, disk, phase, election, tenure, failover, is_campaigning: _, is_yielding: _ } =
+        server;
     // Until a server has joined, it must learn nothing from an election, which may be that of another cluster.
     let is_idle = election.role() == Role::Follower { leader: None };
     let has_own_settings = disk.settings == Some(config.settings);
@@ -73,14 +83,22 @@ fn meets_invariant(server: &Leadership) -> bool {
         Phase::Bootstrapping(_) => has_own_settings && !disk.is_bootstrapped && is_idle,
         Phase::Running => has_own_settings && disk.is_bootstrapped,
         Phase::Refused => disk.settings.is_some() && is_idle,
+        Phase::Recovering(..) => false,
     };
-    let is_in_order = |&Tenure { latest, grants, granted }: &Tenure| {
+    let is_in_order = |&Tenure { latest, grants, granted, vacant: _, successor: _ }: &Tenure| {
         let held = granted.map_or(0, |it| it.number);
         latest.term == disk.ballot.term
             && granted.is_none_or(|it| it.term == latest.term && it.number > 0)
             && if grants.is_some() { held < latest.number } else { held <= latest.number }
     };
+    let watches_latest = |Failover { granted, .. }| match (tenure, election.role()) {
+        (Some(tenure), _) if tenure.latest.number > 0 => granted == tenure.latest,
+        (_, Role::Candidate { .. } | Role::Leader { .. }) => granted.term < disk.ballot.term,
+        _ => granted.term <= disk.ballot.term,
+    };
     fits_phase
+        && failover.is_some() == (config.has_fast_failover && *phase == Phase::Running)
+        && failover.is_none_or(watches_latest)
         && *election == Election::from_parts(config.election, disk.ballot, (), election.role())
         && tenure.is_some() == matches!(election.role(), Role::Leader { .. })
         && tenure.as_ref().is_none_or(is_in_order)
@@ -88,14 +106,27 @@ fn meets_invariant(server: &Leadership) -> bool {
 
 fn server(config: Config, any: &Any) -> Option<Leadership> {
     let agreed = any.nodes("agreed");
-    let phase =
-        one_of!(any.choice("phase"), [(Phase::Running), (Phase::Bootstrapping(agreed)), (Phase::Refused)]);
+    let term = Term::default();
+    let phase = one_of!(
+        any.choice("phase"),
+        [
+            (Phase::Running),
+            (Phase::Bootstrapping(agreed)),
+            (Phase::Refused),
+            (Phase::Recovering(agreed, term))
+        ]
+    );
     let disk = disk(if phase == Phase::Refused { settings(STORED, any)? } else { config.settings }, any);
     let role = crate::election::role(any);
     let renewal = |name| Renewal { term: disk.ballot.term, number: any.number(name) };
     Some(Leadership {
         config,
         disk: Persistent::restored(disk),
+        failover: (config.has_fast_failover && phase == Phase::Running).then(|| Failover {
+            granted: Renewal { term: Term::new(any.number("watched-term")), number: any.number("watched") },
+            is_vacant: any.flag("is-vacant"),
+            handed_over: any.flag("has-handed-over").then_some(Term::new(any.number("handed-over"))),
+        }),
         phase,
         election: Election::from_parts(config.election, disk.ballot, (), role),
         is_campaigning: any.flag("is-campaigning"),
@@ -104,6 +135,8 @@ fn server(config: Config, any: &Any) -> Option<Leadership> {
             latest: renewal("latest"),
             grants: any.flag("collects").then_some(any.nodes("grants")),
             granted: any.flag("holds").then_some(renewal("held")),
+            vacant: any.nodes("vacant"),
+            successor: any.flag("has-volunteer").then_some(any.node("volunteer")),
         }),
     })
 }
@@ -134,16 +167,29 @@ fn event(any: &Any) -> Option<Event<Leadership>> {
     let inner = election::Message::Heartbeat { term };
     let timer = election::Timer::Election;
     let theirs = Settings { voters: Default::default(), timing: Timing::default(), base_term: term };
+    let successor = any.flag("has-successor").then_some(any.node("successor"));
+    let has_waited = any.flag("has-waited");
+    let generation = any.small_number("generation");
     let mut event = one_of!(
         any.choice("event"),
         [
             (Event::Message { from, message: Message::Election(inner, asked) }),
             (Event::Message { from, message: Message::Hello(theirs) }),
             (Event::Message { from, message: Message::Bootstrapped(theirs) }),
+            (Event::Message { from, message: Message::Vacant(term) }),
+            (Event::Message { from, message: Message::Volunteer(term) }),
+            (Event::Message { from, message: Message::Resigned { term, successor, has_waited } }),
+            (Event::Message { from, message: Message::Stopped(term) }),
+            (Event::Message { from, message: Message::Recover(generation) }),
+            (Event::Message { from, message: Message::RecoverReply { generation, settings: theirs, term } }),
             (Event::Timer(Timer::Hello)),
             (Event::Timer(Timer::Election(timer))),
             (Event::Timer(Timer::Wait(term))),
             (Event::Timer(Timer::Lease(renewal))),
+            (Event::Timer(Timer::Silence(renewal))),
+            (Event::Timer(Timer::Grace(term))),
+            (Event::Timer(Timer::Standby(term))),
+            (Event::Input(Input::Stopped(term))),
             (Event::Input(Input::Campaign)),
             (Event::Input(Input::Resign)),
         ]
@@ -152,10 +198,13 @@ fn event(any: &Any) -> Option<Event<Leadership>> {
     match &mut event {
         Event::Message { message, .. } => match message {
             Message::Election(inner, _) => *inner = crate::election::message((), any),
-            Message::Hello(theirs) | Message::Bootstrapped(theirs) => *theirs = settings(RECEIVED, any)?,
+            Message::Hello(theirs)
+            | Message::Bootstrapped(theirs)
+            | Message::RecoverReply { settings: theirs, .. } => *theirs = settings(RECEIVED, any)?,
+            _ => {}
         },
         Event::Timer(Timer::Election(timer)) => *timer = crate::election::timer(any),
         Event::Timer(_) | Event::Input(_) => {}
     }
-    Some(event)
+    Some(event).filter(|event| !matches!(*event, Event::Message { message, .. } if !is_well_formed(message)))
 }

@@ -5,7 +5,7 @@ use std::mem::take;
 use althing::raft::election::{self, Role, Term};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Op};
 
-use super::{Disagreement, Disk, Leadership, Message, Output, Phase, Renewal, Settings, Timer};
+use super::{Disagreement, Disk, Input, Leadership, Message, Output, Phase, Renewal, Settings, Timer};
 use crate::ties::election::{beliefs, statement};
 use crate::ties::{Mode, Recorder, node};
 
@@ -14,6 +14,8 @@ use crate::ties::{Mode, Recorder, node};
 pub(super) struct Identity {
     pub(super) id: NodeId,
     pub(super) settings: Settings,
+    /// Any number that differs between the starts of the server.
+    pub(super) life: u64,
 }
 
 /// One step or restart.
@@ -32,6 +34,14 @@ pub(super) struct Tie<'a, O> {
     /// The request whose timer has caused this step.
     expired: Option<Renewal>,
     has_taken_part: bool,
+    /// The peers that may have reported a vacancy.
+    vacant: NodeSet,
+    /// Whether the server may count itself among them.
+    is_quiet: bool,
+    /// Whether it resigns in this step, and has not relied on that yet.
+    resigns: bool,
+    /// A request of this step, until the server has relied on its own grant.
+    own_grant: Option<Renewal>,
     out: &'a mut O,
 }
 
@@ -54,13 +64,27 @@ impl<'a, O: Recorder> Tie<'a, O> {
         let mut tie = Self::begin(me, *before.disk, Some(before), after, out);
         tie.memory_facts(Mode::Know, before);
         tie.support = support(before, event);
+        tie.vacant = reporters(before, event);
         match *event {
             // A stranger may belong to another cluster, whose terms and requests mean nothing here.
             Event::Message { from, .. } if !me.settings.voters.contains(from) => {}
             Event::Message { from, message } => tie.message_facts(Mode::Know, from, me.id, message),
             Event::Timer(Timer::Wait(term)) => tie.out.fact(Mode::Know, "waited", &[term.get().into()]),
             Event::Timer(Timer::Lease(renewal)) => tie.expired = Some(renewal),
-            Event::Timer(Timer::Hello | Timer::Election(_)) | Event::Input(_) => {}
+            Event::Timer(Timer::Silence(renewal)) => {
+                tie.quiet_fact(Mode::Know, true, renewal);
+                tie.is_quiet = true;
+            }
+            Event::Timer(Timer::Grace(term)) => tie.out.fact(Mode::Know, "ended", &[term.get().into()]),
+            Event::Input(Input::Stopped(term)) => {
+                tie.out.fact(Mode::Know, "confirmed", &[node(me.id), term.get().into()]);
+                if before.failover.is_some_and(|it| it.handed_over == Some(term)) {
+                    tie.out.act("announce-stop", &[term.get().into()]);
+                }
+            }
+            Event::Input(Input::Resign) => tie.resigns = true,
+            Event::Timer(Timer::Hello | Timer::Election(_) | Timer::Standby(_))
+            | Event::Input(Input::Campaign) => {}
         }
         tie
     }
@@ -68,6 +92,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
     pub(super) fn finish(mut self, ops: impl Iterator<Item = Op<Leadership>>) {
         ops.for_each(|op| self.perform(op));
         let after = self.after;
+        self.grant_own_request();
         self.count_votes();
         if let Some(renewal) = self.expired {
             self.out.act("stop", &[request(renewal)]);
@@ -98,6 +123,10 @@ impl<'a, O: Recorder> Tie<'a, O> {
             token: before.and_then(Leadership::lease).map(|it| it.term),
             expired: None,
             has_taken_part: false,
+            vacant: NodeSet::EMPTY,
+            is_quiet: before.and_then(|it| it.failover).is_some_and(|it| it.is_vacant),
+            resigns: false,
+            own_grant: None,
             out,
         };
         tie.locals(Mode::Know, before);
@@ -122,8 +151,22 @@ impl<O: Recorder> Tie<'_, O> {
             }
             Op::Arm(Timer::Lease(renewal)) => {
                 self.out.act("ask", &[request(renewal)]);
-                self.out.act("grant", &[request(renewal)]);
+                self.own_grant = Some(renewal);
                 self.support = NodeSet::only(self.me.id);
+            }
+            Op::Arm(Timer::Silence(Renewal { number: 0, .. })) => self.out.act("start-watching", &[]),
+            Op::Arm(Timer::Silence(renewal)) => self.out.act("watch", &[request(renewal)]),
+            Op::Disarm(Timer::Wait(_)) if self.after.tenure.is_some() => self.skip_wait(),
+            Op::Arm(Timer::Grace(term)) => {
+                if take(&mut self.resigns) {
+                    self.out.act("follow", &[]);
+                    self.out.act("resign", &[term.get().into()]);
+                }
+                self.out.act("give-grace", &[term.get().into()]);
+            }
+            Op::Disarm(Timer::Grace(term)) => {
+                self.out.act("accept-hand-over", &[term.get().into()]);
+                self.is_quiet = true;
             }
             Op::Disarm(Timer::Lease(renewal)) => {
                 // A renewal has no output, so the application keeps its token.
@@ -133,8 +176,10 @@ impl<O: Recorder> Tie<'_, O> {
                 self.out.act("stop", &[request(renewal)]);
             }
             Op::Output(output) => self.output(output),
-            Op::Arm(Timer::Hello | Timer::Election(_))
-            | Op::Disarm(Timer::Hello | Timer::Election(_) | Timer::Wait(_)) => {}
+            Op::Arm(Timer::Hello | Timer::Election(_) | Timer::Standby(_))
+            | Op::Disarm(
+                Timer::Hello | Timer::Election(_) | Timer::Wait(_) | Timer::Silence(_) | Timer::Standby(_),
+            ) => {}
         }
     }
 
@@ -161,6 +206,11 @@ impl<O: Recorder> Tie<'_, O> {
                 self.out.act("grant", &[request(renewal)]);
             }
         }
+        if let Message::Vacant(_) = message {
+            self.take_part();
+            self.out.act("report", &[]);
+        }
+        assert!(is_well_formed(message));
         self.message_facts(Mode::Claim, self.me.id, to, message);
     }
 
@@ -188,8 +238,23 @@ impl<O: Recorder> Tie<'_, O> {
         }
     }
 
+    fn grant_own_request(&mut self) {
+        if let Some(renewal) = self.own_grant.take() {
+            self.out.act("grant", &[request(renewal)]);
+        }
+    }
+
+    fn skip_wait(&mut self) {
+        if self.is_quiet {
+            self.out.act("report", &[]);
+            self.vacant = self.vacant.with(self.me.id);
+        }
+        self.out.act("skip-wait", &[self.vacant.bits()]);
+    }
+
     /// The term is the application's token. If `lease()` has another one, the locals differ at the end.
     fn hold(&mut self, term: Term) {
+        self.grant_own_request();
         let renewal = self.after.lease().map(|it| Renewal { term, ..it });
         self.out.act("hold", &[request(renewal), self.support.bits()]);
     }
@@ -212,6 +277,7 @@ impl<O: Recorder> Tie<'_, O> {
         let latest = tenure.map(|it| it.latest).filter(|it| it.number > 0);
         let pending = tenure.and_then(|it| it.grants).and(latest);
         let may_win = memory.is_some_and(|it| matches!(it.election.role(), Role::Candidate { .. }));
+        let granted = memory.and_then(|it| it.failover).map(|it| it.granted);
         let locals = [
             node(self.me.id),
             self.me.settings.voters.bits(),
@@ -225,6 +291,10 @@ impl<O: Recorder> Tie<'_, O> {
             request(latest),
             request(pending),
             request(memory.and_then(Leadership::lease)),
+            granted.is_some().into(),
+            granted.map_or(0, watched),
+            granted.map_or(0, |it| it.term.get().into()),
+            self.me.life.into(),
         ];
         self.out.state(mode, &locals);
     }
@@ -235,9 +305,17 @@ impl<O: Recorder> Tie<'_, O> {
         if is_bootstrapped {
             self.settings_fact(mode, "joined", self.me.id, settings);
         }
-        // A set of one voter or none needs no branch, which would double the paths.
-        let voter = u128::from(ballot.vote.is_some()) << self.me.id.get();
+        let voter = self.me_if(ballot.vote.is_some());
         self.out.facts(mode, "voted", &[voter, ballot.term.get().into(), node(ballot.vote)]);
+    }
+
+    /// A set of one voter or none needs no branch, which would double the paths.
+    fn me_if(&self, condition: bool) -> u128 {
+        NodeSet::only(self.me.id).bits() & u128::from(condition).wrapping_neg()
+    }
+
+    fn quiet_fact(&mut self, mode: Mode, is_quiet: bool, granted: Renewal) {
+        self.out.facts(mode, "quiet", &[self.me_if(is_quiet), self.me.life.into(), watched(granted)]);
     }
 
     fn memory_facts(&mut self, mode: Mode, server: &Leadership) {
@@ -247,7 +325,19 @@ impl<O: Recorder> Tie<'_, O> {
                 self.out.facts(mode, "stored", &[agreed.bits(), voters, options]);
             }
             Phase::Running => self.settings_fact(mode, "joined", self.me.id, self.me.settings),
-            Phase::Refused => {}
+            Phase::Recovering(..) | Phase::Refused => {}
+        }
+        if let Some(failover) = server.failover {
+            self.quiet_fact(mode, failover.is_vacant, failover.granted);
+            let leader = self.me_if(failover.handed_over.is_some());
+            self.out.facts(
+                mode,
+                "handed-over",
+                &[leader, failover.handed_over.unwrap_or_default().get().into()],
+            );
+        }
+        if let Some(tenure) = &server.tenure {
+            self.out.facts(mode, "vacant", &[tenure.vacant.bits(), tenure.latest.term.get().into()]);
         }
         beliefs(mode, server.election(), self.out);
         if let Some(tenure) = server.tenure.as_ref().filter(|it| it.latest.number > 0) {
@@ -268,6 +358,16 @@ impl<O: Recorder> Tie<'_, O> {
                 self.settings_fact(mode, "stored", from, settings);
                 self.settings_fact(mode, "joined", from, settings);
             }
+            Message::Vacant(term) => self.out.fact(mode, "vacant", &[node(from), term.get().into()]),
+            Message::Resigned { term, has_waited: true, .. } => {
+                self.out.fact(mode, "resigned", &[term.get().into()])
+            }
+            Message::Stopped(term) => self.out.fact(mode, "ended", &[term.get().into()]),
+            // The first two only make a server stand, which is always safe. The others serve replacements.
+            Message::Volunteer(_)
+            | Message::Resigned { .. }
+            | Message::Recover(_)
+            | Message::RecoverReply { .. } => {}
             Message::Election(inner, renewal) => {
                 if let Some(statement) = statement(&inner, from, to) {
                     statement.record(mode, self.out);
@@ -298,6 +398,29 @@ fn support(before: &Leadership, event: &Event<Leadership>) -> NodeSet {
         Role::Follower { .. } | Role::PreCandidate { .. } => NodeSet::EMPTY,
     };
     if let Event::Message { from, .. } = *event { counted.with(from) } else { counted }
+}
+
+/// Not inlined, for the same reason.
+#[inline(never)]
+fn reporters(before: &Leadership, event: &Event<Leadership>) -> NodeSet {
+    let counted = before.tenure.as_ref().map_or(NodeSet::EMPTY, |it| it.vacant);
+    if let Event::Message { from, message: Message::Vacant(_) } = *event {
+        counted.with(from)
+    } else {
+        counted
+    }
+}
+
+/// A heartbeat asks only for leases of its own term. No step sends another one, so none needs to handle it.
+pub(super) fn is_well_formed(message: Message) -> bool {
+    let Message::Election(election::Message::Heartbeat { term }, Some(renewal)) = message else {
+        return true;
+    };
+    renewal.term == term && renewal.number > 0
+}
+
+fn watched(granted: Renewal) -> u128 {
+    request(Some(granted).filter(|it| it.number > 0))
 }
 
 /// The request that a message grants. A reply from a later term repeats the request, but refuses it.

@@ -1,5 +1,7 @@
 //! The runner, and the election and the contract net on top of it.
 
+#[cfg(feature = "election")]
+mod computers;
 mod conformance;
 #[cfg(feature = "election")]
 mod election;

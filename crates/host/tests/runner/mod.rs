@@ -6,6 +6,8 @@ mod conformance;
 #[cfg(feature = "election")]
 mod election;
 mod encoding;
+#[cfg(feature = "election")]
+mod failover;
 #[cfg(all(feature = "election", feature = "jobs"))]
 mod fixtures;
 #[cfg(feature = "jobs")]

@@ -37,6 +37,7 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         CRASH_IN_PROLOGUE,
         "the profiles `alone` and `bootstrap` have crashes, and no prologue",
     ),
+    (&["leadership"], OTHER_TIMERS, "a standby in the last term would begin another one"),
     (
         &["jobs"],
         CRASH_IN_PROLOGUE,

@@ -320,8 +320,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
         "waiting-winner-hands-over",
         "a winner hands over before its own wait has ended (may_hand_over)",
         Broken::MayHandOver,
-        "NoOverlap",
-        Bounds { fast: 2, terms: 3, resigns: true, heartbeats: 0, ..TAKEOVER },
+        // The overlap needs three voters and three terms, where the shortest run takes minutes to find.
+        "LeaderHandsOver",
+        ALONE,
     ),
     Mutant::of_rules(
         "old-hand-over-counts",

@@ -12,7 +12,8 @@ use crate::outbox::Op;
 pub enum Cause<'a, M: Machine> {
     /// The participant handled this event.
     Event(&'a Event<M>),
-    /// The participant crashed and restarted from its disk.
+    /// The participant crashed and restarted from its disk. The checker also shows a first start this way, with `before` equal
+    /// to `after`. So a history that records only changes misses whatever holds from the start.
     Restart,
 }
 

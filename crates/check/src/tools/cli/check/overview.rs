@@ -154,7 +154,7 @@ impl Results<'_> {
         writeln!(
             stdout(),
             "{passed} of {planned} searches passed in {seconds:.0} s. `{name} check` adds {slow} slower ones; \
-             `{name} liveness` checks liveness."
+             `{name} liveness` checks liveness.\n"
         )
     }
 }

@@ -60,7 +60,7 @@ impl Outcome {
 
 pub(super) fn print_next_steps(program: &str, steps: &[(String, &str)]) -> io::Result<()> {
     let out = stdout();
-    writeln!(out, "\nTry next:")?;
+    writeln!(out, "Try next:")?;
     let width = steps.iter().map(|(arguments, _)| arguments.len()).max().unwrap_or(0);
     steps.iter().try_for_each(|(arguments, why)| writeln!(out, "  {program} {arguments:width$}  {why}"))
 }

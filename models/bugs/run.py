@@ -121,8 +121,9 @@ def choose(bugs, args):
 
 def build_and_compare(folder, chosen):
     """Builds the command with the bugs, and sees that it behaves like the original while they are off."""
-    copy(folder / "original", {})
-    original, buggy = build(folder, "original"), build(folder, "buggy")
+    original = build(ROOT, ROOT / os.environ.get("CARGO_TARGET_DIR", "target"), {})
+    # Cargo could not tell the copy from the original in one target folder.
+    buggy = build(folder / "buggy", folder / "buggy-target", {"RUSTFLAGS": "--cap-lints=allow"})
     models = sorted({model for bug in chosen for model in bug["check"].split()})
     if figures(original, models) != figures(buggy, models):
         stop("the copy behaves differently even if no bug is switched on")
@@ -266,12 +267,11 @@ def copy(folder, texts):
             to.write_bytes(data)
 
 
-def build(folder, name):
-    """Builds the command in a copy of the repository. Cargo could not tell the copies apart in one target folder."""
-    target, command = folder / f"{name}-target", ["cargo", "build", "--release", "-p", "althing-cli"]
-    env = {**os.environ, "CARGO_TARGET_DIR": str(target), "RUSTFLAGS": "--cap-lints=allow"}
-    if subprocess.run(command, cwd=folder / name, env=env).returncode:
-        stop(f"{folder / name} cannot be built")
+def build(source: Path, target: Path, settings: dict[str, str]) -> Path:
+    """Builds the command as `cargo run --release` does, and so shares its build."""
+    env = {**os.environ, "CARGO_TARGET_DIR": str(target), **settings}
+    if subprocess.run(["cargo", "build", "--release", "--bin", "althing"], cwd=source, env=env).returncode:
+        stop(f"{source} cannot be built")
     return target / "release/althing"
 
 

@@ -4,7 +4,7 @@
 use althing::observe::Step;
 use althing::quorum::is_majority;
 use althing::raft::Term;
-use althing::raft::election::{Message as Vote, Role};
+use althing::raft::election::{self, Message as Vote, Role};
 use althing::raft::leadership::Timer::{Grace, Lease, Silence, Standby, Wait};
 use althing::raft::leadership::{self, Input, Leadership, Message, Rules};
 use althing::{Event, NodeId, NodeSet};
@@ -174,9 +174,22 @@ fn leader_hands_over<R: Rules>(
         && (!resigns || arms(step, Standby(term)) && arms(step, Grace(term)) == has_waited)
         && ignores(term)
         && ignores(Term::default())
+        && (!resigns || names_latest_volunteer(before))
 }
 
-/// The successor stands at once. The others forget their leader and stand by, and all begin the grace.
+/// No quick profile has two volunteers and a resignation, so this tries one more volunteer on a copy.
+fn names_latest_volunteer<R: Rules>(winner: &Voter<R>) -> bool {
+    let message = Message::Volunteer(winner.term());
+    NodeSet::first(winner.settings.voters).without(winner.id()).iter().all(|from| {
+        let (told, _) = try_step(&winner.server, Event::Message { from, message });
+        let (_, ops) = try_step(&told, Event::Input(Input::Resign));
+        sent(&ops)
+            .any(|(_, it)| matches!(*it, Message::Resigned { successor, .. } if successor == Some(from)))
+    })
+}
+
+/// The successor stands at once. The others forget their leader and stand by, and all begin the grace. Once the old leader has
+/// heard a successor, it no longer lets a turn pass.
 fn successor_stands<R: Rules>(
     step: &Step<'_, Voter<R>>,
     event: &Event<Voter<R>>,
@@ -202,6 +215,11 @@ fn successor_stands<R: Rules>(
                 election.role() == Role::Follower { leader: None } && arms(step, Standby(term))
             };
             reacts && arms(step, Grace(term)) == (has_waited && expected.awaits(term))
+        }
+        _ if before.is_yielding && election.leader().is_some() => {
+            let (candidate, _) = try_step(&after.server, Event::Input(Input::Campaign));
+            let timeout = Event::Timer(leadership::Timer::Election(election::Timer::Election));
+            after.has_won() || sent(&try_step(&candidate, timeout).1).next().is_some()
         }
         _ => true,
     }

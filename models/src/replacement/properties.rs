@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use althing::observe::{History, Step};
 use althing::raft::Term;
 use althing::raft::leadership::{Message, Output};
-use althing::roster::{Folder, Verdict};
+use althing::roster::{Folder, Roster, Verdict};
 use althing::{Event, NodeId, NodeSet};
 use althing_check::{Cell, Cluster, View};
 
@@ -41,7 +41,7 @@ pub(super) fn add<R: Rules>(
     let mut cluster = cluster
         .always("OneWinner", |view| view.history().winners.iter().is_sorted_by(|a, b| a.0 < b.0))
         .always("OldFolderRefused", old_folder_refused)
-        .each_step("VerdictsHold", verdicts_hold)
+        .each_step("VerdictsHold", |step| verdicts_hold(step) && other_meetings_hold(step))
         .each_step("OutsidersAreHarmless", outsiders_are_harmless)
         .each_step("RecoveryAnswered", recovery_answered)
         .each_step("RepliesCounted", replies_counted)
@@ -104,6 +104,38 @@ fn verdicts_hold<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
         Verdict::Displaced(by) => rival == Some(&by) && (is_first_meeting || before.knows(from)),
         _ => !is_first_meeting && !before.knows(from) && after == before,
     }
+}
+
+/// Each node of this model is a voter that has dialled, in a group of three or more. So this tries the handshake on other rosters.
+fn other_meetings_hold<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
+    let Some((from, peer, theirs)) = handshake(step) else { return true };
+    let &Process { voter, folder: own, ref roster, bounds, .. } = step.before;
+    let folder = theirs[&peer];
+    let has_rival = theirs.get(&voter).is_some_and(|it| *it != own && it.generation >= own.generation);
+    let is_plain = own.generation == 0 && !has_rival;
+
+    // A caller is admitted only with a folder that is stored already.
+    let caller = roster.clone().meet(peer, &theirs, false) == Verdict::Admitted;
+
+    // A first folder admits whoever answers at a peer's address. A replacement never trusts a single peer, even if it has no other.
+    let pair = NodeSet::only(voter).with(peer);
+    let new_folder_admits = |voters: NodeSet| {
+        let shown = theirs.iter().filter(|(node, _)| voters.contains(**node)).map(|(node, it)| (*node, *it));
+        Roster::new(voter, voters, [(voter, own)].into()).meet(peer, &shown.collect(), true)
+            == Verdict::Admitted
+    };
+
+    // Among first folders, a stranger gets an answer, so that it learns of its mistake. It has only one folder, too.
+    let mut copy = roster.clone();
+    let mut admits_stranger = |folder| {
+        let shown = theirs.clone().into_iter().chain([(STRANGER, folder)]);
+        copy.meet(STRANGER, &shown.collect(), false) == Verdict::Admitted
+    };
+
+    caller == (step.before.knows(from) && !has_rival)
+        && [pair, NodeSet::first(bounds.voters)].into_iter().all(|it| new_folder_admits(it) == is_plain)
+        && admits_stranger(folder) == (is_plain && folder.generation == 0)
+        && (folder.generation > 0 || !admits_stranger(Folder::new(99, 0)))
 }
 
 /// The same handshake would neither change nor stop a voter if it came from a mere caller, from a known id of another group,

@@ -248,3 +248,16 @@ fn a_node_can_stay_down_without_a_restart() {
         assert!(notes(&live(broadcast::<false>(|node| node == n(0))), "goes down only between two steps"));
     }
 }
+
+#[test]
+fn a_node_that_cannot_crash_goes_down_only_between_steps() {
+    let live = |can_crash: fn(&Toy) -> bool| {
+        let cluster = broadcast::<false>(|node| node == n(0)).network(Network::InFlight);
+        cluster.crashes(1).can_crash(can_crash).into_space().verify_liveness(&quiet())
+    };
+    for findings in [live(|toy| toy.id == n(1)), live(|toy| toy.id == n(0) && toy.disk.0 == 1)] {
+        assert!(notes(&findings, "can_crash() spares a node"), "{findings}");
+    }
+    assert!(live(|toy| toy.id == n(1)).is_ok());
+    assert!(!notes(&live(|toy| toy.id == n(0)), "only between two steps"));
+}

@@ -184,15 +184,21 @@ fn a_timeout_without_room_for_jitter_reaches_its_goal_unless_it_is_timed() {
 }
 
 #[test]
-fn at_most_one_node_stays_down() {
+fn no_node_stays_down_unless_it_is_named() {
     let cluster =
         |may_be_down| detector(Window::between(1, 1), Window::between(2, 2)).live(liveness(may_be_down));
-    let findings = live(cluster(|_| false).eventually("trusts", trusts));
-    assert!(findings.is_ok() && assumes(&findings, "at most one node stays down"), "{findings}");
+    let findings = live(cluster(|node| node == n(7)).eventually("trusts", trusts));
+    assert!(findings.is_ok() && assumes(&findings, "no node stays down"), "{findings}");
     let findings = live(cluster(|node| node == n(0)).eventually("trusts", trusts));
     assert!(findings.to_string().contains("n0 is down from then on"), "{findings}");
-    let three = toys(3, COUNT).live(liveness(|_| true)).eventually("two run", |toys| toys.len() >= 2);
-    assert_eq!(live(three).goals[0].status, Status::Holds);
+}
+
+#[test]
+fn at_most_one_node_stays_down() {
+    let two_have_counted = |toys: &[&Toy]| toys.len() >= 2 && toys.iter().all(|toy| toy.x == 1);
+    let counters = toys(3, |toy, event, out| if event.is_none() { out.arm(()) } else { toy.x = 1 });
+    let findings = live(counters.live(liveness(|_| true)).eventually("two count", two_have_counted));
+    assert!(findings.is_ok() && assumes(&findings, "at most one node stays down"), "{findings}");
 }
 
 /// Each input restarts the timer, so under load it would never expire.

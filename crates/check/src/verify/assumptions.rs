@@ -19,12 +19,13 @@ pub(super) fn of_safety(settings: &Settings) -> Vec<&'static str> {
 }
 
 /// What a check of the goals assumes.
-pub(super) fn of_liveness(settings: &Settings) -> Vec<&'static str> {
+pub(super) fn of_liveness(settings: &Settings, may_be_down: bool) -> Vec<&'static str> {
     let own = [
         (settings.inputs > 0, "inputs end when faults end"),
         (true, "after faults end, messages are faster than timers"),
         (!settings.is_timed, "after faults end, timers start afresh and have fixed durations; see timed()"),
-        (true, "at most one node stays down, and only if may_be_down allows it"),
+        (may_be_down, "at most one node stays down, and only if may_be_down allows it"),
+        (!may_be_down, "no node stays down, because may_be_down names none"),
         (settings.has_choices, "random choices are fair"),
     ];
     of_faults(settings).chain(applicable(own)).collect()

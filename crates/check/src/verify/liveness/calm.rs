@@ -132,13 +132,16 @@ pub(super) fn calm(space: &Space, end: &End) -> impl Iterator<Item = Calm> {
     })
 }
 
+pub(super) fn may_be_down(space: &Space) -> NodeSet {
+    space.nodes().iter().filter(|node| space.behaviour.may_be_down(*node)).collect()
+}
+
 /// Which nodes may run after faults have ended. One that is in an outage then stays down.
 fn up_sets<'a>(space: &'a Space, cells: &[u32]) -> impl Iterator<Item = NodeSet> + use<'a> {
     let offline = space.offline(cells);
     let all = space.nodes();
-    let down = all.iter().filter(|node| space.behaviour.may_be_down(*node));
     std::iter::once(all)
-        .chain(down.map(move |down| all.without(down)))
+        .chain(may_be_down(space).iter().map(move |down| all.without(down)))
         .filter(move |up| !up.is_empty() && up.intersection(offline).is_empty())
 }
 

@@ -225,7 +225,7 @@ pub(crate) fn judge_liveness(
         LivenessReport { explored, ends: 0, states: 0, steps: 0, cut: None, elapsed, goals: Vec::new() };
     let mut findings = Findings::new(report, space.scope(), Vec::new());
     findings.scope.only = None;
-    findings.scope.assumes = assumptions::of_liveness(&space.settings);
+    findings.scope.assumes = assumptions::of_liveness(&space.settings, !calm::may_be_down(&space).is_empty());
     findings.scope.subsumption = is_reduced && declared.settings.network == Network::Monotone;
     if declared.settings.goals.is_empty() {
         findings.caveats.push("liveness was not checked, because live() declares no goals".into());
@@ -279,6 +279,25 @@ fn liveness_caveats(space: &Space, cut: Option<Cut>) -> impl Iterator<Item = Str
     caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
 }
 
+/// A node that may stay down cannot do so within a step unless it can crash.
+fn down_between_steps(space: &Space, ends: &[End]) -> Option<String> {
+    let down = calm::may_be_down(space);
+    let is_spared = |node: NodeId| {
+        let mut cells = ends.iter().map(|end| end.cells[node.index()]);
+        cells.any(|cell| space.behaviour.life(cell).is_running() && space.is_spared(cell))
+    };
+    let remedy = if down.is_empty() || !space.settings.keeps_messages() {
+        return None;
+    } else if space.settings.faults.crashes == 0 {
+        "crashes(1) lifts this"
+    } else if down.iter().any(is_spared) {
+        "that applies wherever can_crash() spares a node that may_be_down names"
+    } else {
+        return None;
+    };
+    Some(format!("a node goes down only between two steps, and all that it has sent arrives; {remedy}"))
+}
+
 /// The caveats that only the graph shows, without those that are known.
 fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known: &[String]) -> Vec<String> {
     let mut caveats = space.behaviour.caveats();
@@ -290,13 +309,7 @@ fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known:
             calm::copies(space)
         ));
     }
-    let settings = &space.settings;
-    if settings.faults.crashes == 0
-        && settings.keeps_messages()
-        && space.nodes().iter().any(|it| space.behaviour.may_be_down(it))
-    {
-        caveats.push("a node goes down only between two steps, and all that it has sent arrives; crashes(1) lifts this".into());
-    }
+    caveats.extend(down_between_steps(space, ends));
     let undecided = graph.states().filter(|state| !state.has_first()).map(Calm::end);
     if ends
         .iter()

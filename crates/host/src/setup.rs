@@ -54,10 +54,9 @@ pub enum Error {
     Host(Arc<node::Error>),
     /// The peer with this id has met this process's id with another folder.
     #[error(
-        "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. A contractor \
-         then needs a new id. A voter needs an empty folder and `Setup::generation` 1. If it was the folder of a manager, or of \
-         one of two voters, all processes need new folders. Voters then call `Election::join_above`, or their tokens begin at 1 \
-         again"
+        "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. One of three \
+         or more voters then needs an empty folder and `Setup::generation` 1. Two voters both need empty folders and \
+         `Election::join_above`. A contractor needs a new id, and after a manager's loss all need empty folders"
     )]
     OtherFolder(u32),
     /// The voters of an election have different settings.

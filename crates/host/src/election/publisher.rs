@@ -114,8 +114,9 @@ impl Publisher {
                 "That needs a candidate, a majority, and a lease of ten round trips. A voter with a new folder must first hear \
                  from all others, and in a new group all need generation 0"
             } else {
-                "This replacement hears none until every other voter runs and takes part. If the group is new, or another folder \
-                 is lost too, give all voters empty folders and generation 0, and call `Election::join_above`"
+                "This replacement hears none until every other voter takes part, with the same list of peers. Only if the group \
+                 is new, or another folder is lost too, give all voters empty folders and generation 0, and call \
+                 `Election::join_above`"
             };
             tracing::warn!(group = self.group, node = %self.id, "no leader for {waited:.1?}. {advice}");
         }

@@ -166,7 +166,7 @@ impl<S: Sockets> Dialler<S> {
         let shortest = if connected.is_ok() { MIN_HANDSHAKE } else { self.patience };
         self.patience = (started.elapsed() * 2).clamp(shortest, MAX_HANDSHAKE);
         // A new folder that waits for other voters has reached the right address, too.
-        if matches!(connected, Ok(_) | Err(Failure::Awaits(_))) {
+        if matches!(connected, Ok(_) | Err(Failure::Awaits(_) | Failure::OtherVoters { .. })) {
             self.connector.confirm();
         }
         connected

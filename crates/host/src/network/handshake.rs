@@ -101,6 +101,12 @@ pub(super) enum Failure {
          and their folders"
     )]
     Awaits(NodeSet),
+    #[error(
+        "this new folder has the voters {ours:?}, but voter {} knows {theirs:?}. Give all the same list of peers. If they have \
+         it, that voter has not met all others yet",
+        peer.get()
+    )]
+    OtherVoters { peer: NodeId, ours: NodeSet, theirs: NodeSet },
     #[error("voter {} runs release 0.3.0, which cannot admit a replacement: upgrade it", .0.get())]
     CannotReplace(NodeId),
 }

@@ -25,6 +25,7 @@ const FIRST_VERSION_WITH_ROSTERS: u16 = 2;
 
 pub(crate) struct Voters {
     node: NodeId,
+    voters: NodeSet,
     own: Folder,
     /// Its known folders are always durable.
     roster: Arc<Mutex<Roster>>,
@@ -58,7 +59,7 @@ impl Voters {
     ) -> Self {
         let own = known[&node];
         let roster = Arc::new(Mutex::new(Roster::new(node, voters, known)));
-        Self { node, own, roster, changed: Notify::new(), store, alarm }
+        Self { node, voters, own, roster, changed: Notify::new(), store, alarm }
     }
 
     /// The listener's side. `link` is this node's own connection to the peer.
@@ -100,8 +101,11 @@ impl Voters {
         let (_, theirs) = self.read(stream, [OFFER], peer, version).await?;
         // First, so that a peer that is refused learns why.
         self.send(stream, &REPLY, peer, version).await?;
+        let known: NodeSet = theirs.keys().copied().collect();
         if self.meet(peer, &theirs, true)? {
             Ok(())
+        } else if known != self.voters && known.without(self.node).len() > 1 {
+            Err(Failure::OtherVoters { peer, ours: self.voters, theirs: known })
         } else {
             Err(Failure::Awaits(lock(&self.roster).awaited()))
         }

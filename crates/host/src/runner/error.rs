@@ -55,8 +55,8 @@ pub enum Error {
     },
     /// A voter was started with another generation than its folder has.
     #[error(
-        "this folder was first used with generation {stored}, not {given}. A replacement needs an empty folder. To go on with \
-         this one, leave the generation at 0"
+        "this folder was first used with generation {stored}, not {given}. For a replacement, empty it first, also if a \
+         refused start has used it. Otherwise leave the generation at 0"
     )]
     #[non_exhaustive]
     OtherGeneration {

@@ -50,6 +50,23 @@ async fn a_replacement_says_that_a_released_voter_needs_an_upgrade() {
     assert!(!stops && results.iter().all(|it| matches!(it, Err(Failure::CannotReplace(_)))));
 }
 
+#[tokio::test]
+async fn a_replacement_with_another_list_of_peers_names_both_lists() {
+    let witness = voter(0, &[FIRST[0], FIRST[1], REPLACEMENT]);
+    for (count, expected) in
+        [(3, "waits for the voters {n1}"), (4, "{n0, n1, n2, n3}, but voter 0 knows {n0, n1, n2}")]
+    {
+        let store = Box::new(|_: &Folders| Ok(()));
+        let new =
+            Voters::new(LAST, NodeSet::first(count), folders(&[REPLACEMENT]), store, mpsc::channel(1).0);
+        let (mut near, mut far) = tokio::io::duplex(256);
+        let (dialled, _) =
+            tokio::join!(new.reply(&mut near, witness.node, 2), witness.offer(&mut far, LAST, 2, None));
+        let why = dialled.unwrap_err().to_string();
+        assert!(why.contains(expected), "{why}");
+    }
+}
+
 #[test]
 fn a_replacement_that_cannot_be_stored_is_not_admitted() {
     let full = Voters { store: Box::new(|_| Err(journal::Error::Stopped)), ..voter(0, &FIRST) };

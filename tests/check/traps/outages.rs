@@ -255,9 +255,8 @@ fn a_node_that_cannot_crash_goes_down_only_between_steps() {
         let cluster = broadcast::<false>(|node| node == n(0)).network(Network::InFlight);
         cluster.crashes(1).can_crash(can_crash).into_space().verify_liveness(&quiet())
     };
-    for findings in [live(|toy| toy.id == n(1)), live(|toy| toy.id == n(0) && toy.disk.0 == 1)] {
-        assert!(notes(&findings, "can_crash() spares a node"), "{findings}");
-    }
-    assert!(live(|toy| toy.id == n(1)).is_ok());
+    let findings = live(|toy| toy.id == n(0) && toy.disk.0 == 1);
+    assert!(findings.is_ok() && notes(&findings, "can_crash() spares a node"), "{findings}");
+    assert!(notes(&live(|toy| toy.id == n(1)), "can_crash() spares a node"));
     assert!(!notes(&live(|toy| toy.id == n(0)), "only between two steps"));
 }

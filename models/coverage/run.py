@@ -19,7 +19,7 @@ from typing import NamedTuple, NoReturn
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-MODULES = ["raft", "paxos", "replicated", "contract_net", "task_market"]
+MODULES = ["raft", "roster", "paxos", "replicated", "contract_net", "task_market"]
 FUNCTION = re.compile(r"\s*(?:pub(?:\(.*?\))? )?(?:const )?fn (\w+)")
 
 

@@ -177,12 +177,13 @@ fn leader_hands_over<R: Rules>(
         && (!resigns || names_latest_volunteer(before))
 }
 
-/// No quick profile has two volunteers and a resignation, so this tries one more volunteer on a copy.
+/// No quick profile has two volunteers and a resignation, so this lets all peers volunteer in turn on a copy.
 fn names_latest_volunteer<R: Rules>(winner: &Voter<R>) -> bool {
     let message = Message::Volunteer(winner.term());
+    let mut copy = winner.server.clone();
     NodeSet::first(winner.settings.voters).without(winner.id()).iter().all(|from| {
-        let (told, _) = try_step(&winner.server, Event::Message { from, message });
-        let (_, ops) = try_step(&told, Event::Input(Input::Resign));
+        (copy, _) = try_step(&copy, Event::Message { from, message });
+        let (_, ops) = try_step(&copy, Event::Input(Input::Resign));
         sent(&ops)
             .any(|(_, it)| matches!(*it, Message::Resigned { successor, .. } if successor == Some(from)))
     })

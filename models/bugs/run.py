@@ -6,8 +6,8 @@ repository to target/bugs, adds all bugs to the copy, each behind a switch, and 
 `althing check` and `althing liveness` with one bug at a time. It exits with 1 unless the missed bugs are exactly
 those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
-With `--generated` it checks the mutants that cargo-mutants lists for `Leadership` and `jobs`, and exits with 1 unless
-the survivors are exactly those in survivors.toml.
+With `--generated` it checks the mutants that cargo-mutants lists for `Leadership`, `Roster` and `jobs`, and exits with 1
+unless the survivors are exactly those in survivors.toml.
 
 The bugs are in the text files in this folder, separated by blank lines:
 

@@ -195,6 +195,8 @@ fn no_node_stays_down_unless_it_is_named() {
 
 #[test]
 fn at_most_one_node_stays_down() {
+    let three = toys(3, COUNT).live(liveness(|_| true)).eventually("two run", |toys| toys.len() >= 2);
+    assert_eq!(live(three).goals[0].status, Status::Holds);
     let two_have_counted = |toys: &[&Toy]| toys.len() >= 2 && toys.iter().all(|toy| toy.x == 1);
     let counters = toys(3, |toy, event, out| if event.is_none() { out.arm(()) } else { toy.x = 1 });
     let findings = live(counters.live(liveness(|_| true)).eventually("two count", two_have_counted));

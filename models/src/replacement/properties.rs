@@ -106,7 +106,7 @@ fn verdicts_hold<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
     }
 }
 
-/// Each node of this model is a voter that has dialled, in a group of three or more. So this tries the handshake on other rosters.
+/// The model has no incoming connections, strangers, first meetings or groups of two. So this repeats each handshake in those cases.
 fn other_meetings_hold<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
     let Some((from, peer, theirs)) = handshake(step) else { return true };
     let &Process { voter, folder: own, ref roster, bounds, .. } = step.before;
@@ -114,7 +114,7 @@ fn other_meetings_hold<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
     let has_rival = theirs.get(&voter).is_some_and(|it| *it != own && it.generation >= own.generation);
     let is_plain = own.generation == 0 && !has_rival;
 
-    // A caller is admitted only with a folder that is stored already.
+    // An incoming connection is admitted only if its folder is already known.
     let caller = roster.clone().meet(peer, &theirs, false) == Verdict::Admitted;
 
     // A first folder admits whoever answers at a peer's address. A replacement never trusts a single peer, even if it has no other.

@@ -105,6 +105,7 @@ impl Voters {
         if self.meet(peer, &theirs, true)? {
             Ok(())
         } else if known != self.voters && known.without(self.node).len() > 1 {
+            // A peer that knows no third voter may be a replacement too, so its roster says nothing about its list.
             Err(Failure::OtherVoters { peer, ours: self.voters, theirs: known })
         } else {
             Err(Failure::Awaits(lock(&self.roster).awaited()))

@@ -62,9 +62,8 @@ impl Expected {
             Event::Timer(Silence(it)) => self.is_vacant |= self.granted == (it.term, it.number),
             Event::Timer(Grace(term)) => self.is_vacant |= self.awaits(term),
             Event::Input(Input::Resign) if self.has_waited => self.handed_over = Some(now),
-            Event::Input(Input::Stopped(term)) if self.handed_over == Some(term) => {
-                self.handed_over = None;
-                self.is_vacant |= self.awaits(term);
+            Event::Input(Input::Stopped) => {
+                self.is_vacant |= self.handed_over.take().is_some_and(|term| self.awaits(term));
             }
             _ => {}
         }
@@ -167,9 +166,7 @@ fn leader_hands_over<R: Rules>(
     let peers = NodeSet::first(after.settings.voters).without(step.node).iter();
     let told =
         sent(step.performed).filter(|(_, it)| matches!(it, Message::Resigned { .. } | Message::Stopped(_)));
-    let ignores = |term| {
-        handed_over == Some(term) || try_step(*before, Event::Input(Input::Stopped(term))).1.is_empty()
-    };
+    let ignores = |term| handed_over == Some(term) || before.server.confirmation(term).is_none();
     told.eq(peers.filter_map(|peer| Some((peer, news.as_ref()?))))
         && (!resigns || arms(step, Standby(term)) && arms(step, Grace(term)) == has_waited)
         && ignores(term)

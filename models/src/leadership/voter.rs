@@ -116,8 +116,8 @@ impl<R: Rules> Machine for Voter<R> {
             Event::Timer(Timer::Server(timer)) => self.drive(Event::Timer(timer), out),
             Event::Timer(Timer::Work) => self.work = Work::Done,
             Event::Timer(Timer::Stop) => {
-                if let Some(term) = self.stopping.take() {
-                    self.drive(Event::Input(Input::Stopped(term)), out);
+                if let Some(input) = self.stopping.take().and_then(|term| self.server.confirmation(term)) {
+                    self.drive(Event::Input(input), out);
                 }
             }
         }

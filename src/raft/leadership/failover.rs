@@ -151,8 +151,9 @@ impl<R: Rules> Leadership<R> {
         }
     }
 
-    pub(super) fn announce_stop(&mut self, term: Term, out: &mut Outbox<Self>) {
-        let Some(failover) = self.failover.as_mut().filter(|it| it.handed_over == Some(term)) else { return };
+    pub(super) fn announce_stop(&mut self, out: &mut Outbox<Self>) {
+        let Some(failover) = &mut self.failover else { return };
+        let Some(term) = failover.handed_over else { return };
         failover.handed_over = None;
         self.broadcast(Message::Stopped(term), out);
         self.end_grace(term, out);

@@ -149,7 +149,7 @@ impl<R: Rules> Machine for Leadership<R> {
             Event::Timer(Timer::Silence(renewal)) => self.end_silence(renewal, out),
             Event::Timer(Timer::Grace(term)) => self.end_grace(term, out),
             Event::Timer(Timer::Standby(term)) => self.stand_in(term, out),
-            Event::Input(Input::Stopped(term)) => self.announce_stop(term, out),
+            Event::Input(Input::Stopped) => self.announce_stop(out),
             Event::Input(Input::Campaign) => {
                 self.is_campaigning = true;
                 self.volunteer(out);
@@ -174,6 +174,11 @@ impl<R: Rules> Leadership<R> {
     /// The request under whose [`Timer::Lease`] the application may act.
     pub fn lease(&self) -> Option<Renewal> {
         self.tenure.as_ref()?.granted
+    }
+
+    /// The input which says that the work of this term has stopped, unless nobody waits for that. Give it before any other event.
+    pub fn confirmation(&self, stopped: Term) -> Option<Input> {
+        (self.failover?.handed_over == Some(stopped)).then_some(Input::Stopped)
     }
 
     /// The election within. Its leader may have no lease.

@@ -89,6 +89,7 @@ fn machine<R: Rules>() {
         Timer::Lease => fn(Renewal) -> Timer;
         Timer::duration => fn(Timer, Timing) -> RangeInclusive<Duration>;
         [Input::Campaign, Input::Resign] => [Input; 2];
+        Input::Resign as u8 => u8;
         [Output::Elected, Output::Deposed] => [fn(Term) -> Output; 2];
         Output::Refused => fn(Disagreement) -> Output;
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::raft::Term;
-use althing::raft::leadership::{Config, Input, Leadership, Message, Output, Timer};
+use althing::raft::leadership::{Config, Leadership, Message, Output, Timer};
 use althing::{NodeId, NodeSet};
 use metrics::{counter, gauge};
 use tokio::sync::watch;
@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use super::requests::Requests;
 use super::{Leader, NETWORK_VERSION, Standing};
 use crate::lease::{Grant, Lease};
-use crate::runner::{Observer, Timers};
+use crate::runner::{Core, Observer, Timers};
 use crate::{Error, Timing};
 
 /// An election that takes this many leases is logged, and again each time that it has taken twice as long.
@@ -138,11 +138,11 @@ impl Observer<Leadership> for Publisher {
         }
     }
 
-    fn inputs(&mut self, is_last_batch: bool) -> Vec<Input> {
-        if is_last_batch {
+    fn close_batch(&mut self, core: &mut Core<Leadership, Message>, is_last: bool) {
+        if is_last {
             self.channels.requests.resign();
         }
-        self.channels.requests.take()
+        self.channels.requests.deliver(core);
     }
 
     fn configure(&self, machine: Config, generation: u32) -> Config {

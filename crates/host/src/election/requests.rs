@@ -3,10 +3,12 @@
 use std::mem::take;
 use std::sync::Mutex;
 
+use althing::Event;
 use althing::raft::Term;
-use althing::raft::leadership::Input;
+use althing::raft::leadership::{Input, Leadership, Message};
 
 use crate::lock;
+use crate::runner::Core;
 
 #[derive(Default)]
 pub(super) struct Requests(Mutex<Pending>);
@@ -34,11 +36,16 @@ impl Requests {
         lock(&self.0).stopped = Some(term);
     }
 
-    pub(super) fn take(&self) -> Vec<Input> {
+    pub(super) fn deliver(&self, core: &mut Core<Leadership, Message>) {
         let Pending { resigns, stopped, campaigns } = take(&mut *lock(&self.0));
-        [resigns.then_some(Input::Resign), stopped.map(Input::Stopped), campaigns.then_some(Input::Campaign)]
-            .into_iter()
-            .flatten()
-            .collect()
+        if resigns {
+            core.step(Event::Input(Input::Resign));
+        }
+        if let Some(input) = stopped.and_then(|term| core.machine.confirmation(term)) {
+            core.step(Event::Input(input));
+        }
+        if campaigns {
+            core.step(Event::Input(Input::Campaign));
+        }
     }
 }

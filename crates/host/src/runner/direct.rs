@@ -14,10 +14,8 @@ pub(crate) trait Observer<M: Machine>: Send + 'static {
     /// All effects so far were performed, so the state is durable and its timers run.
     fn settled(&mut self, _: &M, _: &mut Timers<M::Timer>) {}
 
-    /// Inputs that end the batch, from callers that cannot wait for room in the queue of orders.
-    fn inputs(&mut self, _is_last_batch: bool) -> Vec<M::Input> {
-        Vec::new()
-    }
+    /// Ends the batch with the inputs of callers that cannot wait for room in the queue of orders.
+    fn close_batch(&mut self, _: &mut Core<M, M::Message>, _is_last: bool) {}
 
     /// See [`Layer::configure`].
     fn configure(&self, machine: M::Config, _generation: u32) -> M::Config {
@@ -92,9 +90,7 @@ impl<M: Serializable> Layer<M> for Direct<M> {
     }
 
     fn close_batch(&mut self, core: &mut Core<M, M::Message>) {
-        for input in self.observer.inputs(self.stop_by.is_some()) {
-            core.step(Event::Input(input));
-        }
+        self.observer.close_batch(core, self.stop_by.is_some());
     }
 
     fn output(&mut self, output: M::Output, _: &Core<M, M::Message>) {

@@ -66,6 +66,12 @@ fn step(me: Identity, config: Config, any: &mut Any) -> Option<Leadership> {
         return Some(after);
     }
     let event = event(any)?;
+    if matches!(event, Event::Input(Input::Stopped)) {
+        // The tie takes this input for the confirmation of the term that was handed over.
+        let stopped = Term::new(any.number("stopped-term"));
+        let is_awaited = before.failover.is_some_and(|it| it.handed_over == Some(stopped));
+        assert!(is_awaited || before.confirmation(stopped).is_none());
+    }
     let mut out = Outbox::new();
     after.step(event.clone(), &mut out);
     Tie::step(me, &before, &event, &after, any).finish(out.drain());
@@ -189,7 +195,7 @@ fn event(any: &Any) -> Option<Event<Leadership>> {
             (Event::Timer(Timer::Silence(renewal))),
             (Event::Timer(Timer::Grace(term))),
             (Event::Timer(Timer::Standby(term))),
-            (Event::Input(Input::Stopped(term))),
+            (Event::Input(Input::Stopped)),
             (Event::Input(Input::Campaign)),
             (Event::Input(Input::Resign)),
         ]

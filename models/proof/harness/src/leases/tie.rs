@@ -76,9 +76,9 @@ impl<'a, O: Recorder> Tie<'a, O> {
                 tie.is_quiet = true;
             }
             Event::Timer(Timer::Grace(term)) => tie.out.fact(Mode::Know, "ended", &[term.get().into()]),
-            Event::Input(Input::Stopped(term)) => {
-                tie.out.fact(Mode::Know, "confirmed", &[node(me.id), term.get().into()]);
-                if before.failover.is_some_and(|it| it.handed_over == Some(term)) {
+            Event::Input(Input::Stopped) => {
+                if let Some(term) = before.failover.and_then(|it| it.handed_over) {
+                    tie.out.fact(Mode::Know, "confirmed", &[node(me.id), term.get().into()]);
                     tie.out.act("announce-stop", &[term.get().into()]);
                 }
             }

@@ -60,7 +60,7 @@ const MACHINES: [Machine; 3] = [
              Task::reannounce Task::advance Task::amend Books::new Books::join Books::leave Books::pay Books::link \
              Books::unlink Books::leave_phase Books::enter_phase Index::open Index::close Index::hold Index::let_go \
              Index::forget Index::join Index::leave Index::depends \
-             Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents",
+             Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents Ledger::forget_agent",
     },
 ];
 

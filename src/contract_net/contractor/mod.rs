@@ -336,9 +336,7 @@ impl<R: Rules> Contractor<R> {
 
     /// See [`Promises::forget`]. The caller records the same change on the disk.
     pub(super) fn forget(&mut self, task: TaskId) {
-        let mut promises = (*self.promises).clone();
-        promises.forget(task);
-        self.promises = Persistent::restored(promises);
+        self.promises.recorded_by_caller().forget(task);
     }
 
     pub(crate) fn expire(&mut self, timer: Timer, out: &mut impl Effects<Self>) {

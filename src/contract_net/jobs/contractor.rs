@@ -67,7 +67,9 @@ impl<R: Rules> Machine for JobContractor<R> {
         let mut contractor =
             Self { inner, results: Persistent::restored(disk.results), offers: BTreeMap::new() };
         contractor.pass_on(ops, out);
-        contractor.tidy(out);
+        for attempt in contractor.inner.promises().iter().map(|(id, _)| id).collect::<Vec<_>>() {
+            contractor.tidy(attempt, out);
+        }
         contractor.say_hello(out);
         contractor
     }
@@ -77,6 +79,7 @@ impl<R: Rules> Machine for JobContractor<R> {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        let attempt = attempt_of(&event);
         match event {
             Event::Message { from, message } if from == self.inner.config().manager() => {
                 self.receive(message, out)
@@ -94,10 +97,17 @@ impl<R: Rules> Machine for JobContractor<R> {
             }
             Event::Timer(Timer::Hello) => self.say_hello(out),
             Event::Message { .. }
-            | Event::Timer(Timer::Manager(..) | Timer::Backoff(..) | Timer::Grace(..) | Timer::Reoffer(..)) =>
-                {}
+            | Event::Timer(
+                Timer::Manager(..)
+                | Timer::Backoff(..)
+                | Timer::Grace(..)
+                | Timer::Reoffer(..)
+                | Timer::Session(..),
+            ) => {}
         }
-        self.tidy(out);
+        if let Some(attempt) = attempt {
+            self.tidy(attempt, out);
+        }
     }
 }
 
@@ -135,7 +145,10 @@ impl<R: Rules> JobContractor<R> {
                     self.drive(Event::Message { from, message }, out);
                 }
             }
-            Message::Net(net::Message::Announce { .. }) | Message::Hello(_) | Message::Result(..) => {}
+            Message::Net(net::Message::Announce { .. })
+            | Message::Hello(_)
+            | Message::Result(..)
+            | Message::Session(_) => {}
             Message::Net(message) => {
                 self.drive(Event::Message { from, message }, out);
                 if let net::Message::Award { task, round, .. } = message {
@@ -167,15 +180,18 @@ impl<R: Rules> JobContractor<R> {
         self.drive(Event::Input(input), out);
     }
 
-    /// Forgets the attempts that are over.
-    fn tidy(&mut self, out: &mut Outbox<Self>) {
-        let over =
-            self.inner.promises().iter().filter(|(id, it)| it.settled && self.inner.work(*id).is_none());
-        for attempt in over.map(|(attempt, _)| attempt).collect::<Vec<_>>() {
+    /// Forgets an attempt that is over.
+    fn tidy(&mut self, attempt: TaskId, out: &mut Outbox<Self>) {
+        if self.inner.work(attempt).is_some() {
+            return;
+        }
+        if self.inner.promises().get(attempt).is_some_and(|it| it.settled) {
             self.results.record(ContractorWrite::Forget(attempt), out);
             self.inner.forget(attempt);
         }
-        self.offers.retain(|id, _| self.inner.call(*id).is_some() || self.inner.work(*id).is_some());
+        if self.inner.call(attempt).is_none() {
+            self.offers.remove(&attempt);
+        }
     }
 
     fn drive(&mut self, event: Event<Contractor<R>>, out: &mut Outbox<Self>) {
@@ -222,4 +238,19 @@ impl<R: Rules> JobContractor<R> {
             contractor::Output::Settled { .. } | contractor::Output::Refused(_) => None,
         }
     }
+}
+
+/// The only attempt that an event can change.
+fn attempt_of<R: Rules>(event: &Event<JobContractor<R>>) -> Option<TaskId> {
+    use ContractorInput::{Ended, Stopping};
+    use contractor::Timer::{Bid, Claim, Lease, Report};
+    if let Event::Message { message: Message::Announce(message, ..) | Message::Net(message), .. } = event {
+        return Some(message.task());
+    }
+    let (Event::Input(ContractorInput::Bid(id, _) | Ended(id, _) | Stopping(id, _))
+    | Event::Timer(Timer::Contractor(Bid(id) | Claim(id) | Lease(id, _) | Report(id), _))) = event
+    else {
+        return None;
+    };
+    Some(*id)
 }

@@ -1,13 +1,16 @@
 //! What both sides store: the disk of the inner machine, and what jobs add to it. These types are `pub` only because they
 //! are a machine's `Durable`. The host stores variants by their position, so add new ones at the end.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+use core::num::NonZeroU32;
 
 use super::Text;
 use crate::clock::Timing;
 use crate::contract_net::ledger::Command;
 use crate::contract_net::{Ledger, Promises, TaskId, contractor};
 use crate::machine::Durable;
+use crate::node::NodeId;
 
 /// A job that was submitted and not removed.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -29,15 +32,42 @@ pub struct ManagerDisk {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub(super) struct Jobs {
     pub(super) by_key: BTreeMap<Text, Job>,
     /// Every task of the ledger is in here.
     pub(super) attempts: BTreeMap<TaskId, Attempt>,
     pub(super) latest_attempt: TaskId,
-    submitted: u64,
+    pub(super) submitted: u64,
+    pub(super) extension: Extension,
     /// The size of all keys, tasks and results in `by_key`.
     pub(super) bytes: u64,
+    /// The keys of `attempts`. This is not stored.
+    pub(super) index: BTreeSet<(Text, TaskId)>,
+}
+
+/// What release 0.3.0 did not store.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+pub(super) struct Extension {
+    /// Each key is in `by_key`.
+    pub(super) limits: BTreeMap<Text, Limit>,
+    /// The attempts that were given back.
+    pub(super) returned: BTreeSet<TaskId>,
+    /// The length of each session's lease.
+    pub(super) sessions: BTreeMap<NodeId, Timing>,
+    pub(super) latest_node: NodeId,
+    /// The number of the latest link.
+    pub(super) links: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+pub(super) struct Limit {
+    pub(super) attempts: NonZeroU32,
+    /// How many have ended without a result.
+    pub(super) lost: u32,
+    /// The latest of those. A crash can make the manager end an attempt twice.
+    latest: TaskId,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -59,6 +89,27 @@ pub enum ManagerWrite {
     Finish { key: Text, result: Text },
     End(TaskId),
     Remove(Text),
+    SubmitWithLimit { key: Text, task: Text, limit: NonZeroU32 },
+    Lose(TaskId),
+    Return(TaskId),
+    Enrol(NodeId),
+    Link(NodeId, Timing),
+    CloseSession(NodeId),
+}
+
+#[cfg(feature = "raft")]
+impl crate::raft::Command for ManagerWrite {
+    fn bytes(&self) -> u64 {
+        let heap = match self {
+            Self::Submit { key, task: text }
+            | Self::SubmitWithLimit { key, task: text, .. }
+            | Self::Finish { key, result: text } => key.len() + text.len(),
+            Self::Begin { key, .. } | Self::Remove(key) => key.len(),
+            Self::Ledger(_) | Self::End(_) | Self::Lose(_) | Self::Return(_) => 0,
+            Self::Enrol(_) | Self::Link(..) | Self::CloseSession(_) => 0,
+        };
+        (size_of_val(self) + heap) as u64
+    }
 }
 
 impl Durable for ManagerDisk {
@@ -68,7 +119,41 @@ impl Durable for ManagerDisk {
         if let ManagerWrite::Ledger(command) = write {
             Durable::apply(&mut self.ledger, command);
         }
+        if let ManagerWrite::CloseSession(node) = write {
+            self.ledger.forget_agent((*node).into());
+        }
         self.jobs.apply(write);
+    }
+}
+
+impl Jobs {
+    pub(super) fn attempts_at(&self, key: &str) -> impl Iterator<Item = TaskId> + use<'_> {
+        let key = Text::from(key);
+        self.index.range((key.clone(), TaskId::default())..=(key, TaskId::new(u64::MAX))).map(|(_, id)| *id)
+    }
+
+    fn submit(&mut self, key: &Text, task: &Text) {
+        self.submitted = self.submitted.saturating_add(1);
+        self.bytes = self.bytes.saturating_add((key.len() + task.len()) as u64);
+        self.by_key.insert(key.clone(), Job { task: task.clone(), result: None, number: self.submitted });
+    }
+
+    fn remove(&mut self, key: &str) {
+        let Some(job) = self.by_key.remove(key) else { return };
+        let bytes = key.len() + job.task.len() + job.result.map_or(0, |result| result.len());
+        self.bytes = self.bytes.saturating_sub(bytes as u64);
+        self.extension.limits.remove(key);
+        for id in self.attempts_at(key).collect::<Vec<_>>() {
+            self.attempts.entry(id).and_modify(|attempt| attempt.is_withdrawn = true);
+        }
+    }
+
+    fn lose(&mut self, id: TaskId) {
+        let limit = self.attempts.get(&id).and_then(|attempt| self.extension.limits.get_mut(&attempt.key));
+        if let Some(limit) = limit.filter(|limit| limit.latest < id) {
+            limit.latest = id;
+            limit.lost = limit.lost.saturating_add(1);
+        }
     }
 }
 
@@ -78,14 +163,15 @@ impl Durable for Jobs {
     fn apply(&mut self, write: &ManagerWrite) {
         match write {
             ManagerWrite::Ledger(_) => {}
-            ManagerWrite::Submit { key, task } => {
-                self.submitted = self.submitted.saturating_add(1);
-                self.bytes = self.bytes.saturating_add((key.len() + task.len()) as u64);
-                self.by_key
-                    .insert(key.clone(), Job { task: task.clone(), result: None, number: self.submitted });
+            ManagerWrite::Submit { key, task } => self.submit(key, task),
+            ManagerWrite::SubmitWithLimit { key, task, limit } => {
+                self.submit(key, task);
+                let limit = Limit { attempts: *limit, lost: 0, latest: TaskId::default() };
+                self.extension.limits.insert(key.clone(), limit);
             }
             ManagerWrite::Begin { attempt, key, timing } => {
                 self.latest_attempt = *attempt;
+                self.index.insert((key.clone(), *attempt));
                 self.attempts
                     .insert(*attempt, Attempt { key: key.clone(), timing: *timing, is_withdrawn: false });
             }
@@ -94,13 +180,20 @@ impl Durable for Jobs {
                 self.bytes = self.bytes.saturating_add(result.len() as u64);
                 job.result = Some(result.clone());
             }
-            ManagerWrite::End(attempt) => drop(self.attempts.remove(attempt)),
-            ManagerWrite::Remove(key) => {
-                let Some(job) = self.by_key.remove(key) else { return };
-                let bytes = key.len() + job.task.len() + job.result.map_or(0, |result| result.len());
-                self.bytes = self.bytes.saturating_sub(bytes as u64);
-                self.attempts.values_mut().for_each(|attempt| attempt.is_withdrawn |= attempt.key == *key);
+            ManagerWrite::End(id) => {
+                let Some(attempt) = self.attempts.remove(id) else { return };
+                self.index.remove(&(attempt.key, *id));
+                self.extension.returned.remove(id);
             }
+            ManagerWrite::Remove(key) => self.remove(key),
+            ManagerWrite::Lose(attempt) => self.lose(*attempt),
+            ManagerWrite::Return(attempt) => drop(self.extension.returned.insert(*attempt)),
+            ManagerWrite::Enrol(node) => self.extension.latest_node = *node,
+            ManagerWrite::Link(node, timing) => {
+                self.extension.links = self.extension.links.saturating_add(1);
+                self.extension.sessions.insert(*node, *timing);
+            }
+            ManagerWrite::CloseSession(node) => drop(self.extension.sessions.remove(node)),
         }
     }
 }

@@ -1,5 +1,7 @@
 //! The manager's configuration, inputs and outputs.
 
+use core::num::NonZeroU32;
+
 #[cfg(doc)]
 use super::JobManager;
 use super::{Rules, Text};
@@ -39,7 +41,7 @@ impl ManagerConfig {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub enum ManagerOutput {
-    /// The job with this key got its result, or was removed.
+    /// The job with this key got its result, was abandoned, or was removed.
     Ended(Text),
     /// For the log: an award has brought no result, so its job backs off and is offered again.
     #[non_exhaustive]
@@ -55,6 +57,36 @@ pub enum ManagerOutput {
     Unanswered(NodeId),
     /// For the log: all contractors have passed on the job with this key, so it backs off.
     Unwanted(Text),
+    /// For the log: the job with this key has reached its limit of attempts.
+    Abandoned(Text),
+    /// The answer to [`ManagerInput::Enrol`].
+    Enrolled(NodeId),
+}
+
+impl ManagerOutput {
+    pub(super) fn is_setback(&self) -> bool {
+        !matches!(self, Self::Ended(_) | Self::Enrolled(_))
+    }
+}
+
+/// What has become of a job.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum JobState {
+    /// It waits for a contractor, backs off, or waits for earlier work to stop.
+    Waiting,
+    /// An award is in force. Its contractor may have died less than one and a half leases ago.
+    #[non_exhaustive]
+    Running {
+        /// The fencing token.
+        attempt: TaskId,
+        /// The contractor that has the award.
+        contractor: NodeId,
+    },
+    /// It has its result.
+    Done,
+    /// It has reached its limit of attempts without a result.
+    Abandoned,
 }
 
 /// A request to a [`JobManager`].
@@ -67,4 +99,12 @@ pub enum ManagerInput {
     Submit(Text, Text),
     /// Forgets the job with this key. Work on it stops when its lease ends.
     Remove(Text),
+    /// Like `Submit`, but the job is abandoned once this many awards have ended without a result. Those that a contractor
+    /// gives back or declines do not count.
+    SubmitWithLimit(Text, Text, NonZeroU32),
+    /// Asks for a node that was never used, for one start of a [`SessionContractor`](super::session::SessionContractor). The
+    /// numbers begin at 128. There is no answer once all four billion are used up.
+    Enrol,
+    /// This contractor cannot be reached, so no auction waits for it. Its awards stay in force.
+    Disconnected(NodeId),
 }

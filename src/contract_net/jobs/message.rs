@@ -3,7 +3,7 @@
 use core::num::NonZeroU32;
 use core::time::Duration;
 
-use super::Text;
+use super::{Text, session};
 use crate::clock::Timing;
 use crate::contract_net::{self, Digest, TaskId, contractor, manager};
 
@@ -28,6 +28,17 @@ pub enum Message {
     Result(contract_net::Message, Text),
     /// Any other message of the contract net.
     Net(contract_net::Message),
+    /// A message of a [session]. Only a contractor that has sent one gets one.
+    Session(session::Message),
+}
+
+impl Message {
+    /// Whether a transport should send this ahead of any task or result, so that those cannot delay a lease. All other
+    /// messages should stay in order.
+    pub fn is_urgent(&self) -> bool {
+        use session::Message::{Orders, Replies};
+        matches!(self, Self::Session(message) if !matches!(message, Orders { .. } | Replies { .. }))
+    }
 }
 
 /// The timers. Each runs for its [duration](Self::duration).
@@ -43,12 +54,14 @@ pub enum Timer {
     Contractor(contractor::Timer, Timing),
     /// The contractor repeats its report. After a restart, it no longer knows the timing.
     Report(TaskId),
-    /// The contractor repeats [`Message::Hello`].
+    /// The contractor repeats [`Message::Hello`], or [`session::Message::Join`].
     Hello,
     /// The work of this attempt has had its time to stop.
     Grace(TaskId, Timing),
     /// Contractors are asked again about the jobs that they have passed on. The number counts the doublings of the backoff.
     Reoffer(u8, Timing),
+    /// A timer of a [session].
+    Session(session::Timer, Timing),
 }
 
 impl Timer {
@@ -63,6 +76,7 @@ impl Timer {
                 timing.lease() / 4
             }
             Self::Grace(_, timing) => timing.grace(),
+            Self::Session(timer, timing) => timer.duration(timing),
             Self::Backoff(_, doublings, timing) | Self::Reoffer(doublings, timing) => {
                 timing.lease() / 4 * (1 << doublings.min(MAX_DOUBLINGS))
             }

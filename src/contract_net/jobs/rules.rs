@@ -1,5 +1,8 @@
 //! The decisions that jobs add to the contract net.
 
+use core::cmp::Ordering;
+use core::num::NonZeroU32;
+
 use crate::clock::Timing;
 use crate::contract_net::{self, Published, TaskId};
 
@@ -30,6 +33,37 @@ pub trait Rules: contract_net::Rules {
     /// old messages could start that work again.
     fn is_new_attempt(&self, attempt: TaskId, forgotten: TaskId) -> bool {
         attempt > forgotten
+    }
+
+    /// Guarantee G5, for sessions: a message of an earlier link does not count. The new link has settled what it was about.
+    fn is_current_link(&self, said: u64, current: u64) -> bool {
+        said == current
+    }
+
+    /// Guarantee G5: only the batch after those that were received counts. An earlier one would start work again.
+    fn batch_order(&self, position: u64, received: u64) -> Ordering {
+        position.cmp(&received)
+    }
+
+    /// Gray and Cheriton 1989: an award starts work at once, so a contractor bids only after its link has granted a lease.
+    fn may_bid(&self, is_granted: bool) -> bool {
+        is_granted
+    }
+
+    /// Smith 1980, 3: a bid describes its contractor at one moment. It stands over a change of load only as far as that
+    /// contractor's bids have proved not to depend on it.
+    fn is_current_bid(&self, change_of_load: u32, slack: u32) -> bool {
+        change_of_load <= slack
+    }
+
+    /// Smith 1980, 3: a contractor that hands a task back says nothing about the task.
+    fn is_setback(&self, is_returned: bool) -> bool {
+        !is_returned
+    }
+
+    /// Smith 1980, 3: the manager decides whether to announce a task again. It does not once the limit of attempts is lost.
+    fn is_below_limit(&self, lost: u32, limit: NonZeroU32) -> bool {
+        lost < limit.get()
     }
 }
 

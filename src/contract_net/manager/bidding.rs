@@ -150,7 +150,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
 
     /// Awards the task, provided that the choice matches a bid. Returns `true` if the task was awarded, and
     /// also if it never can be because its epochs are used up. Then the task stays open.
-    pub(super) fn award_choice(
+    pub(in crate::contract_net) fn award_choice(
         &mut self,
         task: TaskId,
         choice: Choice,

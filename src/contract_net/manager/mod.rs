@@ -316,6 +316,11 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
     }
 
+    /// See [`Ledger::forget_agent`]. The caller records the same change on the disk.
+    pub(super) fn forget_agent(&mut self, agent: AgentId) {
+        self.ledger.recorded_by_caller().forget_agent(agent);
+    }
+
     /// Applies a command and tells the host about its effect, or why it was refused.
     pub(super) fn commit(&mut self, command: Command, out: &mut impl Effects<Self>) -> Option<Event> {
         match self.try_commit(command, out) {

@@ -1,8 +1,11 @@
 //! What jobs cost, and that they all end. The model `jobs` checks their promises.
 
+mod market;
 mod net;
+mod stored;
 
 use althing::Machine;
+use althing::contract_net::jobs::session::Input;
 use althing_test_size::sized;
 use net::{Net, Node};
 use rand::{Rng, SeedableRng};
@@ -96,15 +99,21 @@ fn assert_reads_back<T: serde::Serialize + serde::de::DeserializeOwned + Partial
 
 #[test]
 fn after_any_crashes_and_losses_all_jobs_end_and_all_attempts_are_forgotten() {
-    for seed in 0..sized(40, 5_000) {
+    for seed in 0..sized(60, 5_000) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let mut net =
-            Net::new(3, |node, task| (task.parse::<usize>().ok()? % 4 != node).then_some(400 * node as u64));
+            Net::new(0, |node, task| (task.parse::<usize>().ok()? % 4 != node).then_some(400 * node as u64));
+        for node in 0..3 {
+            net.add(if node < seed % 4 { Node::Session } else { Node::Contractor }, 1 + seed as u32 % 2);
+            if node < seed % 4 {
+                net.tell(node as usize + 1, Input::Prefetch(seed as u32 % 3));
+            }
+        }
         net.submit(12);
-        net.fails = Box::new(move || random.random_ratio(1 + seed as u32 % 8, 20));
+        net.fails = Box::new(move || random.random_ratio(1 + seed as u32 % 7, 20));
         for _ in 0..20 {
             net.run(500);
-            net.nodes.iter().filter_map(Node::as_manager).for_each(|it| assert_reads_back(it.durable()));
+            assert_reads_back(net.manager().durable());
             net.nodes.iter().filter_map(Node::as_contractor).for_each(|it| assert_reads_back(it.durable()));
         }
         net.fails = Box::new(|| false);
@@ -120,6 +129,7 @@ fn after_any_crashes_and_losses_all_jobs_end_and_all_attempts_are_forgotten() {
             Node::Contractor(it) => {
                 it.contractor().promises().iter().count() + it.contractor().calls().count()
             }
+            Node::Session(it) => it.unreported().count(),
         });
         assert_eq!(remembered.sum::<usize>(), 0, "seed {seed}");
     }

@@ -1,65 +1,133 @@
-//! A manager and its contractors under simulated time. The bench `backlog` uses this, too.
+//! A manager and its contractors under simulated time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use althing::clock::Timing;
+use althing::contract_net::jobs::session::{self, Input, Order, SessionContractor};
 use althing::contract_net::jobs::{
-    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerConfig, ManagerInput, Message,
+    ContractorInput, ContractorOutput, JobContractor, JobManager, ManagerConfig, ManagerInput, Message, Timer,
 };
-use althing::contract_net::{Money, contractor};
+use althing::contract_net::{Money, TaskId, contractor};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 
 #[althing::roles]
 pub(crate) enum Node {
     Manager(JobManager),
     Contractor(JobContractor),
+    Session(SessionContractor),
 }
 
-/// Messages and bids take a millisecond. A result is its task and the number of its contractor.
+/// A contractor's bid for a task, which is also how many milliseconds the work takes.
+type Cost = fn(usize, &str) -> Option<u64>;
+
+/// Messages and bids take a millisecond by default. A result is its task and the number of its contractor.
 pub(crate) struct Net {
     pub(crate) nodes: Vec<Node>,
+    configs: Vec<<Node as Machine>::Config>,
     disks: Vec<<Node as Machine>::Durable>,
     /// By time in milliseconds, and then in order.
     agenda: BTreeMap<(u64, u64), (usize, Event<Node>)>,
+    timers: BTreeMap<(usize, Timer), (u64, u64)>,
     scheduled: u64,
-    now: u64,
-    /// A contractor's bid for a task, which is also how many milliseconds the work takes.
-    cost: fn(usize, &str) -> Option<u64>,
+    pub(crate) now: u64,
+    cost: Cost,
+    /// Turns the cost and the number of running jobs into the bid.
+    pub(crate) bid: fn(u64, usize) -> u64,
+    pub(crate) bid_millis: fn(usize) -> u64,
+    /// When each contractor has answered its latest question.
+    thinks_until: BTreeMap<usize, u64>,
+    pub(crate) delay: u64,
     /// Called with each write and message. `true` is a crash before the write, or the loss of the message.
     pub(crate) fails: Box<dyn FnMut() -> bool>,
+    /// These take no further step.
+    pub(crate) dead: BTreeSet<usize>,
     pub(crate) writes: u64,
     /// Without `Hello`, which an idle contractor sends twice a second.
     pub(crate) messages: u64,
+    /// How often a task was sent in a session.
+    pub(crate) offers: u64,
+    running: BTreeSet<(usize, TaskId)>,
+    /// Each start of work: when, who, and the task.
+    pub(crate) starts: Vec<(u64, usize, String)>,
 }
 
 impl Net {
-    pub(crate) fn new(contractors: usize, cost: fn(usize, &str) -> Option<u64>) -> Self {
+    /// Contractors with disks, for one job each.
+    pub(crate) fn new(contractors: usize, cost: Cost) -> Self {
+        Self::of(contractors, cost, |net| net.add(Node::Contractor, 1))
+    }
+
+    pub(crate) fn with_sessions(contractors: usize, capacity: u32, cost: Cost) -> Self {
+        Self::of(contractors, cost, |net| net.add(Node::Session, capacity))
+    }
+
+    fn of(contractors: usize, cost: Cost, add: impl Fn(&mut Self) -> usize) -> Self {
         let mut net = Self {
             nodes: Vec::new(),
-            disks: vec![Default::default(); contractors + 1],
+            configs: vec![Node::Manager(ManagerConfig::new(NodeId::default(), Timing::default()))],
+            disks: vec![Default::default()],
             agenda: BTreeMap::new(),
+            timers: BTreeMap::new(),
             scheduled: 0,
             now: 0,
             cost,
+            bid: |cost, _| cost,
+            bid_millis: |_| 1,
+            thinks_until: BTreeMap::new(),
+            delay: 1,
             fails: Box::new(|| false),
+            dead: BTreeSet::new(),
             writes: 0,
             messages: 0,
+            offers: 0,
+            running: BTreeSet::new(),
+            starts: Vec::new(),
         };
-        (0..=contractors).for_each(|node| net.restart(node));
+        net.start(0);
+        (0..contractors).for_each(|_| _ = add(&mut net));
         net.run(10);
         net.writes = 0;
         net
     }
 
+    /// Starts a contractor, and returns its number.
+    pub(crate) fn add(
+        &mut self,
+        role: fn(contractor::Config) -> <Node as Machine>::Config,
+        capacity: u32,
+    ) -> usize {
+        let node = self.nodes.len();
+        let capacity = NonZeroU32::new(capacity).expect("it is positive");
+        let config = contractor::Config::new(NodeId::outside(node as u32), NodeId::default(), capacity);
+        self.configs.push(role(config.expect("it is not the manager")));
+        self.disks.push(Default::default());
+        self.start(node);
+        node
+    }
+
+    pub(crate) fn manager(&self) -> &JobManager {
+        self.nodes[0].as_manager().expect("it is the first node")
+    }
+
     pub(crate) fn submit(&mut self, tasks: u64) {
-        for task in (0..tasks).map(|task| task.to_string()) {
-            self.step(0, Event::Input(Node::Manager(ManagerInput::Submit(task.clone().into(), task.into()))));
-        }
+        (0..tasks).for_each(|task| self.submit_one(&task.to_string(), &task.to_string()));
+    }
+
+    pub(crate) fn submit_one(&mut self, key: &str, task: &str) {
+        self.ask(ManagerInput::Submit(key.into(), task.into()));
+    }
+
+    pub(crate) fn ask(&mut self, input: ManagerInput) {
+        self.step(0, Event::Input(Node::Manager(input)));
+    }
+
+    pub(crate) fn tell(&mut self, node: usize, input: Input) {
+        self.step(node, Event::Input(Node::Session(input)));
     }
 
     pub(crate) fn result(&self, task: u64) -> Option<&str> {
-        self.nodes[0].as_manager()?.job(&task.to_string())?.result.as_deref()
+        self.manager().job(&task.to_string())?.result.as_deref()
     }
 
     pub(crate) fn run(&mut self, millis: u64) {
@@ -74,33 +142,33 @@ impl Net {
 
     pub(crate) fn crash(&mut self, node: usize) {
         self.nodes.remove(node);
-        self.restart(node);
+        self.agenda.retain(|_, (at, event)| *at != node || matches!(event, Event::Message { .. }));
+        self.start(node);
     }
 
-    fn restart(&mut self, node: usize) {
-        let config =
-            contractor::Config::new(NodeId::outside(node as u32), NodeId::default(), NonZeroU32::MIN);
-        let config = config.map_or(
-            Node::Manager(ManagerConfig::new(NodeId::default(), Timing::default())),
-            Node::Contractor,
-        );
+    fn start(&mut self, node: usize) {
         let mut out = Outbox::new();
-        self.agenda.retain(|_, (at, event)| *at != node || matches!(event, Event::Message { .. }));
-        self.nodes.insert(node, Node::restart(config, self.disks[node].clone(), &mut out));
+        self.nodes.insert(node, Node::restart(self.configs[node], self.disks[node].clone(), &mut out));
         self.perform(node, out);
     }
 
     fn step(&mut self, node: usize, event: Event<Node>) {
-        let mut out = Outbox::new();
-        self.nodes[node].step(event, &mut out);
-        self.perform(node, out);
+        if let Event::Input(
+            Node::Contractor(ContractorInput::Ended(attempt, _))
+            | Node::Session(Input::Answer(ContractorInput::Ended(attempt, _))),
+        ) = event
+        {
+            self.running.remove(&(node, attempt));
+        }
+        if !self.dead.contains(&node) {
+            let mut out = Outbox::new();
+            self.nodes[node].step(event, &mut out);
+            self.perform(node, out);
+        }
     }
 
     fn perform(&mut self, node: usize, mut out: Outbox<Node>) {
         for op in out.drain() {
-            if let Op::Arm(timer) | Op::Disarm(timer) = op {
-                self.agenda.retain(|_, due| *due != (node, Event::Timer(timer)));
-            }
             match op {
                 Op::Write(_) if (self.fails)() => return self.crash(node),
                 Op::Write(write) => {
@@ -109,16 +177,23 @@ impl Net {
                 }
                 Op::Send { to, message } if !(self.fails)() => {
                     self.messages += u64::from(!matches!(message, Message::Hello(_)));
-                    self.schedule(
-                        1,
-                        to.index(),
-                        Event::Message { from: NodeId::outside(node as u32), message },
-                    );
+                    if let Message::Session(session::Message::Orders { orders, .. }) = &message {
+                        self.offers +=
+                            orders.iter().filter(|it| matches!(it, Order::Offer(..))).count() as u64;
+                    }
+                    let from = NodeId::outside(node as u32);
+                    self.schedule(self.delay, to.index(), Event::Message { from, message });
                 }
-                Op::Arm(timer @ (Node::Manager(inner) | Node::Contractor(inner))) => {
-                    self.schedule(inner.duration().as_millis() as u64, node, Event::Timer(timer));
+                Op::Arm(timer) | Op::Disarm(timer) => {
+                    let (Node::Manager(inner) | Node::Contractor(inner) | Node::Session(inner)) = timer;
+                    self.timers.remove(&(node, inner)).and_then(|due| self.agenda.remove(&due));
+                    if matches!(op, Op::Arm(_)) {
+                        let due =
+                            self.schedule(inner.duration().as_millis() as u64, node, Event::Timer(timer));
+                        self.timers.insert((node, inner), due);
+                    }
                 }
-                Op::Output(Node::Contractor(output)) => self.answer(node, output),
+                Op::Output(Node::Contractor(output) | Node::Session(output)) => self.answer(node, output),
                 _ => {}
             }
         }
@@ -127,20 +202,30 @@ impl Net {
     fn answer(&mut self, node: usize, output: ContractorOutput) {
         let (delay, input) = match output {
             ContractorOutput::Asked(attempt, task) => {
-                (1, ContractorInput::Bid(attempt, (self.cost)(node, &task).map(Money::new)))
+                let load = self.running.iter().filter(|(it, _)| *it == node).count();
+                let bid = (self.cost)(node, &task).map(|cost| Money::new((self.bid)(cost, load)));
+                let done = self.thinks_until.entry(node).or_default();
+                *done = self.now.max(*done) + (self.bid_millis)(node);
+                (*done - self.now, ContractorInput::Bid(attempt, bid))
             }
             ContractorOutput::Start(attempt, task) => {
+                self.running.insert((node, attempt));
+                self.starts.push((self.now, node, task.to_string()));
                 let result = Some(format!("{task} by {node}").into());
                 ((self.cost)(node, &task).expect("it has bid"), ContractorInput::Ended(attempt, result))
             }
             ContractorOutput::Stop(attempt) => (1, ContractorInput::Ended(attempt, None)),
             other => panic!("{other:?} is unknown"),
         };
-        self.schedule(delay, node, Event::Input(Node::Contractor(input)));
+        let has_session = self.nodes[node].as_session().is_some();
+        let input = if has_session { Node::Session(Input::Answer(input)) } else { Node::Contractor(input) };
+        self.schedule(delay, node, Event::Input(input));
     }
 
-    fn schedule(&mut self, delay: u64, node: usize, event: Event<Node>) {
+    fn schedule(&mut self, delay: u64, node: usize, event: Event<Node>) -> (u64, u64) {
         self.scheduled += 1;
-        self.agenda.insert((self.now + delay, self.scheduled), (node, event));
+        let due = (self.now + delay, self.scheduled);
+        self.agenda.insert(due, (node, event));
+        due
     }
 }

@@ -1,4 +1,4 @@
-//! Cuts a ledger into parts, puts them together again, and forgets agents. Only the [task list](crate::task_market) does this.
+//! Cuts a ledger into parts, puts them together again, and forgets agents. Only the task list and the jobs do this.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +26,11 @@ impl Ledger {
     /// Forgets the agents that have left, except these. No task may name any other.
     pub(crate) fn forget_agents(&mut self, named: &BTreeSet<AgentId>) {
         self.agents.retain(|agent, known| known.is_member || named.contains(agent));
+    }
+
+    /// Forgets an agent that has left. No task may name it.
+    pub(crate) fn forget_agent(&mut self, agent: AgentId) {
+        self.agents.remove(&agent);
     }
 
     /// Adds the tasks and agents of another part.

@@ -1,0 +1,157 @@
+//! Begins and ends attempts. The ledger decides about each award and each result, for both kinds of contractors.
+
+use core::num::NonZeroU32;
+
+use super::JobManager;
+use crate::clock::Timing;
+use crate::contract_net::jobs::disk::{Attempt, ManagerWrite};
+use crate::contract_net::jobs::market::Place;
+use crate::contract_net::jobs::message::STILL_STOPPING;
+use crate::contract_net::jobs::{ManagerOutput, Rules, Text, Timer};
+use crate::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
+use crate::contract_net::{self as net, Money, Outcome, TaskId, Tenure, Terms};
+use crate::node::NodeId;
+use crate::outbox::Outbox;
+
+/// An attempt has one round, and any bid is affordable.
+pub(super) fn terms() -> Terms {
+    Terms { rounds: NonZeroU32::MIN, ..Terms::new(Money::new(u64::MAX)) }
+}
+
+impl<R: Rules> JobManager<R> {
+    /// The award that is in force.
+    pub(super) fn tenure(&self, attempt: TaskId) -> Option<Tenure> {
+        self.inner.ledger().task(attempt).filter(|task| task.phase == Phase::Awarded)?.tenure()
+    }
+
+    /// The contractor that has won the attempt, even if its award is over.
+    pub(super) fn winner(&self, attempt: TaskId) -> Option<NodeId> {
+        Some(self.inner.ledger().task(attempt)?.award?.agent.node())
+    }
+
+    pub(super) fn is_withdrawn(&self, attempt: TaskId) -> bool {
+        self.jobs.attempts.get(&attempt).is_some_and(|attempt| attempt.is_withdrawn)
+    }
+
+    pub(super) fn load(&self, node: NodeId) -> u32 {
+        self.inner.ledger().agent(node.into()).map_or(0, |agent| agent.load)
+    }
+
+    /// Returns whether the ledger has accepted the command.
+    pub(super) fn commit(&mut self, command: Command, out: &mut Outbox<Self>) -> bool {
+        self.with_inner(out, |inner, ops| inner.commit(command, ops).is_some())
+    }
+
+    /// Takes the next token for the job at this place.
+    pub(super) fn begin_attempt(
+        &mut self,
+        place: Place,
+        timing: Timing,
+        out: &mut Outbox<Self>,
+    ) -> Option<TaskId> {
+        let attempt = self.jobs.latest_attempt.next()?;
+        let key = self.market.key(place)?.clone();
+        self.jobs.record(ManagerWrite::Begin { attempt, key, timing }, out);
+        Some(attempt)
+    }
+
+    pub(super) fn award(&mut self, place: Place, node: NodeId, cost: Money, out: &mut Outbox<Self>) {
+        let attempt = if self.has_session(node) {
+            self.award_in_session(place, node, cost, out)
+        } else {
+            self.award_call(node, out)
+        };
+        match attempt {
+            Some(attempt) => self.market.award(place, node, attempt),
+            // The tokens are used up, or other rules have refused the award. The market must not propose it again.
+            None => self.market.suspend(node),
+        }
+    }
+
+    /// Stores a result that the ledger is about to accept. After a crash between the two, the report comes again.
+    pub(super) fn store_result(
+        &mut self,
+        from: NodeId,
+        report: net::Message,
+        result: Text,
+        out: &mut Outbox<Self>,
+    ) {
+        let net::Message::Report { task, epoch, outcome: Outcome::Done(digest) } = report else { return };
+        let accept = Command::Accept { task, tenure: Tenure { epoch, agent: from.into() }, result: digest };
+        let Some(Attempt { key, is_withdrawn, .. }) = self.jobs.attempts.get(&task).cloned() else { return };
+        if self.inner.ledger().decide(self.rules(), &accept).is_ok()
+            && self.rules().result_counts(is_withdrawn)
+            && self.is_open(&key)
+        {
+            self.jobs.record(ManagerWrite::Finish { key: key.clone(), result }, out);
+            self.market.remove(&key);
+            self.news.push(ManagerOutput::Ended(key));
+        }
+    }
+
+    /// Ends an attempt that is over in the ledger, or gives its work the time to stop.
+    pub(super) fn settle(&mut self, attempt: TaskId, out: &mut Outbox<Self>) {
+        if self.inner.ledger().task(attempt).is_some_and(|task| !task.phase.is_terminal()) {
+            return;
+        }
+        if let Some(node) = self.winner(attempt) {
+            self.market.set_load(node, self.load(node));
+        }
+        if !self.may_be_stopping(attempt) {
+            self.end_attempt(attempt, out);
+        } else if self.stopping.insert(attempt) {
+            out.arm(Timer::Grace(attempt, self.timing_of(attempt)));
+        }
+    }
+
+    /// This reads only the ledger, so a restarted manager waits again.
+    fn may_be_stopping(&self, attempt: TaskId) -> bool {
+        self.inner.ledger().task(attempt).is_some_and(|task| {
+            let has_failed = task.phase == released(ReleaseReason::Failed);
+            self.rules().waits_for_stop(has_failed, task.result == Some(STILL_STOPPING))
+        })
+    }
+
+    /// Frees the attempt's key.
+    pub(super) fn end_attempt(&mut self, attempt: TaskId, out: &mut Outbox<Self>) {
+        let Some(Attempt { key, is_withdrawn, .. }) = self.jobs.attempts.get(&attempt).cloned() else {
+            return;
+        };
+        let winner = self.winner(attempt);
+        let is_returned = self.jobs.extension.returned.contains(&attempt);
+        let is_setback = winner.is_some() && !is_withdrawn && self.rules().is_setback(is_returned);
+        if is_setback {
+            self.count_loss(attempt, &key, out);
+        }
+        self.commit(Command::Forget { task: attempt }, out);
+        self.jobs.record(ManagerWrite::End(attempt), out);
+        // Without an award, the job has kept its place.
+        let Some(contractor) = winner else { return };
+        self.end_in_session(contractor, attempt, out);
+        if is_setback && self.is_open(&key) {
+            self.back_off(key.clone(), out);
+            self.news.push(ManagerOutput::Retried { key, attempt, contractor });
+        } else {
+            self.enqueue(key);
+        }
+    }
+
+    /// Work that was declined has never begun, so it does not count towards a limit.
+    fn count_loss(&mut self, attempt: TaskId, key: &Text, out: &mut Outbox<Self>) {
+        let phase = self.inner.ledger().task(attempt).map(|task| task.phase);
+        if phase != Some(released(ReleaseReason::Declined))
+            && self.attempt_limit(key).is_some()
+            && self.is_open(key)
+        {
+            self.jobs.record(ManagerWrite::Lose(attempt), out);
+            if !self.is_open(key) {
+                self.market.remove(key);
+                self.news.extend([ManagerOutput::Abandoned(key.clone()), ManagerOutput::Ended(key.clone())]);
+            }
+        }
+    }
+}
+
+fn released(reason: ReleaseReason) -> Phase {
+    Phase::Unallocated(UnallocatedReason::Released(reason))
+}

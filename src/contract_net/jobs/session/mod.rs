@@ -1,0 +1,36 @@
+//! The protocol of a contractor that has no disk, and one lease for all its jobs. It follows the sessions of Chubby (Burrows
+//! 2006).
+//!
+//! ```text
+//! contractor                          manager
+//!   Join              ------------>
+//!                     <------------   Welcome: a new link, and the awards that are still in force
+//!   Renew             ------------>
+//!                     <------------   Grant: a lease, and the awards of removed jobs
+//!   Capacity          ------------>
+//!                     <------------   Offer, Offer, ...
+//!   Bid, Bid, ...     ------------>
+//!                     <------------   Award, Offer, ...
+//!   Bid, ..., Report  ------------>
+//!                     <------------   Ack, Award, Offer, ...      one round trip and one sync for each job
+//! ```
+//!
+//! 1. **Each start has a new identity,** from [`ManagerInput::Enrol`](super::ManagerInput::Enrol). So no message is meant for
+//!    an earlier start, and the contractor needs no disk.
+//! 2. **Work runs only under the session's lease.** Its timer starts before the contractor asks. The manager ends all awards
+//!    of a session one and a half leases after the latest renewal, and only a renewal restarts that timer.
+//! 3. **Batches count only in order, once, and on their link.** After a gap, a restart of the manager or the end of a lease,
+//!    the contractor joins again. It repeats its reports, and gives back the awards that it never got. Nothing else is ever
+//!    repeated, so a slow connection carries each task and result once.
+//!
+//! Messages may be lost, repeated and reordered. That costs a new link, so use a connection such as TCP.
+
+mod contractor;
+mod message;
+
+pub use contractor::{Input, SessionContractor};
+pub(super) use message::Sequence;
+pub use message::{Message, Order, Reply, Report, Timer};
+
+/// The limit of [`Input::Prefetch`].
+pub const MAX_PREFETCH: u32 = 8;

@@ -1,0 +1,60 @@
+//! The manager's disk in a user's own host, and in a replicated log. Never regenerate the fixtures.
+
+use std::num::NonZeroU32;
+
+use althing::clock::Timing;
+use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput};
+use althing::raft::{self, Membership};
+use althing::replicated::{self, Replicated};
+use althing::{Event, Machine, NodeId, NodeSet, Outbox};
+
+type Disk = <JobManager as Machine>::Durable;
+
+fn config() -> ManagerConfig {
+    ManagerConfig::new(NodeId::default(), Timing::default())
+}
+
+/// Both formats must give the same disk and read back, also with other data behind them.
+fn open(postcard: &[u8], json: &str) -> JobManager {
+    let (disk, mark) = postcard::from_bytes::<(Disk, u8)>(&[postcard, &[7]].concat()).expect("it opens");
+    assert_eq!((mark, postcard::to_stdvec(&disk).as_deref()), (7, Ok(postcard)));
+    assert_eq!(serde_json::from_str::<Disk>(json).expect("it opens"), disk);
+    assert_eq!(serde_json::to_string(&disk).expect("it can be encoded"), json.trim_end());
+    JobManager::restart(config(), disk, &mut Outbox::new())
+}
+
+fn assert_has_three_jobs(manager: &JobManager) {
+    assert_eq!(manager.job("done").and_then(|job| job.result.as_deref()), Some("result"));
+    assert!(
+        matches!(manager.state("running"), Some(JobState::Running { attempt, .. }) if attempt.get() == 2)
+    );
+    assert_eq!(manager.state("waiting"), Some(JobState::Waiting));
+}
+
+#[test]
+fn a_disk_of_version_1_opens_and_keeps_its_encoding() {
+    assert_has_three_jobs(&open(include_bytes!("data/disk-1.postcard"), include_str!("data/disk-1.json")));
+}
+
+#[test]
+fn a_disk_of_version_2_has_its_sessions_and_limits() {
+    let manager = open(include_bytes!("data/disk-2.postcard"), include_str!("data/disk-2.json"));
+    assert_has_three_jobs(&manager);
+    assert_eq!(manager.attempt_limit("running"), NonZeroU32::new(3));
+}
+
+#[test]
+fn a_replica_can_run_the_manager() {
+    let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).expect("it has a voter");
+    let config = replicated::Config::new(raft::Config::new(NodeId::default(), members), config());
+    let mut out = Outbox::new();
+    let mut replica = Replicated::<JobManager>::restart(config, Default::default(), &mut out);
+    replica.step(Event::Timer(replicated::Timer::Raft(raft::Timer::Election)), &mut out);
+    let submit = ManagerInput::SubmitWithLimit("key".into(), "task".into(), NonZeroU32::MIN);
+    let inputs = [submit, ManagerInput::Enrol].into_iter().collect();
+    replica.step(Event::Input(replicated::Input::Machine(inputs)), &mut out);
+    let logged = replica.latest().expect("it has the log");
+    assert_eq!(replica.machine().map(JobManager::durable).as_ref(), Some(&logged));
+    let successor = JobManager::restart(self::config(), logged, &mut Outbox::new());
+    assert_eq!(successor.attempt_limit("key"), Some(NonZeroU32::MIN));
+}

@@ -73,6 +73,11 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
     (&["jobs"], "more equal messages were sent", ONLY_IF_RELIABLE),
     (
         &["jobs"],
+        "a link exceeds its capacity",
+        "a contractor repeats its request for a link without a limit, and the profiles with `reliable=0` have no capacity",
+    ),
+    (
+        &["jobs"],
         OTHER_TIMERS,
         "only the profiles with `reliable=1` reach the later attempts, and no lease expires there",
     ),

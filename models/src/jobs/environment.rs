@@ -1,16 +1,19 @@
 //! What the applications and the timers may do within some bounds.
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
-use althing::contract_net::jobs::{ContractorInput, ManagerInput, Timer};
+use althing::contract_net::jobs::session::{self, Order};
+use althing::contract_net::jobs::{ContractorInput, ManagerInput, Message, Timer};
 use althing::contract_net::{Money, TaskId, contractor, manager};
 use althing::{Event, Machine, NodeId};
 use althing_check::time::Window;
 
+use super::guest::Guest;
 use super::manager::Manager;
 use super::mutants::Broken;
 use super::worker::Worker;
-use super::{Bounds, Node, REPLACEMENT};
+use super::{Bounds, Node, REPLACEMENT, TASKS};
 use crate::lease_clocks;
 
 pub(super) fn window(bounds: Bounds, rules: Broken, timer: <Node as Machine>::Timer) -> Window {
@@ -20,18 +23,43 @@ pub(super) fn window(bounds: Bounds, rules: Broken, timer: <Node as Machine>::Ti
         Node::Contractor(timer @ Timer::Contractor(contractor::Timer::Lease(..), _)) => {
             holder(timer.duration())
         }
-        Node::Contractor(Timer::Grace(_, timing)) => holder(timing.lease() / 4),
-        Node::Manager(timer @ (Timer::Manager(manager::Timer::Lease(..), _) | Timer::Grace(..))) => {
-            successor(rules.duration(timer))
+        Node::Session(timer @ Timer::Session(session::Timer::Lease(_), _)) => holder(timer.duration()),
+        Node::Contractor(Timer::Grace(_, timing)) | Node::Session(Timer::Grace(_, timing)) => {
+            holder(timing.lease() / 4)
         }
+        Node::Manager(
+            timer @ (Timer::Manager(manager::Timer::Lease(..), _)
+            | Timer::Session(session::Timer::Expiry(..), _)
+            | Timer::Grace(..)),
+        ) => successor(rules.duration(timer)),
         _ => Window::ANY,
     }
 }
 
 pub(super) type Input = <Node as Machine>::Input;
 
-pub(super) fn submit(task: &str) -> Input {
-    Node::Manager(ManagerInput::Submit(task[..1].into(), task.into()))
+pub(super) fn exceeds_attempts(bounds: Bounds, message: &Message) -> bool {
+    let is_late = |attempt: TaskId| attempt.get() > bounds.attempts.into();
+    match message {
+        Message::Announce(call, ..) => is_late(call.task()),
+        Message::Session(session::Message::Orders { orders, .. }) => {
+            orders.iter().any(|order| matches!(order, Order::Award(_, attempt) if is_late(*attempt)))
+        }
+        _ => false,
+    }
+}
+
+/// A copy of an old request can open a link, too.
+pub(super) fn exceeds_links(bounds: Bounds, message: &Message) -> bool {
+    let most = u64::from(bounds.links) * u64::from(bounds.sessions);
+    matches!(message, Message::Session(session::Message::Welcome { link, .. }) if *link > most)
+}
+
+pub(super) fn submit(bounds: Bounds, task: &str) -> Input {
+    Node::Manager(match NonZeroU32::new(bounds.limit.into()).filter(|_| task == TASKS[0]) {
+        Some(limit) => ManagerInput::SubmitWithLimit(task[..1].into(), task.into(), limit),
+        None => ManagerInput::Submit(task[..1].into(), task.into()),
+    })
 }
 
 pub(super) fn remove(key: &str) -> Input {
@@ -42,6 +70,24 @@ pub(super) fn remove(key: &str) -> Input {
 pub(super) fn bid(attempt: TaskId, node: NodeId) -> Input {
     let cost = if attempt.get() == 1 { node.get() } else { 9 - node.get() };
     Node::Contractor(ContractorInput::Bid(attempt, Some(Money::new(cost.into()))))
+}
+
+pub(super) fn first_bid(bounds: Bounds, node: NodeId) -> Input {
+    if bounds.has_session(node) {
+        answer(ContractorInput::Bid(TaskId::new(1), Some(Money::new(node.get().into()))))
+    } else {
+        bid(TaskId::new(1), node)
+    }
+}
+
+pub(super) fn answer(input: ContractorInput) -> Input {
+    Node::Session(session::Input::Answer(input))
+}
+
+/// The first contractor is the cheapest for the first two jobs, and all are equal for the others.
+pub(super) fn cost(bounds: Bounds, guest: &Guest, task: &str) -> Money {
+    let price = if TASKS[..2].contains(&task) { guest.id.get().into() } else { 5 };
+    Money::new(if bounds.loads { guest.running.len() as u64 } else { price })
 }
 
 /// A result is the number of its attempt.
@@ -57,15 +103,20 @@ pub(super) fn choices(bounds: Bounds, node: &Node) -> Vec<Input> {
     match node {
         Node::Manager(manager) => requests(bounds, manager),
         Node::Contractor(worker) => answers(bounds, worker),
+        Node::Session(guest) => answers_in_session(bounds, guest),
     }
 }
 
 /// Some are in vain, because the key is taken or unknown.
 fn requests(bounds: Bounds, manager: &Manager) -> Vec<Input> {
+    let first = NodeId::outside(1);
     let requests = [
         (bounds.replaces && !manager.has_task(REPLACEMENT)).then(|| remove("a")),
-        bounds.replaces.then(|| submit(REPLACEMENT)),
+        bounds.replaces.then(|| submit(bounds, REPLACEMENT)),
         bounds.removes.then(|| remove("b")),
+        (bounds.disconnects && manager.is_member(first))
+            .then_some(Node::Manager(ManagerInput::Disconnected(first))),
+        (bounds.enrols && !manager.has_enrolled).then_some(Node::Manager(ManagerInput::Enrol)),
     ];
     requests.into_iter().flatten().collect()
 }
@@ -92,9 +143,58 @@ fn answers(bounds: Bounds, worker: &Worker) -> Vec<Input> {
     inputs
 }
 
+/// The application answers its questions in order, as the host does.
+fn answers_in_session(bounds: Bounds, guest: &Guest) -> Vec<Input> {
+    let mut inputs = Vec::new();
+    if guest.inner.is_none() {
+        return inputs;
+    }
+    if let Some((&question, task)) = guest.questions.first_key_value() {
+        let costs = if bounds.prices {
+            vec![Money::new(0), Money::new(u64::MAX)]
+        } else {
+            vec![cost(bounds, guest, task)]
+        };
+        let costs = costs.into_iter().map(Some).chain((bounds.setbacks || bounds.passes).then_some(None));
+        inputs.extend(costs.map(|cost| answer(ContractorInput::Bid(question, cost))));
+    }
+    for &attempt in guest.running.keys().chain(&guest.stopping) {
+        let is_stopping = guest.stopping.contains(&attempt);
+        let has_stopped = !guest.lingering.contains(&attempt);
+        let ends = [
+            (bounds.results && has_stopped)
+                .then(|| answer(ContractorInput::Ended(attempt, Some(result(attempt))))),
+            (bounds.results && bounds.lingers)
+                .then(|| answer(ContractorInput::Stopping(attempt, result(attempt)))),
+            (bounds.setbacks || is_stopping).then(|| answer(ContractorInput::Ended(attempt, None))),
+            (bounds.leaves && is_stopping && has_stopped)
+                .then_some(Node::Session(session::Input::Stopped(attempt))),
+        ];
+        inputs.extend(ends.into_iter().flatten());
+    }
+    let may_leave = bounds.leaves && guest.id.get() == u32::from(bounds.contractors);
+    let requests = [
+        (may_leave && !guest.is_leaving, session::Input::Leave),
+        (may_leave && !guest.running.is_empty(), session::Input::GiveBack),
+        (bounds.prefetches && !guest.has_prefetched, session::Input::Prefetch(1)),
+        (
+            bounds.disconnects && guest.id.get() == 1 && guest.joins < bounds.links,
+            session::Input::Reconnected,
+        ),
+    ];
+    inputs.extend(
+        requests.into_iter().filter(|(is_allowed, _)| *is_allowed).map(|(_, input)| Node::Session(input)),
+    );
+    inputs
+}
+
 pub(super) fn allows(bounds: Bounds, node: &Node, event: &Event<Node>) -> bool {
     let timer = match event {
-        Event::Timer(Node::Manager(timer) | Node::Contractor(timer)) if !bounds.endless => timer,
+        Event::Timer(Node::Manager(timer) | Node::Contractor(timer) | Node::Session(timer))
+            if !bounds.endless =>
+        {
+            timer
+        }
         Event::Input(input) => return choices(bounds, node).contains(input),
         Event::Timer(_) | Event::Message { .. } => return true,
     };
@@ -103,8 +203,17 @@ pub(super) fn allows(bounds: Bounds, node: &Node, event: &Event<Node>) -> bool {
         Timer::Manager(manager::Timer::Bids(_), _) => {
             bounds.setbacks || bounds.contractors > 1 && !bounds.reliable
         }
+        Timer::Session(session::Timer::Bids(_), _) => {
+            bounds.setbacks || bounds.contractors > 1 && !bounds.reliable
+        }
+        Timer::Session(session::Timer::Renew, _) => {
+            node.as_session().is_none_or(|guest| guest.renewals < bounds.claims - 1)
+        }
+        Timer::Session(session::Timer::Lease(_) | session::Timer::Expiry(..), _) if bounds.reliable => false,
         Timer::Manager(..) | Timer::Contractor(..) | Timer::Report(_) if bounds.reliable => false,
-        Timer::Hello if bounds.reliable => bounds.setbacks || bounds.newcomer || bounds.crashes > 0,
+        Timer::Hello if bounds.reliable => {
+            bounds.setbacks || bounds.newcomer || bounds.crashes > 0 || bounds.disconnects
+        }
         Timer::Contractor(contractor::Timer::Claim(attempt), _) => {
             let work = node.as_contractor().and_then(|it| it.inner.contractor().work(*attempt));
             work.is_none_or(|work| work.latest.number < bounds.claims.into())

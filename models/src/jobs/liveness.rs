@@ -3,15 +3,16 @@
 //! Choices go on after the faults, and inputs don't. So what a willing application does is a choice here, and all else is an input.
 
 use althing::contract_net::contractor::Timer::Claim;
-use althing::contract_net::jobs::{ContractorInput, Timer};
+use althing::contract_net::jobs::{ContractorInput, Timer, session};
 use althing::contract_net::{TaskId, manager};
 use althing::{Event, NodeId, Op};
 use althing_check::{Goal, How, Liveness, Tamper};
 
-use super::environment::{Input, bid, ended, remove, result, submit};
+use super::environment::{Input, answer, bid, cost, ended, remove, result, submit};
+use super::guest::Guest;
 use super::manager::Manager;
 use super::mutants::Mutant;
-use super::profiles::{FROM_THE_START, ONE_ATTEMPT};
+use super::profiles::{FROM_THE_START, ONE_ATTEMPT, SESSION};
 use super::worker::Worker;
 use super::{Bounds, Node, REPLACEMENT};
 use crate::effects::without;
@@ -23,19 +24,28 @@ const LAST_CLAIM: u32 = 5;
 /// Runs may go this far. The published rules never need as much.
 const MAX_CLAIMS: u32 = 12;
 const MAX_ATTEMPTS: u64 = 20;
+const MAX_RENEWALS: u8 = 60;
+const MAX_JOINS: u8 = 12;
 
 pub(super) fn liveness(bounds: Bounds) -> Liveness<Node> {
     let goal = |name, reached| Goal { name, how: How::AtLast, reached };
     let mut goals = vec![goal("JobsGetDone", are_done), goal("NothingIsLeft", are_idle)];
-    if bounds.crashes > 0 || bounds.setbacks {
+    if (bounds.crashes > 0 || bounds.setbacks) && bounds.sessions == 0 {
         goals.push(goal("ContractorsReturn", are_members));
     }
     Liveness {
-        expires: |(Node::Manager(timer) | Node::Contractor(timer)), _| lease_clocks::calm(timer.duration()),
+        expires: |(Node::Manager(timer) | Node::Contractor(timer) | Node::Session(timer)), _| {
+            lease_clocks::calm(timer.duration())
+        },
         may_be_first: |_, first| first == NodeId::default(),
-        may_be_down: if bounds.contractors > 1 { |node| node != NodeId::default() } else { |_| false },
+        may_be_down: if bounds.contractors > 1 && bounds.sessions == 0 {
+            |node| node != NodeId::default()
+        } else {
+            |_| false
+        },
         within: Box::new(|node| match node {
             Node::Manager(it) => it.ledger().tasks().all(|(id, _)| id.get() <= MAX_ATTEMPTS),
+            Node::Session(it) => it.renewals <= MAX_RENEWALS && it.joins <= MAX_JOINS,
             Node::Contractor(it) => {
                 it.inner.contractor().works().all(|(_, work)| work.latest.number <= MAX_CLAIMS)
             }
@@ -49,6 +59,9 @@ pub(super) fn liveness(bounds: Bounds) -> Liveness<Node> {
 /// It bids only for as many attempts as the jobs can need if no healthy holder loses its award: one for each job, and one for
 /// an auction that was open when the faults ended. A contractor that was down or busy then can cost one more.
 pub(super) fn willing(bounds: Bounds, node: &Node) -> Vec<Input> {
+    if let Node::Session(guest) = node {
+        return willing_in_session(bounds, guest);
+    }
     let Node::Contractor(Worker { inner: it, .. }) = node else { return Vec::new() };
     let last = u64::from(bounds.attempts) + u64::from(bounds.jobs) + u64::from(bounds.contractors) + 1;
     let calls = it.contractor().calls().filter(|(id, call)| call.bid.is_none() && id.get() <= last);
@@ -59,10 +72,30 @@ pub(super) fn willing(bounds: Bounds, node: &Node) -> Vec<Input> {
     calls.map(|(id, _)| bid(id, it.contractor().id())).chain(ends).collect()
 }
 
+fn willing_in_session(bounds: Bounds, guest: &Guest) -> Vec<Input> {
+    let bids = guest
+        .questions
+        .iter()
+        .take(1)
+        .map(|(id, task)| ContractorInput::Bid(*id, Some(cost(bounds, guest, task))));
+    let done = guest.running.iter().filter(|(_, grants)| u32::from(**grants) >= LAST_CLAIM);
+    let ends = done.map(|(id, _)| ContractorInput::Ended(*id, Some(result(*id))));
+    bids.chain(ends)
+        .chain(guest.stopping.iter().map(|id| ContractorInput::Ended(*id, None)))
+        .map(answer)
+        .collect()
+}
+
 /// All that applications can do until faults end.
 pub(super) fn inputs(bounds: Bounds) -> Vec<Input> {
     let mut inputs = Vec::new();
     for attempt in (1..=bounds.attempts.into()).map(TaskId::new) {
+        if bounds.sessions > 0 {
+            inputs.extend(
+                bounds.results.then(|| answer(ContractorInput::Ended(attempt, Some(result(attempt))))),
+            );
+            continue;
+        }
         inputs.extend(bounds.results.then(|| ended(attempt, true)));
         if bounds.results && bounds.lingers {
             inputs.push(Node::Contractor(ContractorInput::Stopping(attempt, result(attempt))));
@@ -73,7 +106,7 @@ pub(super) fn inputs(bounds: Bounds) -> Vec<Input> {
         }
     }
     if bounds.replaces {
-        inputs.extend([remove("a"), submit(REPLACEMENT)]);
+        inputs.extend([remove("a"), submit(bounds, REPLACEMENT)]);
     }
     inputs.extend(bounds.removes.then(|| remove("b")));
     inputs
@@ -90,6 +123,7 @@ fn are_done(nodes: &[&Node]) -> bool {
 
 fn are_idle(nodes: &[&Node]) -> bool {
     manager(nodes).ledger().tasks().next().is_none()
+        && manager(nodes).bounds.sessions().all(|node| manager(nodes).ledger().agent(node.into()).is_none())
         && nodes.iter().filter_map(|node| node.as_contractor()).all(Worker::is_idle)
 }
 
@@ -101,12 +135,18 @@ fn are_members(nodes: &[&Node]) -> bool {
 const WORKING: Bounds = Bounds { goals: true, ..ONE_ATTEMPT };
 const UNWILLING: Bounds = Bounds { goals: true, ..FROM_THE_START };
 
+/// A network that reorders batches for ever ends each link, so these goals need connections.
+const IN_SESSION: Bounds = Bounds { goals: true, working: false, reliable: true, links: 2, ..SESSION };
+const TAKEOVER: Bounds = Bounds { contractors: 2, sessions: 1, crashes: 1, ..IN_SESSION };
+
 pub(super) const PROFILES: &[(&str, Bounds)] = &[
     ("crash", Bounds { crashes: 1, ..UNWILLING }),
     ("renewal", Bounds { claims: 2, ..WORKING }),
     ("replaced", Bounds { replaces: true, ..WORKING }),
     ("two-jobs", Bounds { jobs: 2, ..UNWILLING }),
     ("one-is-down", Bounds { contractors: 2, ..UNWILLING }),
+    ("session-losses", Bounds { losses: 2, ..IN_SESSION }),
+    ("session-crash", TAKEOVER),
 ];
 
 pub(super) const MUTANTS: &[Mutant] = &[
@@ -165,5 +205,19 @@ pub(super) const MUTANTS: &[Mutant] = &[
         },
         "ContractorsReturn",
         UNWILLING,
+    ),
+    Mutant::of_host(
+        "jobs-keep-dead-sessions",
+        "a session never expires, so the manager keeps it for ever",
+        || Tamper {
+            performs: |ops| {
+                without(ops, |op| {
+                    matches!(op, Op::Arm(Node::Manager(Timer::Session(session::Timer::Expiry(..), _))))
+                })
+            },
+            ..Tamper::default()
+        },
+        "NothingIsLeft",
+        IN_SESSION,
     ),
 ];

@@ -1,7 +1,9 @@
 //! A manager together with its operator.
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer};
+use althing::contract_net::jobs::{
+    JobManager, JobState, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer,
+};
 use althing::contract_net::ledger::Phase;
 use althing::contract_net::{Ledger, TaskId};
 use althing::{Event, Machine, NodeId, Outbox, role};
@@ -17,6 +19,8 @@ pub(super) struct Manager {
     pub(super) inner: Inner,
     pub(super) timing: Timing,
     pub(super) logs: bool,
+    pub(super) bounds: Bounds,
+    pub(super) has_enrolled: bool,
 }
 
 impl Machine for Manager {
@@ -31,13 +35,13 @@ impl Machine for Manager {
         let leases = if disk == Self::Durable::default() && bounds.shortens { 2 } else { 1 };
         let timing = Timing::new(Timing::default().lease() * leases).expect("it is in range");
         // Traces of release 0.3.0 have neither these reports nor these bounds.
-        let logs = bounds.lingers || bounds.reliable;
+        let logs = bounds.lingers || bounds.reliable || bounds.sessions > 0 || bounds.limit > 0;
         let config = ManagerConfig::new(NodeId::default(), timing);
         let config = if logs { config.with_setback_reports(true) } else { config };
         let inner = role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| {
             Inner::restart(config.with_rules(rules), disk, out)
         });
-        Self { inner, timing, logs }
+        Self { inner, timing, logs, bounds, has_enrolled: false }
     }
 
     fn durable(&self) -> Self::Durable {
@@ -45,6 +49,7 @@ impl Machine for Manager {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        self.has_enrolled |= event == Event::Input(ManagerInput::Enrol);
         if let Some(event) = role::event::<Inner, Self>(event, Some, Some) {
             let event = self.inner.manager().config().rules().distort(&self.inner, event);
             role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| self.inner.step(event, out));
@@ -68,8 +73,21 @@ impl Manager {
         self.inner.job(&task[..1]).is_some_and(|job| *job.task == *task)
     }
 
-    /// Whether a job has this task, and no result yet.
+    /// Whether a job has this task, and still needs a result.
     pub(super) fn is_open(&self, task: &str) -> bool {
         self.inner.job(&task[..1]).is_some_and(|job| *job.task == *task && job.result.is_none())
+            && !self.is_abandoned(task)
+    }
+
+    pub(super) fn is_abandoned(&self, task: &str) -> bool {
+        self.has_task(task) && self.inner.state(&task[..1]) == Some(JobState::Abandoned)
+    }
+
+    pub(super) fn awards_of(&self, node: NodeId) -> Vec<TaskId> {
+        self.ledger().tasks().map(|(id, _)| id).filter(|id| self.holder(*id) == Some(node)).collect()
+    }
+
+    pub(super) fn is_member(&self, node: NodeId) -> bool {
+        self.ledger().agent(node.into()).is_some_and(|agent| agent.is_member)
     }
 }

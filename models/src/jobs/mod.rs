@@ -1,7 +1,8 @@
-//! The model `jobs` explores `JobManager` and `JobContractor` with drifting clocks. Messages take any time, and are lost,
+//! The model `jobs` explores `JobManager` and both kinds of contractors with drifting clocks. Messages take any time, and are lost,
 //! repeated and reordered. Only leases and the time to stop have durations; all other timers expire at any moment.
 
 mod environment;
+mod guest;
 mod liveness;
 mod manager;
 mod mutants;
@@ -10,14 +11,14 @@ mod properties;
 mod transitions;
 mod worker;
 
-use althing::contract_net::TaskId;
-use althing::contract_net::jobs::{ContractorOutput, ManagerOutput, Message};
+use althing::contract_net::jobs::{ContractorOutput, ManagerOutput};
 use althing::{Event, NodeId};
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::{Cluster, Faults, Model, Network, Space, Tamper, bounds, surroundings};
 use serde::{Deserialize, Serialize};
 
-use environment::{allows, bid, choices, submit, window};
+use environment::{allows, choices, exceeds_attempts, exceeds_links, first_bid, remove, submit, window};
+use guest::Guest;
 use manager::Manager;
 use mutants::Broken;
 use worker::Worker;
@@ -45,10 +46,33 @@ bounds! {
         prices: bool = Key::new("1: each bid may be the lowest or the highest possible", 0, 1, 0),
         newcomer: bool = Key::new("1: all contractors but the first join at any later moment", 0, 1, 0),
         resizes: bool = Key::new("1: a contractor that has had an award restarts with the other capacity", 0, 1, 0),
+        sessions: u8 = Key::new("how many of the contractors have a session instead of a disk; the last ones", 0, 3, 0),
+        links: u8 = Key::new("links that each session asks for; the manager opens that many for each", 1, 200, 1),
+        questions: u8 = Key::new("bids that each session's application is asked for", 1, 200, 2),
+        limit: u8 = Key::new("the first job's limit of attempts, or 0", 0, 2, 0),
+        leaves: bool = Key::new("1: the last contractor may leave, or give its work back", 0, 1, 0),
+        disconnects: bool = Key::new("1: the manager may hear that the first contractor cannot be reached", 0, 1, 0),
+        loads: bool = Key::new("1: sessions bid their load", 0, 1, 0),
+        prefetches: bool = Key::new("1: sessions may prefetch an award", 0, 1, 0),
+        enrols: bool = Key::new("1: each start of the manager may give out a node", 0, 1, 0),
+        losses: u8 = Key::new("messages that are lost although the network is `reliable`", 0, 2, 0),
         goals: bool = Key::new("for liveness: 1: once faults end, contractors bid, and work for longer than a lease", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: no bound stops a timer or an attempt", 0, 1, 0),
     }
 }
+
+impl Bounds {
+    fn sessions(self) -> impl Iterator<Item = NodeId> {
+        (1..=self.contractors.into()).map(NodeId::outside).filter(move |node| self.has_session(*node))
+    }
+
+    fn has_session(self, node: NodeId) -> bool {
+        node.get() + u32::from(self.sessions) > self.contractors.into()
+    }
+}
+
+/// How many messages a connection holds on a reliable network with sessions.
+const LINK_CAPACITY: u8 = 6;
 
 /// The tasks in the order of submission. Each begins with the key of its job.
 const TASKS: [&str; 3] = ["a1", "b1", "c1"];
@@ -60,6 +84,7 @@ const REPLACEMENT: &str = "a2";
 enum Node {
     Manager(Manager),
     Contractor(Worker),
+    Session(Guest),
 }
 
 pub(crate) fn model() -> Model {
@@ -73,32 +98,53 @@ pub(crate) fn model() -> Model {
     .guarantees("OneWorker", "one worker per job while clocks drift", &["contractors", "attempts", "crashes"])
     .live(liveness::PROFILES)
     .endless(|bounds| Bounds { endless: true, ..bounds })
-    .mutants(space, mutants::MUTANTS, liveness::MUTANTS)
+    .mutants(space, &mutants::all(), liveness::MUTANTS)
 }
 
 fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space, BoundsError> {
+    if bounds.sessions > bounds.contractors {
+        return Err(BoundsError::Contradiction("there cannot be more sessions than contractors"));
+    }
     let contractors = (1..=bounds.contractors.into()).map(NodeId::outside);
-    let configs = contractors.clone().map(|node| Node::Contractor((node, bounds, rules)));
-    let submissions = TASKS[..bounds.jobs.into()].iter().map(|task| (NodeId::default(), submit(task)));
-    let bids = contractors.map(|node| (node, bid(TaskId::new(1), node))).filter(|_| bounds.working);
+    let role =
+        |node| if bounds.has_session(node) { Node::Session } else { Node::Contractor }((node, bounds, rules));
+    let configs = contractors.clone().map(role);
+    let submissions =
+        TASKS[..bounds.jobs.into()].iter().map(|task| (NodeId::default(), submit(bounds, task)));
+    // The greetings arrive after the first event. If that is in vain, the contractors share the first auction.
+    let pause = bounds.reliable.then(|| (NodeId::default(), remove("none")));
+    let bids = contractors.map(|node| (node, first_bid(bounds, node))).filter(|_| bounds.working);
     let mut cluster = Cluster::new([Node::Manager((bounds, rules))].into_iter().chain(configs))
         .tamper(tamper)
-        .prologue(submissions.chain(bids).map(|(node, input)| (node, Event::Input(input))))
+        .prologue(
+            pause.into_iter().chain(submissions).chain(bids).map(|(node, input)| (node, Event::Input(input))),
+        )
         .choices(
             move |node| if bounds.goals { liveness::willing(bounds, node) } else { choices(bounds, node) },
         )
         .environment(move |node, event| allows(bounds, node, event))
-        .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
-        .bound_messages("attempts", move |message| {
-            bounds.endless
-                || !matches!(message, Message::Announce(it, ..) if it.task().get() > bounds.attempts.into())
+        .faults(Faults {
+            crashes: bounds.crashes,
+            late_timers: bounds.late_timers,
+            losses: bounds.losses,
+            ..Faults::default()
         })
+        .bound_messages("attempts", move |message| bounds.endless || !exceeds_attempts(bounds, message))
         .notes(|output| match output {
-            Node::Manager(output) => !matches!(output, ManagerOutput::Ended(_)),
-            Node::Contractor(output) => matches!(output, ContractorOutput::Outdated(_)),
+            Node::Manager(output) => !matches!(output, ManagerOutput::Ended(_) | ManagerOutput::Enrolled(_)),
+            Node::Contractor(output) | Node::Session(output) => {
+                matches!(output, ContractorOutput::Outdated(_))
+            }
         })
         .transitions(transitions::expected(bounds), transitions::name)
         .traceable();
+    if bounds.sessions > 0 && !bounds.endless {
+        let is_within =
+            move |it: &Guest| it.asked <= bounds.questions && (!bounds.goals || it.joins <= bounds.links);
+        cluster = cluster
+            .bound_states("questions", move |node| node.as_session().is_none_or(is_within))
+            .bound_messages("links", move |message| !exceeds_links(bounds, message));
+    }
     if bounds.goals {
         cluster = cluster.inputs(liveness::inputs(bounds)).live(liveness::liveness(bounds));
     }
@@ -106,6 +152,7 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
         (true, true) => {
             return Err(BoundsError::Contradiction("lingers needs clocks, and reliable has none"));
         }
+        (true, false) if bounds.sessions > 0 => cluster.ordered_links(LINK_CAPACITY),
         (true, false) => cluster.network(Network::InFlight),
         (false, _) => cluster.repeat_prologue().timed(move |_, timer| window(bounds, rules, *timer)),
     };

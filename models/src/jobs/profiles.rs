@@ -17,6 +17,17 @@ pub(super) const BACKLOG: Bounds =
     Bounds { reliable: true, passes: true, working: false, capacity: 1, ..Bounds::DEFAULT };
 pub(super) const RIVALS: Bounds = Bounds { contractors: 2, ..BACKLOG };
 
+pub(super) const SESSION: Bounds = Bounds { sessions: 1, ..ONE_ATTEMPT };
+pub(super) const SESSION_RIVALS: Bounds =
+    Bounds { contractors: 2, sessions: 2, attempts: 2, results: false, ..SESSION };
+const REJOINS: Bounds = Bounds { links: 2, attempts: 2, ..SESSION };
+pub(super) const LIMITED: Bounds = Bounds { limit: 1, attempts: 1, ..REJOINS };
+/// Two sessions on connections that keep their order, with all auctions open at once.
+pub(super) const MARKET: Bounds = Bounds { sessions: 2, jobs: 2, passes: false, ..RIVALS };
+pub(super) const BY_LOAD: Bounds =
+    Bounds { loads: true, capacity: 2, results: false, questions: 4, ..MARKET };
+const ALONE: Bounds = Bounds { contractors: 1, sessions: 1, ..MARKET };
+
 pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("from-the-start", FROM_THE_START),
     ("crash", Bounds { crashes: 1, ..Bounds::DEFAULT }),
@@ -57,17 +68,57 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("other-capacity", Bounds { jobs: 3, attempts: 3, resizes: true, passes: false, crashes: 1, ..BACKLOG }),
     ("longest-backoff", Bounds { attempts: 11, ..BACKLOG }),
     ("longest-reoffer", Bounds { jobs: 2, attempts: 12, working: true, results: false, ..RIVALS }),
+    ("overlap", Bounds { jobs: 2, attempts: 3, disconnects: true, passes: false, ..RIVALS }),
+    ("limit", Bounds { limit: 2, setbacks: true, crashes: 1, attempts: 3, ..BACKLOG }),
+    ("session", Bounds { working: false, setbacks: true, enrols: true, ..SESSION }),
+    ("session-renewal", Bounds { claims: 2, late_timers: 1, replaces: true, ..SESSION }),
+    ("session-rejoins", REJOINS),
+    ("session-crash", Bounds { crashes: 1, attempts: 1, ..REJOINS }),
+    ("session-shorter-lease", Bounds { crashes: 1, shortens: true, results: false, ..REJOINS }),
+    ("session-stops-late", Bounds { lingers: true, replaces: true, attempts: 2, ..SESSION }),
+    ("session-limit", LIMITED),
+    ("session-gives-back", Bounds { leaves: true, lingers: true, limit: 1, ..SESSION }),
+    ("two-sessions", Bounds { disconnects: true, results: true, newcomer: true, ..SESSION_RIVALS }),
+    ("two-sessions-crash", Bounds { crashes: 1, newcomer: true, ..SESSION_RIVALS }),
+    ("both-kinds", Bounds { sessions: 1, ..SESSION_RIVALS }),
+    ("market", Bounds { jobs: 3, attempts: 3, questions: 3, ..MARKET }),
+    ("market-crash", Bounds { crashes: 1, links: 2, ..MARKET }),
+    ("market-prices", Bounds { prices: true, passes: true, results: false, questions: 3, ..MARKET }),
+    ("market-slow-bidders", Bounds { setbacks: true, results: false, jobs: 1, attempts: 1, ..MARKET }),
+    ("market-loads", BY_LOAD),
+    ("market-leaves", Bounds { leaves: true, attempts: 3, questions: 3, ..MARKET }),
+    ("market-both-kinds", Bounds { sessions: 1, passes: true, attempts: 3, ..MARKET }),
+    ("prefetch", Bounds { prefetches: true, jobs: 3, attempts: 4, questions: 4, ..ALONE }),
+    (
+        "prefetch-three",
+        Bounds {
+            prefetches: true,
+            contractors: 3,
+            sessions: 3,
+            jobs: 1,
+            working: true,
+            replaces: true,
+            passes: true,
+            ..MARKET
+        },
+    ),
+    ("prefetch-removed", Bounds { prefetches: true, removes: true, leaves: true, claims: 2, ..ALONE }),
+    (
+        "prefetch-limit",
+        Bounds { prefetches: true, limit: 2, setbacks: true, attempts: 3, questions: 3, ..ALONE },
+    ),
 ];
 
 pub(super) const FULL: &[(&str, Bounds)] = &[
     ("three-attempts", Bounds { jobs: 2, attempts: 3, setbacks: true, ..Bounds::DEFAULT }),
     ("stops-late-replaced-crash", Bounds { crashes: 1, ..STOPS_LATE }),
+    ("two-sessions-two-jobs", Bounds { jobs: 2, working: false, results: true, ..SESSION_RIVALS }),
 ];
 
 pub(super) const ATTEMPTS_OF_WALKS: u8 = 200;
 
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
-    Bounds {
+    let bounds = Bounds {
         contractors: draw.within(1..=3),
         capacity: draw.within(1..=2),
         jobs: draw.within(1..=3),
@@ -86,5 +137,17 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         newcomer: draw.one_in(4),
         resizes: draw.one_in(4),
         ..Bounds::DEFAULT
+    };
+    Bounds {
+        sessions: draw.within(0..=bounds.contractors.into()),
+        links: 200,
+        questions: 200,
+        limit: draw.one_of([0, 0, 1, 2]),
+        leaves: draw.one_in(8),
+        disconnects: draw.one_in(4),
+        loads: draw.one_in(2),
+        prefetches: draw.one_in(2),
+        enrols: draw.one_in(4),
+        ..bounds
     }
 }

@@ -1,6 +1,7 @@
 //! The transitions of jobs, and which of them an exploration must take.
 
 use althing::Event;
+use althing::contract_net::jobs::session::{self, Input, Order, Reply, Report};
 use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput, Message, Timer};
 use althing::contract_net::{self as net, contractor, manager};
 use althing::observe::Step;
@@ -10,6 +11,9 @@ use super::{Bounds, Node};
 use crate::effects::{event, has_write, outputs, sent};
 
 pub(super) fn expected(bounds: Bounds) -> Vec<&'static str> {
+    if bounds.sessions > 0 {
+        return expected_in_sessions(bounds);
+    }
     let Bounds { results, setbacks, replaces, .. } = bounds;
     // Otherwise, the announcement of the next job can end a run at the first award.
     let has_time = bounds.attempts >= bounds.jobs;
@@ -51,22 +55,81 @@ pub(super) fn expected(bounds: Bounds) -> Vec<&'static str> {
     transitions.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect()
 }
 
+fn expected_in_sessions(bounds: Bounds) -> Vec<&'static str> {
+    let is_lossy = !bounds.reliable;
+    let transitions = [
+        ("job submitted", true),
+        ("session opens", true),
+        ("lease granted", true),
+        ("session expires", is_lossy),
+        ("link reset", is_lossy),
+        ("node given out", bounds.enrols),
+        ("contractor disconnected", bounds.disconnects),
+        ("bids overdue", bounds.setbacks && !bounds.working),
+        ("bid asked for again", bounds.loads && bounds.reliable && bounds.capacity > 1),
+        (
+            "job given back",
+            bounds.leaves && bounds.contractors == bounds.sessions && bounds.attempts < ATTEMPTS_OF_WALKS,
+        ),
+        ("contractor leaves", bounds.leaves),
+        ("queued work starts", bounds.prefetches && bounds.reliable && bounds.results && bounds.jobs > 1),
+    ];
+    transitions.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect()
+}
+
 pub(super) fn name(step: &Step<'_, Node>) -> &'static str {
     match (step.after, event(step)) {
         (Node::Manager(_), None) => "manager restarts",
-        (Node::Contractor(_), None) => "contractor restarts",
+        (Node::Contractor(_) | Node::Session(_), None) => "contractor restarts",
         (Node::Manager(_), Some(event)) => of_manager(step, event),
         (Node::Contractor(_), Some(event)) => of_contractor(step, event),
+        (Node::Session(_), Some(event)) => of_session(step, event),
+    }
+}
+
+fn of_session(step: &Step<'_, Node>, event: &Event<Node>) -> &'static str {
+    let starts = outputs(step.performed).any(|it| matches!(it, Node::Session(ContractorOutput::Start(..))));
+    match event {
+        Event::Input(Node::Session(Input::Leave | Input::GiveBack)) => "contractor leaves",
+        Event::Input(_) if starts => "queued work starts",
+        _ => "other",
+    }
+}
+
+fn in_session(step: &Step<'_, Node>, message: &session::Message) -> &'static str {
+    let sends = |is_chosen: fn(&session::Message) -> bool| {
+        sent(step.performed).any(|(_, it)| matches!(it, Message::Session(it) if is_chosen(it)))
+    };
+    match message {
+        _ if sends(|it| matches!(it, session::Message::Reset { .. })) => "link reset",
+        _ if step.before == step.after => "other",
+        _ if sends(
+            |it| matches!(it, session::Message::Orders { orders, .. } if orders.iter().any(|it| matches!(it, Order::AskAgain(_)))),
+        ) =>
+        {
+            "bid asked for again"
+        }
+        session::Message::Join { .. } => "session opens",
+        session::Message::Renew { .. } => "lease granted",
+        session::Message::Replies { replies, .. }
+            if matches!(replies[..], [Reply::Report(_, Report::Returned { .. })]) =>
+        {
+            "job given back"
+        }
+        _ => "other",
     }
 }
 
 fn of_manager(step: &Step<'_, Node>, event: &Event<Node>) -> &'static str {
     let writes = has_write(step.performed);
     match event {
+        Event::Message { message: Message::Session(message), .. } => in_session(step, message),
         Event::Message { message: Message::Result(..), .. } if !writes => "result not taken",
         Event::Timer(Node::Manager(Timer::Manager(manager::Timer::Resend(_), _))) => "award repeated",
         _ if step.before == step.after => "other",
         Event::Input(Node::Manager(ManagerInput::Remove(_))) => "job removed",
+        Event::Input(Node::Manager(ManagerInput::Enrol)) => "node given out",
+        Event::Input(Node::Manager(ManagerInput::Disconnected(_))) => "contractor disconnected",
         Event::Input(_) => "job submitted",
         Event::Message { message, .. } => match message {
             Message::Hello(_) => "contractor joins",
@@ -78,7 +141,9 @@ fn of_manager(step: &Step<'_, Node>, event: &Event<Node>) -> &'static str {
             Message::Net(net::Message::Report { .. }) => "failure received",
             _ => "other",
         },
-        Event::Timer(Node::Manager(timer) | Node::Contractor(timer)) => match timer {
+        Event::Timer(Node::Manager(timer) | Node::Contractor(timer) | Node::Session(timer)) => match timer {
+            Timer::Session(session::Timer::Expiry(..), _) => "session expires",
+            Timer::Session(..) => "bids overdue",
             Timer::Manager(manager::Timer::Bids(_), _) => "auction times out",
             Timer::Manager(..) => "award expires",
             Timer::Grace(..) => "grace period ends",

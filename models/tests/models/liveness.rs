@@ -31,7 +31,8 @@ const SLOW_MUTANTS: [&str; 14] = [
 ];
 
 /// Mutants with a run that ends because no timer is left. The runs of all others end in a cycle.
-const STANDSTILLS: [&str; 11] = [
+const STANDSTILLS: [&str; 12] = [
+    "jobs-keep-dead-sessions",
     "jobs-greet-once",
     "change-never-retried",
     "nobody-times-out",

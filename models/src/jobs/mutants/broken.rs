@@ -1,8 +1,11 @@
 //! The ways to break jobs: a rule, a duration, or an event that the host passes on wrongly.
 
+use std::cmp::Ordering;
+use std::num::NonZeroU32;
 use std::time::Duration;
 
 use althing::clock::Timing;
+use althing::contract_net::jobs::session;
 use althing::contract_net::jobs::{
     ContractorInput, JobContractor, JobManager, ManagerInput, Message, Rules, Timer,
 };
@@ -22,6 +25,14 @@ pub(in crate::jobs) enum Broken {
     ResultCounts,
     IsNewAttempt,
     AlwaysWaits,
+    IsCurrentLink,
+    BatchOrder,
+    MayBid,
+    IsCurrentBid,
+    IsSetback,
+    IsBelowLimit,
+    /// A contractor without a disk keeps its node.
+    Identity,
     // These have a wrong duration.
     Margin,
     LongAuctions,
@@ -33,6 +44,7 @@ pub(in crate::jobs) enum Broken {
     Resubmission,
     Sender,
     Pass,
+    Disconnection,
 }
 
 impl Missing for Broken {
@@ -69,12 +81,42 @@ impl Rules for Broken {
     fn is_new_attempt(&self, attempt: TaskId, forgotten: TaskId) -> bool {
         *self == Self::IsNewAttempt || Published.is_new_attempt(attempt, forgotten)
     }
+
+    fn is_current_link(&self, said: u64, current: u64) -> bool {
+        *self == Self::IsCurrentLink || Published.is_current_link(said, current)
+    }
+
+    fn batch_order(&self, position: u64, received: u64) -> Ordering {
+        let order = Published.batch_order(position, received);
+        if *self == Self::BatchOrder { order.max(Ordering::Equal) } else { order }
+    }
+
+    fn may_bid(&self, is_granted: bool) -> bool {
+        *self == Self::MayBid || Published.may_bid(is_granted)
+    }
+
+    fn is_current_bid(&self, change_of_load: u32, slack: u32) -> bool {
+        *self == Self::IsCurrentBid || Published.is_current_bid(change_of_load, slack)
+    }
+
+    fn is_setback(&self, is_returned: bool) -> bool {
+        *self == Self::IsSetback || Published.is_setback(is_returned)
+    }
+
+    fn is_below_limit(&self, lost: u32, limit: NonZeroU32) -> bool {
+        *self == Self::IsBelowLimit || Published.is_below_limit(lost, limit)
+    }
 }
 
 impl Broken {
     pub(in crate::jobs) fn duration(self, timer: Timer) -> Duration {
         match timer {
-            Timer::Manager(manager::Timer::Lease(..), timing) if self == Self::Margin => timing.lease(),
+            Timer::Manager(manager::Timer::Lease(..), timing)
+            | Timer::Session(session::Timer::Expiry(..), timing)
+                if self == Self::Margin =>
+            {
+                timing.lease()
+            }
             Timer::Manager(manager::Timer::Bids(_), timing) if self == Self::LongAuctions => timing.lease(),
             _ => timer.duration(),
         }
@@ -102,6 +144,10 @@ impl Broken {
                 Self::Removal,
                 Event::Message { from, message: Message::Net(Net::Claim { task, epoch, .. }) },
             ) if manager.job("a").is_none() => net(from, Net::Decline { task, epoch }),
+            // The first renewal has the number 2.
+            (Self::Disconnection, Event::Input(ManagerInput::Disconnected(node))) => {
+                Event::Timer(Timer::Session(session::Timer::Expiry(node, 2), Timing::default()))
+            }
             (Self::Resubmission, Event::Input(ManagerInput::Submit(key, _)))
                 if manager.job(&key).is_some() =>
             {

@@ -2,6 +2,7 @@
 
 mod broken;
 mod hosts;
+mod sessions;
 
 use althing::contract_net::jobs::{ContractorOutput, ManagerOutput, Timer};
 use althing::{Event, Op};
@@ -16,7 +17,11 @@ pub(super) use broken::Broken;
 
 pub(super) type Mutant = Mutation<Bounds, Broken, Node>;
 
-pub(super) const MUTANTS: &[Mutant] = &[
+pub(super) fn all() -> Vec<Mutant> {
+    MUTANTS.into_iter().chain(sessions::MUTANTS).collect()
+}
+
+const MUTANTS: [Mutant; 32] = [
     Mutant::of_rules(
         "jobs-equal-leases",
         "the manager's lease is as long as the contractor's",

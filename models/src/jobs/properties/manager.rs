@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use althing::contract_net::jobs::session::{self, Reply, Report};
 use althing::contract_net::jobs::{ManagerInput, ManagerOutput, Message, Timer};
 use althing::contract_net::ledger::{Phase, ReleaseReason, UnallocatedReason};
-use althing::contract_net::{self as net, Digest, TaskId, manager};
+use althing::contract_net::{self as net, Bid, BidId, Digest, Money, Round, TaskId, manager};
 use althing::observe::Step;
 use althing::{Event, Machine, NodeId, Op};
 use althing_check::Cell;
 
 use crate::effects::{armed, event, has_write, outputs, sent, try_restart, try_step};
-use crate::jobs::Node;
 use crate::jobs::manager::Manager;
+use crate::jobs::{Node, TASKS};
 
 /// The manual's limit on the size of all keys, tasks and results.
 const MAX_BYTES: usize = 1 << 30;
@@ -27,30 +28,43 @@ fn handled<'a>(step: &Step<'a, Node>) -> Option<(&'a Manager, &'a Event<Node>, &
     Some((step.before.as_manager()?, event(step).filter(|_| !step.crashed)?, step.after.as_manager()?))
 }
 
+/// The attempt and the result that an event reports, and who has sent them.
+fn reported(event: &Event<Node>) -> Option<(NodeId, TaskId, &str)> {
+    match event {
+        Event::Message { from, message: Message::Result(report, result) } => {
+            Some((*from, report.task(), result))
+        }
+        Event::Message { from, message: Message::Session(session::Message::Replies { replies, .. }) } => {
+            let [Reply::Report(attempt, Report::Done { result, .. })] = &replies[..] else { return None };
+            Some((*from, *attempt, result))
+        }
+        _ => None,
+    }
+}
+
 /// The jobs change like a map, and only the holder of an award can finish one. The application hears of each end.
 pub(super) fn jobs_are_kept(step: &Step<'_, Node>) -> bool {
     let Some((before, event, after)) = handled(step) else { return true };
     let mut expected = jobs(before);
-    let mut ended = None;
-    match event {
-        Event::Input(Node::Manager(ManagerInput::Submit(key, task))) => {
-            expected.entry(key).or_insert((task, None));
+    let mut ended =
+        (after.is_abandoned(TASKS[0]) && !before.is_abandoned(TASKS[0])).then_some(&TASKS[0][..1]);
+    if let Event::Input(Node::Manager(
+        ManagerInput::Submit(key, task) | ManagerInput::SubmitWithLimit(key, task, _),
+    )) = event
+    {
+        expected.entry(key).or_insert((task, None));
+    } else if let Event::Input(Node::Manager(ManagerInput::Remove(key))) = event {
+        ended = expected.remove(&**key).map(|_| &**key);
+    } else if let Some((.., result)) =
+        reported(event).filter(|(from, id, _)| before.holder(*id) == Some(*from))
+    {
+        // `ResultOfOwnTask` checks which job it is.
+        let finished =
+            expected.iter_mut().find(|(_, (task, _))| before.is_open(task) && !after.is_open(task));
+        if let Some((key, job)) = finished {
+            job.1 = Some(result);
+            ended = Some(*key);
         }
-        Event::Input(Node::Manager(ManagerInput::Remove(key))) => {
-            ended = expected.remove(&**key).map(|_| &**key)
-        }
-        Event::Message { from, message: Message::Result(report, result) }
-            if before.holder(report.task()) == Some(*from) =>
-        {
-            // `ResultOfOwnTask` checks which job it is.
-            let finished =
-                expected.iter_mut().find(|(_, (task, _))| before.is_open(task) && !after.is_open(task));
-            if let Some((key, job)) = finished {
-                job.1 = Some(result);
-                ended = Some(*key);
-            }
-        }
-        _ => {}
     }
     let told = outputs(step.performed).filter_map(|output| match output {
         Node::Manager(ManagerOutput::Ended(key)) => Some(&**key),
@@ -70,16 +84,16 @@ pub(super) fn restart_keeps_jobs(cell: &Cell<Node>) -> bool {
 
 /// If the manager crashes while it handles a result, it has either stored the result or will accept it when it is resent.
 pub(super) fn crash_loses_no_result(step: &Step<'_, Node>, config: &<Node as Machine>::Config) -> bool {
-    let (true, Node::Manager(memory), Some(Event::Message { message: Message::Result(report, _), .. })) =
-        (step.crashed, step.after, event(step))
+    let (true, Node::Manager(memory), Some((_, attempt, _))) =
+        (step.crashed, step.after, event(step).and_then(reported))
     else {
         return true;
     };
     let restarted = try_restart::<Node>(config, &step.disk_after());
-    restarted.as_manager().is_some_and(|it| jobs(it) == jobs(memory) || it.holder(report.task()).is_some())
+    restarted.as_manager().is_some_and(|it| jobs(it) == jobs(memory) || it.holder(attempt).is_some())
 }
 
-/// An award ends only when its lease does, or when its holder says so.
+/// An award ends only when its lease does, or when its holder says so. `SessionsEndForCause` covers sessions.
 pub(super) fn awards_end_for_cause(step: &Step<'_, Node>) -> bool {
     let Some((before, event, after)) = handled(step) else { return true };
     let ends = |attempt, holder| match event {
@@ -92,21 +106,27 @@ pub(super) fn awards_end_for_cause(step: &Step<'_, Node>) -> bool {
         }
         _ => false,
     };
-    let mut awards = before.ledger().tasks().filter_map(|(id, _)| Some((id, before.holder(id)?)));
-    awards.all(|(attempt, holder)| after.holder(attempt) == (!ends(attempt, holder)).then_some(holder))
+    let awards = before.ledger().tasks().filter_map(|(id, _)| Some((id, before.holder(id)?)));
+    awards
+        .filter(|(_, holder)| !before.bounds.has_session(*holder))
+        .all(|(attempt, holder)| after.holder(attempt) == (!ends(attempt, holder)).then_some(holder))
 }
 
-/// Auctions wait for a contractor from its greeting until it misses one, says that it is busy, or the manager restarts.
+/// Auctions wait for a contractor from its greeting until it misses one, is busy or disconnected, or the manager restarts.
 pub(super) fn members_are_current(step: &Step<'_, Node>) -> bool {
     let members = |it: &Manager| -> BTreeMap<_, _> {
-        let members = it.ledger().agents().filter(|(_, agent)| agent.is_member);
+        let members =
+            it.ledger().agents().filter(|(id, agent)| agent.is_member && !it.bounds.has_session(id.node()));
         members.map(|(id, agent)| (id.node(), agent.capacity)).collect()
     };
     let Some((before, event, after)) = handled(step) else {
         return step.crashed || step.after.as_manager().is_none_or(|it| members(it).is_empty());
     };
-    let is_silent = |node: &NodeId, attempt: &TaskId| {
-        before.inner.manager().auction(*attempt).is_some_and(|it| it.answered().all(|other| other != *node))
+    // It was asked and has not answered, if a bid would make a difference.
+    let is_silent = |&from: &NodeId, &task: &TaskId| {
+        let bid = Bid { id: BidId::default(), cost: Money::new(1), capability_match: 0, time_estimate: 0 };
+        let message = Message::Net(net::Message::Bid { task, round: Round::new(1), bid });
+        try_step(before, Event::Message { from, message }).0 != *before
     };
     let mut expected = members(before);
     match event {
@@ -124,6 +144,7 @@ pub(super) fn members_are_current(step: &Step<'_, Node>) -> bool {
         Event::Timer(Node::Manager(Timer::Manager(manager::Timer::Bids(attempt), _))) => {
             expected.retain(|node, _| !is_silent(node, attempt));
         }
+        Event::Input(Node::Manager(ManagerInput::Disconnected(node))) => _ = expected.remove(node),
         _ => {}
     }
     members(after) == expected
@@ -148,8 +169,23 @@ pub(super) fn timers_run(cell: &Cell<Node>) -> bool {
             _ => {}
         }
     }
+    for node in it.bounds.sessions() {
+        let is_expiry = |timer: &&<Node as Machine>::Timer| matches!(timer, Node::Manager(Timer::Session(session::Timer::Expiry(of, _), _)) if *of == node);
+        let expiries = cell.timers.iter().filter(is_expiry).count();
+        let needs_one = it.is_member(node) || !it.awards_of(node).is_empty();
+        if expiries < needs_one.into() || expiries > it.ledger().agent(node.into()).is_some().into() {
+            return false;
+        }
+        running.extend(it.awards_of(node).into_iter().map(|id| (id, Some(Phase::Awarded))));
+    }
     running.sort_unstable();
-    it.ledger().tasks().map(|(id, task)| (id, Some(task.phase).filter(|it| !it.is_terminal()))).eq(running)
+    // After its timer, an auction with a bid can still wait for a session, which has a deadline of its own.
+    let waits = |id| {
+        it.bounds.sessions > 0 && it.inner.manager().auction(id).is_some_and(|it| it.bids().next().is_some())
+    };
+    running.retain(|(id, _)| !waits(*id));
+    let tasks = it.ledger().tasks().filter(|(id, _)| !waits(*id));
+    tasks.map(|(id, task)| (id, Some(task.phase).filter(|it| !it.is_terminal()))).eq(running)
 }
 
 /// An attempt that is over keeps its key only if its work may still be stopping, and then only for one grace period.
@@ -168,7 +204,13 @@ pub(super) fn keys_are_freed(step: &Step<'_, Node>) -> bool {
 /// Each write changes a job, a member or an attempt, so a backlog that waits costs none. No output delays a write.
 pub(super) fn waiting_is_free(step: &Step<'_, Node>) -> bool {
     let Some((before, event, after)) = handled(step) else { return true };
-    let is_unchanged = before.ledger().tasks().eq(after.ledger().tasks())
+    let is_greeting = matches!(
+        event,
+        Event::Input(Node::Manager(ManagerInput::Enrol))
+            | Event::Message { message: Message::Session(session::Message::Join { .. }), .. }
+    );
+    let is_unchanged = !is_greeting
+        && before.ledger().tasks().eq(after.ledger().tasks())
         && before.ledger().agents().eq(after.ledger().agents())
         && jobs(before) == jobs(after);
     let is_silent = !matches!(event, Event::Input(_)) || sent(step.performed).next().is_none();
@@ -191,11 +233,17 @@ pub(super) fn size_is_limited(step: &Step<'_, Node>, config: &<Node as Machine>:
         let full = Node::Manager(try_restart::<Manager>(config.as_manager()?, &disk));
         Some(jobs(try_step(&full, event.clone()).0.as_manager()?) == jobs(after))
     };
-    let is_submission = matches!(event, Event::Input(Node::Manager(ManagerInput::Submit(..))));
+    let is_submission = matches!(
+        event,
+        Event::Input(Node::Manager(ManagerInput::Submit(..) | ManagerInput::SubmitWithLimit(..)))
+    );
+    // The restart ends all links, so a report in a session cannot be tried again.
+    let is_in_session = matches!(event, Event::Message { message: Message::Session(_), .. });
     let restarted = try_restart::<Node>(config, &step.disk_after());
     restarted.as_manager().is_some_and(|it| stored(it).contains(&field(size(after))))
-        && takes_effect_at(MAX_BYTES - 1) == Some(true)
-        && takes_effect_at(MAX_BYTES) == Some(!is_submission)
+        && (is_in_session
+            || takes_effect_at(MAX_BYTES - 1) == Some(true)
+                && takes_effect_at(MAX_BYTES) == Some(!is_submission))
 }
 
 fn size(manager: &Manager) -> usize {

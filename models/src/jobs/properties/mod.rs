@@ -1,6 +1,10 @@
 //! The promises of jobs, as invariants. They judge what applications, peers and operators can see.
 
+mod auctions;
+mod awards;
 mod contractor;
+mod guest;
+mod links;
 mod manager;
 mod queue;
 mod schedule;
@@ -11,6 +15,7 @@ use std::time::Duration;
 
 use althing::contract_net::TaskId;
 use althing::contract_net::contractor::Timer as Bidder;
+use althing::contract_net::jobs::session::{Input, Timer as Session};
 use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInput, ManagerOutput, Timer};
 use althing::contract_net::manager::Timer as Auctioneer;
 use althing::observe::{Cause, History, Step};
@@ -21,11 +26,17 @@ use super::mutants::Broken;
 use super::{Bounds, Node};
 use schedule::{Promise, Schedule, timers};
 
-const PROMISES: [(&str, Promise); 9] = [
+const PROMISES: [(&str, Promise); 15] = [
     ("TokensGrow", Promise::TokensGrow),
     ("OnlyOpenJobsRun", Promise::OnlyOpenJobsRun),
     ("OfferedInOrder", Promise::OfferedInOrder),
     ("LowestBidWins", Promise::LowestBidWins),
+    ("BidsAreCurrent", Promise::BidsAreCurrent),
+    ("NobodyIsDelayed", Promise::NobodyIsDelayed),
+    ("LimitsHold", Promise::LimitsHold),
+    ("SessionsEndForCause", Promise::SessionsEndForCause),
+    ("SessionsAreForgotten", Promise::SessionsAreForgotten),
+    ("IdentitiesAreNew", Promise::IdentitiesAreNew),
     ("BacksOff", Promise::BacksOff),
     ("RenewedUntilRemoved", Promise::RenewedUntilRemoved),
     ("ResultsAreTaken", Promise::ResultsAreTaken),
@@ -52,12 +63,14 @@ impl History<Node> for Told {
         let is_as_announced = step.performed.iter().all(|op| is_as_announced(op, &self.schedule));
         self.schedule.require(Promise::AsAnnounced, is_as_announced);
         match step.cause {
-            Cause::Event(Event::Input(Node::Contractor(
-                ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _),
-            ))) => {
+            Cause::Event(Event::Input(Node::Contractor(input) | Node::Session(Input::Answer(input))))
+                if let ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _) = input =>
+            {
                 self.working.remove(&(step.node, *attempt));
             }
-            Cause::Event(Event::Timer(Node::Contractor(Timer::Grace(attempt, _)))) => {
+            Cause::Event(Event::Timer(
+                Node::Contractor(Timer::Grace(attempt, _)) | Node::Session(Timer::Grace(attempt, _)),
+            )) => {
                 self.lingering.remove(&(step.node, *attempt));
             }
             Cause::Event(Event::Input(Node::Manager(ManagerInput::Remove(key)))) => {
@@ -67,14 +80,20 @@ impl History<Node> for Told {
         }
         for op in step.performed {
             match op {
-                Op::Output(Node::Contractor(ContractorOutput::Start(attempt, task))) => {
+                Op::Output(
+                    Node::Contractor(ContractorOutput::Start(attempt, task))
+                    | Node::Session(ContractorOutput::Start(attempt, task)),
+                ) => {
                     self.has_started_twice |= self.started.insert(*attempt, task.clone()).is_some();
                     self.working.insert((step.node, *attempt));
                 }
-                Op::Output(Node::Contractor(ContractorOutput::Stop(attempt))) => {
-                    _ = self.working.remove(&(step.node, *attempt))
-                }
-                Op::Arm(Node::Contractor(Timer::Grace(attempt, _))) => {
+                Op::Output(
+                    Node::Contractor(ContractorOutput::Stop(attempt))
+                    | Node::Session(ContractorOutput::Stop(attempt)),
+                ) => _ = self.working.remove(&(step.node, *attempt)),
+                Op::Arm(
+                    Node::Contractor(Timer::Grace(attempt, _)) | Node::Session(Timer::Grace(attempt, _)),
+                ) => {
                     self.lingering.insert((step.node, *attempt));
                 }
                 Op::Output(Node::Manager(ManagerOutput::Ended(key)))
@@ -108,9 +127,10 @@ fn is_as_announced(op: &Op<Node>, schedule: &Schedule) -> bool {
                 timing,
             )),
         ) => schedule.attempt(*id).is_none_or(|it| it.timing == *timing),
-        Op::Output(Node::Contractor(ContractorOutput::Start(id, task))) => {
-            schedule.attempt(*id).is_none_or(|it| *it.task == **task)
-        }
+        Op::Output(
+            Node::Contractor(ContractorOutput::Start(id, task))
+            | Node::Session(ContractorOutput::Start(id, task)),
+        ) => schedule.attempt(*id).is_none_or(|it| *it.task == **task),
         _ => true,
     }
 }
@@ -125,6 +145,11 @@ fn promised_duration(timer: Timer) -> Option<Duration> {
         Timer::Manager(Auctioneer::Resend(_), timing) | Timer::Contractor(Bidder::Claim(_), timing) => {
             (timing, 25)
         }
+        Timer::Session(Session::Expiry(..), timing) => (timing, 150),
+        Timer::Session(Session::Lease(_), timing) => (timing, 100),
+        Timer::Session(Session::Renew, timing) => (timing, 25),
+        Timer::Session(Session::Bids(_), timing) => (timing, 10),
+        Timer::Session(Session::Queue, _) => return Some(Duration::from_millis(20)),
         Timer::Hello | Timer::Report(_) => return Some(Duration::from_millis(500)),
         _ => return None,
     };
@@ -136,8 +161,7 @@ fn result_of<'a>(node: &'a Node, key: &str) -> Option<&'a Arc<str>> {
 }
 
 pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -> Cluster<Node, Told> {
-    let config = Node::Manager((bounds, rules));
-    let mut cluster = cluster
+    let cluster = cluster
         .always("OneWorker", |view| {
             let mut keys = BTreeSet::new();
             view.history()
@@ -161,25 +185,40 @@ pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -
     if matches!(rules, Broken::Margin | Broken::TimingInForce | Broken::MayOffer | Broken::IsNewAttempt) {
         return witnesses(cluster, bounds);
     }
-    cluster = cluster
+    witnesses(further_promises(cluster, bounds, rules), bounds)
+}
+
+fn further_promises(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -> Cluster<Node, Told> {
+    let config = Node::Manager((bounds, rules));
+    let mut cluster = cluster
         .each_step("JobsAreKept", manager::jobs_are_kept)
         .each_node("RestartKeepsJobs", |cell| {
             manager::restart_keeps_jobs(cell) && contractor::restart_keeps_results(cell)
         })
         .each_step("NoResultIsLost", move |step| {
-            manager::crash_loses_no_result(step, &config) && contractor::results_wait(step)
+            manager::crash_loses_no_result(step, &config)
+                && contractor::results_wait(step)
+                && guest::results_wait(step)
         })
-        .each_step("OnlyLeasedWorkCounts", contractor::only_leased_work_counts)
+        .each_step("OnlyLeasedWorkCounts", |step| {
+            contractor::only_leased_work_counts(step) && guest::only_leased_work_counts(step)
+        })
         .each_step("EndsForCause", |step| {
-            manager::awards_end_for_cause(step) && contractor::work_stops_for_cause(step)
+            manager::awards_end_for_cause(step)
+                && contractor::work_stops_for_cause(step)
+                && guest::work_stops_for_cause(step)
         })
-        .each_step("BidsAreFaithful", |step| {
-            contractor::bids_are_faithful(step) && contractor::only_old_attempts_are_outdated(step)
+        .each_step("BidsAreFaithful", move |step| {
+            contractor::bids_are_faithful(step)
+                && contractor::only_old_attempts_are_outdated(step)
+                && guest::bids_are_faithful(step, bounds.capacity)
         })
         .each_step("MembersAreCurrent", move |step| {
             manager::members_are_current(step) && contractor::idle_contractors_greet(step, bounds)
         })
-        .each_node("TimersRun", |cell| manager::timers_run(cell) && contractor::timers_run(cell))
+        .each_node("TimersRun", |cell| {
+            manager::timers_run(cell) && contractor::timers_run(cell) && guest::timers_run(cell)
+        })
         .each_step("DurationsHold", move |step| {
             timers(step).all(|timer| promised_duration(timer).is_none_or(|it| it == rules.duration(timer)))
         })
@@ -187,11 +226,16 @@ pub(super) fn add(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken) -
         .each_node("AttemptsAreForgotten", contractor::attempts_are_forgotten)
         .each_step("WaitingIsFree", manager::waiting_is_free)
         .each_step("SizeIsLimited", move |step| manager::size_is_limited(step, &config))
-        .each_step("StrangersAreHarmless", contractor::strangers_are_harmless);
+        .each_step("StrangersAreHarmless", |step| {
+            contractor::strangers_are_harmless(step) && guest::strangers_are_harmless(step)
+        })
+        .always("LeavesNothingBehind", |view| {
+            guest::leaves_nothing_behind(&view.machines().collect::<Vec<_>>())
+        });
     for (name, promise) in PROMISES {
         cluster = cluster.always(name, move |view| !view.history().schedule.broken.contains(&promise));
     }
-    witnesses(cluster, bounds)
+    cluster
 }
 
 fn witnesses(cluster: Cluster<Node, Told>, bounds: Bounds) -> Cluster<Node, Told> {
@@ -204,6 +248,12 @@ fn witnesses(cluster: Cluster<Node, Told>, bounds: Bounds) -> Cluster<Node, Told
             view.history().started.len() == usize::from(bounds.attempts)
         })
     };
+    if bounds.sessions > 1 && bounds.jobs > 1 && bounds.reliable && !bounds.working {
+        cluster = cluster.sometimes("two auctions have two bidders each", |view| {
+            view.history().schedule.auctions.offers.values().filter(|offer| offer.bid.is_some()).count() >= 2
+                && view.history().schedule.auctions.offers.len() >= 4
+        });
+    }
     if bounds.lingers {
         cluster = cluster.sometimes("work outlasts its lease", |view| !view.history().lingering.is_empty());
     }

@@ -9,63 +9,58 @@ const MAX_DOUBLINGS: u8 = 8;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Queue {
     jobs: Vec<Job>,
-    reoffer: Option<Reoffer>,
+    /// Whether the timer runs after which passes expire.
+    has_reoffer: bool,
     /// How often passes have expired since no job was left waiting.
     reoffers: u8,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-struct Job {
-    task: &'static str,
-    passed: NodeSet,
+pub(super) struct Job {
+    pub(super) task: &'static str,
+    pub(super) passed: NodeSet,
+    /// The number of its offers in sessions, once one was seen.
+    pub(super) number: Option<u64>,
+    /// An award has its key.
+    is_held: bool,
+    /// It was awarded from this place, and returns here if it is given back.
+    has_place: bool,
     backoffs: u8,
     /// The timer that ends its backoff.
     sleeps_until: Option<Timer>,
-    /// Whether it was ahead of the last waiting job when the reoffer timer started.
+    /// Whether it was not behind the last waiting job when the reoffer timer started.
     is_early: bool,
 }
 
-/// The idle contractors have passed on every job, and others are busy.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-struct Reoffer {
-    /// Those that have got to the end of the queue. Only they begin again.
-    contractors: NodeSet,
-    is_due: bool,
-}
-
-/// What a manager without an open auction must do.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Next {
-    Announce(&'static str, NodeSet),
-    /// Start the timer of a reoffer, doubled this often.
-    Reoffer(u8),
-    Wait,
-}
-
 impl Queue {
-    /// Drops the jobs that are not among these, and adds the new ones at the end.
-    pub(super) fn set_open(&mut self, tasks: &[&'static str]) {
+    /// Drops the jobs that are not among these, and adds the new ones at the end. `held` has the keys of the awards.
+    pub(super) fn set_open(&mut self, tasks: &[&'static str], held: &[&str]) {
         self.jobs.retain(|job| tasks.contains(&job.task));
         for task in tasks {
             if self.jobs.iter().all(|job| job.task != *task) {
-                self.jobs.push(Job { task, ..Job::default() });
+                self.jobs.push(Job { task, is_held: held.contains(&&task[..1]), ..Job::default() });
             }
         }
     }
 
-    pub(super) fn pass(&mut self, task: &str, node: NodeId) {
-        let Some(job) = self.jobs.iter_mut().find(|job| job.task == task) else { return };
-        job.passed = job.passed.with(node);
-        if let Some(reoffer) = self.reoffer.as_mut().filter(|_| !job.is_early) {
-            reoffer.contractors = reoffer.contractors.with(node);
-        }
+    /// The jobs that can be offered, in order.
+    pub(super) fn waiting(&self) -> impl Iterator<Item = &Job> {
+        self.jobs.iter().filter(|job| job.waits())
     }
 
-    /// Moves the job with this key to the end, where everybody is asked about it again.
-    pub(super) fn requeue(&mut self, key: &str) {
-        if let Some(place) = self.jobs.iter().position(|job| job.task.starts_with(key)) {
-            let Job { task, backoffs, .. } = self.jobs.remove(place);
-            self.jobs.push(Job { task, backoffs, ..Job::default() });
+    pub(super) fn change(&mut self, task: &str, change: impl FnOnce(&mut Job)) {
+        self.jobs.iter_mut().find(|job| job.task == task).map(change);
+    }
+
+    pub(super) fn award(&mut self, task: &str) {
+        self.change(task, |job| *job = Job { is_held: true, has_place: true, ..*job });
+    }
+
+    /// The key is free without a setback. Everybody is asked about its job again.
+    pub(super) fn release(&mut self, key: &str) {
+        match self.jobs.iter_mut().find(|job| job.task.starts_with(key)) {
+            Some(job) if job.has_place => *job = Job { is_held: false, passed: NodeSet::EMPTY, ..*job },
+            _ => self.requeue(key),
         }
     }
 
@@ -85,46 +80,52 @@ impl Queue {
         }
     }
 
+    pub(super) fn forget_passes(&mut self, node: NodeId) {
+        self.jobs.iter_mut().for_each(|job| job.passed = job.passed.without(node));
+    }
+
+    /// Only the contractors that have got to the end of the queue, as it was when the timer started, begin again.
     pub(super) fn expire_passes(&mut self) {
-        self.reoffer = self.reoffer.map(|it| Reoffer { is_due: true, ..it });
+        self.has_reoffer = false;
+        self.reoffers = MAX_DOUBLINGS.min(self.reoffers + 1);
+        let early = self.waiting().filter(|job| job.is_early);
+        for node in early.fold(NodeSet::first(4), |all, job| all.intersection(job.passed)) {
+            self.forget_passes(node);
+        }
+        self.jobs.iter_mut().for_each(|job| job.is_early = false);
     }
 
-    /// The waiting jobs on which all members have passed. `busy` has the keys of the attempts.
-    pub(super) fn unwanted(&self, members: NodeSet, busy: &[&str]) -> Vec<&'static str> {
+    /// The waiting jobs on which all members have passed.
+    pub(super) fn unwanted(&self, members: NodeSet) -> Vec<&'static str> {
         let is_unwanted = |job: &&Job| !members.is_empty() && job.passed.intersection(members) == members;
-        self.jobs.iter().filter(|job| job.waits(busy)).filter(is_unwanted).map(|job| job.task).collect()
+        self.waiting().filter(is_unwanted).map(|job| job.task).collect()
     }
 
-    /// The first waiting job goes to all idle contractors that have not passed on it.
-    pub(super) fn next(&mut self, idle: NodeSet, busy: &[&str]) -> Next {
-        let except = |all: NodeSet, some: NodeSet| some.iter().fold(all, NodeSet::without);
-        if let Some(Reoffer { contractors, .. }) = self.reoffer.take_if(|it| it.is_due) {
-            self.reoffers = MAX_DOUBLINGS.min(self.reoffers + 1);
-            for job in &mut self.jobs {
-                job.passed = except(job.passed, contractors);
-                job.is_early = false;
-            }
-        }
-        let Some(last) = self.jobs.iter().rposition(|job| job.waits(busy)) else {
+    /// A timer must start if an idle contractor has passed on all waiting jobs. Returns how often it has doubled.
+    pub(super) fn reoffer(&mut self, idle: NodeSet) -> Option<u8> {
+        let Some(last) = self.jobs.iter().rposition(Job::waits) else {
             self.reoffers = 0;
-            return Next::Wait;
+            return None;
         };
-        if let Some(job) =
-            self.jobs.iter().find(|job| job.waits(busy) && !except(idle, job.passed).is_empty())
-        {
-            return Next::Announce(job.task, except(idle, job.passed));
+        if self.has_reoffer || self.waiting().fold(idle, |all, job| all.intersection(job.passed)).is_empty() {
+            return None;
         }
-        if idle.is_empty() || self.reoffer.is_some() {
-            return Next::Wait;
+        self.has_reoffer = true;
+        self.jobs[..=last].iter_mut().for_each(|job| job.is_early = true);
+        Some(self.reoffers)
+    }
+
+    /// Moves the job with this key to the end.
+    fn requeue(&mut self, key: &str) {
+        if let Some(place) = self.jobs.iter().position(|job| job.task.starts_with(key)) {
+            let Job { task, backoffs, .. } = self.jobs.remove(place);
+            self.jobs.push(Job { task, backoffs, ..Job::default() });
         }
-        self.reoffer = Some(Reoffer { contractors: self.jobs[last].passed, is_due: false });
-        self.jobs[..last].iter_mut().for_each(|job| job.is_early = true);
-        Next::Reoffer(self.reoffers)
     }
 }
 
 impl Job {
-    fn waits(&self, busy: &[&str]) -> bool {
-        self.sleeps_until.is_none() && !busy.contains(&&self.task[..1])
+    fn waits(&self) -> bool {
+        self.sleeps_until.is_none() && !self.is_held
     }
 }

@@ -4,15 +4,21 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::{ManagerOutput, Message, Timer};
-use althing::contract_net::{self as net, Claim, Money, TaskId, manager};
+use althing::contract_net::jobs::{JobManager, JobState, ManagerOutput, Message, Timer};
+use althing::contract_net::ledger::{Command, ReleaseReason};
+use althing::contract_net::{self as net, Claim, TaskId, manager};
+use althing::machine::WriteOf;
 use althing::observe::Step;
-use althing::{Event, NodeId, NodeSet};
+use althing::{Event, NodeId, Op};
 
-use super::queue::{Next, Queue};
+use super::auctions::Auctions;
+use super::links::Links;
+use super::queue::Queue;
 use crate::effects::{armed, event, has_write, outputs, sent, try_step};
 use crate::jobs::manager::Manager;
 use crate::jobs::{Node, REPLACEMENT, TASKS};
+
+pub(super) type Write = WriteOf<JobManager>;
 
 /// A promise that depends on earlier steps.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -21,21 +27,29 @@ pub(super) enum Promise {
     OnlyOpenJobsRun,
     OfferedInOrder,
     LowestBidWins,
+    BidsAreCurrent,
+    NobodyIsDelayed,
     BacksOff,
+    LimitsHold,
     RenewedUntilRemoved,
     ResultsAreTaken,
     AsAnnounced,
     NothingIsSilent,
+    SessionsEndForCause,
+    SessionsAreForgotten,
+    IdentitiesAreNew,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Schedule {
-    queue: Queue,
-    /// The attempts that were announced and are still in the ledger, oldest first.
+    pub(super) queue: Queue,
+    pub(super) auctions: Auctions,
+    pub(super) links: Links,
+    /// The attempts that are in the ledger, oldest first.
     attempts: Vec<Attempt>,
-    latest: TaskId,
-    /// Who has yet to answer in the auction of `latest`. It is open until this is empty.
-    awaited: NodeSet,
+    pub(super) latest: TaskId,
+    /// The attempts at the job with a limit that have ended without a result.
+    lost: u8,
     pub(super) broken: BTreeSet<Promise>,
 }
 
@@ -44,20 +58,27 @@ pub(super) struct Attempt {
     id: TaskId,
     pub(super) task: &'static str,
     pub(super) timing: Timing,
-    winner: Option<NodeId>,
+    pub(super) winner: Option<NodeId>,
+    pub(super) is_returned: bool,
+    is_declined: bool,
 }
 
 /// A line for the manager's log.
-#[derive(PartialEq, Eq)]
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Setback<'a> {
     Unanswered(NodeId),
     Retried(&'a str, TaskId, NodeId),
+    Abandoned(&'a str),
     Unwanted(&'a str),
 }
 
 impl Schedule {
     pub(super) fn attempt(&self, id: TaskId) -> Option<Attempt> {
         self.attempts.iter().copied().find(|it| it.id == id)
+    }
+
+    pub(super) fn mark(&mut self, id: TaskId, change: impl FnOnce(&mut Attempt)) {
+        self.attempts.iter_mut().find(|it| it.id == id).map(change);
     }
 
     pub(super) fn require(&mut self, promise: Promise, is_kept: bool) {
@@ -68,108 +89,107 @@ impl Schedule {
 
     /// What a crash has left of a step shows in the restart.
     pub(super) fn observe(&mut self, step: &Step<'_, Node>) {
-        let (false, Node::Manager(before), Node::Manager(after)) = (step.crashed, step.before, step.after)
-        else {
+        let (Node::Manager(before), Node::Manager(after)) = (step.before, step.after) else { return };
+        self.follow_writes(step, after);
+        if step.crashed {
             return;
-        };
+        }
         let mut log = Vec::new();
         match event(step) {
             None => self.restart(step, after),
             Some(event) => {
-                self.follow_auction(event, before, after, &mut log);
-                self.follow_event(event, before, after);
+                log.extend(self.follow_sessions(step, event, [before, after]).map(Setback::Unanswered));
+                self.follow_event(event, [before, after], &mut log);
             }
         }
-        let open: Vec<_> =
-            TASKS.into_iter().chain([REPLACEMENT]).filter(|task| after.is_open(task)).collect();
-        self.queue.set_open(&open);
-        self.end_attempts(step, after, &mut log);
-        self.begin_attempt(step, after);
+        self.follow_members(after);
+        self.auctions.limited = (after.bounds.limit > 0).then_some(TASKS[0]);
+        let mut backoffs = timers(step).filter(|timer| matches!(timer, Timer::Backoff(..)));
+        let tired = self.end_attempts(step, after, &mut log);
+        self.back_off(&tired, &mut backoffs, after);
+        let winners = self.follow_awards(step, after);
+        let unwanted = self.queue.unwanted(self.auctions.members(|_| true));
+        log.extend(unwanted.iter().map(|task| Setback::Unwanted(&task[..1])));
+        self.back_off(&unwanted, &mut backoffs, after);
+        self.require(Promise::BacksOff, backoffs.next().is_none());
+        self.follow_offers(step, after, winners);
+        self.follow_deadlines(step);
         if event(step).is_none() || has_write(step.performed) {
             self.try_renewals(after);
         }
-        let logged = outputs(step.performed).filter_map(|output| match output.as_manager()? {
-            ManagerOutput::Unanswered(node) => Some(Setback::Unanswered(*node)),
-            ManagerOutput::Retried { key, attempt, contractor, .. } => {
-                Some(Setback::Retried(key, *attempt, *contractor))
-            }
-            ManagerOutput::Unwanted(key) => Some(Setback::Unwanted(key)),
-            _ => None,
-        });
-        self.require(Promise::NothingIsSilent, logged.eq(log.into_iter().filter(|_| after.logs)));
+        log.retain(|_| after.logs);
+        log.sort();
+        self.require(Promise::NothingIsSilent, logged(step) == log);
     }
 
-    /// A restart forgets passes and backoffs, and keeps the order of submission.
+    /// The award of a session is known from its write, because a crash can lose its message.
+    fn follow_writes(&mut self, step: &Step<'_, Node>, after: &Manager) {
+        for write in writes(step) {
+            match *write {
+                Write::Begin { attempt: id, ref key, timing } => {
+                    let task = tasks().find(|task| task.starts_with(&**key) && after.is_open(task));
+                    let attempt = |task| Attempt {
+                        id,
+                        task,
+                        timing,
+                        winner: None,
+                        is_returned: false,
+                        is_declined: false,
+                    };
+                    self.require(Promise::OnlyOpenJobsRun, task.is_some());
+                    self.attempts.extend(task.map(attempt));
+                }
+                Write::Ledger(Command::Award { task, agent, .. }) if step.crashed => {
+                    self.mark(task, |it| it.winner = Some(agent.node()));
+                }
+                Write::Ledger(Command::Release { task, cause: ReleaseReason::Declined, .. }) => {
+                    self.mark(task, |it| it.is_declined = true);
+                }
+                Write::Return(attempt) if step.crashed => self.mark(attempt, |it| it.is_returned = true),
+                _ => {}
+            }
+        }
+    }
+
+    /// A restart forgets bids, passes and backoffs, and keeps the order of submission.
     fn restart(&mut self, step: &Step<'_, Node>, after: &Manager) {
         self.queue = Queue::default();
-        self.awaited = NodeSet::EMPTY;
-        // If the crash came while an award ended, its job may or may not back off.
-        let backs_off = backoffs(step).next().is_some();
-        self.attempts.retain(|it| backs_off || after.ledger().task(it.id).is_some());
+        self.auctions = Auctions::default();
+        self.links.restart(after);
+        let ends_now = |id| writes(step).any(|it| *it == Write::Ledger(Command::Forget { task: id }));
+        for attempt in std::mem::take(&mut self.attempts) {
+            if after.ledger().task(attempt.id).is_some() || ends_now(attempt.id) {
+                self.attempts.push(attempt);
+            } else {
+                self.count_loss(attempt, after);
+            }
+        }
     }
 
-    /// An auction ends with its last answer, its timer or the removal of its job. The lowest bid wins then, and not before.
-    fn follow_auction(
+    /// The events of contractors with a disk, and the timers of the backlog.
+    fn follow_event(
         &mut self,
         event: &Event<Node>,
-        before: &Manager,
-        after: &Manager,
+        [before, after]: [&Manager; 2],
         log: &mut Vec<Setback<'_>>,
     ) {
-        let Some(Attempt { id, task, .. }) = self.attempt(self.latest).filter(|_| !self.awaited.is_empty())
-        else {
-            return;
-        };
-        let earlier = before.inner.manager().auction(id).into_iter().flat_map(manager::Auction::bids);
-        let mut bids: Vec<(Money, NodeId)> = earlier.map(|(node, bid)| (bid.cost, node)).collect();
         match *event {
-            Event::Message { from, message: Message::Net(answer) }
-                if answer.task() == id && self.awaited.contains(from) =>
-            {
-                self.awaited = self.awaited.without(from);
-                match answer {
-                    net::Message::Bid { bid, .. } => bids.push((bid.cost, from)),
-                    net::Message::Refuse { busy: false, .. } => self.queue.pass(task, from),
-                    _ => {}
+            Event::Message { from, message: Message::Net(net::Message::Bid { task, bid, .. }) } => {
+                self.auctions.answer(from, task.get(), Some(bid.cost), &mut self.queue);
+            }
+            Event::Message {
+                from,
+                message: Message::Net(net::Message::Refuse { task, busy: false, .. }),
+            } => {
+                self.auctions.answer(from, task.get(), None, &mut self.queue);
+            }
+            Event::Message { from, message: Message::Hello(capacity) } => {
+                match before.ledger().agent(from.into()) {
+                    None => self.queue.wake(|_| true),
+                    // It has restarted with another capacity, and so has forgotten the announcement.
+                    Some(known) if known.capacity != capacity => self.auctions.withdraw(from),
+                    Some(_) => {}
                 }
-            }
-            // It has restarted with another capacity, and so has forgotten the announcement.
-            Event::Message { from, message: Message::Hello(capacity) }
-                if before.ledger().agent(from.into()).is_some_and(|it| it.capacity != capacity) =>
-            {
-                self.awaited = self.awaited.without(from);
-            }
-            Event::Timer(Node::Manager(Timer::Manager(manager::Timer::Bids(due), _))) if due == id => {
-                for node in std::mem::take(&mut self.awaited) {
-                    self.queue.pass(task, node);
-                    log.push(Setback::Unanswered(node));
-                }
-            }
-            _ if !after.has_task(task) => {
-                self.awaited = NodeSet::EMPTY;
-                bids.clear();
-            }
-            _ => {}
-        }
-        // A bidder can have lost its room by restarting with a smaller capacity.
-        bids.retain(|(_, node)| before.ledger().agent((*node).into()).is_some_and(|it| it.has_room()));
-        let lowest = bids.iter().map(|(cost, _)| *cost).min().filter(|_| self.awaited.is_empty());
-        let is_right = match (lowest, after.holder(id)) {
-            (Some(lowest), Some(winner)) => bids.contains(&(lowest, winner)),
-            (lowest, winner) => lowest.is_none() && winner.is_none(),
-        };
-        let has_ended = after.inner.manager().auction(id).is_none();
-        self.require(Promise::LowestBidWins, is_right && has_ended == self.awaited.is_empty());
-    }
-
-    fn follow_event(&mut self, event: &Event<Node>, before: &Manager, after: &Manager) {
-        match *event {
-            Event::Timer(Node::Manager(Timer::Reoffer(..))) => self.queue.expire_passes(),
-            Event::Timer(Node::Manager(timer)) => self.queue.wake(|it| it == timer),
-            Event::Message { from, message: Message::Hello(_) }
-                if before.ledger().agent(from.into()).is_none() =>
-            {
-                self.queue.wake(|_| true);
             }
             Event::Message { from, message: Message::Result(report, _) }
                 if before.holder(report.task()) == Some(from) =>
@@ -177,70 +197,89 @@ impl Schedule {
                 let is_taken = self.attempt(report.task()).is_some_and(|it| !after.is_open(it.task));
                 self.require(Promise::ResultsAreTaken, is_taken);
             }
+            Event::Timer(Node::Manager(Timer::Manager(manager::Timer::Bids(due), _))) => {
+                for ((_, node), offer) in self.auctions.offers.clone() {
+                    if (offer.number, offer.bid) == (due.get(), None) && !after.bounds.has_session(node) {
+                        self.auctions.answer(node, offer.number, None, &mut self.queue);
+                        log.push(Setback::Unanswered(node));
+                    }
+                }
+            }
+            Event::Timer(Node::Manager(Timer::Reoffer(..))) => self.queue.expire_passes(),
+            Event::Timer(Node::Manager(timer)) => self.queue.wake(|it| it == timer),
             _ => {}
         }
     }
 
-    /// A job backs off if its award has brought no result, or if all members have passed on it.
-    fn end_attempts(&mut self, step: &Step<'_, Node>, after: &Manager, log: &mut Vec<Setback<'_>>) {
-        let mut tired = Vec::new();
-        for attempt @ Attempt { id, task, winner, .. } in std::mem::take(&mut self.attempts) {
-            if after.ledger().task(id).is_some() {
-                self.attempts.push(Attempt { winner: winner.or(after.holder(id)), ..attempt });
-            } else if !after.has_task(task) {
-                // A new job has waited for the key, and joins the queue now.
-                self.queue.requeue(&task[..1]);
-            } else if let Some(winner) = winner.filter(|_| after.is_open(task)) {
-                log.push(Setback::Retried(&task[..1], id, winner));
-                self.queue.requeue(task);
-                tired.push(task);
+    /// `MembersAreCurrent` checks that the ledger has the right contractors with disks.
+    fn follow_members(&mut self, after: &Manager) {
+        for (id, agent) in after.ledger().agents().filter(|(id, _)| !after.bounds.has_session(id.node())) {
+            self.auctions.bidders.entry(id.node()).or_default().capacity =
+                if agent.is_member { agent.capacity.get() } else { 0 };
+            if !agent.is_member {
+                self.auctions.withdraw(id.node());
             }
         }
-        for task in self.queue.unwanted(members(after, |_| true), &self.busy_keys()) {
-            log.push(Setback::Unwanted(&task[..1]));
-            tired.push(task);
+    }
+
+    /// Returns the jobs that back off, because their award has brought no result.
+    fn end_attempts(
+        &mut self,
+        step: &Step<'_, Node>,
+        after: &Manager,
+        log: &mut Vec<Setback<'_>>,
+    ) -> Vec<&'static str> {
+        let open: Vec<_> = tasks().filter(|task| after.is_open(task)).collect();
+        let held: Vec<_> =
+            self.attempts.iter().filter(|it| it.winner.is_some()).map(|it| &it.task[..1]).collect();
+        self.queue.set_open(&open, &held);
+        self.auctions.offers.retain(|(task, _), _| open.contains(task));
+        let mut tired = Vec::new();
+        for attempt @ Attempt { id, task, winner, is_returned, .. } in std::mem::take(&mut self.attempts) {
+            if after.ledger().task(id).is_some() {
+                self.attempts.push(attempt);
+                continue;
+            }
+            let Some(winner) = winner else { continue };
+            self.count_loss(attempt, after);
+            if after.is_open(task) && !is_returned {
+                log.push(Setback::Retried(&task[..1], id, winner));
+                tired.push(task);
+            } else if after.is_abandoned(task) && writes(step).any(|it| *it == Write::Lose(id)) {
+                log.push(Setback::Abandoned(&task[..1]));
+            } else {
+                self.queue.release(&task[..1]);
+            }
         }
-        let mut timers = backoffs(step);
-        for task in tired {
+        // A crash can come between the count of an attempt and its end.
+        let ending =
+            self.attempts.iter().filter(|it| it.winner.is_some() && after.holder(it.id).is_none()).count();
+        let limit = usize::from(after.bounds.limit);
+        let lost = usize::from(self.lost);
+        let is_right = if after.is_abandoned(TASKS[0]) {
+            lost + ending >= limit
+        } else {
+            !after.is_open(TASKS[0]) || lost < limit
+        };
+        self.require(Promise::LimitsHold, is_right || limit == 0 && !after.is_abandoned(TASKS[0]));
+        tired
+    }
+
+    fn count_loss(&mut self, attempt: Attempt, after: &Manager) {
+        let counts = attempt.winner.is_some() && !attempt.is_returned && !attempt.is_declined;
+        let has_no_result = after.is_open(attempt.task) || after.is_abandoned(attempt.task);
+        self.lost += u8::from(counts && has_no_result && after.bounds.limit > 0 && attempt.task == TASKS[0]);
+    }
+
+    fn back_off(&mut self, tasks: &[&str], timers: &mut impl Iterator<Item = Timer>, after: &Manager) {
+        for task in tasks {
             let timer = timers.next();
             let expected = backoff(after.timing, self.queue.back_off(task, timer));
             self.require(Promise::BacksOff, timer.map(Timer::duration) == Some(expected));
         }
-        self.require(Promise::BacksOff, timers.next().is_none());
     }
 
-    fn begin_attempt(&mut self, step: &Step<'_, Node>, after: &Manager) {
-        let idle = members(after, net::ledger::Agent::has_room);
-        let next =
-            if self.awaited.is_empty() { self.queue.next(idle, &self.busy_keys()) } else { Next::Wait };
-        let mut announced = None;
-        let mut asked = NodeSet::EMPTY;
-        for (to, message) in sent(step.performed) {
-            let Message::Announce(call, timing, text) = message else { continue };
-            let task =
-                TASKS.into_iter().chain([REPLACEMENT]).find(|task| **task == **text && after.is_open(task));
-            self.require(Promise::OnlyOpenJobsRun, task.is_some());
-            self.require(Promise::TokensGrow, call.task() > self.latest);
-            self.require(Promise::AsAnnounced, *timing == after.timing);
-            announced = task.map(|task| Attempt { id: call.task(), task, timing: *timing, winner: None });
-            asked = asked.with(to);
-        }
-        let (announcement, reoffer) = match next {
-            Next::Announce(task, contractors) => (Some((task, contractors)), None),
-            Next::Reoffer(doublings) => (None, Some(backoff(after.timing, doublings))),
-            Next::Wait => (None, None),
-        };
-        self.require(Promise::OfferedInOrder, announced.map(|it| (it.task, asked)) == announcement);
-        let reoffers = timers(step).filter(|it| matches!(it, Timer::Reoffer(..)));
-        self.require(Promise::BacksOff, reoffers.map(Timer::duration).eq(reoffer));
-        if let Some(attempt) = announced {
-            self.latest = attempt.id;
-            self.awaited = asked;
-            self.attempts.push(attempt);
-        }
-    }
-
-    /// A history never sees a claim that the manager ignores, so this tries one for each award.
+    /// A history never sees a claim that the manager ignores, so this tries one for each award. It also reads each job's state.
     fn try_renewals(&mut self, manager: &Manager) {
         let are_right = self.attempts.iter().all(|&Attempt { id, task, .. }| {
             let Some((from, known)) = manager.holder(id).zip(manager.ledger().task(id)) else { return true };
@@ -248,30 +287,49 @@ impl Schedule {
                 Message::Net(net::Message::Claim { task: id, epoch: known.epoch, claim: Claim::default() });
             let (_, ops) = try_step(manager, Event::Message { from, message });
             sent(&ops).any(|(_, it)| matches!(it, Message::Net(net::Message::Go { .. })))
-                == manager.has_task(task)
+                == (manager.has_task(task) && !manager.bounds.has_session(from))
         });
         self.require(Promise::RenewedUntilRemoved, are_right);
-    }
-
-    fn busy_keys(&self) -> Vec<&'static str> {
-        self.attempts.iter().map(|it| &it.task[..1]).collect()
+        let are_told = tasks().filter(|task| manager.is_open(task)).all(|task| {
+            let mut awards = self.attempts.iter().filter(|it| it.task == task);
+            let running = awards.find_map(|it| Some((it.id, manager.holder(it.id)?)));
+            match manager.inner.state(&task[..1]) {
+                Some(JobState::Running { attempt, contractor, .. }) => running == Some((attempt, contractor)),
+                state => state == Some(JobState::Waiting) && running.is_none(),
+            }
+        });
+        self.require(Promise::NothingIsSilent, are_told);
     }
 }
 
-/// `MembersAreCurrent` checks that the ledger has the right ones.
-fn members(manager: &Manager, is_chosen: fn(&net::ledger::Agent) -> bool) -> NodeSet {
-    let chosen = manager.ledger().agents().filter(|(_, agent)| agent.is_member && is_chosen(agent));
-    chosen.map(|(id, _)| id.node()).collect()
+/// In the order of submission.
+pub(super) fn tasks() -> impl Iterator<Item = &'static str> {
+    TASKS.into_iter().chain([REPLACEMENT])
+}
+
+pub(super) fn writes<'a>(step: &Step<'a, Node>) -> impl Iterator<Item = &'a Write> + use<'a> {
+    step.performed.iter().filter_map(|op| if let Op::Write(Node::Manager(it)) = op { Some(it) } else { None })
+}
+
+fn logged<'a>(step: &Step<'a, Node>) -> Vec<Setback<'a>> {
+    let logged = outputs(step.performed).filter_map(|output| match output.as_manager()? {
+        ManagerOutput::Unanswered(node) => Some(Setback::Unanswered(*node)),
+        ManagerOutput::Retried { key, attempt, contractor, .. } => {
+            Some(Setback::Retried(key, *attempt, *contractor))
+        }
+        ManagerOutput::Abandoned(key) => Some(Setback::Abandoned(key)),
+        ManagerOutput::Unwanted(key) => Some(Setback::Unwanted(key)),
+        _ => None,
+    });
+    let mut logged: Vec<_> = logged.collect();
+    logged.sort();
+    logged
 }
 
 pub(super) fn timers<'a>(step: &Step<'a, Node>) -> impl Iterator<Item = Timer> + use<'a> {
-    armed(step.performed).map(|(Node::Manager(timer) | Node::Contractor(timer))| timer)
+    armed(step.performed).map(|(Node::Manager(timer) | Node::Contractor(timer) | Node::Session(timer))| timer)
 }
 
-fn backoffs<'a>(step: &Step<'a, Node>) -> impl Iterator<Item = Timer> + use<'a> {
-    timers(step).filter(|timer| matches!(timer, Timer::Backoff(..)))
-}
-
-fn backoff(timing: Timing, doublings: u8) -> Duration {
+pub(super) fn backoff(timing: Timing, doublings: u8) -> Duration {
     timing.lease() * 2_u32.pow(doublings.into()) / 4
 }

@@ -1,0 +1,146 @@
+//! Deliberate bugs of sessions, of bids ahead, and of limits.
+
+use althing::Op;
+use althing::contract_net::jobs::session::{self, Order};
+use althing::contract_net::jobs::{JobManager, Message, Timer};
+use althing::machine::WriteOf;
+use althing_check::Tamper;
+
+use super::{Broken, Mutant};
+use crate::effects::without;
+use crate::jobs::profiles::{BY_LOAD, LIMITED, MARKET, SESSION, SESSION_RIVALS};
+use crate::jobs::{Bounds, Node};
+
+type Write = WriteOf<JobManager>;
+
+pub(in crate::jobs) const MUTANTS: [Mutant; 14] = [
+    Mutant::of_rules(
+        "jobs-equal-session-leases",
+        "the manager's lease of a session is as long as the contractor's",
+        Broken::Margin,
+        "OneWorker",
+        SESSION_RIVALS,
+    ),
+    Mutant::of_rules(
+        "jobs-trust-disconnections",
+        "a session's awards end with its connection",
+        Broken::Disconnection,
+        "OneWorker",
+        Bounds { disconnects: true, ..SESSION_RIVALS },
+    ),
+    Mutant::of_rules(
+        "jobs-bid-without-lease",
+        "a contractor takes awards before its link has granted a lease (may_bid)",
+        Broken::MayBid,
+        "TimersRun",
+        Bounds { links: 2, attempts: 2, ..SESSION },
+    ),
+    Mutant::of_rules(
+        "jobs-repeat-batches",
+        "a copy of a batch counts again (batch_order)",
+        Broken::BatchOrder,
+        "StartsOnce",
+        SESSION,
+    ),
+    Mutant::of_rules(
+        "jobs-mix-up-links",
+        "the messages of an earlier link still count (is_current_link)",
+        Broken::IsCurrentLink,
+        "StartsOnce",
+        Bounds { links: 2, ..SESSION },
+    ),
+    Mutant::of_rules(
+        "jobs-reuse-identity",
+        "a contractor without a disk starts again as the same node",
+        Broken::Identity,
+        "StartsOnce",
+        Bounds { crashes: 1, ..SESSION },
+    ),
+    Mutant::of_host(
+        "jobs-repeat-identities",
+        "the manager does not store the nodes that it has given out",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Write(Node::Manager(Write::Enrol(_))))),
+            ..Tamper::default()
+        },
+        "IdentitiesAreNew",
+        Bounds { enrols: true, crashes: 1, ..SESSION },
+    ),
+    Mutant::of_rules(
+        "jobs-trust-old-bids",
+        "a bid stands whatever has become of its bidder's load (is_current_bid)",
+        Broken::IsCurrentBid,
+        "BidsAreCurrent",
+        BY_LOAD,
+    ),
+    Mutant::of_host(
+        "jobs-wait-for-the-slow",
+        "the host starts no deadline for the bids of a session",
+        || Tamper {
+            performs: |ops| {
+                without(ops, |op| {
+                    matches!(op, Op::Arm(Node::Manager(Timer::Session(session::Timer::Bids(_), _))))
+                })
+            },
+            ..Tamper::default()
+        },
+        "NobodyIsDelayed",
+        MARKET,
+    ),
+    Mutant::of_rules(
+        "jobs-ignore-limits",
+        "a job is offered again after its last attempt (is_below_limit)",
+        Broken::IsBelowLimit,
+        "LimitsHold",
+        LIMITED,
+    ),
+    Mutant::of_rules(
+        "jobs-count-returns",
+        "an attempt that was given back counts towards the limit (is_setback)",
+        Broken::IsSetback,
+        "LimitsHold",
+        Bounds { leaves: true, ..LIMITED },
+    ),
+    Mutant::of_host(
+        "jobs-hoard-sessions",
+        "a session stays on the manager's disk",
+        || Tamper {
+            performs: |ops| without(ops, |op| matches!(op, Op::Write(Node::Manager(Write::CloseSession(_))))),
+            ..Tamper::default()
+        },
+        "SessionsAreForgotten",
+        SESSION,
+    ),
+    Mutant::of_host(
+        "jobs-ignore-gaps",
+        "a contractor never hears that its link has ended",
+        || Tamper {
+            performs: |ops| {
+                without(ops, |op| {
+                    matches!(op, Op::Send { message: Message::Session(session::Message::Reset { .. }), .. })
+                })
+            },
+            ..Tamper::default()
+        },
+        "SessionsEndForCause",
+        Bounds { links: 2, ..SESSION },
+    ),
+    Mutant::of_host(
+        "jobs-leave-early",
+        "a contractor is dismissed before its award has reached it",
+        || Tamper { performs: hides_awards, ..Tamper::default() },
+        "LeavesNothingBehind",
+        Bounds { leaves: true, contractors: 1, sessions: 1, ..MARKET },
+    ),
+];
+
+fn hides_awards(mut ops: Vec<Op<Node>>) -> Vec<Op<Node>> {
+    for op in &mut ops {
+        if let Op::Send { message: Message::Session(session::Message::Orders { orders, .. }), .. } = op {
+            for order in orders.iter_mut().filter(|order| matches!(order, Order::Award(..))) {
+                *order = Order::Withdraw(0);
+            }
+        }
+    }
+    ops
+}

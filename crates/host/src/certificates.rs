@@ -1,6 +1,6 @@
 //! Creates the [certificates](crate::network::Tls) of a cluster: an authority, and a certificate for each node.
 //!
-#![cfg_attr(feature = "election", doc = include_str!("certificates.md"))]
+#![cfg_attr(all(feature = "election", feature = "jobs"), doc = include_str!("certificates.md"))]
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind, Write};

@@ -72,7 +72,7 @@ pub enum Error {
     /// No job has this key.
     #[error("there is no job {0:?}: it was removed, or never submitted")]
     UnknownJob(String),
-    /// The work on a job has panicked, or its result cannot be sent or read.
+    /// The work on a job has panicked, its result cannot be sent or read, or it has reached its limit of attempts.
     #[error("the job has failed: {0}")]
     Failed(String),
     /// A peer knows this voter with another folder, which is a [replacement](Setup::generation).
@@ -85,6 +85,14 @@ pub enum Error {
         /// The generation of that folder. A further replacement needs a higher one.
         generation: u32,
     },
+    /// A contractor has reached the manager's address, but cannot join what runs there.
+    #[error("cannot join the manager: {0}")]
+    Refused(String),
+    /// A contractor has left without reaching its manager, which may not have got this many of its results.
+    #[error(
+        "left without reaching the manager, so some results ({0}) may be lost, and their jobs done again"
+    )]
+    Unreported(usize),
 }
 
 impl From<Arc<node::Error>> for Error {
@@ -138,7 +146,7 @@ impl Setup {
         let Some((_, own)) = peers.iter().find(|(id, _)| *id == self.id) else {
             return Err(Error::Invalid(format!("there is no address for {}: ids count from 0", self.id)));
         };
-        let checked = check_addresses(self.id, &peers)?;
+        let checked = check_addresses(Some(self.id), &peers)?;
         let listen = match self.listen {
             Some(listen) => listen,
             None => self.resolve(own, patience).await?,
@@ -214,7 +222,10 @@ impl Setup {
 }
 
 /// Rejects malformed and repeated addresses. Only the process `own` may let the system choose its port.
-fn check_addresses(own: u8, peers: &[(u8, String)]) -> Result<BTreeMap<NodeId, String>, Error> {
+pub(crate) fn check_addresses(
+    own: Option<u8>,
+    peers: &[(u8, String)],
+) -> Result<BTreeMap<NodeId, String>, Error> {
     let mut checked = BTreeMap::new();
     for (id, address) in peers.iter().cloned() {
         let port = address
@@ -224,14 +235,14 @@ fn check_addresses(own: u8, peers: &[(u8, String)]) -> Result<BTreeMap<NodeId, S
             })
             .and_then(|(_, port)| port.parse::<u16>().ok())
             .ok_or_else(|| {
-                let subject = if id == own {
+                let subject = if Some(id) == own {
                     format!("cannot listen on {address:?}: it")
                 } else {
                     format!("{address:?}")
                 };
                 Error::Invalid(format!("{subject} is not an address such as 127.0.0.1:7100"))
             })?;
-        if port == 0 && id != own {
+        if port == 0 && Some(id) != own {
             return Err(Error::Invalid(format!(
                 "process {id} cannot be reached at {address:?}: give the port on which it listens"
             )));

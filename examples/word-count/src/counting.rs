@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// pause any of them.
 #[derive(Parser)]
 pub struct Arguments {
-    /// 0 for the manager, 1 to 127 for a contractor. A lower number bids less
+    /// 0 for the manager, any other number for a contractor. A lower number bids less
     pub id: u8,
     /// The manager's address
     #[arg(long, default_value = "127.0.0.1:7500")]
@@ -22,7 +22,7 @@ pub struct Arguments {
     /// For the manager: how many texts it submits
     #[arg(long, default_value_t = 40)]
     texts: u16,
-    /// The folder for the journals
+    /// For the manager: the folder for its journal
     #[arg(long, default_value = "word-count-data")]
     data: PathBuf,
 }

@@ -3,17 +3,17 @@
 mod counting;
 
 use althing_host::jobs::{Contractor, Manager};
-use althing_host::{Lease, Setup, Timing};
+use althing_host::{Lease, Setup, Timing, told_to_stop};
 use counting::{Arguments, Count, Text};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> anyhow::Result<()> {
     let arguments = Arguments::read();
-    let setup = Setup::new("word-count", arguments.id, arguments.folder());
-    if arguments.id == 0 { manage(setup, arguments).await } else { contract(setup, arguments).await }
+    if arguments.id == 0 { manage(arguments).await } else { contract(arguments).await }
 }
 
-async fn manage(setup: Setup, arguments: Arguments) -> anyhow::Result<()> {
+async fn manage(arguments: Arguments) -> anyhow::Result<()> {
+    let setup = Setup::new("word-count", 0, arguments.folder());
     let timing = Timing::new(arguments.lease)?;
     let manager = Manager::<Text, Count>::start(setup, &arguments.manager, timing).await?;
     let texts = arguments.texts();
@@ -26,10 +26,10 @@ async fn manage(setup: Setup, arguments: Arguments) -> anyhow::Result<()> {
     Ok(manager.shutdown().await?)
 }
 
-async fn contract(setup: Setup, arguments: Arguments) -> anyhow::Result<()> {
+async fn contract(arguments: Arguments) -> anyhow::Result<()> {
     let id = arguments.id;
     let bid = |text: &Text| Some(text.body.len() as u64 * u64::from(id)); // `None` would pass.
     let work = |text: Text, lease: Lease| counting::count(text, id, lease.token());
-    let Err(error) = Contractor::new(setup, &arguments.manager).run(bid, work).await;
-    Err(error.into())
+    let contractor = Contractor::join("word-count", &arguments.manager);
+    Ok(contractor.run_until(bid, work, told_to_stop()).await?) // Ctrl-C lets it finish its text.
 }

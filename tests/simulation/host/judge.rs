@@ -29,7 +29,7 @@ pub(crate) enum Law {
     SlowLinksWork,
     /// A start or a call fails only with the fault of its own disk.
     StartsAgain,
-    /// Each election and each cancellation has a log line and is counted, and a job fails only if its work has panicked.
+    /// Each election and each cancellation has a log line and is counted, and a job fails only by a panic or its limit.
     NothingIsSilent,
     /// All watches name the same voter for a token, and no other voter gets its lease.
     WatchesAgree,
@@ -98,6 +98,11 @@ impl Judge {
         );
         self.elected.extend((resource == LEAD).then_some(token));
         holder
+    }
+
+    /// The token of the latest holder.
+    pub(crate) fn latest_token(&self, resource: &str) -> u64 {
+        self.latest.get(resource).map_or(0, |holder| holder.token)
     }
 
     pub(crate) fn name_winner(&mut self, token: u64, voter: usize) {

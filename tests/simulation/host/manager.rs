@@ -10,8 +10,12 @@ use tokio::time::sleep;
 use crate::contractor::{ENDLESS, PANIC_AFTER_LEASE, PANIC_UNDER_LEASE, Product, Task};
 use crate::judge::Law;
 use crate::program::Program;
+use crate::recent;
 use crate::world::{Phase, name};
 
+/// The version of a task that has a limit of attempts, if the release has those.
+pub(crate) const LIMITED: u32 = 3;
+const ABANDONED: &str = "limit of attempts";
 const KEYS: [&str; 3] = ["a", "", "þing \"3\""];
 
 /// What the manager may have under a key. A call that was dropped or has failed may or may not have taken effect.
@@ -80,6 +84,7 @@ impl Client<'_> {
                 match choice {
                     0 => self.remove().await,
                     1 => self.submit().await,
+                    2 if recent::IS_AVAILABLE && world.one_in(2) => self.state().await,
                     2 => self.keys().await,
                     3 | 4 => {
                         self.remove().await?;
@@ -100,7 +105,7 @@ impl Client<'_> {
         let version = world.random().u32(..4);
         let padding = "x".repeat(world.scenario.payload >> (3 * version));
         self.expect(|job| job.versions.contains(&None) && job.versions.insert(Some(version)));
-        match self.manager.submit(self.key, &Task { key: self.key.into(), version, padding }).await {
+        match recent::submit(&self.manager, &Task { key: self.key.into(), version, padding }).await {
             Ok(()) => self.learn("a job is submitted", |it| it == Some(version)),
             Err(Error::Invalid(_)) => {
                 self.learn("a second task is refused", |it| it.is_some_and(|it| it != version))
@@ -126,11 +131,31 @@ impl Client<'_> {
         Ok(())
     }
 
+    /// A job that has ended has its result at once, and no other one has had a result.
+    async fn state(&self) -> Result<(), Error> {
+        let seen = self.expect(|job| job.outcome.as_ref().map(Result::is_ok));
+        let state = recent::state(self.program, &self.manager, self.key).await?;
+        self.learn("a state is read", |it| it.is_some() == state.is_some());
+        let has_succeeded = state.flatten();
+        if has_succeeded.is_some() {
+            self.result().await?;
+        }
+        let now = self.expect(|job| job.outcome.as_ref().map(Result::is_ok));
+        let problem =
+            format_args!("the state of {:?} says {has_succeeded:?}, and its result {now:?}", self.key);
+        let is_right = has_succeeded == now && seen.is_none_or(|seen| has_succeeded == Some(seen));
+        self.program.world.judge().require(Law::JobsAreKept, is_right, problem);
+        Ok(())
+    }
+
     async fn result(&self) -> Result<(), Error> {
         let outcome = self.await_result().await?;
         match &outcome {
             None => self.learn("a job is unknown", |it| it.is_none()),
             Some(Ok(product)) => self.learn("a result is read", |it| it == Some(product.version)),
+            Some(Err(why)) if why.contains(ABANDONED) => {
+                self.learn("a job is abandoned", |it| it == Some(LIMITED))
+            }
             Some(Err(_)) => self.learn("a failure is read", |it| it.is_some()),
         }
         let outcome = outcome.map(|outcome| outcome.map(|product| product.token));
@@ -162,7 +187,11 @@ impl Client<'_> {
             Err(why) if why.contains(PANIC_AFTER_LEASE) => {
                 judge.require(Law::OnlyLeasedWorkCounts, false, why)
             }
-            Err(why) => judge.require(Law::NothingIsSilent, why.contains(PANIC_UNDER_LEASE), why),
+            Err(why) => judge.require(
+                Law::NothingIsSilent,
+                why.contains(PANIC_UNDER_LEASE) || why.contains(ABANDONED),
+                why,
+            ),
         }
         Ok(Some(outcome))
     }

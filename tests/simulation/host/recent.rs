@@ -1,17 +1,21 @@
-//! The election's calls that release 0.3.0 lacks. All other files must also compile with that release.
+//! The calls that release 0.3.0 lacks. All other files must also compile with that release.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use althing_host::election::Election;
+use althing_host::jobs::{Contractor, Manager, State};
 use althing_host::{Error, Lease, Setup};
 use tokio::time::sleep;
 
+use crate::contractor::{Product, Task};
 use crate::judge::Law;
+use crate::manager::LIMITED;
 use crate::program::Program;
 use crate::scenario::Mutant;
 use crate::voter::{Voter, begin, require_ended};
 use crate::work::{step, work};
-use crate::world::Role;
+use crate::world::{Phase, Role, name};
 
 pub(crate) const IS_AVAILABLE: bool = true;
 
@@ -92,4 +96,61 @@ async fn ask_while_waiting(Voter { program, election, held }: &mut Voter<'_>) ->
         Ok(())
     };
     tokio::try_join!(elected, asked).map(drop)
+}
+
+/// Runs a contractor with a session. During the faults, it may leave.
+pub(crate) async fn contract<F: Future<Output = Product> + Send + 'static>(
+    program: &Program,
+    capacity: u32,
+    bid: impl FnMut(&Task) -> Option<u64>,
+    work: impl FnMut(Task, Lease) -> F,
+) -> Result<(), Error> {
+    let world = &program.world;
+    let drain_timeout = [Duration::ZERO, world.duration(1), Duration::MAX][world.random().usize(..3)];
+    let contractor = Contractor::join(program.installation.group, name(0)).simulated(program.clone());
+    let contractor = contractor.capacity(capacity).drain_timeout(drain_timeout);
+    let contractor = program.setup().tls.into_iter().fold(contractor, Contractor::tls);
+    let leave = async {
+        world.until(Phase::Faults).await;
+        sleep(world.duration(20)).await;
+        // The contractor with the endless job could never finish it.
+        if world.is_calm() || program.computer == 1 && drain_timeout == Duration::MAX {
+            std::future::pending().await
+        }
+    };
+    let event = match contractor.run_until(bid, work, leave).await {
+        Ok(()) if drain_timeout == Duration::MAX => "a contractor finishes and leaves",
+        Ok(()) => "a contractor gives back and leaves",
+        Err(Error::Unreported(_)) => "a contractor leaves results behind",
+        Err(error) => return Err(error),
+    };
+    world.judge().see(event, format_args!("computer {}", program.computer));
+    Ok(())
+}
+
+pub(crate) async fn submit(manager: &Manager<Task, Product>, task: &Task) -> Result<(), Error> {
+    if task.version == LIMITED {
+        manager.submit_with_limit(&task.key, task, 1).await
+    } else {
+        manager.submit(&task.key, task).await
+    }
+}
+
+/// `None` if there is no such job. Otherwise, whether it has succeeded, once it has ended.
+pub(crate) async fn state(
+    program: &Program,
+    manager: &Manager<Task, Product>,
+    key: &str,
+) -> Result<Option<Option<bool>>, Error> {
+    let earlier = program.world.judge().latest_token(key);
+    match manager.state(key).await {
+        Ok(State::Running { token, .. }) => {
+            let problem = format_args!("token {token} is said to run after token {earlier}");
+            program.world.judge().require(Law::TokensGrow, token >= earlier, problem);
+            Ok(Some(None))
+        }
+        Ok(state) => Ok(Some((state != State::Waiting).then_some(state == State::Done))),
+        Err(Error::UnknownJob(_)) => Ok(None),
+        Err(error) => Err(error),
+    }
 }

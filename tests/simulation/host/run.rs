@@ -100,7 +100,10 @@ async fn await_progress(world: &World, have_all_met: bool) {
         return world.judge().see("no progress is promised", format_args!("{intact} folders are intact"));
     }
     // The longest backoff is 64 leases, which a manager may have doubled.
-    let limit = scenario.lease * 200 + scenario.time_to_connect() + Duration::from_secs(20);
+    let limit = scenario.lease * 200
+        + scenario.time_to_connect()
+        + scenario.transfer(scenario.payload) * 20
+        + Duration::from_secs(20);
     let has_progress = timeout(limit, world.until(Phase::Done)).await.is_ok();
     let is_replaced = timeout(limit, replacement::until_complete(world)).await.is_ok();
     let mut judge = world.judge();

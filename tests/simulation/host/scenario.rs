@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
+use crate::recent;
+
 /// The limit of a task or result, less the JSON around the padding.
 const MAX_PADDING: u64 = (1 << 20) - 100;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
@@ -49,6 +51,8 @@ pub(crate) struct Scenario {
     pub(crate) payload: usize,
     /// The number of faults within computers. There are as many between them.
     pub(crate) faults: usize,
+    /// The contractors on the computers up to this one have folders, and the others have sessions.
+    pub(crate) last_with_folder: usize,
     pub(crate) mutant: Option<Mutant>,
 }
 
@@ -94,6 +98,11 @@ impl Scenario {
             has_tls: random.u8(..10) == 0,
             payload: log_uniform(random, 1, max_payload) as usize,
             faults: if is_long { 1 } else { random.usize(1..=8) },
+            last_with_folder: if recent::IS_AVAILABLE {
+                [0, 0, 1, usize::MAX][random.usize(..4)]
+            } else {
+                usize::MAX
+            },
             mutant: None,
         }
     }
@@ -112,10 +121,16 @@ impl Scenario {
         self.has_silent_address || self.lookup + self.delay * 6 >= Duration::from_secs(1)
     }
 
-    /// The manual promises progress only for payloads that cross a link this quickly. All other laws hold for any payload.
+    /// With folders, the manual promises progress only for payloads that cross a link quickly. Sessions only need a lease that
+    /// is long enough for the bytes on their way. All other laws hold for any payload.
     pub(crate) fn promises_progress(&self) -> bool {
-        let transfer = Duration::from_secs_f64(self.payload as f64 / self.bytes_per_second.get() as f64);
-        self.protocol == Protocol::Election || transfer <= (self.lease / 10).min(Duration::from_millis(250))
+        let is_quick = self.transfer(self.payload) <= (self.lease / 10).min(Duration::from_millis(250));
+        let has_time = self.transfer(8 << 10) + Duration::from_millis(20) <= self.lease / 10;
+        self.protocol == Protocol::Election || is_quick || self.last_with_folder == 0 && has_time
+    }
+
+    pub(crate) fn transfer(&self, bytes: usize) -> Duration {
+        Duration::from_secs_f64(bytes as f64 / self.bytes_per_second.get() as f64)
     }
 }
 

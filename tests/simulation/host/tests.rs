@@ -62,6 +62,10 @@ fn jobs_keep_the_laws() {
         "a call is dropped",
         "a result is read",
         "a failure is read",
+        "a state is read",
+        "a job is abandoned",
+        "a contractor finishes and leaves",
+        "a contractor gives back and leaves",
         "a stranger is refused",
         "progress is due",
     ];

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use althing::contract_net::TaskId;
 use althing::contract_net::jobs::ContractorInput;
+use althing::contract_net::jobs::session::Input;
 use metrics::counter;
 use tokio::task::JoinError;
 
@@ -39,7 +40,7 @@ impl Attempt {
     }
 
     /// The task that ran [`perform`] has ended. Returns what to tell the machine.
-    pub(super) fn end(mut self, ending: Result<Ending, JoinError>) -> ContractorInput {
+    pub(super) fn end(mut self, ending: Result<Ending, JoinError>) -> Input {
         let token = self.lease.token();
         let attempt = TaskId::new(token);
         // Threads may still be running if the work has panicked, or if a clone of the lease still exists.
@@ -49,9 +50,14 @@ impl Attempt {
         // be the work's way of giving up, so it counts no more than a value would.
         let has_held = self.lease.revoke();
         let Some(outcome) = ending.filter(|_| has_held) else {
-            self.cancellation =
-                Some("its lease has ended, because the job was removed or no renewal came in time");
-            return ContractorInput::Ended(attempt, None);
+            self.cancellation = Some(
+                "its lease has ended, because the job was removed or given back, or no renewal came in time",
+            );
+            return if lingers {
+                Input::Answer(ContractorInput::Ended(attempt, None))
+            } else {
+                Input::Stopped(attempt)
+            };
         };
         self.cancellation = None;
         let json = match outcome {
@@ -66,11 +72,11 @@ impl Attempt {
                 serde_json::json!({ "Err": why }).to_string()
             }
         };
-        if lingers {
+        Input::Answer(if lingers {
             ContractorInput::Stopping(attempt, json.into())
         } else {
             ContractorInput::Ended(attempt, Some(json.into()))
-        }
+        })
     }
 }
 

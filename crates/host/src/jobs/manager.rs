@@ -1,46 +1,53 @@
 //! Submits tasks, and awaits their results.
 
-use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::num::NonZeroU32;
+use std::sync::Arc;
 use std::time::Duration;
 
 use althing::NodeSet;
-use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput, Timer};
-use metrics::counter;
-use tokio::sync::{RwLock, watch};
+use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput};
 
 use super::payload::{Outcome, decode, encode};
-use super::warnings::Warnings;
+use super::reception::{Reception, Waiters};
 use super::{KIND, MANAGER_ID, duration};
 use crate::network::Trust;
 use crate::round_trip::Portable;
-use crate::runner::{Observer, Timers};
 use crate::{Error, Runner, Setup, Timing, lock};
 
 const MAX_KEY_BYTES: usize = 1 << 10;
 
-/// A channel for each open job that was awaited. It closes when the job gets its result or is removed.
-type Waiters = Arc<Mutex<BTreeMap<Arc<str>, watch::Sender<()>>>>;
+/// What has become of a job.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum State {
+    /// It waits for a contractor, or backs off.
+    Waiting,
+    /// A contractor has it. That one may have died less than one and a half leases ago.
+    #[non_exhaustive]
+    Running {
+        /// The fencing token of the attempt.
+        token: u64,
+        /// The number under which both sides log the contractor.
+        contractor: u32,
+    },
+    /// It has its result.
+    Done,
+    /// [`Manager::result`] returns [`Error::Failed`], with the cause.
+    Failed,
+}
 
 /// Keeps tasks of type `T` and their results of type `R` in its journal. Its clones are the same manager.
 pub struct Manager<T, R> {
     runner: Runner<JobManager>,
     waiters: Waiters,
-    /// Blocks removals until each running submission has read its outcome.
-    removals: Arc<RwLock<()>>,
     types: PhantomData<fn(T) -> R>,
 }
 
 impl<T, R> Clone for Manager<T, R> {
     fn clone(&self) -> Self {
-        Self {
-            runner: self.runner.clone(),
-            waiters: self.waiters.clone(),
-            removals: self.removals.clone(),
-            types: PhantomData,
-        }
+        Self { runner: self.runner.clone(), waiters: self.waiters.clone(), types: PhantomData }
     }
 }
 
@@ -61,15 +68,9 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         let waiters = Waiters::default();
         let woken = waiters.clone();
         let group = setup.name.clone();
-        let observer = move || Publisher {
-            group: group.clone(),
-            waiters: woken.clone(),
-            has_contractors: None,
-            unanswered: Warnings::new(&group),
-            unwanted: Warnings::new(&group),
-        };
+        let observer = move || Reception::new(&group, woken.clone());
         let runner = setup.start(network, trust, machine, duration, observer).await?;
-        Ok(Self { runner, waiters, removals: Arc::default(), types: PhantomData })
+        Ok(Self { runner, waiters, types: PhantomData })
     }
 
     /// Where the manager listens.
@@ -85,6 +86,21 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// - The task's JSON is larger than 1 MiB, or deserialises to a different value.
     /// - The manager is full or has stopped.
     pub async fn submit(&self, key: &str, task: &T) -> Result<(), Error> {
+        self.add(key, task, None).await
+    }
+
+    /// Like [`submit`](Self::submit), but the job [fails](Error::Failed) once this many attempts have ended without a result,
+    /// because their contractors died or lost their leases. An attempt that was given back does not count.
+    ///
+    /// # Errors
+    /// The same, and if the limit is 0 or the job exists with another one.
+    pub async fn submit_with_limit(&self, key: &str, task: &T, attempts: u32) -> Result<(), Error> {
+        let limit = NonZeroU32::new(attempts)
+            .ok_or_else(|| Error::Invalid("the limit of attempts must be at least 1".into()))?;
+        self.add(key, task, Some(limit)).await
+    }
+
+    async fn add(&self, key: &str, task: &T, limit: Option<NonZeroU32>) -> Result<(), Error> {
         if key.len() > MAX_KEY_BYTES {
             return Err(Error::Invalid(format!(
                 "the key has {} bytes, but {MAX_KEY_BYTES} are allowed",
@@ -93,17 +109,41 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         }
         let json = encode("task", task).map_err(Error::Invalid)?;
         let owned: Arc<str> = key.into();
-        let _no_removal = self.removals.read().await;
-        self.runner.input(ManagerInput::Submit(owned.clone(), json.clone())).await?;
-        let stored =
-            self.runner.inspect(move |manager| manager.job(&owned).cloned()).await?.ok_or(Error::Full)?.task;
+        let input = match limit {
+            None => ManagerInput::Submit(owned.clone(), json.clone()),
+            Some(limit) => ManagerInput::SubmitWithLimit(owned.clone(), json.clone(), limit),
+        };
+        let look = move |manager: &JobManager| {
+            Some((manager.job(&owned)?.task.clone(), manager.attempt_limit(&owned)))
+        };
+        let (stored, stored_limit) = self.runner.call(input, look).await?.ok_or(Error::Full)?;
         // Equal tasks can have different JSON, for example with a `HashMap`.
-        if stored == json || decode(&stored).is_ok_and(|stored: T| stored == *task) {
+        let other = if stored != json && !decode(&stored).is_ok_and(|stored: T| stored == *task) {
+            "task"
+        } else if limit.is_some() && limit != stored_limit {
+            "limit of attempts"
+        } else {
             return Ok(());
-        }
+        };
         Err(Error::Invalid(format!(
-            "the job {key:?} has another task: remove it first, or choose another key"
+            "the job {key:?} has another {other}: remove it first, or choose another key"
         )))
+    }
+
+    /// What has become of a job so far. The answer is durable.
+    ///
+    /// # Errors
+    /// If there is no such job, or the manager has stopped.
+    pub async fn state(&self, key: &str) -> Result<State, Error> {
+        let owned: Arc<str> = key.into();
+        let look = move |manager: &JobManager| Some((manager.state(&owned)?, outcome(manager, &owned)));
+        Ok(match self.runner.inspect(look).await?.ok_or_else(|| Error::UnknownJob(key.into()))? {
+            (_, Some(outcome)) => read::<R>(outcome).map_or(State::Failed, |_| State::Done),
+            (JobState::Running { attempt, contractor, .. }, None) => {
+                State::Running { token: attempt.get(), contractor: contractor.get() }
+            }
+            (_, None) => State::Waiting,
+        })
     }
 
     /// Waits for the result of a job. It is durable, and stays the same until you remove the job. If no contractor bids,
@@ -117,14 +157,14 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
             let waiters = self.waiters.clone();
             // This runs on the machine's thread, so the result cannot arrive between the lookup and the subscription.
             let look = move |manager: &JobManager| {
-                let result = manager.job(&owned)?.result.clone();
-                Some(result.ok_or_else(|| lock(&waiters).entry(owned).or_default().subscribe()))
+                manager.job(&owned)?;
+                Some(
+                    outcome(manager, &owned)
+                        .ok_or_else(|| lock(&waiters).entry(owned).or_default().subscribe()),
+                )
             };
             match self.runner.inspect(look).await?.ok_or_else(|| Error::UnknownJob(key.into()))? {
-                Ok(json) => {
-                    let unreadable = |error| Err(format!("its result has another type: {error}"));
-                    return decode::<Outcome<R>>(&json).unwrap_or_else(unreadable).map_err(Error::Failed);
-                }
+                Ok(outcome) => return read(outcome).map_err(Error::Failed),
                 Err(mut waiter) => tokio::select! {
                     biased;
                     _ = waiter.changed() => {}
@@ -139,10 +179,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// # Errors
     /// If the manager has stopped.
     pub async fn remove(&self, key: &str) -> Result<(), Error> {
-        let turn = self.removals.write().await;
-        self.runner.input(ManagerInput::Remove(key.into())).await?;
-        drop(turn);
-        Ok(self.runner.inspect(|_| ()).await?)
+        Ok(self.runner.call(ManagerInput::Remove(key.into()), |_| ()).await?)
     }
 
     /// The keys of all jobs, with or without a result, in ascending order.
@@ -162,43 +199,17 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     }
 }
 
-/// Wakes those who wait for a job, and tells the operator of setbacks.
-struct Publisher {
-    group: String,
-    waiters: Waiters,
-    /// As it was last logged.
-    has_contractors: Option<bool>,
-    unanswered: Warnings,
-    unwanted: Warnings,
+/// The JSON of a job's result or why it has none, once the job has ended.
+fn outcome(manager: &JobManager, key: &str) -> Option<Outcome<Arc<str>>> {
+    if let Some(json) = &manager.job(key)?.result {
+        return Some(Ok(json.clone()));
+    }
+    let limit = manager.attempt_limit(key).filter(|_| manager.state(key) == Some(JobState::Abandoned))?;
+    Some(Err(format!(
+        "it has reached its limit of attempts ({limit}): their contractors died or lost their leases"
+    )))
 }
 
-impl Observer<JobManager> for Publisher {
-    fn output(&mut self, output: ManagerOutput) {
-        match output {
-            ManagerOutput::Ended(key) => drop(lock(&self.waiters).remove(&key)),
-            ManagerOutput::Retried { key, attempt, contractor, .. } => {
-                let contractor = contractor.get();
-                tracing::warn!(group = self.group, ?key, token = attempt.get(), contractor, "an attempt has no result, so the job is offered again");
-                counter!("althing_jobs_retried_total", "group" => self.group.clone()).increment(1);
-            }
-            ManagerOutput::Unanswered(contractor) => self.unanswered.add(format_args!(
-                "contractor {} has not bid within half a lease: it is down, or the lease is too short for its link or its bid",
-                contractor.get()
-            )),
-            ManagerOutput::Unwanted(key) => self.unwanted.add(format_args!("no contractor has bid for the job {key:?}, so it backs off")),
-            _ => {}
-        }
-    }
-
-    fn settled(&mut self, machine: &JobManager, _: &mut Timers<Timer>) {
-        let has_contractors = machine.manager().ledger().agents().any(|(_, agent)| agent.is_member);
-        if self.has_contractors.replace(has_contractors) != Some(has_contractors) {
-            let news = if has_contractors {
-                "a contractor has joined"
-            } else {
-                "jobs wait until a contractor joins"
-            };
-            tracing::info!(group = self.group, "{news}");
-        }
-    }
+fn read<R: Portable>(outcome: Outcome<Arc<str>>) -> Outcome<R> {
+    decode(&outcome?).unwrap_or_else(|error| Err(format!("its result has another type: {error}")))
 }

@@ -6,17 +6,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::NodeId;
-use serde::de::DeserializeOwned;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
+use super::guests::{Guests, NEWCOMER};
 use super::handshake::{Failure, Hello, Host};
 use super::inbox::Batch;
 use super::receive::{Broken, receive};
 use super::sockets::{Listener, Stream};
 use super::voters::Pass;
 use super::{MAX_HANDSHAKE, Shared};
+use crate::round_trip::Portable;
 
 /// How many connections may be in their handshake. A further one takes the place of the oldest, so there is room for all 127
 /// peers at once.
@@ -39,6 +40,8 @@ type Admitted = (Box<dyn Stream>, Hello, Option<Pass>, Vec<u8>);
 pub(super) struct Door<T> {
     shared: Arc<Shared>,
     batches: mpsc::Sender<Batch<T>>,
+    /// With the id of this node's disk.
+    guests: Option<(Arc<Guests<T>>, u64)>,
     accepted: u64,
     handshakes: JoinSet<Greeted>,
     /// The tasks in `handshakes`, the oldest first.
@@ -50,11 +53,16 @@ pub(super) struct Door<T> {
     reported: BTreeSet<String>,
 }
 
-impl<T: DeserializeOwned + Send + 'static> Door<T> {
-    pub(super) fn new(shared: Arc<Shared>, batches: mpsc::Sender<Batch<T>>) -> Self {
+impl<T: Portable + Send + 'static> Door<T> {
+    pub(super) fn new(
+        shared: Arc<Shared>,
+        batches: mpsc::Sender<Batch<T>>,
+        guests: Option<(Arc<Guests<T>>, u64)>,
+    ) -> Self {
         Self {
             shared,
             batches,
+            guests,
             accepted: 0,
             handshakes: JoinSet::new(),
             half_open: VecDeque::new(),
@@ -105,9 +113,11 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
         }
         self.accepted += 1;
         let (number, shared) = (self.accepted, self.shared.clone());
+        let takes_guests = self.guests.is_some();
         self.half_open.push_back(self.handshakes.spawn(async move {
-            let outcome =
-                timeout(MAX_HANDSHAKE, welcome(stream, &shared)).await.unwrap_or(Err(Failure::Slow));
+            let outcome = timeout(MAX_HANDSHAKE, welcome(stream, &shared, takes_guests))
+                .await
+                .unwrap_or(Err(Failure::Slow));
             Greeted { number, address, outcome }
         }));
     }
@@ -118,6 +128,11 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
             Ok(admitted) => admitted,
             Err(failure) => return self.report(&format!("{}: {failure}", address.ip())),
         };
+        if let Some((guests, disk)) = self.guests.clone().filter(|_| from == NEWCOMER) {
+            let batches = self.batches.clone();
+            self.connections.spawn(async move { guests.serve(stream, disk, batches).await });
+            return;
+        }
         if let Some(theirs) = theirs {
             self.shared.connect(from, &theirs, true);
         }
@@ -155,7 +170,11 @@ impl<T: DeserializeOwned + Send + 'static> Door<T> {
 }
 
 /// Finds out who has connected.
-async fn welcome(stream: impl Stream + 'static, shared: &Shared) -> Result<Admitted, Failure> {
+async fn welcome(
+    stream: impl Stream + 'static,
+    shared: &Shared,
+    takes_guests: bool,
+) -> Result<Admitted, Failure> {
     let (mut stream, certificate): (Box<dyn Stream>, _) = match &shared.identity {
         None => (Box::new(stream), None),
         Some(identity) => {
@@ -164,7 +183,12 @@ async fn welcome(stream: impl Stream + 'static, shared: &Shared) -> Result<Admit
         }
     };
     let host = Host { versions: shared.versions(), cluster: &shared.cluster, id: shared.id, certificate };
-    let hello = host.welcome(&mut stream, |node| shared.peer(node).is_some()).await?;
+    let hello = host
+        .welcome(&mut stream, |node| shared.peer(node).is_some() || takes_guests && node == NEWCOMER)
+        .await?;
+    if hello.from == NEWCOMER {
+        return Ok((stream, hello, None, Vec::new()));
+    }
     let version = hello.versions.newest.min(host.versions.newest);
     let (pass, unread) = match &shared.disks {
         Some(disks) => disks.offer(&mut stream, hello.from, version, shared.peer(hello.from)).await?,

@@ -24,9 +24,9 @@ use super::{BEAT, BEAT_EVERY, MAX_HANDSHAKE, SILENCE};
 /// How long a first handshake may take. A peer that dies in it is soon given up, and a slow one gets more time with each try.
 const MIN_HANDSHAKE: Duration = Duration::from_secs(2);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
-const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 /// The pause after a refusal. Somebody has to change something first.
-const REFUSED_PAUSE: Duration = Duration::from_secs(5);
+pub(super) const REFUSED_PAUSE: Duration = Duration::from_secs(5);
 
 /// A node that this one sends to.
 pub(super) struct Peer {
@@ -77,8 +77,7 @@ pub(super) async fn keep_connected(
     losses: Arc<Losses>,
 ) {
     let (mut attempt, mut last_failure) = (0, String::new());
-    let mut dialler =
-        Dialler { connector: Connector::new(sockets), identity, disks, patience: MIN_HANDSHAKE };
+    let mut dialler = Dialler::new(sockets, identity, disks);
     while !peer.queue.is_done() {
         let (started, hello) = (Instant::now(), hello());
         let connected = dialler.connect(&peer, &hello).await;
@@ -87,6 +86,9 @@ pub(super) async fn keep_connected(
                 tracing::info!(node = %hello.from, peer = %peer.id, version, "connected");
                 last_failure.clear();
                 peer.version.store(version, Ordering::Release);
+                if losses.includes_connections {
+                    losses.report(peer.id);
+                }
                 let error = tokio::select! {
                     biased;
                     error = send(&peer.queue, stream, dialler.patience) => error,
@@ -134,7 +136,7 @@ pub(super) async fn keep_connected(
 
 /// Twice as long after each attempt, minus up to a half, so that not all nodes try at the same time. The pauses differ
 /// between pairs of nodes, but not between runs.
-fn pause(hello: &Hello, attempt: u32) -> Duration {
+pub(super) fn pause(hello: &Hello, attempt: u32) -> Duration {
     let longest = SHORTEST_PAUSE.saturating_mul(1 << attempt.min(16)).min(LONGEST_PAUSE);
     let pair = [hello.from, hello.to].map(|node| node.get() as u8);
     let jitter = XxHash3_64::oneshot_with_seed(attempt.into(), &pair) % 512;
@@ -142,16 +144,28 @@ fn pause(hello: &Hello, attempt: u32) -> Duration {
 }
 
 /// Makes the connections to one peer.
-struct Dialler<S: Sockets> {
+pub(super) struct Dialler<S: Sockets> {
     connector: Connector<S>,
     identity: Option<Arc<Identity>>,
     disks: Option<Arc<Admission>>,
     /// How long the next handshake may take: at least twice as long as the latest one did, up to the limit.
-    patience: Duration,
+    pub(super) patience: Duration,
 }
 
 impl<S: Sockets> Dialler<S> {
-    async fn connect(&mut self, peer: &Peer, hello: &Hello) -> Result<(Box<dyn Stream>, u16), Failure> {
+    pub(super) fn new(
+        sockets: Arc<S>,
+        identity: Option<Arc<Identity>>,
+        disks: Option<Arc<Admission>>,
+    ) -> Self {
+        Self { connector: Connector::new(sockets), identity, disks, patience: MIN_HANDSHAKE }
+    }
+
+    pub(super) async fn connect(
+        &mut self,
+        peer: &Peer,
+        hello: &Hello,
+    ) -> Result<(Box<dyn Stream>, u16), Failure> {
         let stream = self.connector.connect(&peer.address).await?;
         let handshake = async {
             let (mut stream, version) = introduce(stream, self.identity.as_deref(), hello).await?;

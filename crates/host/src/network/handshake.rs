@@ -16,6 +16,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
 use super::decode::decode;
+use super::guests::NEWCOMER;
 use super::tls;
 
 const HELLO: [u8; 8] = *b"althing?";
@@ -164,6 +165,10 @@ impl Host<'_> {
         if hello.to != to {
             return Err(Refusal::WrongNode { from, wanted: hello.to, found: to });
         }
+        // A guest has no number that its certificate could name.
+        if from == NEWCOMER && is_peer(from) {
+            return Ok(version);
+        }
         if let Some(certificate) = &self.certificate
             && let Err(problem) = tls::names(certificate, from)
         {
@@ -215,10 +220,12 @@ pub(super) async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
             Ok(version)
         }
         Answer::Welcome(version) => Err(Failure::WrongVersion(version)),
-        Answer::Refused(reason) => {
-            Err(Failure::WasRefused(reason.chars().filter(|letter| !letter.is_control()).collect()))
-        }
+        Answer::Refused(reason) => Err(refusal(&reason)),
     }
+}
+
+pub(super) fn refusal(reason: &str) -> Failure {
+    Failure::WasRefused(reason.chars().filter(|letter| !letter.is_control()).collect())
 }
 
 pub(super) async fn write<S: AsyncWrite + Unpin>(

@@ -33,7 +33,7 @@ pub struct Inbox<T> {
     losses: Arc<Losses>,
 }
 
-/// Messages that arrived together, and who sent them.
+/// Messages that arrived together, and who sent them. Without any, a [guest](super::guests) is unreachable.
 pub(super) type Batch<T> = (NodeId, Option<Pass>, Vec<T>);
 
 impl<T> Inbox<T> {
@@ -51,7 +51,11 @@ impl<T> Inbox<T> {
             }
             tokio::select! {
                 biased;
-                batch = self.batches.recv() => self.open(batch?),
+                batch = self.batches.recv() => {
+                    if let Some(loss) = self.open(batch?) {
+                        return Some(loss);
+                    }
+                }
                 () = self.losses.changed.notified() => {}
             }
         }
@@ -69,13 +73,17 @@ impl<T> Inbox<T> {
                 return Some(Incoming::Unreachable(node));
             }
             let batch = self.batches.try_recv().ok()?;
-            self.open(batch);
+            if let Some(loss) = self.open(batch) {
+                return Some(loss);
+            }
         }
     }
 
-    fn open(&mut self, (from, pass, messages): Batch<T>) {
+    fn open(&mut self, (from, pass, messages): Batch<T>) -> Option<Incoming<T>> {
+        let loss = messages.is_empty().then_some(Incoming::Unreachable(from));
         (self.from, self.messages) = (from, messages.into_iter());
         self.pass = pass;
+        loss
     }
 }
 
@@ -84,9 +92,15 @@ impl<T> Inbox<T> {
 pub(super) struct Losses {
     nodes: Mutex<NodeSet>,
     changed: Notify,
+    /// Whether the host also wants to hear of each new connection.
+    pub(super) includes_connections: bool,
 }
 
 impl Losses {
+    pub(super) fn new(includes_connections: bool) -> Self {
+        Self { includes_connections, ..Self::default() }
+    }
+
     pub(super) fn report(&self, node: NodeId) {
         let mut nodes = crate::lock(&self.nodes);
         *nodes = nodes.with(node);

@@ -75,6 +75,8 @@ mod disks;
 mod error;
 #[doc(hidden)]
 pub mod fuzzing;
+#[cfg_attr(not(feature = "jobs"), expect(dead_code, unused_imports))]
+pub(crate) mod guests;
 mod handshake;
 mod inbox;
 mod queue;
@@ -111,6 +113,7 @@ pub use tls::Tls;
 
 use accept::Door;
 use dial::{Peer, keep_connected};
+use guests::Guests;
 use handshake::{Hello, Versions};
 use inbox::Losses;
 use tls::Identity;
@@ -133,6 +136,9 @@ const SILENCE: Duration = Duration::from_secs(3);
 const MAX_HANDSHAKE: Duration = Duration::from_secs(32);
 /// How many batches of messages may wait for the host, from all peers together.
 const BATCHES: usize = 8;
+/// The same with guests. The batches that are waiting share a sync, so each of many guests needs room.
+const BATCHES_WITH_GUESTS: usize = 1_024;
+const MAX_CLUSTER_NAME: usize = 200;
 /// How long a shutdown waits for peers to take the last messages.
 const FAREWELL: Duration = Duration::from_millis(500);
 
@@ -243,30 +249,31 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     /// # Errors
     /// The same.
     pub async fn start_with(sockets: impl Sockets, config: Config) -> Result<(Self, Inbox<T>), Error> {
-        Self::start_with_disks(sockets, config, None).await
+        Self::start_with_disks(sockets, config, None, None).await
     }
 
-    /// Like [`Network::start_with`], and refuses peers that have lost their disks.
+    /// Like [`Network::start_with`], and refuses peers that have lost their disks. Guests come with the id of this node's disk.
     pub(crate) async fn start_with_disks(
         sockets: impl Sockets,
         config: Config,
         disks: Option<Arc<Admission>>,
+        guests: Option<(Arc<Guests<T>>, u64)>,
     ) -> Result<(Self, Inbox<T>), Error> {
         let Config { cluster, id, listen, peers, tls, allow_remote, version } = config;
-        if cluster.len() > 200 {
+        if cluster.len() > MAX_CLUSTER_NAME {
             return Err(Error::LongName(cluster.len()));
         }
         if !allow_remote && tls.is_none() && !listen.ip().is_loopback() {
             return Err(Error::NotLoopback(listen));
         }
-        let identity = tls.map(|tls| tls.load(id)).transpose()?.map(Arc::new);
+        let identity = tls.map(|tls| tls.load(Some(id))).transpose()?.map(Arc::new);
         let refused = |source: io::Error| match source.kind() {
             io::ErrorKind::AddrInUse => Error::InUse(listen),
             _ => Error::Listen { address: listen, source },
         };
         let listener = sockets.listen(listen).await.map_err(refused)?;
         let address = listener.address().map_err(refused)?;
-        let losses = Arc::<Losses>::default();
+        let losses = Arc::new(Losses::new(guests.is_some()));
         let (sockets, name, ours, lost) =
             (Arc::new(sockets), cluster.clone(), (identity.clone(), disks.clone()), losses.clone());
         let versions = Arc::new(Mutex::new(Versions::of(version)));
@@ -296,9 +303,9 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
             dial: Box::new(dial),
             senders: Mutex::default(),
         });
-        let (batches, received) = mpsc::channel(BATCHES);
+        let (batches, received) = mpsc::channel(if guests.is_some() { BATCHES_WITH_GUESTS } else { BATCHES });
         let (stop, stopped) = oneshot::channel();
-        let door = Door::new(shared.clone(), batches).keep_open(listener, stopped);
+        let door = Door::new(shared.clone(), batches, guests).keep_open(listener, stopped);
         let network = Self { shared, address, door: tokio::spawn(door), stop, messages: PhantomData };
         for (node, address) in peers {
             network.connect(node, &address);

@@ -14,7 +14,7 @@ use super::voters::Pass;
 use super::{BEAT, BEAT_EVERY, HEAD, MAX_MESSAGE, SILENCE, Shared};
 
 /// How much is read at once. A longer frame makes the buffer grow as its bytes arrive.
-const READ: usize = 64 << 10;
+pub(super) const READ: usize = 64 << 10;
 
 /// Why a connection was closed from this side.
 #[derive(Debug, thiserror::Error)]

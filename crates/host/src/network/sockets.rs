@@ -72,6 +72,9 @@ impl Listener for TcpListener {
     }
 
     async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
-        Self::accept(self).await
+        let (stream, address) = Self::accept(self).await?;
+        // A guest's connection carries messages both ways. If it has ended already, its first read says so.
+        let _ = stream.set_nodelay(true);
+        Ok((stream, address))
     }
 }

@@ -64,8 +64,8 @@ impl Tls {
         format!("node-{}{DOMAIN}", node.get())
     }
 
-    /// Reads the files. A certificate that the peers would refuse is an error.
-    pub(super) fn load(&self, id: NodeId) -> Result<Identity, Error> {
+    /// Reads the files. A certificate that the peers would refuse is an error. A guest has no `id`, and any name.
+    pub(super) fn load(&self, id: Option<NodeId>) -> Result<Identity, Error> {
         let mut authorities = RootCertStore::empty();
         for authority in read_certificates(&self.authority)? {
             authorities.add(authority).map_err(|error| unusable(&self.authority, error))?;
@@ -80,9 +80,13 @@ impl Tls {
         let to_peers = to_peers.build().map_err(no_authority)?;
         let from_peers = WebPkiClientVerifier::builder_with_provider(authorities, provider.clone());
         let from_peers = from_peers.build().map_err(no_authority)?;
-        to_peers
-            .verify_server_cert(&chain[0], &chain[1..], &name(id), &[], UnixTime::now())
-            .map_err(|error| unusable(&self.certificate, error))?;
+        match id {
+            Some(id) => {
+                to_peers.verify_server_cert(&chain[0], &chain[1..], &name(id), &[], UnixTime::now()).map(drop)
+            }
+            None => from_peers.verify_client_cert(&chain[0], &chain[1..], UnixTime::now()).map(drop),
+        }
+        .map_err(|error| unusable(&self.certificate, error))?;
 
         let build = || -> Result<_, rustls::Error> {
             let server = ServerConfig::builder_with_provider(provider.clone());

@@ -1,15 +1,42 @@
 //! The layer of a [`Runner`](super::Runner): inputs go straight in, and outputs straight out.
 
-use althing::{Event, Machine};
+use std::sync::Arc;
+
+use althing::{Event, Machine, NodeId};
 use tokio::time::Instant;
 
 use super::layer::{Core, Layer, Serializable};
 use super::timers::Timers;
 use crate::network::Incoming;
+use crate::network::guests::Guests;
 
 /// Watches a machine, on the machine's thread.
 pub(crate) trait Observer<M: Machine>: Send + 'static {
     fn output(&mut self, output: M::Output);
+
+    /// Gives the machine a message or an input.
+    fn handle(&mut self, event: Event<M>, core: &mut Core<M, M::Message>) {
+        core.step(event);
+    }
+
+    /// Messages to this node may have been lost. With [guests](Self::guests), it may also have been reached.
+    fn connection_changed(&mut self, _: NodeId, _: &mut Core<M, M::Message>) {}
+
+    /// The version of the stored data, and how to read earlier ones.
+    #[cfg(any(feature = "election", feature = "jobs"))]
+    fn storage(&self) -> (u32, crate::journal::Migrations<M::Durable>) {
+        (1, crate::journal::Migrations::new())
+    }
+
+    /// See [`Layer::shares_syncs`].
+    fn shares_syncs(&self) -> bool {
+        false
+    }
+
+    /// See [`Layer::guests`].
+    fn guests(&self) -> Option<Arc<Guests<M::Message>>> {
+        None
+    }
 
     /// All effects so far were performed, so the state is durable and its timers run.
     fn settled(&mut self, _: &M, _: &mut Timers<M::Timer>) {}
@@ -35,10 +62,15 @@ impl<M: Machine, F: FnMut(M::Output) + Send + 'static> Observer<M> for F {
 }
 
 type Inspection<M> = Box<dyn FnOnce(&M) + Send>;
+#[cfg(feature = "jobs")]
+type Look<M> = Box<dyn FnOnce(&M) -> Inspection<M> + Send>;
 
 pub(super) enum Order<M: Machine> {
     Input(M::Input),
     Inspect(Inspection<M>),
+    /// The function looks at the machine right after the input, and returns what to do once that is durable.
+    #[cfg(feature = "jobs")]
+    Call(M::Input, Look<M>),
     Stop,
 }
 
@@ -66,6 +98,14 @@ impl<M: Serializable> Layer<M> for Direct<M> {
         message
     }
 
+    fn shares_syncs(&self) -> bool {
+        self.observer.shares_syncs()
+    }
+
+    fn guests(&self) -> Option<Arc<Guests<M::Message>>> {
+        self.observer.guests()
+    }
+
     fn configure(&self, machine: M::Config, generation: u32) -> M::Config {
         self.observer.configure(machine, generation)
     }
@@ -76,15 +116,22 @@ impl<M: Serializable> Layer<M> for Direct<M> {
 
     fn receive(&mut self, incoming: Incoming<M::Message>, core: &mut Core<M, M::Message>) {
         match incoming {
-            Incoming::Message { from, message } => core.step(Event::Message { from, message }),
-            Incoming::Unreachable(_) => {} // Every machine must expect losses.
+            Incoming::Message { from, message } => {
+                self.observer.handle(Event::Message { from, message }, core)
+            }
+            Incoming::Unreachable(node) => self.observer.connection_changed(node, core),
         }
     }
 
     fn obey(&mut self, order: Option<Order<M>>, core: &mut Core<M, M::Message>) {
         match order {
-            Some(Order::Input(input)) => core.step(Event::Input(input)),
+            Some(Order::Input(input)) => self.observer.handle(Event::Input(input), core),
             Some(Order::Inspect(inspection)) => self.inspections.push(inspection),
+            #[cfg(feature = "jobs")]
+            Some(Order::Call(input, look)) => {
+                self.observer.handle(Event::Input(input), core);
+                self.inspections.push(look(&core.machine));
+            }
             Some(Order::Stop) | None => self.stop_by = Some(Instant::now()),
         }
     }

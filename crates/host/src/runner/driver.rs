@@ -107,6 +107,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
     ) -> Result<(), Error> {
         self.perform().await?;
         self.save_if_due()?;
+        let has_guests = self.layer.guests().is_some();
         let mut alarm = pin!(sleep_until(Instant::now()));
         while self.layer.stop_by().is_none_or(|end| Instant::now() < end) {
             let stop_by = self.layer.stop_by();
@@ -126,7 +127,10 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
                 () = &mut alarm, if wake.is_some() => {}
                 () = ready(()), if self.layer.has_backlog() => {}
             }
-            // Whatever else has arrived shares the wait for the disk.
+            // Whatever else has arrived shares the wait for the disk. With many connections, most of it is still unread.
+            if has_guests {
+                yield_to_network().await;
+            }
             self.receive_waiting(inbox);
             if self.layer.stop_by().is_none() {
                 for order in (0..ORDERS).map_while(|_| orders.try_recv().ok()) {
@@ -168,7 +172,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
                 self.core.timers.disarm(timer);
                 self.core.step(Event::Timer(timer));
             }
-            if L::IS_STRICT {
+            if !self.layer.shares_syncs() {
                 self.perform().await?; // The step may have stopped one of the other timers.
             } else if began.elapsed() > TIME_SLICE {
                 break;
@@ -187,7 +191,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             match op {
                 Op::Write(write) => {
                     // Otherwise a crash could keep this write and lose the output before it.
-                    if L::IS_STRICT && mem::take(&mut has_waiting_output) {
+                    if mem::take(&mut has_waiting_output) && !self.layer.shares_syncs() {
                         self.flush().await?;
                         must_wait = false;
                     }
@@ -242,7 +246,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
 }
 
 /// The first time, the runtime finds out which connections have something to read. The second time, they read it.
-async fn yield_to_network() {
+pub(crate) async fn yield_to_network() {
     yield_now().await;
     yield_now().await;
 }
@@ -258,6 +262,12 @@ fn perform_all<M: Serializable, L: Layer<M>>(
             Op::Write(_) | Op::Sync => {}
             Op::Send { to, message }
                 if layer.min_version(&message).is_some_and(|min| core.network.version_of(to) < Some(min)) => {
+            }
+            Op::Send { to, message }
+                if to.server().is_err()
+                    && let Some(guests) = layer.guests() =>
+            {
+                guests.send(to, L::packet(message));
             }
             Op::Send { to, message } => {
                 let reads_back = cfg!(debug_assertions) || !L::is_journalled(&message);

@@ -87,8 +87,10 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let known =
             identify(&file, id, trust.generation.unwrap_or(0), || opened.state == M::Durable::default())?;
         let machine = layer.configure(machine, known[&id].generation);
+        let guests = layer.guests().map(|guests| (guests, known[&id].id));
         let (disks, alarms) = Admission::new(id, trust, known, Box::new(move |ids| file.write(ids)));
-        let (network, inbox) = Network::start_with_disks(sockets, network, Some(disks.into())).await?;
+        let (network, inbox) =
+            Network::start_with_disks(sockets, network, Some(disks.into()), guests).await?;
         if extends && !opened.journal.is_in_earlier_version() {
             network.refuse_older_peers();
         }
@@ -164,7 +166,7 @@ pub(super) async fn hand_over<O: Send + 'static, R: Future<Output = ()> + Send>(
     handle.await.unwrap_or(Err(Error::Panicked))
 }
 
-pub(super) fn spawn_thread(id: NodeId, task: Task) -> Result<(), Error> {
+pub(crate) fn spawn_thread(id: NodeId, task: Task) -> Result<(), Error> {
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Thread)?;
     let thread = std::thread::Builder::new().name(format!("node {id}"));

@@ -1,5 +1,6 @@
 //! What differs between the users of the event loop.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use althing::machine::Value;
@@ -8,6 +9,7 @@ use tokio::time::Instant;
 
 use super::recorder::Recorded;
 use super::timers::Timers;
+use crate::network::guests::Guests;
 use crate::network::{Incoming, Network};
 use crate::round_trip::Portable;
 
@@ -41,14 +43,24 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
     /// What the application asks for.
     type Order: Send + 'static;
 
-    /// Whether the loop keeps to the checker's default faults: no write overtakes an output, no stopped timer expires, and
-    /// a message that can never be sent is an error. Otherwise it shares each sync among as many steps as possible.
+    /// Whether a message that can never be sent is an error.
     const IS_STRICT: bool;
 
     /// Whether real timers count the time in which the computer is suspended, as those of a lease must.
     const COUNTS_SUSPEND: bool = false;
 
     fn packet(message: M::Message) -> Self::Packet;
+
+    /// Whether the loop shares each sync among as many steps as possible. Otherwise it keeps to the checker's default faults:
+    /// no write overtakes an output, and no stopped timer expires.
+    fn shares_syncs(&self) -> bool {
+        true
+    }
+
+    /// `Some` if processes without a number may connect.
+    fn guests(&self) -> Option<Arc<Guests<Self::Packet>>> {
+        None
+    }
 
     /// Completes the machine's configuration, once the generation of its folder is known.
     fn configure(&self, machine: M::Config, _generation: u32) -> M::Config {

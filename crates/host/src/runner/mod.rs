@@ -34,6 +34,8 @@ pub(crate) use launch::{Handle, Launch, folder};
 pub use layer::Serializable;
 pub(crate) use layer::{Core, Layer, TIME_SLICE};
 pub use recorder::{Recordable, Recorder};
+#[cfg(feature = "jobs")]
+pub(crate) use {driver::yield_to_network, launch::spawn_thread};
 #[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use {start::Start, timers::Timers};
 
@@ -155,6 +157,28 @@ impl<M: Serializable> Runner<M> {
     pub async fn shutdown(&self) -> Result<(), Arc<Error>> {
         let _ = self.order(Order::Stop).await; // It may have ended already.
         self.ended().await
+    }
+
+    /// Gives the machine an input, and looks at it before any other event. Returns when that state is durable.
+    #[cfg(feature = "jobs")]
+    pub(crate) async fn call<T: Send + 'static>(
+        &self,
+        input: M::Input,
+        look: impl FnOnce(&M) -> T + Send + 'static,
+    ) -> Result<T, Arc<Error>> {
+        let (reply, seen) = oneshot::channel();
+        let call = Order::Call(
+            input,
+            Box::new(|machine| {
+                let seen = look(machine);
+                Box::new(|_| drop(reply.send(seen)))
+            }),
+        );
+        self.order(call).await?;
+        match seen.await {
+            Ok(seen) => Ok(seen),
+            Err(_) => Err(self.why_stopped().await),
+        }
     }
 
     pub(crate) async fn why_stopped(&self) -> Arc<Error> {

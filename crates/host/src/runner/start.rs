@@ -12,8 +12,8 @@ use super::direct::{Direct, Order};
 use super::launch::{hand_over, spawn_thread};
 use super::{Config, Error, Handle, Launch, Observer, Runner, Serializable, folder};
 use crate::clock::Clock;
+use crate::journal;
 use crate::journal::storage::Storage;
-use crate::journal::{self, Migrations};
 use crate::network::{self, Sockets, Tcp, Trust};
 use crate::simulation::Simulated;
 
@@ -72,11 +72,17 @@ where
         let mut pauses = RETRY_PAUSES_MILLIS.into_iter();
         loop {
             let (storage, sockets, seed) = open()?;
+            let observer = (self.observer)();
+            let (version, migrations) = observer.storage();
             let launch = Launch {
-                config: Config { seed, ..Config::new(&self.folder, self.network.clone(), self.timers) },
+                config: Config {
+                    seed,
+                    version,
+                    ..Config::new(&self.folder, self.network.clone(), self.timers)
+                },
                 machine: self.machine.clone(),
-                migrations: Migrations::new(),
-                layer: Direct::new((self.observer)()),
+                migrations,
+                layer: Direct::new(observer),
             };
             let pause = match launch.prepare(storage, sockets, background, clock.clone(), self.trust).await {
                 Err(

@@ -324,7 +324,7 @@ fn the_manual_shows_the_tested_recipe() {
     let manual = include_str!("../../../../docs/library/tls.md");
     let doctest = include_str!("../../src/certificates.md");
     let blocks: Vec<_> = manual.split("```").filter_map(|block| block.strip_prefix("rust,ignore")).collect();
-    assert_eq!(blocks.len(), 2);
+    assert_eq!(blocks.len(), 3);
     for block in blocks {
         assert!(doctest.contains(block), "the doctest lacks:{block}");
         // A doctest can use all dependencies of the host, but the reader's crate cannot.

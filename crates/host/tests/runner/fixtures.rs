@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use althing_host::election::Election;
-use althing_host::jobs::{Contractor, Manager};
+use althing_host::jobs::{Contractor, Manager, State};
 use althing_host::{Error, Lease, Setup, Timing};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -46,5 +46,21 @@ async fn a_contract_net_keeps_its_results_and_finishes_its_jobs() -> Result<(), 
             if number < 4 { json!({ "words": 20 + number, "contractor": 1 }) } else { json!([key, true]) };
         assert_eq!(timeout(LONG, manager.result(&key)).await.expect("the contractor works")?, expected);
     }
+    Ok(())
+}
+
+/// A contractor with a session had done one job, and was killed during another, which has a limit of one attempt.
+#[tokio::test]
+async fn a_contract_net_of_version_2_keeps_its_sessions_and_limits() -> Result<(), Error> {
+    let folder = copy_of("jobs-2/0");
+    let manager =
+        Manager::<String, String>::start(Setup::new("fixture", 0, &folder), "127.0.0.1:0", Timing::default())
+            .await?;
+    assert_eq!(manager.result("done").await?, "result");
+    assert!(matches!(manager.state("running").await?, State::Running { token: 2, contractor: 128, .. }));
+    let work = |_: String, lease: Lease| std::future::ready(lease.token().to_string());
+    tokio::spawn(Contractor::join("fixture", manager.address()).run(|_| Some(1), work));
+    assert_eq!(timeout(LONG, manager.result("waiting")).await.expect("the contractor works")?, "3");
+    assert!(matches!(timeout(LONG, manager.result("running")).await, Ok(Err(Error::Failed(_)))));
     Ok(())
 }

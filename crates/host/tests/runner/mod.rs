@@ -14,6 +14,8 @@ mod fixtures;
 mod jobs;
 #[cfg(feature = "election")]
 mod replacement;
+#[cfg(all(feature = "election", feature = "jobs"))]
+mod sessions;
 
 use std::net::SocketAddr;
 

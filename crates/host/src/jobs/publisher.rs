@@ -1,0 +1,94 @@
+//! Passes the requests and the leases of a contractor's machine on to its application.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use althing::contract_net::TaskId;
+use althing::contract_net::jobs::ContractorOutput;
+use tokio::sync::mpsc;
+
+use crate::clock::Clock;
+use crate::lease::{Grant, Lease};
+
+type Question = (TaskId, Arc<str>);
+type Award = (Lease, Arc<str>);
+
+/// The application's end. Its capacity limits the awards, and its window the questions.
+pub(super) struct Requests {
+    pub(super) questions: mpsc::UnboundedReceiver<Question>,
+    pub(super) awards: mpsc::UnboundedReceiver<Award>,
+}
+
+/// The machine's end. Dropping it ends all leases.
+pub(super) struct Publisher {
+    questions: mpsc::UnboundedSender<Question>,
+    awards: mpsc::UnboundedSender<Award>,
+    /// What the current batch has asked and started.
+    asked: Vec<Question>,
+    started: Vec<(TaskId, Arc<str>)>,
+    grants: BTreeMap<TaskId, Grant>,
+}
+
+/// The function makes a publisher for each try to start a machine.
+pub(super) fn channel() -> (impl Fn() -> Publisher + Send, Requests) {
+    let (ask, questions) = mpsc::unbounded_channel();
+    let (award, awards) = mpsc::unbounded_channel();
+    let publisher = move || Publisher {
+        questions: ask.clone(),
+        awards: award.clone(),
+        asked: Vec::new(),
+        started: Vec::new(),
+        grants: BTreeMap::new(),
+    };
+    (publisher, Requests { questions, awards })
+}
+
+impl Publisher {
+    pub(super) fn output(&mut self, output: ContractorOutput) {
+        match output {
+            ContractorOutput::Asked(question, task) => self.asked.push((question, task)),
+            ContractorOutput::Start(attempt, task) => self.started.push((attempt, task)),
+            ContractorOutput::Stop(attempt) => {
+                self.forget(attempt);
+                // The machine still waits to hear that this work has ended, so it gets a lease that is over.
+                if let Some(place) = self.started.iter().position(|(started, _)| *started == attempt) {
+                    let (_, lease) = Lease::new(attempt.get(), Duration::ZERO, Clock::Boot);
+                    drop(self.awards.send((lease, self.started.swap_remove(place).1)));
+                }
+            }
+            ContractorOutput::Outdated(attempt) => {
+                tracing::warn!(
+                    "ignored attempt {attempt}, which is over: the manager may run on an old copy of its folder"
+                );
+            }
+            _ => {}
+        }
+    }
+
+    /// Ends the batch. `deadline` is that of an attempt's timer.
+    pub(super) fn publish(&mut self, clock: &Clock, deadline: impl Fn(TaskId) -> Option<Duration>) {
+        for (attempt, task) in self.started.drain(..) {
+            let (grant, lease) =
+                Lease::new(attempt.get(), deadline(attempt).unwrap_or_default(), clock.clone());
+            self.grants.insert(attempt, grant);
+            drop(self.awards.send((lease, task)));
+        }
+        self.asked.drain(..).for_each(|question| drop(self.questions.send(question)));
+    }
+
+    /// Moves an attempt's deadline, or ends its lease if there is none.
+    pub(super) fn renew(&mut self, attempt: TaskId, deadline: Option<Duration>) {
+        if !self.grants.get(&attempt).zip(deadline).is_some_and(|(grant, at)| grant.renew(at)) {
+            self.forget(attempt);
+        }
+    }
+
+    pub(super) fn renew_all(&mut self, deadline: Duration) {
+        self.grants.retain(|_, grant| grant.renew(deadline));
+    }
+
+    pub(super) fn forget(&mut self, attempt: TaskId) {
+        self.grants.remove(&attempt);
+    }
+}

@@ -1,0 +1,123 @@
+//! Connects the manager's machine to its contractors, to those who wait for a job, and to the operator's log.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use althing::contract_net::jobs::{JobManager, ManagerInput, ManagerOutput, Message, Timer};
+use althing::machine::WriteOf;
+use althing::{Capabilities, Event, Machine, NodeId};
+use metrics::counter;
+use tokio::sync::watch;
+
+use super::warnings::Warnings;
+use crate::journal::Migrations;
+use crate::lock;
+use crate::network::guests::{Guests, NEWCOMER};
+use crate::runner::{Core, Observer, Timers};
+
+/// A channel for each open job that was awaited. It closes when the job ends.
+pub(super) type Waiters = Arc<Mutex<BTreeMap<Arc<str>, watch::Sender<()>>>>;
+
+type Write = WriteOf<JobManager>;
+
+pub(super) struct Reception {
+    group: String,
+    waiters: Waiters,
+    guests: Arc<Guests<Message>>,
+    /// The latest greeting of each contractor with a port that the manager has not reached yet.
+    greetings: BTreeMap<NodeId, Message>,
+    /// As it was last logged.
+    has_contractors: Option<bool>,
+    unanswered: Warnings,
+    unwanted: Warnings,
+}
+
+impl Reception {
+    pub(super) fn new(group: &str, waiters: Waiters) -> Self {
+        Self {
+            group: group.into(),
+            waiters,
+            guests: Arc::new(Guests::new(Message::is_urgent)),
+            greetings: BTreeMap::new(),
+            has_contractors: None,
+            unanswered: Warnings::new(group),
+            unwanted: Warnings::new(group),
+        }
+    }
+}
+
+impl Observer<JobManager> for Reception {
+    /// Version 2 adds sessions and limits. A folder of 0.3.0 stays in version 1 until one of them is used.
+    fn storage(&self) -> (u32, Migrations<<JobManager as Machine>::Durable>) {
+        let is_new = |write: &Write| {
+            matches!(write, Write::Enrol(_) | Write::Link(..) | Write::SubmitWithLimit { .. })
+        };
+        (2, Migrations::new().extend(1, is_new))
+    }
+
+    /// Outputs only wake callers and fill the log, and each timer that ends a lease names it.
+    fn shares_syncs(&self) -> bool {
+        true
+    }
+
+    fn guests(&self) -> Option<Arc<Guests<Message>>> {
+        Some(self.guests.clone())
+    }
+
+    fn handle(&mut self, event: Event<JobManager>, core: &mut Core<JobManager, Message>) {
+        match event {
+            // Otherwise, auctions would wait for a contractor that cannot hear of them.
+            Event::Message { from, message: message @ Message::Hello(_) }
+                if !core.network.is_connected(from) =>
+            {
+                self.greetings.extend(from.server().ok().map(|from| (from, message)));
+            }
+            event => core.step(event),
+        }
+    }
+
+    fn connection_changed(&mut self, node: NodeId, core: &mut Core<JobManager, Message>) {
+        if node == NEWCOMER {
+            return core.step(Event::Input(ManagerInput::Enrol));
+        }
+        if !core.network.is_connected(node) {
+            core.step(Event::Input(ManagerInput::Disconnected(node)));
+        } else if let Some(message) = self.greetings.remove(&node) {
+            core.step(Event::Message { from: node, message });
+        }
+    }
+
+    fn output(&mut self, output: ManagerOutput) {
+        match output {
+            ManagerOutput::Ended(key) => drop(lock(&self.waiters).remove(&key)),
+            ManagerOutput::Enrolled(node) => self.guests.admit(node),
+            ManagerOutput::Retried { key, attempt, contractor, .. } => {
+                let contractor = contractor.get();
+                tracing::warn!(group = self.group, ?key, token = attempt.get(), contractor, "an attempt has no result, so the job is offered again");
+                counter!("althing_jobs_retried_total", "group" => self.group.clone()).increment(1);
+            }
+            ManagerOutput::Abandoned(key) => {
+                tracing::error!(group = self.group, ?key, "a job has reached its limit of attempts, and has failed");
+                counter!("althing_jobs_abandoned_total", "group" => self.group.clone()).increment(1);
+            }
+            ManagerOutput::Unanswered(contractor) => self.unanswered.add(format_args!(
+                "contractor {} has not bid in time, so auctions go on without it: it is down, or the lease is too short for its link or its bids",
+                contractor.get()
+            )),
+            ManagerOutput::Unwanted(key) => self.unwanted.add(format_args!("no contractor has bid for the job {key:?}, so it backs off")),
+            _ => {}
+        }
+    }
+
+    fn settled(&mut self, machine: &JobManager, _: &mut Timers<Timer>) {
+        let has_contractors = machine.manager().ledger().able(Capabilities::NONE).next().is_some();
+        if self.has_contractors.replace(has_contractors) != Some(has_contractors) {
+            let news = if has_contractors {
+                "a contractor has joined"
+            } else {
+                "jobs wait until a contractor joins"
+            };
+            tracing::info!(group = self.group, "{news}");
+        }
+    }
+}

@@ -1,11 +1,20 @@
 """Helpers that the benches share."""
 
 import contextlib
+import json
 import os
 import socket
 import statistics
+import subprocess
 import time
 from pathlib import Path
+
+
+def build(package: str) -> str:
+    """Builds a package of this folder's workspace, and returns the path of its program."""
+    command = ["cargo", "build", "--release", "-p", package, "--message-format=json-render-diagnostics"]
+    artifacts = map(json.loads, subprocess.check_output(command, cwd=Path(__file__).parent).splitlines())
+    return next(str(artifact["executable"]) for artifact in artifacts if artifact.get("executable"))
 
 
 def time_sync(path: Path) -> float:

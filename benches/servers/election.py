@@ -29,7 +29,7 @@ import time
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from common import etcd_command, free_ports, print_row, time_sync
+from common import build, etcd_command, free_ports, print_row, time_sync
 
 HERE = Path(__file__).resolve().parent
 # Seconds for a candidate that has just come back to connect and campaign.
@@ -169,7 +169,7 @@ def run(options: argparse.Namespace) -> dict[str, Any]:
     if not shutil.which("etcd"):
         raise Failure("etcd is missing: apt-get install etcd-server")
     version = subprocess.check_output(["etcd", "--version"], text=True).split()[2]
-    candidate = options.candidate or build()
+    candidate = options.candidate or build("candidate")
     (HERE / "target").mkdir(exist_ok=True)
     with contextlib.ExitStack() as stack:
         # The system's temporary folder may be in memory, where a sync costs nothing.
@@ -189,12 +189,6 @@ def run(options: argparse.Namespace) -> dict[str, Any]:
         for case, sides in samples.items()
     }
     return {"etcd_version": version, "lease": options.lease, "sync": sync, "cases": cases}
-
-
-def build() -> str:
-    command = ["cargo", "build", "--release", "-p", "candidate", "--message-format=json-render-diagnostics"]
-    artifacts = map(json.loads, subprocess.check_output(command, cwd=HERE).splitlines())
-    return next(str(artifact["executable"]) for artifact in artifacts if artifact.get("executable"))
 
 
 def start(candidate: str, lease: int, folder: Path, stack: contextlib.ExitStack) -> dict[str, Election]:

@@ -1,0 +1,91 @@
+//! The processes of jobs.py. Each prints lines of two numbers: how many jobs it has handled, and in how many seconds.
+
+mod althing;
+mod beanstalkd;
+mod proxy;
+mod work;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::{Args, Parser};
+
+use work::Workload;
+
+#[derive(Parser)]
+enum Command {
+    /// Runs a manager and submits jobs. For each line of input, it then prints how many have their results.
+    Manager {
+        folder: PathBuf,
+        #[command(flatten)]
+        run: Run,
+        /// Keep this many jobs between submission and removal instead, from the first line of input on
+        #[arg(long)]
+        stream: Option<u64>,
+    },
+    /// Runs contractors, each on a thread of its own.
+    Contractors {
+        #[command(flatten)]
+        team: Team,
+        /// Give each one a journal in this folder
+        #[arg(long)]
+        folder: Option<PathBuf>,
+        /// With journals: for each, where it listens and where the manager reaches it
+        #[arg(long, num_args = 1.., value_parser = route)]
+        routes: Vec<(String, String)>,
+    },
+    /// Submits jobs to beanstalkd. For each line of input, it then prints how many were deleted.
+    BeanstalkdProducer(Run),
+    /// Runs workers for beanstalkd, each on a thread of its own.
+    BeanstalkdWorkers(Team),
+    /// Forwards connections with a delay in each direction.
+    Proxy {
+        millis: u64,
+        /// Where to listen, and where to connect
+        #[arg(value_parser = route)]
+        routes: Vec<(String, String)>,
+    },
+}
+
+/// A run ends with its last job or its last second.
+#[derive(Args, Clone)]
+struct Run {
+    address: String,
+    jobs: u64,
+    seconds: f64,
+}
+
+#[derive(Args, Clone)]
+struct Team {
+    #[command(flatten)]
+    run: Run,
+    workers: u8,
+    workload: Workload,
+    #[arg(long, default_value_t = 1)]
+    capacity: u32,
+}
+
+fn main() -> Result<()> {
+    match Command::parse() {
+        Command::Manager { folder, run, stream } => althing::manage(&folder, run, stream),
+        Command::Contractors { team, folder, routes } => althing::contract(&team, folder.as_deref(), &routes),
+        Command::BeanstalkdProducer(run) => beanstalkd::produce(&run),
+        Command::BeanstalkdWorkers(team) => beanstalkd::work(&team),
+        Command::Proxy { millis, routes } => proxy::run(Duration::from_millis(millis), routes),
+    }
+}
+
+impl Run {
+    fn duration(&self) -> Duration {
+        Duration::from_secs_f64(self.seconds)
+    }
+}
+
+fn route(text: &str) -> Result<(String, String), &'static str> {
+    text.split_once('=').map(|(from, to)| (from.into(), to.into())).ok_or("expected ADDRESS=ADDRESS")
+}
+
+fn report(jobs: u64, time: Duration) {
+    println!("{jobs} {}", time.as_secs_f64());
+}

@@ -93,6 +93,26 @@ fn bids_by_load_give_the_same_shares_as_one_auction_after_another() {
     }
 }
 
+/// Short jobs end before their contractor bids again, so its bids seem not to depend on its load.
+#[test]
+fn bids_by_load_count_whatever_came_before() {
+    for seed in 0..sized(10, 300) {
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let mut net = Net::with_sessions(3, 8, |node, task| {
+            Some(if task == "long" { HOUR + node as u64 } else { task.len() as u64 - 1 })
+        });
+        net.bid = |cost, load| cost.saturating_sub(HOUR) + 10 * load as u64;
+        net.bid_millis = |_| 0;
+        net.delay = random.random_range(1..=10);
+        drain(&mut net, random.random_range(1..300));
+        net.run(1_000);
+        net.starts.clear();
+        (0..6).for_each(|key| net.submit_one(&format!("long {key}"), "long"));
+        net.run(1_000);
+        assert_eq!(shares(&net), [2, 2, 2], "seed {seed}");
+    }
+}
+
 #[test]
 fn a_burst_is_shared_equally_among_more_contractors_than_are_asked_at_first() {
     for bid in [|_, _| 1, |_, load| load as u64] as [fn(u64, usize) -> u64; 2] {

@@ -36,7 +36,7 @@ pub(super) struct Attempt {
 
 impl Attempt {
     pub(super) fn new(group: Arc<str>, lease: Lease) -> Self {
-        Self { group, lease, cancellation: Some("the contractor has stopped") }
+        Self { group, lease, cancellation: Some("the contractor has stopped, or has lost its session") }
     }
 
     /// The task that ran [`perform`] has ended. Returns what to tell the machine.

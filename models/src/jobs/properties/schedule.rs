@@ -112,6 +112,9 @@ impl Schedule {
         log.extend(unwanted.iter().map(|task| Setback::Unwanted(&task[..1])));
         self.back_off(&unwanted, &mut backoffs, after);
         self.require(Promise::BacksOff, backoffs.next().is_none());
+        if self.queue.waiting().next().is_none() {
+            self.auctions.bidders.values_mut().for_each(|bidder| bidder.slack = 0);
+        }
         self.follow_offers(step, after, winners);
         self.follow_deadlines(step);
         if event(step).is_none() || has_write(step.performed) {

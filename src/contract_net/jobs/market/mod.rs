@@ -91,7 +91,7 @@ struct Bidder {
     latest_award: TaskId,
     /// It has missed the deadline for its bids, and has not caught up.
     is_slow: bool,
-    /// Its bids have stayed the same over half this change of load.
+    /// Its bids have stayed the same over half this change of load, since the last time that no job waited.
     slack: u32,
 }
 
@@ -210,6 +210,10 @@ impl Market {
         for node in offers.into_keys() {
             self.void(node, place);
             self.review(node);
+        }
+        // If its jobs end before it answers, a contractor's bids only seem to be steady. So each backlog tests that anew.
+        if self.backlog.waiting.is_empty() {
+            self.bidders.values_mut().for_each(|bidder| bidder.slack = 0);
         }
         self.refill_all();
     }

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use super::window::{CHUNK, Window};
 use crate::lock;
 use crate::network::receive::{Broken, READ, take_messages};
-use crate::network::{BEAT_EVERY, HEAD, SILENCE};
+use crate::network::{BEAT_EVERY, HEAD, MAX_HANDSHAKE, SILENCE};
 use crate::round_trip::Portable;
 
 const URGENT: u8 = 0;
@@ -153,11 +153,13 @@ impl<T: Portable> Lanes<T> {
         let mut segments = Vec::new();
         let mut urgent = Vec::new();
         let mut ordered = Vec::new();
+        // A guest's first bytes come a round trip after the host's last word of the handshake.
+        let mut patience = MAX_HANDSHAKE;
         loop {
             // The buffer grows only for a peer that fills it, so thousands of idle ones stay small.
             segments.reserve(CHUNK);
-            match timeout(SILENCE, from_peer.read_buf(&mut segments)).await.map_err(|_| Broken::Silent)? {
-                Ok(1..) => {}
+            match timeout(patience, from_peer.read_buf(&mut segments)).await.map_err(|_| Broken::Silent)? {
+                Ok(1..) => patience = SILENCE,
                 Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => return Err(error.into()),
                 Ok(0) | Err(_) => return Err(closed().into()),
             }

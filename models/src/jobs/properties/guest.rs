@@ -76,7 +76,8 @@ pub(super) fn results_wait(step: &Step<'_, Node>) -> bool {
     })
 }
 
-/// Work is stopped exactly when its lease ends, its award is over, or the contractor gives it back.
+/// Work is stopped exactly when its lease ends, its award is over, or the contractor gives it back. No report comes before
+/// its end.
 pub(super) fn work_stops_for_cause(step: &Step<'_, Node>) -> bool {
     let Some((before, event, after)) = handled(step) else { return true };
     let ends = |attempt: &TaskId| match (event, received(event)) {
@@ -91,7 +92,9 @@ pub(super) fn work_stops_for_cause(step: &Step<'_, Node>) -> bool {
         Node::Session(ContractorOutput::Stop(attempt)) => Some(*attempt),
         _ => None,
     });
+    let goes_on = |id| after.running.contains_key(id) || after.stopping.contains(id);
     stopped.eq(before.running.keys().copied().filter(ends))
+        && !replies(step).any(|reply| matches!(reply, Reply::Report(id, _) if goes_on(id)))
 }
 
 /// A contractor passes on its application's answer. It starts no work beyond its capacity, and none once it is leaving.

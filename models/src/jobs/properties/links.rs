@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use althing::clock::Timing;
 use althing::contract_net::TaskId;
 use althing::contract_net::jobs::session::{self, Order, Reply, Report};
 use althing::contract_net::jobs::{ManagerInput, ManagerOutput, Message, Timer};
@@ -10,7 +11,7 @@ use althing::{Event, NodeId, Op};
 
 use super::auctions::Bidder;
 use super::schedule::{Promise, Schedule};
-use crate::effects::{outputs, sent};
+use crate::effects::{armed, has_write, outputs, sent, try_step};
 use crate::jobs::Node;
 use crate::jobs::manager::Manager;
 
@@ -28,6 +29,7 @@ struct Link {
     id: u64,
     join: u64,
     received: u64,
+    timing: Timing,
     /// Whether the timer for its bids runs.
     is_timed: bool,
 }
@@ -97,6 +99,8 @@ impl Schedule {
             if is_idle && before.bounds.shortens && !after.is_member(node) {
                 self.unlink(node);
             }
+            let is_outdated = self.links.open.get(&node).is_some_and(|link| link.timing != after.timing);
+            self.require(Promise::AsAnnounced, !is_idle || !is_outdated);
             let is_linked = self.links.open.contains_key(&node);
             if is_idle && !is_linked {
                 self.links.leases.remove(&node);
@@ -133,6 +137,19 @@ impl Schedule {
             if bidder.owed.is_empty() { !link.is_timed } else { link.is_timed || bidder.is_slow }
         });
         self.require(Promise::NobodyIsDelayed, are_timed);
+    }
+
+    /// No contractor of the model reports on the award of another, so this tries that.
+    pub(super) fn try_foreign_reports(&mut self, manager: &Manager) {
+        let are_ignored = self.links.open.iter().all(|(&from, link)| {
+            let attempts = manager.ledger().tasks().map(|(id, _)| id);
+            attempts.filter(|id| manager.holder(*id).is_some_and(|holder| holder != from)).all(|id| {
+                let replies = vec![Reply::Report(id, Report::Returned { is_stopping: false })];
+                let message = session::Message::Replies { link: link.id, position: link.received, replies };
+                !has_write(&try_step(manager, Event::Message { from, message: Message::Session(message) }).1)
+            })
+        });
+        self.require(Promise::SessionsEndForCause, are_ignored);
     }
 
     /// Returns the awards that the message ends.
@@ -185,7 +202,7 @@ impl Schedule {
     fn join(&mut self, node: NodeId, number: u64, answer: Option<&session::Message>, before: &Manager) {
         let current = self.links.open.get(&node).copied();
         let is_old = Some(number) < current.map(|it| it.join).max(self.links.leases.get(&node).copied());
-        let Some(&session::Message::Welcome { number: said, link, ref attempts, .. }) = answer else {
+        let Some(&session::Message::Welcome { number: said, link, ref attempts, timing }) = answer else {
             return self.require(Promise::SessionsEndForCause, is_old);
         };
         self.require(
@@ -203,7 +220,7 @@ impl Schedule {
         }
         self.links.latest_link = link;
         self.links.leases.entry(node).or_insert(number);
-        self.links.open.insert(node, Link { id: link, join: number, received: 0, is_timed: false });
+        self.links.open.insert(node, Link { id: link, join: number, received: 0, timing, is_timed: false });
         self.auctions.bidders.insert(node, Bidder::in_session());
     }
 
@@ -240,6 +257,13 @@ impl Schedule {
                 let attempt = self.attempt(id).filter(|_| before.holder(id) == Some(node))?;
                 let has_result = matches!(report, Report::Done { .. });
                 self.require(Promise::ResultsAreTaken, !has_result || !after.is_open(attempt.task));
+                let has_stopped = matches!(
+                    report,
+                    Report::Done { is_stopping: false, .. } | Report::Returned { is_stopping: false }
+                );
+                let waits = armed(step.performed)
+                    .any(|it| matches!(it, Node::Manager(Timer::Grace(due, _)) if due == id));
+                self.require(Promise::SessionsEndForCause, has_stopped || waits);
                 self.mark(id, |it| it.is_returned |= matches!(report, Report::Returned { .. }));
                 return Some(id);
             }

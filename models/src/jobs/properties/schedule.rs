@@ -119,6 +119,7 @@ impl Schedule {
         self.follow_deadlines(step);
         if event(step).is_none() || has_write(step.performed) {
             self.try_renewals(after);
+            self.try_foreign_reports(after);
         }
         log.retain(|_| after.logs);
         log.sort();

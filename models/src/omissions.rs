@@ -69,6 +69,16 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         "beyond these bounds: attempts",
         "a job is tried again without a limit, so the search needs one",
     ),
+    (
+        &["jobs"],
+        "beyond these bounds: links",
+        "a session joins again without a limit, so the search needs one",
+    ),
+    (
+        &["jobs"],
+        "beyond these bounds: questions",
+        "a session is asked again without a limit, so the search needs one",
+    ),
     (&["jobs"], "each message of the prologue arrived once", ONLY_IF_RELIABLE),
     (&["jobs"], "more equal messages were sent", ONLY_IF_RELIABLE),
     (

@@ -20,7 +20,7 @@ enum Command {
         folder: PathBuf,
         #[command(flatten)]
         run: Run,
-        /// Keep this many jobs between submission and removal instead, from the first line of input on
+        /// Keep this many jobs in flight instead, starting at the first line of input
         #[arg(long)]
         stream: Option<u64>,
     },

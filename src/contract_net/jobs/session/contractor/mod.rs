@@ -76,7 +76,7 @@ pub enum Input {
     Leave,
     /// Takes no more jobs, and stops the others.
     GiveBack,
-    /// Messages may have been lost. This only saves the time to notice that.
+    /// Messages may have been lost. This input is optional: it only lets the contractor rejoin sooner.
     Reconnected,
     /// Holds up to this many awards beyond the capacity, so that short jobs follow each other without a round trip. If they do
     /// not start within 20 ms of each other, they are given back, and this returns to 0.

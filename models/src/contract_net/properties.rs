@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use althing::contract_net::award::Pricing;
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
 use althing::contract_net::participant::{Input, Participant, Timer, Write};
@@ -81,14 +82,17 @@ fn best_wins<R: Rules>(step: &Step<'_, Node<R>>) -> bool {
         Cause::Event(Event::Input(Input::Manager(manager::Input::Clear(_)))) => return true,
         Cause::Event(_) | Cause::Restart => None,
     };
+    // With the second price, nothing in a bid may break a tie.
+    let matches_count = *manager.config() == manager.config().with_award(Pricing::AsBid);
     let has_room = |agent| manager.ledger().agent(agent).is_some_and(|it| it.load < it.capacity.get());
-    let rank = |bid: &Bid| (bid.cost, Reverse(bid.capability_match));
+    let rank = |bid: &Bid| (bid.cost, Reverse(if matches_count { bid.capability_match } else { 0 }));
     step.performed.iter().all(|op| match op {
         Op::Write(Write::Manager(Command::Award { task, agent, .. })) => {
             let heard =
                 manager.auction(*task).into_iter().flat_map(|auction| auction.bids()).chain(heard_now);
-            let best =
-                heard.filter(|(node, _)| has_room(AgentId::from(*node))).min_by_key(|(_, bid)| rank(bid));
+            let best = heard
+                .filter(|(node, _)| has_room(AgentId::from(*node)))
+                .min_by_key(|(node, bid)| (rank(bid), *node));
             best.is_some_and(|(node, _)| AgentId::from(node) == *agent)
         }
         _ => true,

@@ -117,7 +117,7 @@ pub fn leader_append_only<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> 
 /// Whether two logs have the same entries up to `through`, as far as neither has compacted them.
 fn agree<T: Command>(a: &Log<T>, b: &Log<T>, through: Index) -> bool {
     let mut index = a.snapshot().last.index.max(b.snapshot().last.index);
-    if index > through || index > a.last().index || index > b.last().index {
+    if index > through || index > a.last().index || index > b.last().index || a == b {
         return true;
     }
     // The last entry that a snapshot replaced still has a term, but no contents.

@@ -22,7 +22,6 @@
 mod coded;
 mod draw;
 mod hunt;
-mod ladder;
 mod search;
 mod weights;
 

@@ -1,5 +1,7 @@
 //! Looks for a counterexample within a time limit: searches with growing bounds take turns with random walks.
 
+mod ladder;
+
 use std::cmp::Reverse;
 use std::convert::Infallible;
 use std::fmt;
@@ -19,7 +21,7 @@ use crate::verify::findings::Findings;
 use crate::verify::report::Status;
 use crate::verify::scope::Scope;
 use crate::verify::{Searched, Verifier, declaration, guarded};
-use crate::walk::ladder::{Ladder, Rung, split};
+use self::ladder::{Ladder, Rung, split};
 use crate::walk::search::sample;
 use crate::walk::{Draw, Purpose, Walk};
 

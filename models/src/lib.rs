@@ -22,6 +22,9 @@
 //! | `liveness.rs` | goals that every run must reach once faults end, and mutants that miss them |
 //!
 //! A large model keeps its properties, or the messages that the checker may forget, in files of their own.
+//!
+//! Under cargo-fuzz, the functions that return a [`Model`] are inline. So a target compiles the checker only for the machines that
+//! it runs, which saves minutes.
 #![forbid(unsafe_code)]
 
 pub mod contract_net;
@@ -30,8 +33,8 @@ mod deprecated;
 mod effects;
 pub mod election;
 mod extended;
-mod jobs;
-mod leadership;
+pub mod jobs;
+pub mod leadership;
 mod lease_clocks;
 mod omissions;
 pub mod paxos;
@@ -53,6 +56,7 @@ pub use deprecated::*;
 const SYMMETRY_TESTS: u64 = 4000;
 
 /// All models, in the order in which the command line lists them.
+#[cfg_attr(fuzzing, inline)]
 pub fn all() -> Vec<Model> {
     let models = [
         election::model(),

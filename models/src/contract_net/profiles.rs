@@ -13,6 +13,7 @@ use super::{Bounds, cluster, walks};
 use crate::extended::add_mutants;
 
 /// The model `contract-net`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let about = "the contract net, without clocks: bids, awards, leases and reports";
     let model = Model::new("contract-net", about, |bounds: &LiveBounds| match bounds.1.live_rounds {

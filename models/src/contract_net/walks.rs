@@ -8,12 +8,14 @@ use super::{Bounds, MAX_ROUNDS, MAX_TASKS};
 /// Any number of contractors, tasks and rounds, hosts that may do anything, and endless faults.
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
     Bounds {
-        contractors: draw.within(1..=5),
+        contractors: draw.one_of([1, 1, 2, 2, 2, 3, 3, 4, 5]),
         tasks: draw.within(1..=MAX_TASKS),
         rounds: draw.within(1..=MAX_ROUNDS),
         claims: draw.one_of([1, 2, 99]),
         bids: draw.within(1..=2),
         capacity: draw.within(1..=MAX_TASKS),
+        alike: draw.one_in(4),
+        touches: draw.one_in(4),
         chain: draw.one_in(4),
         last_waits: draw.one_in(4),
         idempotent: draw.within(0..=1),
@@ -29,7 +31,7 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         leaves: draw.one_in(4),
         manager_crashes: Faults::ENDLESS,
         contractor_crashes: Faults::ENDLESS,
-        reduce: false,
+        reduce: draw.one_in(8),
         in_flight: true,
         losses: Faults::ENDLESS,
         duplicates: Faults::ENDLESS,

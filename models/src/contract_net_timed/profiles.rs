@@ -11,6 +11,7 @@ use super::mutants::MUTANTS;
 use super::{Bounds, cluster, walks};
 
 /// The model `contract-net-timed`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let about = "the leases of the contract net, with clocks that run at different rates";
     Model::new("contract-net-timed", about, |bounds| {

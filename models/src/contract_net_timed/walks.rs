@@ -8,8 +8,9 @@ use super::Bounds;
 /// Any number of contractors with clocks of any drift, many rounds and claims, and endless crashes. The leases
 /// are never too short.
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
+    let large = draw.within(4..=MAX_NODES as u64 - 1);
     Bounds {
-        contractors: draw.within(1..=MAX_NODES as u64 - 1),
+        contractors: draw.one_of([1, 2, 2, 2, 3, large]),
         rounds: draw.one_of([2, 10, 100]),
         claims: draw.one_of([1, 3, 100]),
         contractor_lease: draw.within(1..=5),

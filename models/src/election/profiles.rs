@@ -12,6 +12,7 @@ use super::mutants::MUTANTS;
 use super::{Bounds, cluster, liveness, walks};
 
 /// The model `raft-election`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     Model::new("raft-election", "Raft's leader election, with pre-vote and check-quorum", |bounds| {
         cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)

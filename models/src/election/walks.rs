@@ -11,6 +11,7 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         credentials: draw.within(1..=4),
         pre_vote: draw.within(0..=1),
         check_quorum: draw.within(0..=1),
+        reduce: draw.one_in(4),
         ..Bounds::ENDLESS
     }
 }

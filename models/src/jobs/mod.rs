@@ -87,7 +87,9 @@ enum Node {
     Session(Guest),
 }
 
-pub(crate) fn model() -> Model {
+/// The model, with its profiles and mutants.
+#[cfg_attr(fuzzing, inline)]
+pub fn model() -> Model {
     Model::new(
         "jobs",
         "a contract net with payloads and a backlog, as `althing_host::jobs` runs it",
@@ -101,6 +103,7 @@ pub(crate) fn model() -> Model {
     .mutants(space, &mutants::all(), liveness::MUTANTS)
 }
 
+#[cfg_attr(fuzzing, inline)]
 fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space, BoundsError> {
     if bounds.sessions > bounds.contractors {
         return Err(BoundsError::Contradiction("there cannot be more sessions than contractors"));

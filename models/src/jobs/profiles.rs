@@ -150,6 +150,8 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         loads: draw.one_in(2),
         prefetches: draw.one_in(2),
         enrols: draw.one_in(4),
+        passes: draw.one_in(2),
+        reliable: !bounds.lingers && draw.one_in(2),
         ..bounds
     }
 }

@@ -58,7 +58,9 @@ const TWO_MEET: Bounds = Bounds { begin: 0, terms: 1, ..TWO };
 const NO_RENEWAL: Bounds = Bounds { heartbeats: 0, ..Bounds::DEFAULT };
 const RESIGNS_ALONE: Bounds = Bounds { nodes: 1, resigns: true, lingers: true, ..Bounds::DEFAULT };
 
-pub(crate) fn model() -> Model {
+/// The model, with its profiles and mutants.
+#[cfg_attr(fuzzing, inline)]
+pub fn model() -> Model {
     let quick = [
         (
             "alone",
@@ -107,17 +109,26 @@ pub(crate) fn model() -> Model {
 
 fn draw(draw: &mut Draw) -> Bounds {
     let bounds = Bounds {
-        nodes: draw.within(2..=5),
+        nodes: draw.one_of([1, 2, 2, 3, 3, 3, 4, 5]),
         begin: draw.within(0..=2),
         terms: 200,
         candidates: draw.within(1..=5),
         heartbeats: Faults::ENDLESS,
-        resigns: draw.one_in(4),
-        outdated: 0,
+        resigns: draw.one_in(2),
+        outdated: draw.one_of([0, 0, 1]),
+        differs: draw.one_of([0, 0, 0, 0, 1, 2]),
+        reconfigures: draw.one_of([0, 0, 0, 0, 0, 0, 1, 2, 3]),
+        above: draw.one_of([0, 0, 0, 3]),
         crashes: draw.one_of([0, 2, Faults::ENDLESS]),
         late_timers: draw.one_of([0, Faults::ENDLESS]),
         lingers: draw.one_in(2),
         ..Bounds::DEFAULT
+    };
+    // Only a cluster that has yet to meet can be set up wrongly.
+    let bounds = if bounds.begin == 0 {
+        bounds
+    } else {
+        Bounds { outdated: 0, differs: 0, reconfigures: 0, ..bounds }
     };
     Bounds { fast: draw.one_of([0, 2, 5, 5]), confirms: bounds.lingers && draw.one_in(2), ..bounds }
 }

@@ -14,6 +14,7 @@ use super::{Bounds, More, Proposals, liveness, walks};
 use crate::extended::{self, Extended};
 
 /// The model `register`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     Model::new("register", "a value that changes without a leader", |bounds| {
         extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)

@@ -15,6 +15,7 @@ use super::{Bounds, More, Proposals, liveness, walks};
 use crate::extended::{self, Extended};
 
 /// The model `paxos`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let model = Model::new("paxos", "agreement on one value without a leader", |bounds| {
         extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)

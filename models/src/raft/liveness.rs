@@ -7,7 +7,8 @@ use althing::quorum::is_majority;
 use althing::raft::election::Timer;
 use althing::raft::{Command, Disk, Raft, Rules};
 
-use althing_check::{Goal, How, Liveness, Tamper};
+use althing_check::surroundings::ENDLESS_TERMS;
+use althing_check::{Faults, Goal, How, Liveness, Tamper};
 
 use super::mutants::{Broken, Mutant};
 use super::profiles::SHIPPED;
@@ -40,6 +41,12 @@ pub(super) fn liveness<R: Rules>(bounds: &Bounds) -> Liveness<Server<R>> {
         within: Box::new(move |server| server.term().get() <= terms.saturating_add(MORE_TERMS)),
         goals,
     }
+}
+
+/// Whether these are the bounds of a walk that can remove a server without its knowledge. Such a server can depose leaders for ever,
+/// unless they have pre-vote and check-quorum (thesis, 4.2.3). So no goal is promised there.
+pub(crate) fn can_be_disrupted(change: u64, terms: u64, cuts: u8) -> bool {
+    change > 0 && terms == ENDLESS_TERMS && cuts == Faults::ENDLESS
 }
 
 /// Whether a majority would vote for this server: a majority of the old voters and of the new.

@@ -164,7 +164,12 @@ pub fn cluster<R: Rules>(
     if bounds.write_behind {
         cluster = cluster.acknowledges(|write: &Write<Content>| write.last().map(Input::Persisted));
     }
-    cluster = properties::witnesses(properties::invariants(cluster), bounds).live(liveness::liveness(bounds));
+    cluster = properties::witnesses(properties::invariants(cluster), bounds);
+    if bounds.pre_vote && bounds.check_quorum
+        || !liveness::can_be_disrupted(bounds.change, bounds.terms, bounds.cuts)
+    {
+        cluster = cluster.live(liveness::liveness(bounds));
+    }
     if bounds.transfers && bounds.nodes > 1 && bounds.terms > 1 {
         cluster = transfer::properties(cluster);
     }

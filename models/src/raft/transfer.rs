@@ -140,6 +140,7 @@ const MUTANTS: &[Mutation<Bounds, Broken, Server<Broken>>] = &[
 ];
 
 /// Adds the mutants that the property must catch to those that the model has.
+#[cfg_attr(fuzzing, inline)]
 pub(super) fn with_mutants(model: Model) -> Model {
     let space = |bounds: &Bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space);
     add_mutants(model, |model| model.mutants(space, MUTANTS, &[]))

@@ -55,6 +55,7 @@ const LOST_GRANT: Bounds =
 const LOST_LEADER: Bounds = Bounds { begin: 2, candidates: 0b1000, leases: 3, cut: 2, ..LOST_GRANT };
 const OTHER_LEASE: Bounds = Bounds { differs: true, ..PLAIN };
 
+#[cfg_attr(fuzzing, inline)]
 pub(crate) fn model() -> Model {
     let quick = [
         ("lost-vote", LOST_VOTE),

@@ -41,6 +41,7 @@ use althing_check::surroundings::{self, ENDLESS_TERMS, Surroundings};
 use althing_check::{Cell, Cluster, Faults, MAX_NODES, Tamper, bounds};
 
 use crate::extended::{Extended, extends};
+use crate::raft::liveness::can_be_disrupted;
 
 /// The machine that is checked.
 pub type Replica<R = Published> = Replicated<Counter, R>;
@@ -144,8 +145,11 @@ fn extended_cluster<R: Rules>(
         .notes(|output| matches!(output, Output::Refused(..) | Output::Returned(..)))
         .transitions(steps::transitions(bounds, more), steps::transition)
         .describe(describe)
-        .live(liveness::liveness(bounds, more))
         .traceable();
+    // These replicas have no pre-vote.
+    if !can_be_disrupted(bounds.change.into(), bounds.terms, bounds.cuts) {
+        cluster = cluster.live(liveness::liveness(bounds, more));
+    }
     if bounds.reduce {
         cluster = cluster.dead(|message, from, replica| match message {
             Message::Raft(message) => crate::raft::is_dead(message, from, replica.raft()),

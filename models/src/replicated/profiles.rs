@@ -9,6 +9,7 @@ use super::{Bounds, More, extended_cluster, liveness, walks};
 use crate::extended::{self, Extended};
 
 /// The model `replicated`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     Model::new("replicated", "any machine, kept alive by a majority of its replicas", |bounds| {
         extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)

@@ -72,6 +72,7 @@ const KINDS: [&str; 2] = ["kind", "new"];
 type Input = (u64, server::Request);
 
 /// The model `task-bids`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let quick = [
         ("newcomers", Bounds { known: false, ..Bounds::DEFAULT }),

@@ -8,6 +8,7 @@ use super::{Bounds, More, extended_cluster, walks};
 use crate::extended;
 
 /// The model `task-list`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     Model::new("task-list", "a list of tasks from which agents ask for work", |bounds| {
         extended_cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)

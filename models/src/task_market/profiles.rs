@@ -8,6 +8,7 @@ use super::{Bounds, More, extended_cluster, walks};
 use crate::extended;
 
 /// The model `task-market`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     Model::new(
         "task-market",

@@ -9,6 +9,7 @@ use super::{Bounds, liveness, space};
 use crate::extended::add_mutants;
 
 /// The model `task-plan`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let model = Model::new("task-plan", "a plan whose tasks fail, wait, change, split and merge", |bounds| {
         space(bounds, Published, Tamper::default())

@@ -10,6 +10,7 @@ use super::{Bounds, space, worker};
 use crate::extended::add_mutants;
 
 /// The model `task-server`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let model = Model::new(
         "task-server",

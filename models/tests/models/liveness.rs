@@ -3,6 +3,7 @@
 use althing_check::liveness::LivenessReport;
 use althing_check::model::Mutant;
 use althing_check::trace::{Replay, read_header};
+use althing_check::walk::{Violation, Walk};
 use althing_check::{Limits, Model, Space, Status};
 use althing_test_size::{is_large, sized};
 
@@ -100,6 +101,43 @@ fn a_mutant_misses_the_goal_named_for_it() {
             assert_eq!(trace.cycle.is_none(), STANDSTILLS.contains(&name), "{name}: {}", trace.story());
         }
     });
+}
+
+/// The lengths of the walks before the faults end, by seed.
+const WALK_LENGTHS: [usize; 4] = [10, 30, 60, 120];
+
+fn wander(space: &Space, seed: u64) -> (Walk<'_>, Option<Violation>) {
+    let mut walk = Walk::new(space);
+    let violation = walk.wander(seed, WALK_LENGTHS[seed as usize % WALK_LENGTHS.len()], || false).err();
+    (walk, violation)
+}
+
+#[test]
+fn random_runs_find_a_cycle_or_a_standstill_for_every_mutant() {
+    for model in althing_models::all() {
+        for mutant in &model.liveness_mutants {
+            let space = mutant.space().expect("the bounds agree").only(mutant.expected);
+            let violation = (0..20_000).find_map(|seed| wander(&space, seed).1);
+            let trace = violation.unwrap_or_else(|| panic!("{} survives", mutant.name)).trace(&space);
+            assert_eq!(trace.property, mutant.expected, "{}: {trace}", mutant.name);
+            let file = trace.to_file(&model.endless_header(&mutant.bounds, Some(mutant.name)));
+            assert!(replay(&model, &file).misses_goal, "{}: {trace}", mutant.name);
+        }
+    }
+}
+
+#[test]
+fn random_runs_accuse_no_profile() {
+    for model in althing_models::all() {
+        for (name, bounds) in &model.liveness {
+            let space = model.space(bounds).expect("the bounds agree");
+            for seed in 0..sized(4, 1_000) {
+                let (walk, violation) = wander(&space, seed);
+                let blamed = violation.map(|it| it.property).or(walk.unreached());
+                assert_eq!(blamed, None, "{} {name}, seed {seed}", model.name);
+            }
+        }
+    }
 }
 
 #[test]

@@ -3,13 +3,14 @@
 use std::collections::HashSet;
 use std::sync::Mutex;
 
+use althing_check::View;
 use althing_check::trace::read_header;
 
 use super::naive::Combination;
 use super::*;
 
 /// A small case with crashes. Symmetry would show the invariant only one of all states that are alike.
-fn crashing(case: &Case) -> Case {
+pub(super) fn crashing(case: &Case) -> Case {
     let mut case = case.clone().with_two_nodes_at_most();
     case.events.budgets = Some(case.events.budgets.map_or([1, 1], |budgets| budgets.map(|it| it.min(2))));
     case.faults.crashes = case.faults.crashes.saturating_add(1);
@@ -26,16 +27,23 @@ fn naively_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
     }
 }
 
+fn combination(view: &View<'_, Node, Past>) -> Combination {
+    (view.cells().map(|cell| (cell.machine.clone(), cell.disk.0)).collect(), view.history().clone())
+}
+
 fn reached(case: &Case) -> HashSet<Combination> {
+    reached_by(case, |space| drop(space.shortest_within(0).verify(&limits(case))))
+}
+
+fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
     let shown = Arc::new(Mutex::new(HashSet::new()));
     let record = shown.clone();
     // A witness that is never true sees every state that is reached, and no other.
     let cluster = with_dead(cluster::<Past>(case), case).sometimes("recorded", move |view| {
-        let nodes = view.cells().map(|cell| (cell.machine.clone(), cell.disk.0));
-        record.lock().expect("no panic").insert((nodes.collect(), view.history().clone()));
+        record.lock().expect("no panic").insert(combination(view));
         false
     });
-    drop(cluster.into_space().shortest_within(0).verify(&limits(case)));
+    search(cluster.into_space());
     std::mem::take(&mut shown.lock().expect("no panic"))
 }
 
@@ -58,6 +66,32 @@ fn the_kit_reaches_what_a_crash_between_any_two_operations_does() {
             (case.links.is_some(), "ordered"),
         ];
         kinds.into_iter().filter(|(applies, _)| *applies).for_each(|(_, kind)| count(kind));
+        Ok(())
+    });
+}
+
+/// Random runs take their steps on live nodes, so this is what ties them to the fault model.
+#[test]
+fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
+    for_random_cases(25, &["complete", "ordered"], |case, count| {
+        let case = &crashing(case);
+        let expected = naively_reached(case)?;
+        let sample = |walks| reached_by(case, |space| drop(space.verify_at_random(walks, 25, &quiet())));
+        let mut found = sample(20);
+        if expected.len() <= 12 {
+            for walks in [200, 2_000, 50_000] {
+                if found.len() < expected.len() {
+                    found = sample(walks);
+                }
+            }
+            if let Some(missed) = expected.difference(&found).next().cloned() {
+                let cluster = cluster::<Past>(case).always("Missed", move |view| combination(view) != missed);
+                prop_assert!(false, "random runs miss this: {}", cluster.verify(&quiet()));
+            }
+            count("complete");
+        }
+        prop_assert_eq!(found.difference(&expected).next(), None, "random runs make this up");
+        case.links.inspect(|_| count("ordered"));
         Ok(())
     });
 }

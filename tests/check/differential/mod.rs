@@ -11,6 +11,7 @@ mod linearizable;
 mod liveness;
 mod machine;
 mod naive;
+mod random_runs;
 mod reduced;
 mod roles;
 

@@ -11,6 +11,7 @@ use crate::base::claim::{About, Claim};
 use crate::declare::recover::Recovery;
 use crate::declare::values::Values;
 use crate::faults::cell::{Cell, Stimulus};
+use crate::space::live::Transit;
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
 
@@ -63,7 +64,7 @@ pub struct View<'a, M: Machine, H: History<M>> {
 enum Cells<'a, M: Machine, H: History<M>> {
     /// Among all values that were found in an exploration.
     Explored(&'a Values<M, H>, Nodes),
-    /// In an audit.
+    /// In an audit, or in a live run.
     Running(&'a [Cell<M>]),
 }
 
@@ -141,14 +142,33 @@ impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
 pub struct Scene<'a, M: Machine, H: History<M>> {
     view: View<'a, M, H>,
     values: &'a Values<M, H>,
-    network: &'a Messages,
+    network: InTransit<'a>,
     /// Set when someone looks at the network.
     has_looked: Option<&'a AtomicBool>,
 }
 
+/// The messages in the network, by number.
+#[derive(Clone, Copy)]
+pub(crate) enum InTransit<'a> {
+    /// Those of a [`State`](crate::State).
+    Set(&'a Messages),
+    /// Those of a live run.
+    List(&'a Transit),
+}
+
+impl<'a> InTransit<'a> {
+    pub(crate) fn iter(self) -> impl Iterator<Item = u32> + 'a {
+        let (set, list) = match self {
+            Self::Set(set) => (Some(set), None),
+            Self::List(list) => (None, Some(list)),
+        };
+        set.into_iter().flat_map(Messages::iter).chain(list.into_iter().flat_map(Transit::messages))
+    }
+}
+
 impl<'a, M: Machine, H: History<M>> Scene<'a, M, H> {
-    pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes, network: &'a Messages) -> Self {
-        Self { view: View::new(values, nodes), values, network, has_looked: None }
+    pub(crate) fn new(view: View<'a, M, H>, values: &'a Values<M, H>, network: InTransit<'a>) -> Self {
+        Self { view, values, network, has_looked: None }
     }
 
     /// The same, but it sets this flag when someone looks at the network.

@@ -80,6 +80,13 @@ impl<M: Machine, H: History<M>> Values<M, H> {
         FixedState::default().hash_one((self.cells.len(), self.histories.len(), self.deeds.count(), stimuli))
     }
 
+    /// How many cells, histories and stimuli there are.
+    pub(crate) fn size(&self) -> usize {
+        self.cells.len()
+            + self.histories.len()
+            + self.stimuli.of_node.iter().map(Interner::len).sum::<usize>()
+    }
+
     /// How many deeds there are.
     pub(crate) fn deeds(&self) -> usize {
         self.deeds.count()

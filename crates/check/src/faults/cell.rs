@@ -98,6 +98,13 @@ impl<M: Machine> Cell<M> {
         true
     }
 
+    /// Lets a tick pass. Returns whether any clock has changed.
+    pub(crate) fn tick(&mut self) -> bool {
+        let is_running = self.clocks.iter().any(|clock| *clock > 0);
+        self.clocks.iter_mut().for_each(|clock| *clock = clock.saturating_sub(1));
+        is_running
+    }
+
     /// Remembers that this timer was stopped, so that it may expire late.
     pub(crate) fn stop(&mut self, timer: M::Timer) {
         if let Err(place) = self.stopped.binary_search(&timer) {

@@ -61,6 +61,18 @@ impl<M: Machine> Host<M> {
     /// Lets the machine handle an event. Returns the operations that it asks for, without performing
     /// them.
     pub fn step(&self, cell: &mut Cell<M>, event: Event<M>) -> Vec<Op<M>> {
+        self.step_in(cell, event, &mut Outbox::new(), Vec::new())
+    }
+
+    /// The same, but it reuses the memory of an empty outbox and of a list.
+    pub(crate) fn step_in(
+        &self,
+        cell: &mut Cell<M>,
+        event: Event<M>,
+        out: &mut Outbox<M>,
+        mut ops: Vec<Op<M>>,
+    ) -> Vec<Op<M>> {
+        ops.clear();
         if let Event::Timer(timer) = &event {
             if self.late(cell).any(|late| late == *timer) {
                 cell.stopped.retain(|stopped| stopped != timer);
@@ -69,11 +81,11 @@ impl<M: Machine> Host<M> {
             }
         }
         if (self.tamper.ignores)(&cell.machine, &event) {
-            return Vec::new();
+            return ops;
         }
-        let mut out = Outbox::new();
-        cell.machine.step(event, &mut out);
-        (self.tamper.performs)(out.drain().collect())
+        cell.machine.step(event, out);
+        ops.extend(out.drain());
+        (self.tamper.performs)(ops)
     }
 
     /// Performs operations on the disk and the timers. Messages and outputs are up to the caller.
@@ -200,6 +212,13 @@ impl<M: Machine> Host<M> {
     /// two apart. Then the running one goes first, which loses no run, because the old expiry can follow at any time.
     pub(crate) fn late<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = M::Timer> + 'a {
         cell.stopped.iter().copied().filter(|timer| self.open(cell).all(|(open, _)| open != *timer))
+    }
+
+    /// The timers of a cell that may expire now, but could not before the last tick.
+    pub(crate) fn just_open<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = M::Timer> + 'a {
+        cell.timers.iter().zip(&cell.clocks).filter_map(|(timer, clock)| {
+            self.window(cell.node, timer)?.has_just_opened(*clock).then_some(*timer)
+        })
     }
 
     /// The timers of a cell that must expire now.

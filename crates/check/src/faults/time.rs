@@ -74,6 +74,11 @@ impl Window {
         clock <= self.clock() - self.earliest
     }
 
+    /// Whether this is the first tick in which the timer may expire. Without a deadline, the clock stops there, so later ticks count too.
+    pub(crate) fn has_just_opened(self, clock: u16) -> bool {
+        self.earliest > 0 && clock == self.clock() - self.earliest
+    }
+
     pub(crate) fn has_deadline(self) -> bool {
         self.latest.is_some()
     }

@@ -34,12 +34,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         };
         unflushed::take();
         let once = catch(run)?;
-        if unflushed::take() > 0 {
-            self.note(
-                "a step wrote to a storage without flush(), so those writes did not reach the disk, and no crash came \
-                 between them; call flush() in start and in step",
-            );
-        }
+        self.note_unflushed();
         for _ in 1..runs {
             let again = catch(run)?;
             if again != once {
@@ -47,6 +42,16 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             }
         }
         Ok(once)
+    }
+
+    /// Adds a caveat if a step has left writes in a storage since the last call of [`unflushed::take`].
+    pub(super) fn note_unflushed(&self) {
+        if unflushed::take() > 0 {
+            self.note(
+                "a step wrote to a storage without flush(), so those writes did not reach the disk, and no crash came \
+                 between them; call flush() in start and in step",
+            );
+        }
     }
 
     #[cold]

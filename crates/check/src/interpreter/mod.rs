@@ -1,19 +1,20 @@
 //! Runs the machines of a cluster for a [`Space`](crate::Space), which knows them only by number.
 //!
 //! Only this module, [`values`](crate::values) and what they call are compiled separately for each type
-//! of machine. Each question is asked only once, so this code need not be fast.
+//! of machine. A space asks each question only once, so only what a [live run](live) calls needs to be fast.
 
 mod contract;
 mod crashes;
 pub mod foreign;
+mod live;
 mod observe;
+mod offers;
 mod start;
 mod states;
 mod step;
 mod timers;
 pub(crate) mod world;
 
-use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::sync::atomic::{self, AtomicBool, AtomicU64};
@@ -28,6 +29,7 @@ use parking_lot::Mutex;
 
 use crate::base::intern::{Memo, Places};
 use crate::base::panics::catch;
+use crate::base::signature::Signature;
 use crate::declare::cluster::Cluster;
 use crate::declare::linearizable::Monitor;
 use crate::declare::values::Values;
@@ -36,6 +38,7 @@ use crate::faults::crash_point::CrashPoints;
 use crate::faults::network::MAX_NODES;
 use crate::faults::time::Window;
 use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Restart, Sends, Started};
+use crate::space::live::LiveNodes;
 use crate::space::messages::Messages;
 use crate::space::settings::Settings;
 use crate::space::state::Nodes;
@@ -46,6 +49,8 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     pub(crate) cluster: Arc<Cluster<M, H>>,
     settings: Settings,
     pub(crate) values: Values<M, H>,
+    /// The inputs that the application may give, as the environment sees them.
+    inputs: Vec<Event<M>>,
     /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
     /// For each history, the invariants that are true of it without a look at the nodes, as bits.
@@ -70,6 +75,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         let has_looked = settings.claims.iter().map(|_| AtomicBool::new(false)).collect();
         Self {
             values,
+            inputs: cluster.inputs.iter().cloned().map(Event::Input).collect(),
             cluster,
             settings,
             recovers: Memo::new(),
@@ -109,6 +115,16 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         self.cluster.choices.as_ref().map_or_else(Vec::new, |choices| choices(&cell.machine))
     }
 
+    fn is_declared_dead(&self, event: &Event<M>, receiver: &M) -> bool {
+        match (event, &self.cluster.dead) {
+            // A message of a foreign node is dead only for the digest.
+            (Event::Message { from, message }, Some(dead)) if !self.ignores_digests => {
+                dead(message, *from, receiver)
+            }
+            (Event::Message { .. } | Event::Timer(_) | Event::Input(_), _) => false,
+        }
+    }
+
     fn renamer(&self) -> &Renamer<M, H> {
         self.cluster.renamer.as_ref().expect("only symmetric clusters are renamed")
     }
@@ -129,6 +145,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn without_digests(&self) -> Arc<dyn Behaviour> {
         Arc::new(Self { ignores_digests: true, ..Self::new(self.cluster.clone()) })
+    }
+
+    fn live(self: Arc<Self>, nodes: &Nodes) -> Box<dyn LiveNodes> {
+        Box::new(live::Live::new(self, nodes))
     }
 
     fn census(&self) -> u64 {
@@ -169,11 +189,7 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn inputs(&self) -> Vec<trace::Event> {
-        self.cluster
-            .inputs
-            .iter()
-            .map(|input| self.cluster.codecs.event(&Event::Input(input.clone())))
-            .collect()
+        self.inputs.iter().map(|input| self.cluster.codecs.event(input)).collect()
     }
 
     fn step(&self, cell: u32, stimulus: Option<u32>) -> Outcome {
@@ -214,26 +230,12 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         if self.life(cell) == Life::Offline {
             return Offers::default();
         }
-        let (cell, host) = (self.values.cells.get(cell), &self.cluster.host);
-        let timers = host.open(cell).map(|(timer, has_deadline)| (Event::Timer(timer), has_deadline));
-        let inputs = self.cluster.inputs.iter().map(|input| (Event::Input(input.clone()), false));
-        let allowed = timers.chain(inputs).filter_map(|(event, has_deadline)| {
-            (has_deadline || (self.cluster.environment)(&cell.machine, &event)).then_some(event)
-        });
-        let stimulus = |event| self.values.stimuli.intern(Stimulus { node: cell.node, event });
-        let expires = |timer: &M::Timer| (self.cluster.environment)(&cell.machine, &Event::Timer(*timer));
-        Offers {
-            events: allowed.map(stimulus).collect(),
-            late: self.timers(cell.node, host.late(cell).filter(expires)),
-            choices: self.choices(cell).into_iter().map(Event::Input).map(stimulus).collect(),
-            due: host.due(cell).map(Event::Input).map(stimulus),
-            overdue: self.timers(cell.node, host.overdue(cell)),
-        }
+        self.all_offers(self.values.cells.get(cell))
     }
 
     fn tick(&self, cell: u32) -> u32 {
         let mut ticked = self.values.cells.get(cell).clone();
-        ticked.clocks.iter_mut().for_each(|clock| *clock = clock.saturating_sub(1));
+        ticked.tick();
         self.values.cells.intern(ticked, self.life(cell))
     }
 
@@ -243,6 +245,10 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn counts(&self) -> (usize, usize) {
         (self.values.cells.len(), self.values.histories.len())
+    }
+
+    fn size(&self) -> usize {
+        self.values.size()
     }
 
     fn owner(&self, cell: u32) -> Option<NodeId> {
@@ -281,6 +287,17 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         matches!(self.values.stimuli.get(stimulus).event, Event::Timer(_))
     }
 
+    fn has_deadline(&self, stimulus: u32) -> bool {
+        let Stimulus { node, event: Event::Timer(timer) } = self.values.stimuli.get(stimulus) else {
+            return false;
+        };
+        self.cluster.host.window(*node, timer).is_some_and(Window::has_deadline)
+    }
+
+    fn signature(&self, stimulus: u32) -> Signature {
+        Signature::of(&self.values.stimuli.get(stimulus).event)
+    }
+
     fn spends(&self, stimulus: u32) -> Option<usize> {
         match &self.values.stimuli.get(stimulus).event {
             Event::Message { .. } => None,
@@ -289,15 +306,8 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn is_dead(&self, message: u32, cell: u32) -> bool {
-        if self.ignores_digests {
-            return false; // It is dead only for the digest.
-        }
-        match (&self.values.stimuli.get(message).event, &self.cluster.dead) {
-            (Event::Message { from, message }, Some(dead)) if self.life(cell) == Life::Up => {
-                dead(message, *from, &self.values.cells.get(cell).machine)
-            }
-            (Event::Message { .. } | Event::Timer(_) | Event::Input(_), _) => false,
-        }
+        let event = &self.values.stimuli.get(message).event;
+        self.life(cell) == Life::Up && self.is_declared_dead(event, &self.values.cells.get(cell).machine)
     }
 
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
@@ -357,14 +367,6 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     fn has_reached(&self, goal: usize, cells: &[u32], up: NodeSet) -> bool {
         let liveness = self.cluster.liveness.as_ref();
         liveness.is_some_and(|liveness| (liveness.goals[goal].reached)(&self.running(cells, up)))
-    }
-
-    fn compare_timers(&self, a: u32, b: u32) -> Ordering {
-        let timer = |stimulus| match self.values.stimuli.get(stimulus).event {
-            Event::Timer(timer) => Some(timer),
-            Event::Message { .. } | Event::Input(_) => None,
-        };
-        timer(a).cmp(&timer(b))
     }
 
     fn recurs(&self, earlier: u32, later: u32) -> bool {

@@ -94,17 +94,37 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     pub(super) fn observe_deed(&self, history: u32, deed: &Deed<M>) -> u32 {
         let before = self.values.histories.get(history);
         let mut after = before.clone();
-        self.show(deed, &mut |shown, step| self.observe_step(shown, step, &mut after));
-        if deed.crashed.is_some() && self.values.cells.life(deed.after) == Life::Offline {
-            self.observe_outage(self.values.cells.get(deed.after), &mut after.0);
-        }
-        // An input that the node ignores starts no call.
-        if after.1 != before.1 && self.is_ignored(deed) {
-            after.1.clone_from(&before.1);
-        } else if after.1 != before.1 && self.settings.is_by_past && self.looks_ignored(deed) {
-            after.1.doubt_call(&before.1, self.values.cells.get(deed.before).node);
+        self.show_to(deed, &mut after);
+        if after.1 != before.1 && deed.crashed.is_none() && self.are_notes(&deed.performed) {
+            let cells = [deed.before, deed.after].map(|cell| self.values.cells.get(cell));
+            self.settle_call(cells, deed.stimulus.is_some(), &before.1, &mut after.1);
         }
         if after == *before { history } else { self.values.histories.intern(after) }
+    }
+
+    pub(super) fn show_to(&self, deed: &Deed<M>, observers: &mut Observers<H>) {
+        self.show(deed, &mut |shown, step| self.observe_step(shown, step, observers));
+        if deed.crashed.is_some() && self.values.cells.life(deed.after) == Life::Offline {
+            self.observe_outage(self.values.cells.get(deed.after), &mut observers.0);
+        }
+    }
+
+    /// An input that the node ignores starts no call. This corrects the monitor after a step that has emitted only notes.
+    pub(super) fn settle_call(
+        &self,
+        [before, after]: [&Cell<M>; 2],
+        has_event: bool,
+        earlier: &Monitor,
+        monitor: &mut Monitor,
+    ) {
+        // The `Debug` output of a foreign node is its view.
+        let looks_ignored = || has_event && format!("{before:?}") == format!("{after:?}");
+        // A walk by pasts goes by the digest, so that it sees the same calls as the search.
+        if before == after || self.ignores_digests && looks_ignored() {
+            monitor.clone_from(earlier);
+        } else if self.settings.is_by_past && looks_ignored() {
+            monitor.doubt_call(earlier, before.node);
+        }
     }
 
     /// Shows the beginning of an [outage](crate::space::outages), as a restart that crashes before its first effect.

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
-use althing::observe::History;
+use althing::observe::{History, Step};
 use althing::outbox::Op;
 
 use crate::base::claim::CONTRACT;
@@ -89,11 +89,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     fn perform(&self, made: Made<M>) -> Performed<M> {
         let Made { before, stimulus, mut cell, durable, ops } = made;
-        let seen = self.cluster.host.perform(&mut cell, &ops);
-        let seen = match durable.is_empty() {
-            true => seen,
-            false => Some([durable, seen.unwrap_or_else(|| ops.clone())].concat()),
-        };
+        let seen = self.perform_after(&mut cell, durable, &ops);
         let breach = self.broken_contract(&cell, &ops);
         let sends = self.sent_by(cell.node, &ops);
         let after = self.intern_running(cell, &ops);
@@ -101,10 +97,30 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         Performed { deed, sends, breach }
     }
 
+    /// Performs a step's operations, after its event has made some writes durable. Returns all that as an observer sees it,
+    /// if that differs from `ops`.
+    pub(super) fn perform_after(
+        &self,
+        cell: &mut Cell<M>,
+        durable: Vec<Op<M>>,
+        ops: &[Op<M>],
+    ) -> Option<Vec<Op<M>>> {
+        let seen = self.cluster.host.perform(cell, ops);
+        match durable.is_empty() {
+            true => seen,
+            false => Some([durable, seen.unwrap_or_else(|| ops.to_vec())].concat()),
+        }
+    }
+
     /// The number of a node that has just performed these operations.
     pub(super) fn intern_running(&self, cell: Cell<M>, ops: &[Op<M>]) -> u32 {
+        let life = self.life_after(&cell, ops);
+        self.values.cells.intern(cell, life)
+    }
+
+    pub(super) fn life_after(&self, cell: &Cell<M>, ops: &[Op<M>]) -> Life {
         let exceeded = self.cluster.constraints.iter().position(|it| !(it.allows)(&cell.machine, ops));
-        self.values.cells.intern(cell, exceeded.map_or(Life::Up, |bound| Life::Beyond(bound as u32)))
+        exceeded.map_or(Life::Up, |bound| Life::Beyond(bound as u32))
     }
 
     /// The step panicked, or did something else when it was repeated. Nothing happens except that the
@@ -127,9 +143,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         self.show(&deed, &mut |shown, step| {
             self.judge_step(shown, step, &mut causes);
             if shown == Shown::Step {
-                let taken = (self.cluster.label)(step);
-                let place = self.cluster.transitions.iter().position(|name| *name == taken);
-                transitions |= place.map_or(0, |place| 1 << place);
+                transitions |= self.transition_of(step);
             }
         });
         // A node that has not changed was judged when it became like this.
@@ -137,6 +151,12 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             self.judge_node(self.values.cells.get(deed.after), &mut causes);
         }
         self.store(deed, &sends, causes, transitions)
+    }
+
+    /// The transition that a step takes, as a bit. 0 if the cluster does not list it.
+    pub(super) fn transition_of(&self, step: &Step<'_, M>) -> u64 {
+        let taken = (self.cluster.label)(step);
+        self.cluster.transitions.iter().position(|name| *name == taken).map_or(0, |place| 1 << place)
     }
 
     pub(super) fn judge_node(&self, cell: &Cell<M>, causes: &mut Causes) {
@@ -149,26 +169,14 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// Whether a step has changed nothing, and has emitted only notes.
     pub(super) fn is_quiet(&self, deed: &Deed<M>) -> bool {
-        deed.before == deed.after && self.is_silent(deed)
+        deed.before == deed.after && deed.crashed.is_none() && self.are_notes(&deed.performed)
     }
 
-    /// The same, except that a walk by pasts goes by the digest, so that it sees the same calls as the search.
-    pub(super) fn is_ignored(&self, deed: &Deed<M>) -> bool {
-        self.is_quiet(deed) || self.ignores_digests && self.looks_ignored(deed)
-    }
-
-    /// Whether a step has emitted only notes, and has left the view of a foreign node as it was.
-    pub(super) fn looks_ignored(&self, deed: &Deed<M>) -> bool {
-        let text = |cell| format!("{:?}", self.values.cells.get(cell));
-        deed.stimulus.is_some() && self.is_silent(deed) && text(deed.before) == text(deed.after)
-    }
-
-    fn is_silent(&self, deed: &Deed<M>) -> bool {
-        let is_silent = deed.performed.iter().all(|op| match op {
+    pub(super) fn are_notes(&self, ops: &[Op<M>]) -> bool {
+        ops.iter().all(|op| match op {
             Op::Output(output) => (self.cluster.is_note)(output) && self.cluster.ending(output).is_none(),
             Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
-        });
-        is_silent && deed.crashed.is_none()
+        })
     }
 
     fn store(&self, deed: Deed<M>, sends: &[u32], causes: Causes, transitions: u64) -> Outcome {
@@ -192,12 +200,16 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// The messages among these operations of a node, as stimuli of their receivers.
     pub(super) fn sent_by(&self, from: NodeId, ops: &[Op<M>]) -> Vec<u32> {
-        let sent = ops.iter().filter_map(|op| match op {
+        self.messages_in(from, ops).collect()
+    }
+
+    pub(super) fn messages_in(&self, from: NodeId, ops: &[Op<M>]) -> impl Iterator<Item = u32> {
+        let sent = ops.iter().filter_map(move |op| match op {
             Op::Send { to, message } if to.index() < self.settings.nodes => {
                 Some(Stimulus { node: *to, event: Event::Message { from, message: message.clone() } })
             }
             Op::Send { .. } | Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => None,
         });
-        sent.map(|stimulus| self.values.stimuli.intern(stimulus)).collect()
+        sent.map(|stimulus| self.values.stimuli.intern(stimulus))
     }
 }

@@ -9,7 +9,7 @@ use althing::observe::History;
 use crate::base::limits::Limits;
 use crate::declare::cluster::Cluster;
 use crate::declare::linearizable::Monitor;
-use crate::declare::property::Scene;
+use crate::declare::property::{InTransit, Scene, View};
 use crate::faults::cell::{Cell, Stimulus};
 use crate::interpreter::Interpreter;
 use crate::space::Space;
@@ -65,7 +65,8 @@ impl<M: Machine, H: History<M>> World<M, H> {
     /// The machines, disks, messages and history of a state.
     pub fn view<'a>(&'a self, state: &'a State) -> Scene<'a, M, H> {
         let nodes = self.space.tables.nodes.get(state.nodes);
-        Scene::new(&self.interpreter.values, *nodes, &state.network)
+        let values = &self.interpreter.values;
+        Scene::new(View::new(values, *nodes), values, InTransit::Set(&state.network))
     }
 
     /// Builds a state from its parts. Its faults and budgets are those of the initial state.

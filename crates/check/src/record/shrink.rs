@@ -23,8 +23,7 @@ impl Space {
 
 /// The action, if it is possible in this state. Otherwise the last possible action that is similar.
 fn possible_like(space: &Space, state: &State, action: Action) -> Option<Action> {
-    let mut possible = Vec::new();
-    space.enabled(state, &mut possible);
+    let possible = space.enabled_like(state, action);
     if possible.contains(&action) {
         return Some(action);
     }

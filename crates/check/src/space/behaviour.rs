@@ -1,13 +1,14 @@
 //! The interface between the search and the machines.
 
-use std::cmp::Ordering;
 use std::sync::{Arc, OnceLock};
 
 use althing::node::{NodeId, NodeSet};
 use althing::relabel::Renaming;
 
+use crate::base::signature::Signature;
 use crate::faults::crash_point::CrashPoints;
 use crate::faults::time::Window;
+use crate::space::live::LiveNodes;
 use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
 use crate::trace::{Effect, Event, Line};
@@ -24,6 +25,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn anew(&self) -> Arc<dyn Behaviour>;
     /// The same, but foreign nodes are identified by their pasts.
     fn without_digests(&self) -> Arc<dyn Behaviour>;
+    /// Copies of these nodes, which take their steps in place.
+    fn live(self: Arc<Self>, nodes: &Nodes) -> Box<dyn LiveNodes>;
     /// Changes whenever a value gets a number. A search must make such calls through [`Space::ask`](super::Space::ask).
     fn census(&self) -> u64;
 
@@ -73,6 +76,8 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// The number of interned cells, and of interned histories.
     fn counts(&self) -> (usize, usize);
+    /// The number of cells, histories and stimuli together.
+    fn size(&self) -> usize;
     /// The node that a cell belongs to. `None` while another thread is still interning the cell.
     fn owner(&self, cell: u32) -> Option<NodeId>;
     /// The number of a [copy](super::copies) of a message. Copy 0 is the message itself.
@@ -90,6 +95,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn sender(&self, stimulus: u32) -> Option<NodeId>;
     /// Whether the stimulus is a timer that expires.
     fn is_timer(&self, stimulus: u32) -> bool;
+    /// Whether the stimulus is a timer whose window has a deadline.
+    fn has_deadline(&self, stimulus: u32) -> bool;
+    /// Hashes of a stimulus that don't depend on its number.
+    fn signature(&self, stimulus: u32) -> Signature;
     /// The budget that a stimulus spends.
     fn spends(&self, stimulus: u32) -> Option<usize>;
     /// Whether a message can no longer change its receiver.
@@ -120,8 +129,6 @@ pub(crate) trait Behaviour: Send + Sync {
     /// Whether the nodes have reached a goal.
     fn has_reached(&self, goal: usize, cells: &[u32], up: NodeSet) -> bool;
 
-    /// Compares two timers by name. A stimulus that is not a timer comes first.
-    fn compare_timers(&self, a: u32, b: u32) -> Ordering;
     /// Whether two stimuli are of the same kind, for the same node. Messages may differ in their
     /// contents, and so may inputs if `if_input` is set.
     fn is_alike(&self, a: u32, b: u32, if_input: bool) -> bool;
@@ -306,6 +313,19 @@ pub(crate) struct Started {
     /// The messages that were sent, as stimuli.
     pub(crate) sends: Vec<u32>,
     pub(crate) causes: Causes,
+}
+
+/// Where the stimuli in [`Offers`] come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Source {
+    Timer,
+    /// Those of `Timer` whose windows have just opened.
+    EarlyTimer,
+    Input,
+    Choice,
+    Due,
+    Late,
+    Overdue,
 }
 
 /// What can happen to a cell besides messages, as stimuli.

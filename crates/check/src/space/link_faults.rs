@@ -43,11 +43,22 @@ impl Space {
 
     /// Adds the faults that only ordered links have.
     pub(super) fn enabled_link_faults(&self, state: &State, actions: &mut Vec<Action>) {
-        if self.settings.faults.crashes == 0 && self.settings.faults.duplicates == 0 {
-            return;
+        if self.settings.faults.crashes > 0 || self.settings.faults.duplicates > 0 {
+            let passes = |message| self.passes(state, message);
+            self.link_faults(&self.marked_flight(&state.network), state.left, &passes, actions);
         }
-        let can_lose = state.left.losses > 0 && !self.settings.has_breaks;
-        for queue in self.marked_flight(&state.network).chunk_by(|a, b| self.link(*a) == self.link(*b)) {
+    }
+
+    /// The same for a marked flight. `passes` says whether a message can reach its receiver now.
+    pub(super) fn link_faults(
+        &self,
+        flight: &Flight,
+        left: Faults,
+        passes: &dyn Fn(u32) -> bool,
+        actions: &mut Vec<Action>,
+    ) {
+        let can_lose = left.losses > 0 && !self.settings.has_breaks;
+        for queue in flight.chunk_by(|a, b| self.link(*a) == self.link(*b)) {
             let oldest = unmarked(queue[0]);
             if queue[0] & ORPHANED != 0 && !can_lose {
                 actions.push(Action::Lose(oldest));
@@ -55,7 +66,7 @@ impl Space {
             if queue.iter().any(|entry| entry & LAST_BEFORE_CRASH != 0) {
                 actions.push(Action::Lose(Fate::Dropped.of(oldest)));
             }
-            if (can_lose || queue[0] & ORPHANED != 0) && state.left.duplicates > 0 {
+            if (can_lose || queue[0] & ORPHANED != 0) && left.duplicates > 0 {
                 actions.push(Action::Lose(Fate::Duplicated.of(oldest)));
             }
             if queue[0] & PASSED != 0
@@ -63,7 +74,7 @@ impl Space {
                 && !self.is_reset(*entry)
             {
                 let next = unmarked(*entry);
-                actions.extend(self.passes(state, next).then_some(Action::Duplicate(Fate::Resent.of(next))));
+                actions.extend(passes(next).then_some(Action::Duplicate(Fate::Resent.of(next))));
                 actions.extend(
                     (can_lose || entry & ORPHANED != 0).then_some(Action::Lose(Fate::Resent.of(next))),
                 );
@@ -80,22 +91,29 @@ impl Space {
 
     /// Sets the network and the faults of an effect in which a message is lost.
     pub(super) fn lose_in_link(&self, state: &State, action: Action, effect: &mut Effect) -> Option<()> {
-        if !self.is_lost_in_crash(state, action) {
-            effect.after.left.losses = Faults::spend(effect.after.left.losses)?;
-        }
         let mut flight = self.marked_flight(&state.network);
-        self.pass(&mut flight, action.stimulus()?, action.fate());
+        self.lose(&mut flight, action, &mut effect.after.left)?;
         self.replace_network(state, &flight, effect);
+        Some(())
+    }
+
+    /// Takes a message that is lost from a marked flight. Returns `None` if no loss is left to pay for that.
+    pub(super) fn lose(&self, flight: &mut Flight, loss: Action, left: &mut Faults) -> Option<()> {
+        if !self.is_paid_by_crash(flight, loss) {
+            left.losses = Faults::spend(left.losses)?;
+        }
+        self.pass(flight, loss.stimulus()?, loss.fate());
         Some(())
     }
 
     /// Whether an earlier crash has paid for this loss.
     pub(crate) fn is_lost_in_crash(&self, state: &State, loss: Action) -> bool {
-        let Some(link) = loss.stimulus().and_then(|it| self.link(it)).filter(|_| self.is_ordered()) else {
-            return false;
-        };
-        let flight = self.marked_flight(&state.network);
-        let mut queue = flight[self.queue(&flight, link)].iter();
+        self.is_ordered() && self.is_paid_by_crash(&self.marked_flight(&state.network), loss)
+    }
+
+    fn is_paid_by_crash(&self, flight: &Flight, loss: Action) -> bool {
+        let Some(link) = loss.stimulus().and_then(|it| self.link(it)) else { return false };
+        let mut queue = flight[self.queue(flight, link)].iter();
         let lost = queue.find(|entry| loss.fate() != Fate::Resent || *entry & PASSED == 0);
         loss.fate() == Fate::Dropped || lost.is_some_and(|entry| entry & ORPHANED != 0)
     }
@@ -126,17 +144,24 @@ impl Space {
     /// Removes the messages that are dead. Returns whether one was declared dead although it would still change something.
     pub(super) fn drop_dead(&self, cells: &[u32], flight: &mut Flight) -> bool {
         let mut has_undead = false;
-        for place in (0..flight.len()).rev() {
-            let (word, bit) = split(unmarked(flight[place]));
+        self.drop_from_links(flight, &mut |message| {
+            let (word, bit) = split(message);
             let (dead, undead) = self.deaths(cells, word, bit);
             has_undead |= undead != 0;
-            if dead != 0 {
+            dead != 0
+        });
+        has_undead
+    }
+
+    /// Removes these messages from a marked flight.
+    pub(super) fn drop_from_links(&self, flight: &mut Flight, is_dead: &mut dyn FnMut(u32) -> bool) {
+        for place in (0..flight.len()).rev() {
+            if is_dead(unmarked(flight[place])) {
                 let entry = flight.remove(place);
                 if place > 0 && self.link(flight[place - 1]) == self.link(entry) {
                     flight[place - 1] |= entry & LAST_BEFORE_CRASH;
                 }
             }
         }
-        has_undead
     }
 }

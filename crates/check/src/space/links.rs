@@ -25,7 +25,7 @@ use crate::trace::describe_event;
 pub(crate) type Flight = SmallVec<[u32; 6]>;
 
 /// A receiver and a sender.
-type Link = (NodeId, NodeId);
+pub(super) type Link = (NodeId, NodeId);
 
 /// Where a copy of a message or of a reset is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -94,7 +94,7 @@ impl Space {
         slots.iter().map(|slot| slot.entry).collect()
     }
 
-    fn network(&self, flight: &Flight) -> Messages {
+    pub(super) fn network(&self, flight: &Flight) -> Messages {
         let queues = flight.chunk_by(|a, b| self.link(*a) == self.link(*b));
         let copy = |(entry, place): (&u32, u8)| {
             self.copy(unmarked(*entry), u16::from_le_bytes([place, (entry >> MARK_SHIFT) as u8]))
@@ -156,6 +156,7 @@ impl Space {
     /// Adds what a step has sent, and ends the connections of a node that has crashed. Returns whether the links had room.
     pub(crate) fn send_all(&self, flight: &mut Flight, outcome: &Outcome) -> bool {
         let Sends { before_crash, at_restart } = self.sends(outcome);
+
         let had_room = self.send(flight, before_crash);
         let Some(at_restart) = at_restart else { return had_room };
         for peer in self.nodes().without(outcome.node) {
@@ -172,7 +173,7 @@ impl Space {
         self.tables.sends.at(outcome.deed).get_or_init(|| self.behaviour.sends(outcome.deed))
     }
 
-    fn send(&self, flight: &mut Flight, messages: &[u32]) -> bool {
+    pub(super) fn send(&self, flight: &mut Flight, messages: &[u32]) -> bool {
         let mut had_room = true;
         for (message, (to, from)) in messages.iter().filter_map(|it| Some((*it, self.link(*it)?))) {
             // A node that has yet to learn of a break still writes to the old connection.

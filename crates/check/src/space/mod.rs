@@ -15,6 +15,7 @@ pub(crate) mod flaw;
 pub(crate) mod initial;
 mod link_faults;
 pub(crate) mod links;
+pub(crate) mod live;
 pub(crate) mod messages;
 pub(crate) mod numbering;
 pub(crate) mod opening;
@@ -148,6 +149,14 @@ impl Space {
         self.invariants & self.asked
     }
 
+    /// The invariants that it checks, as bits: those of steps, those of states, and recoverability.
+    fn invariants_by_subject(&self) -> [u64; 3] {
+        [About::Steps, About::States, About::Recovery].map(|about| {
+            let claims = self.settings.claims.iter().enumerate();
+            claims.fold(0, |bits, (i, claim)| bits | u64::from(claim.about == about) << i) & self.asked
+        })
+    }
+
     /// The names of the nodes.
     pub fn nodes(&self) -> NodeSet {
         NodeSet::first(self.settings.nodes as u8)
@@ -238,6 +247,11 @@ impl Space {
 
     pub(crate) fn is_goal(&self, name: &str) -> bool {
         self.settings.goals.iter().any(|(goal, _)| *goal == name)
+    }
+
+    /// Whether [`only`](Self::only) names a goal.
+    pub(crate) fn is_only_for_goal(&self) -> bool {
+        self.settings.only.as_deref().is_some_and(|name| self.is_goal(name))
     }
 
     /// The name of the bound that this cell has exceeded.

@@ -1,12 +1,19 @@
 //! Follows given actions, also those between representatives of symmetric states.
 
+use crate::faults::network::Faults;
 use crate::space::Space;
+use crate::space::phase::Phase;
 use crate::space::state::{Action, State};
 
 impl Space {
     /// The state after these actions. `None` if one of them is not possible.
     pub(crate) fn follow(&self, actions: &[Action]) -> Option<State> {
         actions.iter().try_fold(self.initial(), |state, action| self.try_apply(&state, *action))
+    }
+
+    /// The same for actions that are known to be possible, which is much faster.
+    pub(crate) fn after(&self, actions: &[Action]) -> Option<State> {
+        actions.iter().try_fold(self.initial(), |state, action| self.apply(&state, *action))
     }
 
     /// Translates actions between representatives of symmetric states to actions with the nodes' own
@@ -42,8 +49,21 @@ impl Space {
         {
             return true;
         }
+        self.enabled_like(state, action).contains(&action)
+    }
+
+    /// The enabled actions, but without crashes unless this action is one. They take longest to work out.
+    pub(crate) fn enabled_like(&self, state: &State, action: Action) -> Vec<Action> {
+        let is_crash = matches!(action, Action::StepThenCrash(..) | Action::Restart(..));
         let mut possible = Vec::new();
-        self.enabled(state, &mut possible);
-        possible.contains(&action)
+        if is_crash || self.phase(state) != Phase::Running {
+            self.enabled(state, &mut possible);
+        } else {
+            self.enabled(
+                &State { left: Faults { crashes: 0, ..state.left }, ..state.clone() },
+                &mut possible,
+            );
+        }
+        possible
     }
 }

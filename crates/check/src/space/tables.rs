@@ -200,7 +200,12 @@ impl Tables {
 
     /// Remembers which transitions this outcome took.
     pub(crate) fn cover(&self, outcome: &Outcome) {
-        self.covered.fetch_or(outcome.transitions, Ordering::Relaxed);
+        self.cover_all(outcome.transitions);
+    }
+
+    /// Remembers that these transitions were taken.
+    pub(crate) fn cover_all(&self, transitions: u64) {
+        self.covered.fetch_or(transitions, Ordering::Relaxed);
     }
 
     pub(crate) fn covered(&self) -> u64 {

@@ -49,7 +49,7 @@ fn names(space: &Space, stimuli: impl Iterator<Item = u32>) -> BTreeSet<String> 
     renamed.into_iter().filter_map(|stimulus| name(&space.behaviour.event(stimulus))).collect()
 }
 
-fn name(event: &Event) -> Option<String> {
+pub(crate) fn name(event: &Event) -> Option<String> {
     match event {
         Event::Timer(timer) => Some(format!("timer {timer:?}")),
         Event::Input(input) => Some(format!("input {input:?}")),

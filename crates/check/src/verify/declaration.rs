@@ -73,7 +73,6 @@ pub(crate) fn misnamed(space: &Space) -> Result<(), Flaw> {
 
 /// The flaw that a walk can see in this state.
 pub(crate) fn flaw_in(space: &Space, state: &State) -> Result<(), Flaw> {
-    misnamed(space)?;
     digests::audit_new_digests(space)?;
     if space.phase(state).is_transient() {
         return Ok(());
@@ -106,6 +105,14 @@ fn no_such_budget(space: &Space, spender: &str, budget: usize) -> Flaw {
         count => format!("the budgets are 0 to {}", count - 1),
     };
     Flaw::of_declaration(format!("{spender} spends budget {budget}, which does not exist: {valid}"))
+}
+
+/// The same as [`idle`], without a search.
+pub(crate) fn idle_at_first(space: &Space) -> Result<(), Flaw> {
+    let (initial, mut actions) = (space.initial(), Vec::new());
+    space.enabled(&initial, &mut actions);
+    actions.into_iter().for_each(|action| _ = space.outcome(&initial, action));
+    idle(space)
 }
 
 /// Whether a complete search has found nothing to do: no node has handled an event, or was changed by a crash.

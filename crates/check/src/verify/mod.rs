@@ -5,7 +5,7 @@ pub(crate) mod caveats;
 mod commutes;
 pub(crate) mod coverage;
 pub(crate) mod declaration;
-mod digests;
+pub(crate) mod digests;
 pub(crate) mod findings;
 pub mod liveness;
 mod replay;
@@ -18,7 +18,7 @@ pub(crate) mod vacuity;
 
 use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::base::claim::{About, COMES_TO_REST, CONTRACT, NO_DEADLOCK};
 use crate::base::limits::{Cut, Limits, Progress};
@@ -179,7 +179,7 @@ impl<'a> Verifier<'a> {
             caveats.extend(revival(space).into_iter().chain(space.ignored_resets()));
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
-            blame(space, &mut report, &flaw);
+            blame(&mut report, flaw.property, record::flaw(space, &flaw));
         } else if exploration.found[CONTRACT].is_some() {
             doubt(&mut report);
         }
@@ -240,14 +240,23 @@ pub(crate) fn guarded<E>(
     check: impl FnOnce() -> Result<Findings, E>,
 ) -> Result<Findings, E> {
     let start = Instant::now();
-    declaration::misnamed(space).and_then(|()| unless_flawed(space, limits, check)).unwrap_or_else(|flaw| {
-        let progress = Progress { elapsed: start.elapsed(), ..Progress::default() };
-        let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
-        let mut report = report(space, &nothing);
-        blame(space, &mut report, &flaw);
-        settle_deadlock(&mut report);
-        Ok(Findings::new(report, space.scope(), space.settings.replaced.clone()))
-    })
+    let checked = declaration::misnamed(space).and_then(|()| unless_flawed(space, limits, check));
+    checked.unwrap_or_else(|flaw| Ok(flawed(space, &flaw, start.elapsed())))
+}
+
+/// The findings of a check that has met nothing but a flaw.
+pub(crate) fn flawed(space: &Space, flaw: &Flaw, elapsed: Duration) -> Findings {
+    blamed(space, flaw.property, record::flaw(space, flaw), elapsed)
+}
+
+/// The same for anything else that is no invariant.
+pub(crate) fn blamed(space: &Space, name: &'static str, trace: Trace, elapsed: Duration) -> Findings {
+    let progress = Progress { elapsed, ..Progress::default() };
+    let nothing = Exploration { progress, cut: Some(Cut::Found), found: Vec::new(), table_bytes: 0 };
+    let mut report = report(space, &nothing);
+    blame(&mut report, name, trace);
+    settle_deadlock(&mut report);
+    Findings::new(report, space.scope(), space.settings.replaced.clone())
 }
 
 /// # Errors
@@ -333,11 +342,11 @@ pub(crate) fn confirm(
     Ok(Some(record::counterexample(space, index, &actions)))
 }
 
-/// Reports a flaw as a violated property.
-fn blame(space: &Space, report: &mut Report, flaw: &Flaw) {
+/// Reports a flaw or a missed goal as a violated property.
+pub(crate) fn blame(report: &mut Report, name: &'static str, trace: Trace) {
     doubt(report);
     report.cut = Some(Cut::Found);
-    let (name, status, trace) = (flaw.property, Status::Violated, Some(record::flaw(space, flaw)));
+    let (status, trace) = (Status::Violated, Some(trace));
     match report.properties.iter_mut().find(|property| property.name == name) {
         Some(property) => (property.status, property.trace) = (status, trace),
         None => report.properties.push(PropertyReport { name, is_witness: false, status, trace }),

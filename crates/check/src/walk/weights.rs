@@ -1,6 +1,9 @@
 //! How likely each kind of step is.
 
-use crate::walk::draw::{Draw, Fraction};
+use crate::base::dice::Dice;
+use crate::faults::crash_point::FIRST_START;
+use crate::space::state::Action;
+use crate::walk::draw::Draw;
 
 /// A kind of step in a walk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -58,15 +61,13 @@ impl Kind {
         matches!(self, Self::Crash | Self::Restart)
     }
 
-    /// Draws a kind with these weights. `None` if all are 0.
-    pub(super) fn drawn(weights: &[u32; Self::COUNT], fraction: &mut Fraction) -> Option<Self> {
-        let mut drawn = fraction.pick(weights.iter().sum())?;
-        Self::ALL.into_iter().find(|kind| {
-            let weight = weights[*kind as usize];
-            let is_here = drawn < weight;
-            drawn = drawn.saturating_sub(weight);
-            is_here
-        })
+    /// The kind of an action before the initial state.
+    pub(super) fn in_opening(action: Action) -> Self {
+        match action {
+            Action::StepThenCrash(..) => Self::Crash,
+            Action::Restart(_, ..FIRST_START) => Self::Restart,
+            _ => Self::Input,
+        }
     }
 }
 
@@ -116,8 +117,28 @@ impl Weights {
         }))
     }
 
-    pub(super) fn of(&self, kind: Kind) -> u32 {
-        u32::from(self.0[kind as usize])
+    pub(super) fn of(&self, kind: Kind) -> u8 {
+        self.0[kind as usize]
+    }
+
+    pub(super) fn with(mut self, kind: Kind, weight: u8) -> Self {
+        self.0[kind as usize] = weight;
+        self
+    }
+
+    pub(super) fn without_faults(self) -> Self {
+        Self(Kind::ALL.map(|kind| if kind.is_fault() { 0 } else { self.0[kind as usize] }))
+    }
+
+    /// Draws a kind. `None` if all weights are 0.
+    pub(super) fn draw(&self, dice: &mut Dice) -> Option<Kind> {
+        let mut drawn = dice.pick(self.0.iter().copied().map(usize::from).sum());
+        Kind::ALL.into_iter().find(|kind| {
+            let weight = usize::from(self.0[*kind as usize]);
+            let is_here = drawn < weight;
+            drawn = drawn.saturating_sub(weight);
+            is_here
+        })
     }
 }
 

@@ -16,6 +16,7 @@ use super::mutants::{MEMBERSHIP_MUTANTS, MUTANTS, Mutant};
 use super::{Bounds, cluster, liveness, transfer, walks};
 
 /// The model `raft`.
+#[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let about = "Raft's replicated log: elections, replication, snapshots, reads, transfer, crashes";
     let model = of("raft", about, &MUTANTS, liveness::MUTANTS)
@@ -31,6 +32,7 @@ pub fn model() -> Model {
 }
 
 /// The model `raft-membership`.
+#[cfg_attr(fuzzing, inline)]
 pub fn membership_model() -> Model {
     let about = "Raft's membership changes by joint consensus, with voters and learners";
     of("raft-membership", about, &MEMBERSHIP_MUTANTS, liveness::MEMBERSHIP_MUTANTS)
@@ -40,6 +42,7 @@ pub fn membership_model() -> Model {
         .guarantees("MembershipPath", "no split brain while members change", &["nodes", "terms", "crashes"])
 }
 
+#[cfg_attr(fuzzing, inline)]
 fn of(name: &'static str, about: &'static str, mutants: &[Mutant], liveness_mutants: &[Mutant]) -> Model {
     Model::new(name, about, |bounds| cluster(bounds, Published, Tamper::default()).map(Cluster::into_space))
         .mutants(

@@ -2,28 +2,35 @@
 
 use std::any::TypeId;
 use std::cell::RefCell;
+use std::sync::Once;
 
 use althing::machine::Machine;
 use althing::observe::History;
 
-use crate::base::panics::catch;
+use crate::base::dice::mix;
+
 use crate::declare::cluster::Cluster;
 use crate::record;
 use crate::space::Space;
 use crate::space::flaw::Flaw;
-use crate::space::state::Action;
 use crate::tools::testing::Failure;
 use crate::trace::Trace;
 use crate::verify::declaration;
-use crate::walk::{CodedWalk, Violation, choices};
+use crate::walk::{Violation, Walk, choices};
 
-/// A shorter input is continued at random. A fuzzer begins with a few bytes and lengthens them only slowly, so it would
-/// otherwise spend its first minutes on runs that are too short for most bugs.
-const MIN_STEPS: usize = 64;
+/// A short input is continued at random, once to each of these numbers of steps. A fuzzer begins with a few bytes and lengthens
+/// them only slowly, so it would otherwise spend its first minutes on runs that are too short for most bugs. And its own work
+/// for each input takes longer than one such run.
+const CONTINUATIONS: [usize; 4] = [128, 192, 256, 448];
 
-/// [`fuzz`] begins with a new space after this many states of single nodes, or this many combinations of them.
-const MAX_CELLS: usize = 50_000;
-const MAX_COMBINATIONS: usize = 500_000;
+/// A move has a few steps, or many where time passes. The moves of an input end after this many on average.
+const STEPS_PER_MOVE: usize = 64;
+
+/// The goals are checked after one in this many runs, because a fair run takes as long as several others.
+const RUNS_PER_FAIR_RUN: u64 = 16;
+
+/// [`fuzz`] begins with a new space after this many messages and crashes have got numbers. A larger one would be slower, too.
+const MAX_VALUES: usize = 8000;
 
 thread_local! {
     /// The space that [`fuzz`] keeps, and the function that has declared it.
@@ -32,8 +39,8 @@ thread_local! {
 
 /// The body of a fuzz target: `fuzz_target!(|bytes: &[u8]| fuzz(cluster, bytes))`.
 ///
-/// It does what [`cluster().fuzz(bytes)`](Space::fuzz) does, but it remembers the steps of earlier inputs, which is several
-/// times faster. It forgets them from time to time, so that its memory is bounded.
+/// It does what [`cluster().fuzz(bytes)`](Space::fuzz) does, but it declares the cluster only once, which is faster. Its memory
+/// is bounded.
 ///
 /// `cluster` must always declare the same cluster. So it is a function or a closure that captures nothing; anything else does
 /// not compile.
@@ -43,10 +50,11 @@ thread_local! {
 #[track_caller]
 pub fn fuzz<M: Machine, H: History<M>, F: Fn() -> Cluster<M, H> + 'static>(cluster: F, bytes: &[u8]) {
     const { assert!(size_of::<F>() == 0, "pass a function, or a closure that captures nothing") };
-    let is_small =
-        |space: &Space| space.behaviour.counts().0 < MAX_CELLS && space.tables.nodes.len() < MAX_COMBINATIONS;
-    let kept = KEPT.take().filter(|(owner, space)| *owner == TypeId::of::<F>() && is_small(space));
-    let space = kept.map_or_else(|| cluster().into_space().without_digests(), |(_, space)| space);
+    let space = match KEPT.take().filter(|(owner, _)| *owner == TypeId::of::<F>()) {
+        Some((_, space)) if space.behaviour.size() > MAX_VALUES => space.anew(),
+        Some((_, space)) => space,
+        None => cluster().into_space().without_digests(),
+    };
     space.fuzz(bytes);
     KEPT.set(Some((TypeId::of::<F>(), space)));
 }
@@ -72,8 +80,11 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 }
 
 impl Space {
-    /// Runs the bytes of a fuzzer. It takes one step for each two bytes, and checks the invariants after each. If that makes
-    /// fewer than 64 steps, the others are drawn with the bytes as a seed. Witnesses and liveness goals are not checked.
+    /// Runs the bytes of a fuzzer. Each four bytes are one *move*: an event, and some of the messages that follow from it. A
+    /// short run is then continued at random, up to four times and to at most 448 steps, with the bytes as a seed. The invariants
+    /// are checked after each step, and the [liveness goals](Cluster::eventually) after one run in 16. Witnesses are not checked.
+    ///
+    /// A goal that is [only not reached in time](Walk::unreached) is no failure. The first time, a note on standard error says so.
     ///
     /// The same bytes give the same run and the same story in every process, whatever this space was used for before.
     ///
@@ -94,58 +105,89 @@ impl Space {
         if let Some(space) = self.by_pasts() {
             return space.try_fuzz(bytes);
         }
-        let codes = codes(bytes);
-        run_codes(self, &codes).map(drop).map_err(|defect| {
-            let trace = tell(self, &codes, &defect);
-            Failure::new(trace.to_string(), Some(trace))
-        })
-    }
-}
-
-/// Takes a step for each code, and returns the steps.
-pub(super) fn run_codes(space: &Space, codes: &[u16]) -> Result<Vec<Action>, Defect> {
-    declaration::misdeclared(space).map_err(Defect::Flaw)?;
-    let mut walk = CodedWalk::new(space);
-    match catch(|| walk.follow(codes)) {
-        Ok(Ok(is_over)) if is_over && walk.actions().is_empty() => {
-            declaration::idle(space).map_err(Defect::Flaw)?
+        let codes: Vec<_> = bytes.as_chunks().0.iter().map(|code| u32::from_le_bytes(*code)).collect();
+        let hash = bytes.iter().fold(0, |hash, byte| mix(hash, (*byte).into()));
+        let mut script = Script { max_steps: codes.len() * STEPS_PER_MOVE, codes, ..Script::default() };
+        let mut given = 0;
+        for steps in CONTINUATIONS {
+            if steps <= given {
+                continue;
+            }
+            let seed = mix(hash, steps as u64);
+            script.continuation = Some((seed, steps));
+            script.fair_run = seed.is_multiple_of(RUNS_PER_FAIR_RUN).then_some(seed);
+            let walk = script.run(self).map_err(|defect| {
+                let trace = script.tell(self, &defect);
+                Failure::new(trace.to_string(), Some(trace))
+            })?;
+            note_unreached(&walk);
+            // If the moves alone take more steps than this, shorter continuations would add nothing.
+            given = walk.actions().len();
         }
-        Ok(Ok(_)) => {}
-        Ok(Err(violation)) => return Err(Defect::Violation(violation)),
-        Err(panic) => {
-            let flaw = declaration::panic_in(space, walk.state());
-            let flaw = flaw.unwrap_or_else(|| Flaw::of_declaration(format!("the cluster {panic}")));
-            return Err(Defect::Panic(flaw.after(walk.actions().to_vec()), walk.actions().to_vec()));
+        Ok(())
+    }
+}
+
+/// Says once in a process that a goal was not reached in time.
+pub(super) fn note_unreached(walk: &Walk<'_>) {
+    static NOTE: Once = Once::new();
+    if let Some(goal) = walk.unreached() {
+        NOTE.call_once(|| {
+            eprintln!(
+                "althing-check: note: a fair run did not reach {goal} in time, which proves nothing; hunt() shows such a run"
+            );
+        });
+    }
+}
+
+/// Everything that decides a run.
+#[derive(Clone, Default)]
+pub(super) struct Script {
+    pub(super) codes: Vec<u32>,
+    pub(super) max_steps: usize,
+    /// The seed of further moves, and the number of steps at which they end.
+    pub(super) continuation: Option<(u64, usize)>,
+    /// The seed of the fair run. `None` if the goals are not checked.
+    pub(super) fair_run: Option<u64>,
+}
+
+impl Script {
+    pub(super) fn run<'a>(&self, space: &'a Space) -> Result<Walk<'a>, Defect> {
+        declaration::misdeclared(space).map_err(Defect::Flaw)?;
+        let mut walk = Walk::new(space);
+        // The first code only draws a style.
+        let has_moves = self.codes.len() > 1;
+        if has_moves || self.continuation.is_none() {
+            walk.play(&mut self.codes.iter().copied(), self.max_steps, &mut |_| false)?;
         }
+        if let Some((seed, steps)) = self.continuation {
+            walk.play(&mut choices(seed), steps, &mut |_| false)?;
+        }
+        if walk.actions().is_empty() && (has_moves && self.max_steps > 0 || self.continuation.is_some()) {
+            declaration::idle_at_first(space).map_err(Defect::Flaw)?;
+        }
+        self.fair_run.map_or(Ok(()), |seed| walk.check_goals(seed, &|| false))?;
+        Ok(walk)
     }
-    Ok(walk.actions().to_vec())
-}
 
-/// The shrunk trace of a defect that these codes lead to. Shrinking depends on how values are numbered, so it happens in
-/// a new space, unless the defect does not show there.
-pub(super) fn tell(space: &Space, codes: &[u16], defect: &Defect) -> Trace {
-    let anew = space.anew();
-    run_codes(&anew, codes).map_or_else(|again| again.trace(&anew), |_| defect.trace(space))
-}
-
-fn codes(bytes: &[u8]) -> Vec<u16> {
-    let mut codes: Vec<_> = bytes.as_chunks().0.iter().map(|code| u16::from_le_bytes(*code)).collect();
-    if let Some(missing) = MIN_STEPS.checked_sub(codes.len()) {
-        // FNV-1a, which is the same on every machine.
-        let mix = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3);
-        codes.extend(
-            choices(bytes.iter().fold(0xcbf2_9ce4_8422_2325, mix)).take(missing).map(|bits| bits as u16),
-        );
+    /// The shrunk trace of the defect that it leads to. Shrinking depends on how values are numbered, so it happens in
+    /// a new space, unless the defect does not show there.
+    pub(super) fn tell(&self, space: &Space, defect: &Defect) -> Trace {
+        let anew = space.anew();
+        self.run(&anew).map_or_else(|again| again.trace(&anew), |_| defect.trace(space))
     }
-    codes
 }
 
 /// What is wrong with a run.
 pub(super) enum Defect {
     Violation(Violation),
     Flaw(Flaw),
-    /// A function of the declaration panics after these steps.
-    Panic(Flaw, Vec<Action>),
+}
+
+impl From<Violation> for Defect {
+    fn from(violation: Violation) -> Self {
+        Self::Violation(violation)
+    }
 }
 
 impl Defect {
@@ -154,27 +196,14 @@ impl Defect {
     pub(super) fn property(&self) -> &'static str {
         match self {
             Self::Violation(violation) => violation.property,
-            Self::Flaw(flaw) | Self::Panic(flaw, _) => flaw.property,
+            Self::Flaw(flaw) => flaw.property,
         }
     }
 
-    /// Shrinking tries other runs, in which the declaration may panic. The run is then told as it is.
     fn trace(&self, space: &Space) -> Trace {
         match self {
-            Self::Violation(violation) => catch(|| violation.trace(space))
-                .unwrap_or_else(|_| space.trace(&violation.actions, violation.property)),
+            Self::Violation(violation) => violation.trace(space),
             Self::Flaw(flaw) => record::flaw(space, flaw),
-            Self::Panic(flaw, actions) => {
-                let shrunk = catch(|| {
-                    let actions =
-                        space.shrink(actions.clone(), |state| declaration::panic_in(space, state).is_some());
-                    Some(record::flaw(
-                        space,
-                        &declaration::panic_in(space, &space.follow(&actions)?)?.after(actions),
-                    ))
-                });
-                shrunk.ok().flatten().unwrap_or_else(|| record::flaw(space, flaw))
-            }
         }
     }
 }

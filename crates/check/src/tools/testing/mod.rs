@@ -3,8 +3,8 @@
 //! | to | write | it checks |
 //! |---|---|---|
 //! | explore every state | [`cluster().test()`](crate::Space::test) | invariants, witnesses and liveness goals |
-//! | fuzz with cargo-fuzz | [`fuzz(cluster, bytes)`](fn@fuzz) | invariants, in the run that the bytes name |
-//! | draw runs with proptest | `cluster().runs(steps)`, with the feature `proptest` | invariants, in random runs |
+//! | fuzz with cargo-fuzz | [`fuzz(cluster, bytes)`](fn@fuzz) | invariants and liveness goals, in the runs that the bytes name |
+//! | draw runs with proptest | `cluster().runs(steps)`, with the feature `proptest` | invariants and liveness goals, in random runs |
 //!
 //! All three fail with the story of the violation.
 //!
@@ -35,8 +35,10 @@
 //! does not need, cargo-fuzz works on stable Rust:
 //!
 //! ```sh
-//! cargo fuzz run TARGET --sanitizer none
+//! cargo fuzz run TARGET --sanitizer none --no-trace-compares -- -entropic=0
 //! ```
+//!
+//! The other two options only save time. The bytes make choices, so the fuzzer learns nothing from comparisons.
 //!
 //! The fuzzer saves a failing input in a file. Add the file to that command to see the story again, or pass its bytes to
 //! [`try_fuzz`](crate::Space::try_fuzz) in a test. If your machine itself panics and `RUST_BACKTRACE` is set, libFuzzer stops

@@ -9,7 +9,7 @@ use proptest::prelude::{Strategy, TestCaseError, any};
 
 use crate::declare::cluster::Cluster;
 use crate::space::Space;
-use crate::tools::testing::fuzz::{run_codes, tell};
+use crate::tools::testing::fuzz::{Script, note_unreached};
 use crate::trace::Trace;
 
 /// Draws runs of the cluster.
@@ -36,8 +36,18 @@ impl Space {
     pub fn runs(&self, steps: usize) -> impl Strategy<Value = Run> + use<> {
         let space = Arc::new(self.without_digests());
         // A smaller code is no simpler, so only the list shrinks.
-        let codes = proptest::collection::vec(any::<u16>().no_shrink(), 0..=steps);
-        codes.prop_map(move |codes| Run { space: space.clone(), codes })
+        let code = any::<u32>().no_shrink();
+        // The first code draws the habits of the run, so it stays while the others go.
+        let codes = (code, proptest::collection::vec(code, 0..=steps));
+        // A move has several steps, so this limit shrinks too. Most runs begin with the full one.
+        let max_steps = (0..=steps.saturating_mul(4)).prop_map(move |limit| limit.min(steps));
+        (codes, max_steps).prop_map(move |((first, others), max_steps)| {
+            let codes = [first].into_iter().chain(others).collect();
+            Run {
+                space: space.clone(),
+                script: Script { codes, max_steps, continuation: None, fair_run: Some(first.into()) },
+            }
+        })
     }
 }
 
@@ -46,16 +56,17 @@ impl Space {
 pub struct Run {
     /// It computes nothing. Each use takes a new space, so that memory does not grow with the number of cases.
     space: Arc<Space>,
-    codes: Vec<u16>,
+    script: Script,
 }
 
 impl Run {
-    /// Checks the invariants after each step. Witnesses and liveness goals are not checked.
+    /// Checks the invariants after each step, and then the [liveness goals](Cluster::eventually) in one fair run. Witnesses are
+    /// not checked.
     ///
     /// # Errors
-    /// The name of the invariant that is violated.
+    /// The name of the invariant that is violated, or of a goal that is missed for ever.
     pub fn check(&self) -> Result<(), TestCaseError> {
-        let checked = run_codes(&self.space.anew(), &self.codes).map(drop);
+        let checked = self.script.run(&self.space.anew()).map(|walk| note_unreached(&walk));
         checked.map_err(|defect| TestCaseError::fail(format!("{} is violated", defect.property())))
     }
 
@@ -63,9 +74,9 @@ impl Run {
     /// `property` is empty.
     pub fn trace(&self) -> Trace {
         let space = self.space.anew();
-        match run_codes(&space, &self.codes) {
-            Ok(actions) => space.trace(&actions, ""),
-            Err(defect) => tell(&space, &self.codes, &defect),
+        match self.script.run(&space) {
+            Ok(walk) => space.trace(walk.actions(), ""),
+            Err(defect) => self.script.tell(&space, &defect),
         }
     }
 }

@@ -66,6 +66,21 @@ impl End {
 }
 
 impl Calm {
+    /// Stands for all states that a [random run](super::sample) has passed by. No node runs, and nothing can happen.
+    pub(super) fn unexplored() -> Self {
+        Self {
+            cells: [0; MAX_NODES],
+            ages: SmallVec::new(),
+            flight: Flight::new(),
+            first: None,
+            up: NodeSet::EMPTY,
+        }
+    }
+
+    pub(super) fn is_explored(&self) -> bool {
+        !self.up.is_empty()
+    }
+
     pub(super) fn has_first(&self) -> bool {
         self.first.is_some()
     }
@@ -193,26 +208,30 @@ pub(super) fn draws<'a>(space: &'a Space, state: &Calm) -> &'a [u32] {
     choices.find(|choices| !choices.is_empty()).map_or(&[], Vec::as_slice)
 }
 
-/// Calls `add` with everything that can happen next, and the state after it. Nothing can if runs are not followed further.
-pub(super) fn go_on(space: &Space, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
+/// Gets something that can happen, and a function that computes the state after it.
+pub(super) type Add<'a> = dyn FnMut(Happens, &dyn Fn() -> Calm) + 'a;
+
+/// Calls `add` with everything that can happen next. Nothing can if runs are not followed further.
+pub(super) fn go_on(space: &Space, state: &Calm, add: &mut Add<'_>) {
     if is_beyond(space, state) {
         return;
     }
     if state.first.is_none() && state.flight.is_empty() {
         let may =
             state.up.iter().filter(|first| space.behaviour.may_be_first(&state.cells, state.up, *first));
-        return may.for_each(|first| add(SILENT, Calm { first: Some(first), ..state.clone() }));
+        return may.for_each(|first| add(SILENT, &|| Calm { first: Some(first), ..state.clone() }));
     }
+    let step = |add: &mut Add<'_>, stimulus| add(stimulus, &|| after(space, state.clone(), stimulus));
     if deadlines(space, state).next().is_some() {
-        return deadlines(space, state).for_each(|timer| add(timer, after(space, state.clone(), timer)));
+        return deadlines(space, state).for_each(|timer| step(add, timer));
     }
     if let draws @ [_, ..] = draws(space, state) {
-        return draws.iter().for_each(|choice| add(*choice, after(space, state.clone(), *choice)));
+        return draws.iter().for_each(|choice| step(add, *choice));
     }
     deliver_any(space, state, add);
     let mut is_idle = state.flight.is_empty();
     for due in state.up.iter().filter_map(|node| space.offers(state.cells[node.index()]).due) {
-        add(due, after(space, state.clone(), due));
+        step(add, due);
         is_idle = false;
     }
     let Some(first) = state.first else { return };
@@ -225,35 +244,36 @@ pub(super) fn go_on(space: &Space, state: &Calm, add: &mut impl FnMut(Happens, C
         if *age < timer.ticks[usize::from(node != first)] {
             *age += 1;
         } else if timer.is_open {
-            add(timer.stimulus, after(space, state.clone(), timer.stimulus));
+            step(add, timer.stimulus);
             is_idle &= !timer.is_punctual;
         }
     }
     if is_idle && !ages.is_empty() {
-        let mut later = Calm { ages, ..state.clone() };
-        for node in state.up.iter().filter(|_| space.settings.is_timed) {
-            later.cells[node.index()] = space.ticked(state.cells[node.index()]);
-        }
-        add(TICK, later);
+        add(TICK, &|| {
+            let mut later = Calm { ages: ages.clone(), ..state.clone() };
+            for node in state.up.iter().filter(|_| space.settings.is_timed) {
+                later.cells[node.index()] = space.ticked(state.cells[node.index()]);
+            }
+            later
+        });
     }
 }
 
-/// Calls `add` with each message that can arrive, and the state after it.
-fn deliver_any(space: &Space, state: &Calm, add: &mut impl FnMut(Happens, Calm)) {
-    let mut arrive = |message, rest: Calm| match state.up.contains(space.node_of(message)) {
-        true => add(message, after(space, rest, message)),
-        false => add(SILENT, rest),
+/// Calls `add` with each message that can arrive.
+fn deliver_any(space: &Space, state: &Calm, add: &mut Add<'_>) {
+    let mut arrive = |message, take: &dyn Fn(&mut Flight)| {
+        let is_heard = state.up.contains(space.node_of(message));
+        add(if is_heard { message } else { SILENT }, &|| {
+            let mut rest = state.clone();
+            take(&mut rest.flight);
+            if is_heard { after(space, rest, message) } else { rest }
+        });
     };
     if space.is_ordered() {
-        for message in space.arrivals(&state.flight) {
-            let mut rest = state.clone();
-            space.take(&mut rest.flight, message);
-            arrive(message, rest);
-        }
+        space.arrivals(&state.flight).for_each(|it| arrive(it, &|flight| space.take(flight, it)));
     } else {
-        for place in 0..state.flight.len() {
-            let mut rest = state.clone();
-            arrive(rest.flight.remove(place), rest);
+        for (place, message) in state.flight.iter().enumerate() {
+            arrive(*message, &|flight| _ = flight.remove(place));
         }
     }
 }

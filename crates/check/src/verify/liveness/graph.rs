@@ -8,6 +8,7 @@ use super::calm::{Calm, End, Happens};
 use super::runs::Runs;
 use super::stale::Stale;
 use crate::base::limits::{Cut, LOOK, Progress, memory_held};
+use crate::space::Space;
 use crate::verify::liveness::calm;
 
 /// The reductions to try. If one turns out not to apply, the graph is built again without it.
@@ -55,7 +56,8 @@ impl LivenessCheck<'_> {
         };
         let starts = ends.iter().flat_map(|end| calm::calm(space, end)).map(merged);
         let successors = |state: &Calm, next: &mut Vec<_>| {
-            calm::go_on(space, state, &mut |happens, mut state| {
+            calm::go_on(space, state, &mut |happens, after| {
+                let mut state = after();
                 if reductions.drops_stale
                     && !calm::is_beyond(space, &state)
                     && calm::draws(space, &state).is_empty()
@@ -69,12 +71,15 @@ impl LivenessCheck<'_> {
         let fewer = match Runs::explore(starts, successors, go_on) {
             _ if first_matters.get() => Reductions { merges_firsts: false, ..reductions },
             None => return Err(cut.unwrap_or(Cut::Interrupt)),
-            Some(graph) if stale.were_all_stale() => {
-                let graph = graph.with_urgency(|state| calm::deadlines(space, state).next().is_some());
-                return Ok(graph.with_chance(|state| !calm::draws(space, state).is_empty()));
-            }
+            Some(graph) if stale.were_all_stale() => return Ok(with_instants(space, graph)),
             Some(_) => Reductions { drops_stale: false, ..reductions },
         };
         self.calm_graph(ends, fewer, stop)
     }
+}
+
+/// Marks the states in which a deadline or a draw comes before everything else.
+pub(super) fn with_instants(space: &Space, graph: Runs<Calm, Happens>) -> Runs<Calm, Happens> {
+    let graph = graph.with_urgency(|state| calm::deadlines(space, state).next().is_some());
+    graph.with_chance(|state| !calm::draws(space, state).is_empty())
 }

@@ -27,6 +27,7 @@ mod graph;
 mod probe;
 mod report;
 mod runs;
+pub(crate) mod sample;
 mod stale;
 mod story;
 
@@ -234,8 +235,7 @@ pub(crate) fn judge_liveness(
     let unknown = |&(name, _)| GoalReport { name, status: Status::Unknown, missing: 0, trace: None };
     findings.report.goals = declared.settings.goals.iter().map(unknown).collect();
     let watcher = Watcher::new(&space, limits);
-    let is_of_goal = declared.settings.only.as_deref().is_some_and(|name| declared.is_goal(name));
-    let checked = if is_of_goal { Ok(()) } else { declaration::misnamed(declared) };
+    let checked = if declared.is_only_for_goal() { Ok(()) } else { declaration::misnamed(declared) };
     let checked = checked.and_then(|()| {
         unless_flawed(&space, limits, || {
             LivenessCheck::new(&space, &watcher).explore_calm(&mut findings, is_reduced)
@@ -353,7 +353,7 @@ fn ends(
 fn judge_goal(space: &Space, graph: &Runs<Calm, Happens>, goal: usize) -> (usize, Option<Miss>) {
     let mut reached = Vec::with_capacity(graph.len());
     for (number, state) in (0..).zip(graph.states()) {
-        match catch(|| space.behaviour.has_reached(goal, &state.cells, state.up)) {
+        match catch(|| !state.is_explored() || space.behaviour.has_reached(goal, &state.cells, state.up)) {
             Ok(is_reached) => reached.push(is_reached),
             Err(panic) => {
                 let (start, before) = graph.way_to(number);

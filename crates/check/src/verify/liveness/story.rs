@@ -2,10 +2,10 @@
 
 use althing::node::NodeSet;
 
-use super::LivenessCheck;
 use super::calm::{Calm, End, Happens, SILENT, TICK};
 use super::graph::Reductions;
-use super::runs::{Lasso, Runs};
+use super::runs::Runs;
+use super::{LivenessCheck, Miss};
 use crate::base::limits::Limits;
 use crate::search::towards::run_to;
 use crate::space::Space;
@@ -28,77 +28,108 @@ impl LivenessCheck<'_> {
     /// may have other names. `None` if a limit is reached first.
     pub(super) fn told_miss(&self, end: &End, goal: usize) -> Option<Trace> {
         let Self { space, watcher } = *self;
-        let (name, _) = space.settings.goals[goal];
         let wanted = calm::represented_end(space, end.clone());
         let end_in = |state: &State| {
             calm::ends_in(space, state).find(|end| calm::represented_end(space, end.clone()) == wanted)
         };
         let is_there = |state: &State| end_in(state).is_some();
         let limits = Limits { watch: None, ..watcher.remaining() };
-        let (mut before, mut state) = run_to(space, &is_there, &limits)?;
+        let (before, state) = run_to(space, &is_there, &limits)?;
         // From here on with the nodes' own names.
         let every_message = Reductions { merges_firsts: true, drops_stale: false };
         let graph = self.calm_graph(&[end_in(&state)?], every_message, &mut || false).ok()?;
-        let (lasso, panic) = judge_goal(space, &graph, goal).1?;
-        if state.cut != 0 {
-            state = space.apply(&state, Action::Heal)?;
-            before.push(Action::Heal);
-        }
-        let mut cause = told_end(space, &graph, &lasso, &state, before.len());
-        // With ordered links, lost messages would be in the way of later ones.
-        while space.is_ordered()
-            && !space.settings.keeps_messages()
-            && let Some(&oldest) = space.flight(&state.network).first()
-        {
-            state = space.apply(&state, Action::Lose(oldest))?;
-            before.push(Action::Lose(oldest));
-        }
-        let up = graph.state(lasso.start).up;
-        let mut fits = tell_from(space, &mut state, up, &lasso.before, &mut before);
-        space.rehearse(&before).ok()?;
-        cause.extend(space.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
-        if let Some(panic) = panic {
-            return Some(space.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
-        }
-        cause = format!("the goal is missed although {cause}");
-        // The budgets that timers spend must run out, too.
-        for _ in 0..ROUNDS + space.settings.budgets.finite() {
-            let start = state.clone();
-            let mut cycle = Vec::new();
-            fits = fits && tell_from(space, &mut state, up, &lasso.cycle, &mut cycle);
-            if fits && state == start && !cycle.is_empty() {
-                space.rehearse(&[&before[..], &cycle.repeat(ROUNDS)].concat()).ok()?;
-                return Some(space.lasso(&before, &cycle, name).because(&cause));
-            }
-            before.extend(cycle);
-        }
-        if !fits {
-            cause += "\nthe story ends early, because a link is full; a larger capacity in ordered_links() shows more";
-        } else if lasso.cycle.is_empty() {
-            cause += "\nat the end, no message is in flight and no timer is armed";
-        }
-        space.rehearse(&before).ok()?;
-        Some(space.trace(&before, name).because(&cause))
+        tell(space, (before, state), &graph, judge_goal(space, &graph, goal).1?, goal)
     }
 }
 
-/// What no step shows: when faults end, what is lost then, and who is down.
-fn told_end(
+/// The story of a miss in this graph, after the actions in `before` have led to the state where faults end.
+pub(super) fn tell(
     space: &Space,
+    (mut before, mut state): (Vec<Action>, State),
     graph: &Runs<Calm, Happens>,
-    lasso: &Lasso<Happens>,
-    state: &State,
+    (lasso, panic): Miss,
+    goal: usize,
+) -> Option<Trace> {
+    let (name, _) = space.settings.goals[goal];
+    let mut cause = end_faults(space, (&mut before, &mut state), graph.state(lasso.start))?;
+    let up = graph.state(lasso.start).up;
+    let mut fits = tell_from(space, &mut state, up, &lasso.before, &mut before);
+    space.rehearse(&before).ok()?;
+    cause.extend(space.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
+    if let Some(panic) = panic {
+        return Some(space.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
+    }
+    cause = format!("the goal is missed although {cause}");
+    // The budgets that timers spend must run out, too.
+    for _ in 0..ROUNDS + space.settings.budgets.finite() {
+        let start = state.clone();
+        let mut cycle = Vec::new();
+        fits = fits && tell_from(space, &mut state, up, &lasso.cycle, &mut cycle);
+        if fits && state == start && !cycle.is_empty() {
+            space.rehearse(&[&before[..], &cycle.repeat(ROUNDS)].concat()).ok()?;
+            return Some(space.lasso(&before, &cycle, name).because(&cause));
+        }
+        before.extend(cycle);
+    }
+    if !fits {
+        cause +=
+            "\nthe story ends early, because a link is full; a larger capacity in ordered_links() shows more";
+    } else if lasso.cycle.is_empty() {
+        cause += "\nat the end, no message is in flight and no timer is armed";
+    }
+    space.rehearse(&before).ok()?;
+    Some(space.trace(&before, name).because(&cause))
+}
+
+/// The story of a run that was given up after these events, without the goal.
+pub(super) fn tell_unreached(
+    space: &Space,
+    (mut before, mut state): (Vec<Action>, State),
+    (start, happens): (&Calm, &[Happens]),
+    goal: usize,
     steps: usize,
-) -> String {
+) -> Option<Trace> {
+    let end = end_faults(space, (&mut before, &mut state), start)?;
+    tell_from(space, &mut state, start.up, happens, &mut before);
+    let cause = format!(
+        "{end}\nthe run was given up {steps} fair steps later, of which the first are shown\n\
+         no state has repeated, so a longer run may still reach the goal"
+    );
+    Some(space.trace(&before, space.settings.goals[goal].0).because(&cause))
+}
+
+/// Adds the actions that end the faults. Returns what no step shows.
+fn end_faults(
+    space: &Space,
+    (before, state): (&mut Vec<Action>, &mut State),
+    start: &Calm,
+) -> Option<String> {
+    if state.cut != 0 {
+        *state = space.apply(state, Action::Heal)?;
+        before.push(Action::Heal);
+    }
+    let text = told_end(space, start, state, before.len());
+    // With ordered links, lost messages would be in the way of later ones.
+    while space.is_ordered()
+        && !space.settings.keeps_messages()
+        && let Some(&oldest) = space.flight(&state.network).first()
+    {
+        *state = space.apply(state, Action::Lose(oldest))?;
+        before.push(Action::Lose(oldest));
+    }
+    Some(text)
+}
+
+/// When faults end, what is lost then, and who is down.
+fn told_end(space: &Space, start: &Calm, state: &State, steps: usize) -> String {
     let mut text = match steps {
         0 => "faults end before the first step".to_owned(),
         _ => format!("faults end after step {steps}"),
     };
-    let up = graph.state(lasso.start).up;
-    for node in space.nodes().iter().filter(|node| !up.contains(*node)) {
+    for node in space.nodes().iter().filter(|node| !start.up.contains(*node)) {
         text += &format!("\n{node} is down from then on");
     }
-    let flight = graph.state(lasso.start).end().flight;
+    let flight = &start.flight;
     let matters =
         |message: &u32| !flight.contains(&space.copy(*message, 0)) && !space.step(state, *message).is_quiet;
     let lost: Vec<_> = state.network.iter().filter(matters).collect();

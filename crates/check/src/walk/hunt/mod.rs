@@ -1,10 +1,14 @@
 //! Looks for a counterexample within a time limit: searches with growing bounds take turns with random walks.
 
 mod ladder;
+mod occurred;
+mod report;
+
+pub use report::Hunt;
+#[cfg(feature = "cli")]
+pub(crate) use report::tell_unreached;
 
 use std::cmp::Reverse;
-use std::convert::Infallible;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,46 +19,40 @@ use crate::space::Space;
 use crate::space::behaviour::Behaviour;
 use crate::space::digests::DIGEST;
 use crate::space::flaw::DECLARATION;
+use crate::space::live::LiveRun;
 use crate::space::settings::Settings;
-use crate::verify::caveats::{common_caveats, endless_pasts, unchecked};
+use crate::verify::caveats::{GOALS_UNCHECKED, common_caveats, endless_pasts, unchecked};
 use crate::verify::findings::Findings;
+use crate::verify::liveness::sample::asked_goals;
 use crate::verify::report::Status;
-use crate::verify::scope::Scope;
-use crate::verify::{Searched, Verifier, declaration, guarded};
-use self::ladder::{Ladder, Rung, split};
-use crate::walk::search::sample;
-use crate::walk::{Draw, Purpose, Walk};
+use crate::verify::{blamed, declaration, flawed};
+use crate::walk::search::Sample;
+use crate::walk::violation::misnamed;
+use crate::walk::{Draw, Purpose, Violation, Walk};
+use ladder::{Ladder, Rung, split};
+use occurred::{Occurred, Round};
 
 const DEFAULT_TIME: Duration = Duration::from_secs(60);
-/// A search may take this long, or a quarter of the time so far.
-const SHORTEST_TURN: Duration = Duration::from_millis(250);
+/// A search or a round of walks may take this long, or a quarter of the time so far.
+const SHORTEST_TURN: Duration = Duration::from_millis(100);
 /// Each round begins with a new space, so that memory does not grow.
 const WALKS_PER_ROUND: u64 = 32;
+/// If a hunt has searched all that was declared, but cannot do so for its goals, it takes at least this many walks.
+const MIN_WALKS_WITH_GOALS: u64 = 2048;
 /// Searches share their numbered states of nodes, up to this many. New numbers would mean testing the first steps for
 /// determinism again, which takes longer than a small search.
 const MAX_SHARED_CELLS: usize = 100_000;
-/// How many of the completed bounds are printed.
-const SHOWN: usize = 5;
-
-/// The result of a [hunt](Space::hunt). It prints as a report.
-#[derive(Clone, Debug)]
-#[must_use = "a hunt that finds a bug does not panic"]
-pub struct Hunt {
-    counterexample: Option<Findings>,
-    completed: Vec<Scope>,
-    declared: Scope,
-    invariants: Vec<&'static str>,
-    unwitnessed: Vec<&'static str>,
-    caveats: Vec<String>,
-    walks: u64,
-    progress: Progress,
-}
 
 struct Hunter {
     space: Space,
     shared: Arc<dyn Behaviour>,
     watcher: Watcher,
     ladder: Ladder,
+    occurred: Occurred,
+    /// How long the fair runs have taken, and the walks before them.
+    fair_time: Duration,
+    walk_time: Duration,
+    rounds: usize,
     hunt: Hunt,
 }
 
@@ -69,22 +67,42 @@ impl Space {
     ///
     /// `Contract` is always checked, so a panic ends any hunt.
     ///
-    /// It never says that a property holds, and it checks no liveness goals. Which counterexample comes first can depend on the
-    /// speed of the machine. To look past a known bug, hunt for [one property](Self::only).
+    /// After a walk the faults end, and a fair run must reach the [liveness goals](crate::Cluster::eventually). A run that can
+    /// go on for ever without a goal is a counterexample. One that is given up before any state repeats is only
+    /// [reported](Hunt::unreached). Once all that was declared is searched, so are the goals.
+    ///
+    /// It never says that a property holds. Shrinking a counterexample can take it past its time.
+    /// Which counterexample comes first can depend on the
+    /// speed of the machine. To look past a known bug, hunt for [one property or goal](Self::only).
     pub fn hunt(&self, limits: &Limits) -> Hunt {
         let mut hunter =
             Hunter::new(self, &Limits { time: limits.time.or(Some(DEFAULT_TIME)), ..limits.clone() });
         let mut searching = Duration::ZERO;
         hunter.walk();
-        while let Some(rung) = hunter.ladder.next().filter(|_| !hunter.is_over()) {
+        // Pasts never repeat, so a search of goals needs a digest.
+        let mut may_search_goals = !self.settings.is_by_past;
+        // The other searches check no goal.
+        let has_searches = !self.is_only_for_goal();
+        if !has_searches
+            && std::mem::take(&mut may_search_goals)
+            && !hunter.is_over()
+            && hunter.search_goals()
+        {
+            return hunter.finish();
+        }
+        while !hunter.is_over() {
             let start = hunter.watcher.elapsed();
             // Endless pasts allow a search only while no message is sent.
             let is_futile = hunter.ladder.has_postponed && endless_pasts(&hunter.space).is_some();
-            if 2 * searching > start || is_futile {
-                hunter.walk();
-            } else {
-                hunter.search(rung);
-                searching += hunter.watcher.elapsed() - start;
+            match hunter.ladder.next() {
+                Some(rung) if has_searches && 2 * searching <= start && !is_futile => {
+                    hunter.search(rung);
+                    searching += hunter.watcher.elapsed() - start;
+                }
+                None if hunter.hunt.goals.is_empty() => break,
+                None if std::mem::take(&mut may_search_goals) && hunter.search_goals() => break,
+                None if hunter.hunt.walks >= MIN_WALKS_WITH_GOALS => break,
+                Some(_) | None => hunter.walk(),
             }
         }
         hunter.finish()
@@ -94,6 +112,7 @@ impl Space {
 /// Takes about as many random steps as a search has generated states, and a few hundred walks at least.
 pub(crate) fn walk_briefly(space: &Space, steps: usize, limits: &Limits) -> Option<Findings> {
     let mut hunter = Hunter::new(space, limits);
+    hunter.hunt.goals.clear();
     while (hunter.hunt.walks < 8 * WALKS_PER_ROUND || hunter.hunt.progress.states < steps)
         && !hunter.is_over()
     {
@@ -118,7 +137,11 @@ impl Hunter {
             declared: space.scope(),
             unwitnessed: names(true),
             invariants: names(false),
-            caveats: unchecked(&space, limits).collect(),
+            goals: asked_goals(&space).map(|goal| space.settings.goals[goal].0).collect(),
+            has_searched_goals: false,
+            unreached: Vec::new(),
+            unused_events: Vec::new(),
+            caveats: unchecked(&space, limits).filter(|it| !it.starts_with(GOALS_UNCHECKED)).collect(),
             walks: 0,
             progress: Progress::default(),
         };
@@ -126,6 +149,10 @@ impl Hunter {
             shared: space.behaviour.anew(),
             watcher: Watcher::new(&space, limits),
             ladder: Ladder::new(&space.settings),
+            occurred: Occurred::new(&space),
+            fair_time: Duration::ZERO,
+            walk_time: Duration::ZERO,
+            rounds: 0,
             space,
             hunt,
         }
@@ -143,6 +170,27 @@ impl Hunter {
         Limits { watch: Some(Arc::new(|_| {})), until: None, ..self.watcher.remaining() }
     }
 
+    fn turn(&self) -> Limits {
+        let limits = self.limits();
+        Limits {
+            time: limits.time.map(|left| left.min(SHORTEST_TURN.max(self.watcher.elapsed() / 4))),
+            ..limits
+        }
+    }
+
+    /// Checks the goals in every run, within half of the time that is left. Returns whether it has got a verdict.
+    fn search_goals(&mut self) -> bool {
+        let space = self.space.anew();
+        let limits = self.limits();
+        let findings = space.verify_liveness(&Limits { time: limits.time.map(|left| left / 2), ..limits });
+        let mut goals = findings.goals.iter().filter(|goal| self.hunt.goals.contains(&goal.name));
+        if let Some((name, trace)) = goals.find_map(|goal| Some((goal.name, goal.trace.clone()?))) {
+            self.hunt.counterexample = Some(blamed(&space, name, trace, self.watcher.elapsed()));
+        }
+        self.hunt.has_searched_goals = findings.cut.is_none();
+        self.hunt.has_searched_goals
+    }
+
     fn at(&self, rung: &[u8]) -> Space {
         let (budgets, faults) = split(rung);
         self.space.variant(Settings { budgets, faults, ..self.space.settings.clone() }, self.shared.clone())
@@ -153,10 +201,13 @@ impl Hunter {
             self.shared = self.shared.anew();
         }
         let space = self.at(&rung);
-        let mut limits = self.limits();
-        limits.time = limits.time.map(|left| left.min(SHORTEST_TURN.max(self.watcher.elapsed() / 4)));
+        let limits = self.turn();
+
+        let start = self.watcher.elapsed();
         let findings = space.verify(&limits);
+        let time = self.watcher.elapsed() - start;
         self.count(&findings.progress);
+        self.occurred.add_search(&findings.coverage);
         let has = |name, status| findings.properties.iter().any(|it| it.name == name && it.status == status);
         self.hunt.unwitnessed.retain(|name| !has(*name, Status::Witnessed));
         // Small budgets may allow no step at all. The walks report any other flaw of the declaration.
@@ -165,9 +216,9 @@ impl Hunter {
             && declaration::idle(&space).is_err();
         if is_idle || findings.is_complete() && !findings.is_violated() {
             self.note(common_caveats(&space, &findings.progress, None, &self.watcher));
-            self.ladder.complete(rung, findings.progress.states);
+            self.ladder.complete(rung, time);
         } else if !findings.is_violated() {
-            self.ladder.postpone(rung, findings.progress.states);
+            self.ladder.postpone(rung, time);
         } else if findings.properties.iter().all(|it| it.status != Status::Violated || it.name == DIGEST) {
             self.note([
                 "the digest omits something, so the hunt went on without it; verify() shows what".into()
@@ -180,30 +231,74 @@ impl Hunter {
         }
     }
 
-    /// Only a round that has met something is judged like a check, which repeats its first steps many times.
     fn walk(&mut self) {
-        let space = &self.space.without_digests();
-        let limits = self.limits();
-        let watcher = Watcher::new(space, &limits);
-        let seeds = self.hunt.walks..self.hunt.walks + WALKS_PER_ROUND;
-        self.hunt.walks = seeds.end;
-        let ladder = &self.ladder;
-        let round = || sample(space, seeds.clone().map(|seed| draw_walk(space, ladder, seed)), &watcher);
-        match catch(round) {
-            Ok(round) if round.cut != Some(Cut::Found) => {
-                let met = space.claims().iter().zip(&round.found).filter(|(_, way)| way.is_some());
-                met.for_each(|(claim, _)| self.hunt.unwitnessed.retain(|name| *name != claim.name));
-                self.count(&round.progress);
-            }
-            met => {
-                let conclude = || {
-                    Verifier::new(space, &watcher)
-                        .conclude(met.unwrap_or_else(|_| round()), Searched::AtRandom)
-                };
-                let Ok(findings) = guarded(space, &limits, || Ok::<_, Infallible>(conclude()));
-                self.hunt.counterexample = Some(findings).filter(|it| it.is_violated());
+        // The pasts of foreign nodes never repeat, so only a digest can show that a goal is missed for ever.
+        let seeks_cycle = self.space.settings.digests.is_some()
+            && !self.hunt.unreached.is_empty()
+            && self.rounds.is_multiple_of(2);
+        let space = &if seeks_cycle { self.space.anew() } else { self.space.without_digests() };
+        self.rounds += 1;
+        if let Err(flaw) = misnamed(space).and_then(|()| declaration::misdeclared(space)) {
+            self.hunt.counterexample = Some(flawed(space, &flaw, self.watcher.elapsed()));
+            return;
+        }
+        let watcher = Watcher::new(space, &self.turn());
+        let (mut sample, mut round) = (Sample::new(space, &watcher), Round::default());
+        let is_open = |index: &usize| self.hunt.unwitnessed.contains(&space.claims()[*index].name);
+        sample.unwitnessed &=
+            (0..space.claims().len()).filter(is_open).fold(0, |bits, index| bits | 1 << index);
+        let mut violation = None;
+        for seed in self.hunt.walks..self.hunt.walks + WALKS_PER_ROUND {
+            self.hunt.walks += 1;
+            violation = self.take_walk(space, seed, &mut sample, &mut round).err();
+            if violation.is_some() || sample.is_cut() {
+                break;
             }
         }
+        // Other rounds report everything else, without relying on the digest.
+        if let Some(violation) = violation.filter(|it| !seeks_cycle || space.is_goal(it.property)) {
+            // Shrinking tries other runs, in which the declaration may panic.
+            let findings = catch(|| sample.conclude(Some(violation.clone())));
+            let unshrunk = |_| blamed(space, violation.property, violation.trace(space), watcher.elapsed());
+            self.hunt.counterexample = Some(findings.unwrap_or_else(unshrunk));
+            return;
+        }
+        let met = space.claims().iter().zip(&sample.found).filter(|(_, way)| way.is_some());
+        met.for_each(|(claim, _)| self.hunt.unwitnessed.retain(|name| *name != claim.name));
+        self.occurred.add_round(space, &round);
+        self.count(&sample.progress);
+    }
+
+    fn take_walk<'a>(
+        &mut self,
+        space: &'a Space,
+        seed: u64,
+        sample: &mut Sample<'a>,
+        round: &mut Round,
+    ) -> Result<(), Violation> {
+        let start = self.watcher.elapsed();
+        let (mut walk, steps) = draw_walk(space, &self.ladder, seed);
+        let see = &mut |run: &LiveRun<'_>| {
+            round.see(run);
+            0
+        };
+        sample.take(&mut walk, seed, steps, see)?;
+        let end = self.watcher.elapsed();
+        self.walk_time += end - start;
+        // A fair run that never settles takes as long as many walks, which must not starve the invariants.
+        let has_time = self.hunt.unreached.is_empty() || self.fair_time <= self.walk_time;
+        if self.hunt.goals.is_empty() || sample.is_cut() || !has_time {
+            return Ok(());
+        }
+        let is_late = || self.watcher.limits.time.is_some_and(|time| self.watcher.elapsed() >= time);
+        walk.check_goals(seed, &is_late)?;
+        if walk.unreached().is_some_and(|goal| self.hunt.unreached.iter().all(|it| it.property != goal)) {
+            let trace = walk.tell_unreached(&is_late);
+            self.hunt.unreached.extend(trace);
+        } else {
+            self.fair_time += self.watcher.elapsed() - end;
+        }
+        Ok(())
     }
 
     fn count(&mut self, more: &Progress) {
@@ -229,12 +324,15 @@ impl Hunter {
         self.ladder.completed.sort_by_key(|rung| Reverse(size(rung)));
         self.hunt.completed = self.ladder.completed.iter().map(|rung| self.at(rung).scope()).collect();
         self.hunt.progress.elapsed = self.watcher.elapsed();
+        if self.hunt.counterexample.is_none() {
+            self.hunt.unused_events = self.occurred.missing();
+        }
         self.hunt
     }
 }
 
-/// Swarm testing (Groce et al. 2012): many bugs need one kind of event, and the absence of another.
-fn draw_walk<'a>(space: &'a Space, ladder: &Ladder, seed: u64) -> (Walk<'a>, u64, usize) {
+/// A walk with some of the budgets and faults, and its greatest length.
+fn draw_walk<'a>(space: &'a Space, ladder: &Ladder, seed: u64) -> (Walk<'a>, usize) {
     let mut draw = Draw::new(seed, Purpose::Bounds);
     let size = |(&least, &most): (&u8, &u8)| {
         let some = draw.within(0..=most.into());
@@ -242,75 +340,7 @@ fn draw_walk<'a>(space: &'a Space, ladder: &Ladder, seed: u64) -> (Walk<'a>, u64
     };
     let sizes = ladder.bottom.iter().zip(&ladder.top).map(size);
     let mut walk = Walk::new(space);
-    (walk.state.budgets, walk.state.left) = split(&sizes.collect::<Rung>());
-    let steps = draw.one_of([30, 60, 120, 500]);
-    // A node that falls far behind is common in practice, and rare if each step is drawn by itself.
-    let paused = space.nodes().iter().nth(draw.within::<u8>(0..=2 * u64::from(space.nodes().len())).into());
-    let [later, length] = [steps / 2, steps].map(|most| draw.within::<u64>(0..=most) as usize);
-    let start = draw.one_of([0, later]);
-    walk.pause = paused.map(|node| (node, start..start + length));
-    walk.max_repeats = draw.one_of([0, 0, 0, 1, 2, 5, 50]);
-    // The same goes for many messages that arrive in reverse.
-    walk.sent = draw.one_in(3).then(Vec::new);
-    (walk, seed, steps as usize)
-}
-
-impl Hunt {
-    /// The check that has found a violation, or a flaw of the declaration.
-    pub fn counterexample(&self) -> Option<&Findings> {
-        self.counterexample.as_ref()
-    }
-
-    /// The largest budgets and faults within which every run was searched. None of them includes another.
-    pub fn completed(&self) -> &[Scope] {
-        &self.completed
-    }
-
-    /// The `sometimes` properties that no run has made true. A hunt that misses one has examined too little.
-    pub fn unwitnessed(&self) -> &[&'static str] {
-        &self.unwitnessed
-    }
-}
-
-impl fmt::Display for Hunt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Progress { elapsed, states, .. } = self.progress;
-        if let Some(findings) = &self.counterexample {
-            return write!(f, "The hunt has ended after {elapsed:.1?}.\n{findings}");
-        }
-        writeln!(
-            f,
-            "The hunt has found no counterexample in {elapsed:.1?}, with {states} steps in searches and {} walks.",
-            self.walks
-        )?;
-        match &self.completed[..] {
-            [] => writeln!(f, "No search was completed. Does every timer and input have a budget?")?,
-            [all] if *all == self.declared => {
-                writeln!(f, "Every run within the declared bounds was searched; verify() gives a verdict.")?
-            }
-            completed => {
-                writeln!(f, "Every run was searched only within these bounds:")?;
-                completed.iter().take(SHOWN).try_for_each(|scope| writeln!(f, "  {}", sizes(scope)))?;
-                if completed.len() > SHOWN {
-                    writeln!(f, "  and {} others", completed.len() - SHOWN)?;
-                }
-            }
-        }
-        write!(f, "\nDeclared:\n{}\n  invariants  {}", self.declared, self.invariants.join(", "))?;
-        self.unwitnessed.iter().try_for_each(|name| write!(f, "\nnote: no run has reached `{name}`"))?;
-        self.caveats.iter().try_for_each(|caveat| write!(f, "\nnote: {caveat}"))
-    }
-}
-
-/// The budgets and faults that are not 0.
-fn sizes(scope: &Scope) -> String {
-    let name = |index| scope.budget_name(index).map_or_else(|| format!("budget {index}"), String::from);
-    let budgets = scope.budgets.iter().enumerate().map(|(index, size)| (name(index), *size));
-    let mut faults = scope.faults;
-    let faults = faults
-        .named()
-        .map(|(name, count)| (if scope.breaks && name == "losses" { "breaks" } else { name }.into(), *count));
-    let sizes: Vec<_> =
-        budgets.chain(faults).filter(|it| it.1 > 0).map(|(name, size)| format!("{name}: {size}")).collect();
-    if sizes.is_empty() { "no budget and no fault".into() } else { sizes.join(", ") }
+    let rest = walk.run.rest();
+    (rest.budgets, rest.left) = split(&sizes.collect::<Rung>());
+    (walk, draw.one_of([30, 60, 120, 500]))
 }

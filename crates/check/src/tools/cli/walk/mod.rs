@@ -16,7 +16,7 @@ use crate::tools::cli::session::{LimitArgs, Session, progress_bar};
 use crate::tools::cli::verdict::Verdict;
 use crate::tools::cli::{Program, selection};
 use crate::tools::model::{Model, Mutant};
-use crate::walk::{Kind, Walk};
+use crate::walk::{Kind, Walk, tell_unreached};
 use print::Summary;
 use seeds::{Seeds, Shard};
 
@@ -25,6 +25,9 @@ A walk takes one random step after another and checks every invariant after each
 the model has any, and phases of calm and storm. In a storm the faults that the cluster allows are frequent: nodes
 crash, timers expire late, and the network loses, repeats and delays messages or is cut in two. A walk ends early
 if nothing can change any more.
+
+Then the faults end, and one fair run must reach the liveness goals, if the cluster has any. A run that can go on
+for ever without a goal is a violation. One that is given up before any state repeats only gets a note.
 
 The same seed and options always give the same walk. Long walks get slower, so rather take more seeds.
 
@@ -81,8 +84,10 @@ struct Walked {
     crashes: usize,
     /// How often each transition was taken.
     transitions: Vec<(&'static str, usize)>,
-    /// The invariant that is violated.
+    /// The invariant or the goal that is violated.
     violated: Option<&'static str>,
+    /// The goal that was not reached in time.
+    unreached: Option<&'static str>,
 }
 
 pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, CommandError> {
@@ -93,11 +98,9 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, Command
     let seeds = args.seeds.count(args.shard);
     let walk = |job: u64| {
         let course = (job / seeds) as usize;
-        let is_stopped = || {
-            steps.fetch_add(1, Ordering::Relaxed);
-            stop.load(Ordering::Relaxed)
-        };
+        let is_stopped = || stop.load(Ordering::Relaxed);
         let walked = courses[course].walk(args.seeds.get(args.shard, job % seeds), args, is_stopped);
+        steps.fetch_add(walked.iter().flatten().map(|walked| walked.steps).sum(), Ordering::Relaxed);
         walked.map(|walked| Some(Walked { course, ..walked? }))
     };
     let (mut summary, bar) = (Summary::new(&courses, seeds), progress_bar());
@@ -131,7 +134,10 @@ fn courses<'a>(
     let is_selected = |model: &Model| selected.iter().any(|it| std::ptr::eq(it.model, model));
     let courses: Vec<_> = match &args.mutant {
         Some(name) => {
-            let mutants = program.mutants(models, Some(name), |model| &model.mutants)?.into_iter();
+            let mutants = program.mutants(models, Some(name), |model| &model.mutants);
+            let of_goals =
+                |error| program.mutants(models, Some(name), |it| &it.liveness_mutants).or(Err(error));
+            let mutants = mutants.or_else(of_goals)?.into_iter();
             mutants.map(|(model, mutant)| Course { model, mutant: Some(mutant) }).collect()
         }
         None => models.iter().map(|model| Course { model, mutant: None }).collect(),
@@ -165,6 +171,7 @@ impl Course<'_> {
             crashes: taken(Kind::is_crash),
             transitions: walk.transitions().collect(),
             violated,
+            unreached: walk.unreached(),
         }))
     }
 
@@ -180,20 +187,27 @@ impl Course<'_> {
             writeln!(stdout(), "{}", self.to_json(walked))?;
         }
         let tells = is_news && !args.output.json;
-        if walked.violated.is_none() || !(tells || args.output.saves()) {
+        if !(tells || walked.violated.is_some() && args.output.saves()) {
             return Ok(());
         }
         // Only now, take the same walk again and look for the steps that matter.
         let (bounds, space) = self.draw(walked.seed, args)?;
-        let Err(violation) = Walk::new(&space).wander(walked.seed, args.steps, || false) else {
+        let title = selection::titled(&format!("{}, seed {}", self.name(), walked.seed), self.model, &bounds);
+        let mut walk = Walk::new(&space);
+        let Err(violation) = walk.wander(walked.seed, args.steps, || false) else {
+            if let Some(trace) = walk.unreached_trace() {
+                writeln!(stdout(), "{title}: {}\n", tell_unreached(&trace))?;
+            }
             return Ok(());
         };
         let (trace, mutant) = (violation.trace(&space), self.mutant.map(|mutant| mutant.name));
         let name = format!("{}-{}", self.name(), walked.seed);
-        args.output.save(&name, &trace, &self.model.header(&bounds, mutant))?;
+        let header = match space.is_goal(violation.property) {
+            true => self.model.endless_header(&bounds, mutant),
+            false => self.model.header(&bounds, mutant),
+        };
+        args.output.save(&name, &trace, &header)?;
         if tells {
-            let title =
-                selection::titled(&format!("{}, seed {}", self.name(), walked.seed), self.model, &bounds);
             args.output.tell(&title, &name, &trace)?;
         }
         Ok(())

@@ -15,17 +15,18 @@ impl Course<'_> {
     /// The line of a walk. It depends on nothing but the model, the seed and the options that change the walk.
     pub(super) fn to_json(self, walked: &Walked) -> Value {
         json!({
-            "model": self.model.name,
-            "mutant": self.mutant.map(|mutant| mutant.name),
-            "seed": walked.seed,
-            "bounds": walked.bounds,
-            "steps": walked.steps,
-            "faults": walked.faults,
-            "crashes": walked.crashes,
-            "transitions": walked.transitions.iter().copied().collect::<BTreeMap<_, _>>(),
-            "property": walked.violated,
-            "ok": walked.violated.is_none(),
-        })
+                   "model": self.model.name,
+                   "mutant": self.mutant.map(|mutant| mutant.name),
+                   "seed": walked.seed,
+                   "bounds": walked.bounds,
+                   "steps": walked.steps,
+                   "faults": walked.faults,
+                   "crashes": walked.crashes,
+                   "transitions": walked.transitions.iter().copied().collect::<BTreeMap<_, _>>(),
+                   "property": walked.violated,
+                   "unreached": walked.unreached,
+        "ok": walked.violated.is_none(),
+               })
     }
 }
 
@@ -45,6 +46,8 @@ struct Total<'a> {
     transitions: BTreeMap<&'static str, usize>,
     /// The seeds that violate each property.
     violated: BTreeMap<&'static str, BTreeSet<u64>>,
+    /// The seeds after which each goal was not reached in time.
+    unreached: BTreeMap<&'static str, BTreeSet<u64>>,
 }
 
 impl<'a> Summary<'a> {
@@ -57,11 +60,12 @@ impl<'a> Summary<'a> {
             crashes: 0,
             transitions: BTreeMap::new(),
             violated: BTreeMap::new(),
+            unreached: BTreeMap::new(),
         };
         Self { seeds, totals: courses.iter().map(total).collect() }
     }
 
-    /// Returns whether this walk is the first of its course to violate its property.
+    /// Returns whether this walk is the first of its course to violate its property, or to leave its goal unreached.
     pub(super) fn add(&mut self, walked: &Walked) -> bool {
         let total = &mut self.totals[walked.course];
         total.walks += 1;
@@ -71,8 +75,11 @@ impl<'a> Summary<'a> {
         for (name, times) in &walked.transitions {
             *total.transitions.entry(name).or_default() += times;
         }
-        let Some(property) = walked.violated else { return false };
-        let seeds = total.violated.entry(property).or_default();
+        let seeds = match (walked.violated, walked.unreached) {
+            (Some(property), _) => total.violated.entry(property).or_default(),
+            (None, Some(goal)) => total.unreached.entry(goal).or_default(),
+            (None, None) => return false,
+        };
         seeds.insert(walked.seed);
         seeds.len() == 1
     }
@@ -104,6 +111,9 @@ impl<'a> Summary<'a> {
             let name = total.course.name();
             for (property, seeds) in &total.violated {
                 writeln!(out, "{name}: {property} is violated by {}", listed(seeds))?;
+            }
+            for (goal, seeds) in &total.unreached {
+                writeln!(out, "{name}: {goal} was not reached in time after {}", listed(seeds))?;
             }
             if total.walks > 0 && total.steps == 0 {
                 writeln!(out, "{name}: no walk took a step, so only the initial state was checked")?;

@@ -1,7 +1,10 @@
-//! Runs the bytes as a walk of a cluster that replicates a log, and checks every invariant after every
-//! step.
+//! Runs the bytes as a walk of a cluster, and checks every invariant after every step.
 #![no_main]
 
-use althing_fuzz_bodies::raft_walk;
+use std::sync::LazyLock;
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| raft_walk(bytes));
+use althing_fuzz_bodies::walks::{Walks, raft};
+
+static WALKS: LazyLock<Walks> = LazyLock::new(|| Walks::from_env(raft()));
+
+libfuzzer_sys::fuzz_target!(init: LazyLock::force(&WALKS), |bytes: &[u8]| WALKS.run(bytes));

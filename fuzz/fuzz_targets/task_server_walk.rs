@@ -1,6 +1,10 @@
-//! Runs the bytes as a walk of the task server and its agents, and checks every invariant after every step.
+//! Runs the bytes as a walk of a cluster, and checks every invariant after every step.
 #![no_main]
 
-use althing_fuzz_bodies::task_server_walk;
+use std::sync::LazyLock;
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| task_server_walk(bytes));
+use althing_fuzz_bodies::walks::{Walks, task_server};
+
+static WALKS: LazyLock<Walks> = LazyLock::new(|| Walks::from_env(task_server()));
+
+libfuzzer_sys::fuzz_target!(init: LazyLock::force(&WALKS), |bytes: &[u8]| WALKS.run(bytes));

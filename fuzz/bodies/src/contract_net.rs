@@ -1,4 +1,4 @@
-//! The fuzz targets for the model `contract-net`.
+//! The target that decodes disks, events and traces for the model `contract-net`.
 
 use std::num::NonZeroU32;
 use std::sync::LazyLock;
@@ -18,58 +18,15 @@ use althing::machine::{Durable, Event, Machine};
 use althing::node::NodeId;
 use althing::observe::{Cause, History, Step};
 use althing::outbox::{Op, Outbox};
+use althing_check::Model;
 use althing_check::trace::read_header;
-use althing_check::{Faults, Model};
-use althing_models::contract_net::{Bounds, model};
+use althing_models::contract_net::model;
 use arbitrary::{Result, Unstructured};
-
-use crate::walk;
 
 static MODEL: LazyLock<Model> = LazyLock::new(model);
 
 /// A manager or a contractor that follows the published rules.
 type Node = Participant<LowestCost>;
-
-/// Walks a contract net. The bytes are the numbers of contractors, tasks and rounds (one byte each), two
-/// bytes of flags, and the steps.
-///
-/// # Panics
-/// If an invariant is violated.
-pub fn contract_net_walk(bytes: &[u8]) {
-    let Some(([contractors, tasks, rounds, first, second], rest)) = bytes.split_first_chunk() else { return };
-    let flags = u16::from_be_bytes([*second, *first]);
-    let flag = |bit: u8| flags >> bit & 1 == 1;
-    let crashes = |bit| if flag(bit) { Faults::ENDLESS } else { 0 };
-    let bounds = Bounds {
-        contractors: 1 + contractors % 5,
-        tasks: 1 + u64::from(tasks % 3),
-        windows: tasks / 3 % 2 == 1,
-        rounds: 1 + rounds % 9,
-        claims: 99,
-        manager_crashes: crashes(0),
-        contractor_crashes: crashes(1),
-        bids: 1 + u64::from(flag(2)),
-        capacity: 1 + u8::from(flag(3)),
-        chain: flag(4),
-        idempotent: flag(5),
-        second_price: flag(6),
-        created: flag(7),
-        passes: flag(8),
-        lapses: flag(9),
-        failures: flag(10),
-        expiries: flag(11),
-        lost_leases: flag(12),
-        cancels: u64::from(flag(13)),
-        leaves: flag(14),
-        reduce: flag(15),
-        in_flight: true,
-        losses: Faults::ENDLESS,
-        duplicates: Faults::ENDLESS,
-        cuts: Faults::ENDLESS,
-        ..Bounds::DEFAULT
-    };
-    walk(&MODEL, &bounds, rest);
-}
 
 /// Reads the bytes as a trace file and as a ledger with a journal, if they begin like one. Otherwise they
 /// are a participant with some disk, and the events that it gets.

@@ -1,4 +1,4 @@
-//! The fuzz targets for the model `raft-election`.
+//! The target that decodes disks, events and traces for the model `raft-election`.
 
 use std::sync::LazyLock;
 
@@ -8,32 +8,14 @@ use althing::observe::{Cause, History, Step};
 use althing::outbox::{Op, Outbox};
 use althing::raft::election::invariants::{self, Elections};
 use althing::raft::election::{Ballot, Config, Role};
+use althing_check::Model;
 use althing_check::trace::read_header;
-use althing_check::{MAX_NODES, Model};
-use althing_models::election::{Bounds, Server, model};
+use althing_models::election::{Server, model};
 use arbitrary::{Arbitrary, Result, Unstructured};
 
-use crate::{Told, read_trace, walk};
+use crate::told::{Told, read_trace};
 
 static MODEL: LazyLock<Model> = LazyLock::new(model);
-
-/// Walks a cluster. The bytes are the number of servers, the bounds, and the steps.
-///
-/// # Panics
-/// If an invariant is violated.
-pub fn election_walk(bytes: &[u8]) {
-    let Some(([nodes, flags], rest)) = bytes.split_first_chunk() else { return };
-    let flag = |bit: u8| flags >> bit & 1;
-    let bounds = Bounds {
-        nodes: nodes % MAX_NODES as u8 + 1,
-        pre_vote: flag(0) == 1,
-        check_quorum: flag(1) == 1,
-        reduce: flag(2) == 1,
-        credentials: 1 + flag(3) + 2 * flag(4),
-        ..Bounds::ENDLESS
-    };
-    walk(&MODEL, &bounds, rest);
-}
 
 /// Reads the bytes as a trace file if they begin like one. Otherwise they are a server in any state,
 /// reachable or not, and the events that it gets.

@@ -5,101 +5,42 @@
 #![cfg(feature = "bodies")]
 #![forbid(unsafe_code)]
 
-use althing::machine::{Event, Machine};
-use althing::outbox::Op;
-use althing_check::bounds::NamedBounds;
-use althing_check::trace::{Happening, Header, Line, read_lines};
-use althing_check::{Model, Space};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+pub mod walks;
 
+#[cfg(feature = "inputs")]
 mod contract_net;
-mod drawn;
+#[cfg(feature = "inputs")]
 mod election;
+#[cfg(feature = "inputs")]
 mod frames;
+#[cfg(feature = "inputs")]
 mod journal;
 // The server's files have unit tests, which run with the server.
-#[cfg(not(test))]
+#[cfg(all(feature = "inputs", not(test)))]
 mod kv;
+#[cfg(feature = "inputs")]
 mod near;
+#[cfg(feature = "inputs")]
 mod raft;
+#[cfg(feature = "inputs")]
 mod table;
+#[cfg(feature = "inputs")]
+mod told;
 
-pub use contract_net::{contract_net_decode, contract_net_walk};
-pub use drawn::{paxos_walk, replicated_walk, task_plan_walk, task_server_walk};
-pub use election::{election_decode, election_walk};
+#[cfg(feature = "inputs")]
+pub use contract_net::contract_net_decode;
+#[cfg(feature = "inputs")]
+pub use election::election_decode;
+#[cfg(feature = "inputs")]
 pub use frames::frames_read;
+#[cfg(feature = "inputs")]
 pub use journal::journal_open;
-#[cfg(not(test))]
+#[cfg(all(feature = "inputs", not(test)))]
 pub use kv::resp_read;
 // The server's files look for each other here.
-#[cfg(not(test))]
+#[cfg(all(feature = "inputs", not(test)))]
 use kv::server::{command, memory, resp, text};
-pub use raft::{raft_decode, raft_walk};
+#[cfg(feature = "inputs")]
+pub use raft::raft_decode;
+#[cfg(feature = "inputs")]
 pub use table::table_read;
-
-/// Walks a model within these bounds.
-fn walk(model: &Model, bounds: &impl NamedBounds, steps: &[u8]) {
-    let text = bounds.text();
-    let space = model.space(&text).unwrap_or_else(|error| panic!("{text}: {error}"));
-    fuzz(model, &text, &space, steps);
-}
-
-/// [`Space::fuzz`], but the story names the model and its bounds.
-fn fuzz(model: &Model, bounds: &str, space: &Space, steps: &[u8]) {
-    space.try_fuzz(steps).unwrap_or_else(|failure| panic!("{} {bounds}: {failure}", model.name));
-}
-
-/// An event of a trace: something that happened to a node.
-enum Told<M: Machine> {
-    Event(Event<M>),
-    Restart,
-}
-
-/// The events in the lines after this header, for all nodes; the caller applies them all to a single
-/// node. Returns nothing if any line does not fit this machine.
-fn read_trace<M: Machine>(header: &Header, file: &[u8]) -> Vec<Told<M>>
-where
-    Event<M>: DeserializeOwned,
-    Op<M>: DeserializeOwned,
-{
-    let lines = read_lines(header, file).unwrap_or_default();
-    let told: serde_json::Result<Vec<_>> = lines.iter().map(read_line).collect();
-    told.unwrap_or_default().into_iter().flatten().collect()
-}
-
-fn read_line<M: Machine>(line: &Line) -> serde_json::Result<Option<Told<M>>>
-where
-    Event<M>: DeserializeOwned,
-    Op<M>: DeserializeOwned,
-{
-    let _: Vec<Op<M>> = typed(&line.effects)?;
-    Ok(match &line.input {
-        Happening::Event(event) | Happening::Duplicate(event) => Some(Told::Event(typed(event)?)),
-        Happening::Crash(event) => typed::<Event<M>>(event).map(|_| Some(Told::Restart))?,
-        Happening::Lose(event) => typed::<Event<M>>(event).map(|_| None)?,
-        Happening::Restart => Some(Told::Restart),
-        Happening::Cut(_) | Happening::Heal | Happening::Tick => None,
-    })
-}
-
-/// Converts a part of a trace to the machine's own type, by way of JSON.
-fn typed<T: DeserializeOwned>(written: &impl Serialize) -> serde_json::Result<T> {
-    serde_json::from_str(&serde_json::to_string(written)?)
-}
-
-#[cfg(test)]
-mod tests {
-    use althing_check::trace::read_header;
-    use althing_models::raft::{Server, model};
-
-    use super::*;
-
-    #[test]
-    fn the_traces_in_the_corpus_are_read_and_run_again() {
-        let mut file: &[u8] = include_bytes!("../../corpus/raft_decode/trace-3.jsonl");
-        let header = read_header(&mut file).expect("the file is a trace");
-        assert_eq!(model().replay(&header, file).expect("the trace conforms to the model").steps, 60);
-        assert!(read_trace::<Server>(&header, file).len() > 30);
-    }
-}

@@ -1,4 +1,4 @@
-//! The fuzz targets for the models `raft` and `raft-membership`.
+//! The target that decodes disks, events and traces for the models `raft` and `raft-membership`.
 
 use std::sync::LazyLock;
 
@@ -9,61 +9,20 @@ use althing::outbox::{Op, Outbox};
 use althing::raft::election::invariants::{Elections, check_quorum, leader_stickiness};
 use althing::raft::invariants;
 use althing::raft::{Batch, Command, Config, Disk, Index, Input, Membership, Message, Raft, Write};
+use althing_check::Model;
 use althing_check::cell::Cell;
 use althing_check::host::Host;
 use althing_check::trace::read_header;
-use althing_check::{MAX_NODES, Model};
-use althing_models::raft::{Bounds, membership_model, model};
+use althing_models::raft::{membership_model, model};
 use arbitrary::{Result, Unstructured};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::near::{self, Act};
-use crate::{Told, read_trace, walk};
+use crate::told::{Told, read_trace};
 
 static MODEL: LazyLock<Model> = LazyLock::new(model);
 static MEMBERSHIP_MODEL: LazyLock<Model> = LazyLock::new(membership_model);
-
-/// Walks a cluster that replicates a log. The bytes are the number of servers, two bytes of options and
-/// faults, one for the limits, five for the first and the later members, and the steps.
-///
-/// # Panics
-/// If an invariant is violated.
-pub fn raft_walk(bytes: &[u8]) {
-    let Some(([nodes, first, second, limits, voters, change, learners, other, high], rest)) =
-        bytes.split_first_chunk()
-    else {
-        return;
-    };
-    let flags = u16::from_be_bytes([*second, *first]);
-    let flag = |bit: u8| flags >> bit & 1 == 1;
-    let nodes = nodes % MAX_NODES as u8 + 1;
-    // A set of nine servers needs nine bits.
-    let members = |low: u8, bit: u8| (u64::from(low) | u64::from(high >> bit & 1) << 8) & ((1 << nodes) - 1);
-    let change = members(*change, 0);
-    let bounds = Bounds {
-        nodes,
-        pre_vote: flag(0),
-        check_quorum: flag(1),
-        prompt_commit: flag(2),
-        write_behind: flag(3),
-        reduce: flag(4),
-        compactions: flag(5),
-        transfers: flag(6),
-        unreachable: flag(7),
-        reads: 255 * u64::from(flag(8)),
-        again: flag(9),
-        log: 1 + 15 * u64::from(flag(10)) + 47 * u64::from(flag(11)),
-        message: 1 + u64::from(limits & 0xf),
-        flight: 1 + u64::from(limits >> 4),
-        voters: voters % (nodes + 1),
-        change,
-        learners: if change == 0 { 0 } else { members(*learners, 1) & !change },
-        second: members(*other, 2),
-        ..Bounds::ENDLESS
-    };
-    walk(&MODEL, &bounds, rest);
-}
 
 /// Reads the bytes as a trace file and as a disk with a journal, if they begin like one. Otherwise they
 /// are a disk, which may be damaged, and events for the server that starts from it.

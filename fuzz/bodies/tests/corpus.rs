@@ -1,53 +1,35 @@
 //! Runs the fuzzer's corpus as ordinary tests.
 
 use std::fs;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use althing::node::NodeId;
 use althing::raft::Disk;
+use althing_check::Model;
 use althing_check::bounds::NamedBounds as _;
 use althing_check::trace::Effect;
 use althing_check::walk::{Walk, choices};
+use althing_fuzz_bodies::walks::{self, Walks};
 use althing_fuzz_bodies::{
-    contract_net_decode, contract_net_walk, election_decode, election_walk, frames_read, journal_open,
-    paxos_walk, raft_decode, raft_walk, replicated_walk, resp_read, table_read, task_plan_walk,
-    task_server_walk,
+    contract_net_decode, election_decode, frames_read, journal_open, raft_decode, resp_read, table_read,
 };
 use althing_models::raft::{Bounds, model};
 use althing_test_size::sized;
 
 type Body = fn(&[u8]);
 
-/// The targets that walk a cluster, each with the bytes that choose the bounds of its seeds.
-const WALKS: [(&str, Body, &[&[u8]]); 7] = [
-    ("election_walk", election_walk, &[&[0, 0], &[1, 4], &[2, 0], &[2, 0x1f], &[4, 0x0b], &[8, 3]]),
-    (
-        "raft_walk",
-        raft_walk,
-        &[
-            &[0, 0xff, 0x0f, 0x42, 0, 0, 0, 0, 0],
-            &[1, 0x28, 0x04, 0x00, 1, 0b11, 0, 0b10, 0],
-            &[2, 0x00, 0x04, 0x00, 0, 0, 0, 0, 0],
-            &[2, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0],
-            &[4, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0],
-            &[8, 0xff, 0x0f, 0x42, 0, 0b11, 0b100, 0b110, 0],
-        ],
-    ),
-    (
-        "contract_net_walk",
-        contract_net_walk,
-        &[
-            &[0, 0, 8, 0x03, 0x1e],
-            &[1, 2, 8, 0xff, 0x7f],
-            &[2, 5, 8, 0x6c, 0x9f],
-            &[4, 2, 8, 0x10, 0x00],
-            &[2, 1, 8, 0x8f, 0x3e],
-        ],
-    ),
-    ("paxos_walk", paxos_walk, &[&[0, 0, 0], &[0, 1, 0], &[0, 2, 0], &[1, 0, 0], &[1, 1, 0], &[1, 2, 0]]),
-    ("replicated_walk", replicated_walk, &[&[0, 0], &[1, 0], &[2, 0], &[3, 0], &[4, 0], &[5, 0]]),
-    ("task_plan_walk", task_plan_walk, &[&[0, 0], &[1, 0], &[2, 0], &[3, 0], &[4, 0], &[5, 0]]),
-    ("task_server_walk", task_server_walk, &[&[0, 0], &[1, 0], &[2, 0], &[3, 0], &[4, 0], &[5, 0]]),
+/// The models of each target that walks, and a mutant of them.
+const WALKS: [(fn() -> Vec<Model>, &str); 9] = [
+    (walks::election, "old-vote"),
+    (walks::leadership, "leader-renews-alone"),
+    (walks::raft, "vote-after-reply"),
+    (walks::contract_net, "zombie"),
+    (walks::jobs, "jobs-stop-for-ever"),
+    (walks::paxos, "read-from-one"),
+    (walks::replicated, "effects-wait-for-nothing"),
+    (walks::task_plan, "plan-ignores-dependencies"),
+    (walks::task_server, "cancel-frees-touches"),
 ];
 
 const DECODERS: [(&str, Body); 3] = [
@@ -67,8 +49,8 @@ fn corpus(target: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../corpus").join(target)
 }
 
-/// Runs every `stride`-th file in the corpus of a target, up to `max_bytes` of each.
-fn replay(target: &str, run: Body, stride: usize, max_bytes: usize) {
+/// Runs every file in the corpus of a target.
+fn replay(target: &str, run: Body) {
     let folder = corpus(target);
     let mut files: Vec<_> = fs::read_dir(&folder)
         .unwrap_or_else(|error| panic!("{}: {error}", folder.display()))
@@ -76,28 +58,51 @@ fn replay(target: &str, run: Body, stride: usize, max_bytes: usize) {
         .collect();
     files.sort();
     assert!(files.len() >= 5, "{} has only {} files, expected at least 5", folder.display(), files.len());
-    for file in files.into_iter().step_by(stride) {
+    for file in files {
         // The output is shown if the test fails; the last file is the one that failed.
         println!("{}", file.display());
-        let mut bytes = fs::read(&file).expect("the file must be readable");
-        bytes.truncate(max_bytes);
-        run(&bytes);
+        run(&fs::read(&file).expect("the file must be readable"));
+    }
+}
+
+/// Random bytes. Some are too few for the bounds, and some are so many that nothing is continued.
+fn input(seed: u64) -> Vec<u8> {
+    choices(seed).take([4, 400, 1, 40][seed as usize % 4]).map(|bits| bits as u8).collect()
+}
+
+#[test]
+fn walks_violate_nothing() {
+    for (models, _) in WALKS {
+        let walks = Walks::new(models(), None).expect("no mutant is named");
+        (0..sized(2, 200)).for_each(|seed| walks.run(&input(seed)));
     }
 }
 
 #[test]
-fn the_corpus_of_walks_violates_nothing() {
-    WALKS.into_iter().for_each(|(target, run, _)| replay(target, run, sized(2, 1), sized(100, usize::MAX)));
+fn walks_tell_the_story_of_a_mutant() {
+    for (models, mutant) in WALKS {
+        let walks = Walks::new(models(), Some(mutant)).expect("the mutant exists");
+        let panic =
+            (0..2_000).find_map(|seed| catch_unwind(AssertUnwindSafe(|| walks.run(&input(seed)))).err());
+        let story =
+            panic.and_then(|it| it.downcast::<String>().ok()).unwrap_or_else(|| panic!("{mutant} survives"));
+        assert!(
+            story.starts_with(&format!("the mutant {mutant}: ")) && story.contains(" is violated"),
+            "{story}"
+        );
+    }
+    let unknown = Walks::new(walks::election(), Some("zombie")).err().expect("it is of another model");
+    assert!(unknown.to_string().contains("old-vote"), "{unknown}");
 }
 
 #[test]
 fn the_corpus_of_events_and_traces_breaks_no_contract() {
-    DECODERS.into_iter().for_each(|(target, run)| replay(target, run, 1, usize::MAX));
+    DECODERS.into_iter().for_each(|(target, run)| replay(target, run));
 }
 
 #[test]
 fn the_corpus_of_the_parsers_is_read_or_refused_cleanly() {
-    PARSERS.into_iter().for_each(|(target, run)| replay(target, run, 1, usize::MAX));
+    PARSERS.into_iter().for_each(|(target, run)| replay(target, run));
 }
 
 #[test]
@@ -105,25 +110,6 @@ fn inputs_may_end_anywhere() {
     let bytes: Vec<u8> = (0..=255_u8).map(|byte| byte.wrapping_mul(151)).collect();
     for end in (0..bytes.len()).filter(|end| *end < sized(16, 256) || end % 51 == 0) {
         DECODERS.into_iter().chain(PARSERS).for_each(|(_, run)| run(&bytes[..end]));
-    }
-    // After the bounds, all bytes are steps.
-    for end in 0..sized(12, 32) {
-        WALKS.into_iter().for_each(|(_, run, _)| run(&bytes[..end]));
-    }
-}
-
-/// Writes long random walks into the corpus. A fuzzer would take long to find them, because it makes inputs only slowly
-/// longer than its longest seed. Run it like the test below.
-#[test]
-#[ignore = "writes files into the corpus"]
-fn write_long_walks() {
-    for (target, run, all_bounds) in WALKS {
-        for (seed, bounds) in (0..).zip(all_bounds) {
-            let steps = choices(seed).take(800).map(|choice| choice as u8);
-            let bytes: Vec<u8> = bounds.iter().copied().chain(steps).collect();
-            run(&bytes);
-            fs::write(corpus(target).join(format!("long-{seed}")), bytes).expect("the corpus can be written");
-        }
     }
 }
 

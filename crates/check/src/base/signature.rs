@@ -15,7 +15,8 @@ pub(crate) struct Signature {
 
 impl Signature {
     pub(crate) fn of(value: &impl Hash) -> Self {
-        let mut signer = Signer::default();
+        // From 0, leading zeros would leave no trace.
+        let mut signer = Signer { contents: 1, ..Signer::default() };
         value.hash(&mut signer);
         Self { shape: signer.shape, contents: (signer.finish() >> 32) as u32 }
     }

@@ -151,6 +151,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// - leaves [`Machine::durable`] different from what was written to the disk.
     ///
     /// A check runs each of its first hundred distinct steps 40 times, later ones less often, and each at least twice.
+    /// A random run repeats only a sample of its steps.
     ///
     /// # Panics
     /// If there is no configuration, or more than [`MAX_NODES`].

@@ -95,7 +95,7 @@ impl Space {
 
     /// The same space, but it checks only the property with this name, and `Contract` and `DeadIsDead`,
     /// without which the search could not be trusted. Leaving out the others saves time. If no property has
-    /// this name, a check fails.
+    /// this name, a check fails. Random runs, hunts and checks of liveness also accept the name of a goal.
     #[must_use]
     pub fn only(mut self, name: &str) -> Self {
         self.settings.only = Some(name.to_owned());

@@ -118,8 +118,8 @@ impl<'a> Walk<'a> {
     /// ends earlier if nothing changes any more, or if `stop` returns true.
     ///
     /// Unless it was stopped, it then checks the [liveness goals](crate::Cluster::eventually): the faults end, here or after the
-    /// first few steps, and one fair run follows. That run is no part of the walk.
-    /// If it gives up without a verdict, [`unreached`](Self::unreached) says so.
+    /// first few steps, and one fair run follows. That run is no part of the walk. If it gives up without a verdict,
+    /// [`unreached`](Self::unreached) says so.
     ///
     /// # Errors
     /// The first invariant that is violated, or a goal that the fair run misses for ever.

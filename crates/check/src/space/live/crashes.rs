@@ -69,7 +69,6 @@ impl<'a> LiveRun<'a> {
         };
         let state = self.state_with(node, self.number(node), None);
         let Some(outcome) = space.outcome(&state, action) else { return Ok(false) };
-
         let sends = space.sends(outcome);
         self.sends.clear();
         self.sends.extend(sends.before_crash.iter().chain(sends.at_restart.iter().flatten()));
@@ -80,7 +79,7 @@ impl<'a> LiveRun<'a> {
             && outcome.causes.violated == 0
             && !self.transit.feels_crash(space);
         let breaks = action.stimulus().is_some_and(|it| self.transit.breaks(space, it));
-        if only_for_history && !self.is_curious()
+        if only_for_history && !self.compares_history()
             || !self.transit.advance(space, arrival, &self.sends, Some(outcome), self.actions.len())
         {
             return Ok(false);

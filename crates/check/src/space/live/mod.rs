@@ -26,10 +26,10 @@ pub(crate) use transit::{Envelope, Transit};
 const REPEAT_EVERY: usize = 16;
 const FIRST_REPEATS: usize = 4;
 
-/// A step or a crash that leaves its node and the network as they were is taken only if it changes the history. That takes long to tell once the
-/// history has grown, so after these first actions, only one in this many gets the chance, unless it has an output.
-const CURIOUS_ACTIONS: usize = 48;
-const CURIOUS_EVERY: usize = 32;
+/// A step or a crash that leaves its node and the network as they were is taken only if it changes the history. Comparing takes
+/// long once the history has grown. So after these first actions, only a sample of those without an output gets the chance.
+const HISTORY_COMPARED_FIRST: usize = 48;
+const HISTORY_COMPARED_EVERY: usize = 32;
 
 /// Recoverability is checked once in this many actions, because one check takes as long as many steps.
 const RECOVERY_EVERY: usize = 64;
@@ -55,7 +55,6 @@ pub(crate) struct LiveRun<'a> {
     /// The nodes that have an overdue timer, and those that have writes behind.
     pressed: NodeSet,
     writing: NodeSet,
-
     /// How often each node has changed.
     versions: [u32; MAX_NODES],
     actions: Vec<Action>,
@@ -89,7 +88,6 @@ impl<'a> LiveRun<'a> {
             phase: Phase::Running,
             pressed: NodeSet::EMPTY,
             writing: NodeSet::EMPTY,
-
             versions: [0; MAX_NODES],
             actions: Vec::new(),
             attempt: None,
@@ -293,7 +291,7 @@ impl<'a> LiveRun<'a> {
             return Err(Alarm);
         }
         let has_output = !tried.is_quiet && tried.traces > self.sends.len();
-        if only_for_history && !(self.is_curious() || has_output && space.settings.has_history) {
+        if only_for_history && !(self.compares_history() || has_output && space.settings.has_history) {
             // The step is left out, but what it has sent again counts as new, so that a burst delivers it.
             return Ok(false);
         }
@@ -301,7 +299,6 @@ impl<'a> LiveRun<'a> {
             // The caveats name the bounds that steps of the space have exceeded.
             self.parked[node.index()] = Some(space.step_of(self.number(node), stimulus).after);
         }
-
         let Some(transition) = self.nodes.commit(stimulus, only_for_history) else {
             return Ok(false);
         };
@@ -315,9 +312,9 @@ impl<'a> LiveRun<'a> {
         self.drop_dead(tried.changes_cell.then_some(node)).map(|()| true)
     }
 
-    fn is_curious(&self) -> bool {
+    fn compares_history(&self) -> bool {
         self.space.settings.has_history
-            && (self.actions.len() < CURIOUS_ACTIONS || self.tries % CURIOUS_EVERY == 1)
+            && (self.actions.len() < HISTORY_COMPARED_FIRST || self.tries % HISTORY_COMPARED_EVERY == 1)
     }
 
     /// Charges what [`Space::work_out`] does for a step, apart from a crash.
@@ -356,7 +353,6 @@ impl<'a> LiveRun<'a> {
 
     fn note_change(&mut self, node: NodeId) {
         self.versions[node.index()] += 1;
-
         let (is_pressed, is_writing) =
             if self.up.contains(node) { self.nodes.may_wait(node) } else { (false, false) };
         let set = |nodes: NodeSet, is_in| if is_in { nodes.with(node) } else { nodes.without(node) };
@@ -387,7 +383,6 @@ impl<'a> LiveRun<'a> {
         if self.up != self.space.nodes() && !self.offline().is_empty() {
             return self.judge_outage();
         }
-
         if self.nodes.hold(self.invariants[1], &self.transit) { Ok(()) } else { Err(Alarm) }
     }
 

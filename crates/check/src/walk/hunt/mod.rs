@@ -71,9 +71,8 @@ impl Space {
     /// go on for ever without a goal is a counterexample. One that is given up before any state repeats is only
     /// [reported](Hunt::unreached). Once all that was declared is searched, so are the goals.
     ///
-    /// It never says that a property holds. Shrinking a counterexample can take it past its time.
-    /// Which counterexample comes first can depend on the
-    /// speed of the machine. To look past a known bug, hunt for [one property or goal](Self::only).
+    /// It never says that a property holds. Which counterexample comes first can depend on the speed of the machine, and shrinking
+    /// it can outlast the time limit. To look past a known bug, hunt for [one property or goal](Self::only).
     pub fn hunt(&self, limits: &Limits) -> Hunt {
         let mut hunter =
             Hunter::new(self, &Limits { time: limits.time.or(Some(DEFAULT_TIME)), ..limits.clone() });
@@ -202,7 +201,6 @@ impl Hunter {
         }
         let space = self.at(&rung);
         let limits = self.turn();
-
         let start = self.watcher.elapsed();
         let findings = space.verify(&limits);
         let time = self.watcher.elapsed() - start;

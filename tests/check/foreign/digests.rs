@@ -213,6 +213,8 @@ fn the_disputed_past_leads_to_a_bug_that_walks_miss() {
 fn walks_and_the_fuzzer_see_what_even_the_audit_misses() {
     let space = cluster(Program::Counter(80), false, 2).into_space();
     cause(&space.verify_at_random(20, 500, &quiet()), "Good");
+    // The goal of this cluster can be missed too, which would end the hunt.
+    let space = space.only("Good");
     cause(space.hunt(&quiet()).counterexample().expect("it finds the bug"), "Good");
     let fuzz = |seed| {
         space.try_fuzz(&althing_check::walk::choices(seed).take(1000).map(|it| it as u8).collect::<Vec<_>>())

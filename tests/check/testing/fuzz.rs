@@ -167,7 +167,7 @@ fn a_walk_spends_no_choice_on_a_node_that_cannot_crash() {
         let mut walk = Walk::new(&space);
         // Both nodes send something, so that a restart would change either.
         walk.set_weights(Weights::new(Kind::ALL.map(|kind| u8::from(kind == Kind::Input))));
-        [0, u32::MAX].into_iter().try_for_each(|choice| walk.step(choice).map(drop)).expect("no violation");
+        choices(2).take(12).try_for_each(|choice| walk.step(choice).map(drop)).expect("no violation");
         walk.set_weights(Weights::new(Kind::ALL.map(|kind| u8::from(kind == Kind::Restart))));
         assert_eq!(walk.step(choice), Ok(Some(Action::Restart(1, 0))));
     }

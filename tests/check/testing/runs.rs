@@ -41,7 +41,8 @@ fn a_run_shrinks_for_an_assertion_of_your_own() {
         Ok(())
     });
     let Err(TestError::Fail(_, run)) = failed else { panic!("some run elects a leader") };
-    assert_eq!(run.trace().lines.len(), 3, "{run:?}");
+    // A timeout, a request and a vote. A move delivers its whole burst, which may reach the third node too.
+    assert!((3..=5).contains(&run.trace().lines.len()), "{run:?}");
 }
 
 #[test]

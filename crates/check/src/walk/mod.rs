@@ -244,7 +244,7 @@ impl<'a> Walk<'a> {
         let halt = catch(|| moves(&mut Scheduler::new(&mut self.run, &mut self.taken, watch)));
         if matches!(halt, Ok(Err(Halt::Alarm)) | Err(_)) {
             let violation = Violation::confirm(space, self.run.suspects());
-            // If the declaration panics, it does so again in the next step.
+            // A panic of the declaration can be ignored here, because the next step raises it again.
             _ = catch(|| self.run.resume(violation.actions.len()));
             return Err(violation);
         }

@@ -208,7 +208,7 @@ pub(super) fn draws<'a>(space: &'a Space, state: &Calm) -> &'a [u32] {
     choices.find(|choices| !choices.is_empty()).map_or(&[], Vec::as_slice)
 }
 
-/// Gets something that can happen, and a function that computes the state after it.
+/// A callback that receives an enabled event, and a function that computes its successor state.
 pub(super) type Add<'a> = dyn FnMut(Happens, &dyn Fn() -> Calm) + 'a;
 
 /// Calls `add` with everything that can happen next. Nothing can if runs are not followed further.

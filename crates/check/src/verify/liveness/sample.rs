@@ -27,7 +27,7 @@ const MIN_TICKS: usize = 32;
 /// It is also given up after it has chosen among this many events in all, which happens if its messages multiply.
 const MAX_OPTIONS: usize = 300_000;
 
-/// Each step of a node that is identified by its past takes longer than the last.
+/// A lower limit for nodes that are identified by their past, because their steps get slower as that past grows.
 const MAX_STATES_BY_PAST: usize = 500;
 
 /// How many ticks the goals must stay true before a run ends without a cycle, by schedule. Most runs are brief, because a
@@ -222,7 +222,7 @@ fn priority(space: &Space, state: &Calm, happens: Happens, place: usize, salt: u
         TICK => mix(salt, 0),
         // The choice of the first node.
         SILENT if state.flight.is_empty() => mix(salt, place as u64),
-        // Messages to a node that is down change nothing, in whatever order they vanish.
+        // Messages to a node that is down are dropped, so their order does not matter.
         SILENT => 0,
         stimulus => {
             let contents = space.behaviour.signature(stimulus).contents;

@@ -177,7 +177,7 @@ impl Hunter {
         }
     }
 
-    /// Checks the goals in every run, within half of the time that is left. Returns whether it has got a verdict.
+    /// Checks the goals in every run, within half of the time that is left. Returns whether it reached a verdict.
     fn search_goals(&mut self) -> bool {
         let space = self.space.anew();
         let limits = self.limits();

@@ -31,7 +31,7 @@ pub(super) struct Style {
     gaps: usize,
     /// For how many moves a gap lasts, on average.
     gap_length: usize,
-    /// One in this many broadcasts within a burst isolates its sender. 0 for none.
+    /// A broadcast within a burst isolates its sender with probability `1 / isolations`, or never if this is 0.
     isolations: usize,
 }
 

@@ -53,66 +53,22 @@
 //! | what can be requested, and the answers | [`request`] |
 //! | what is on the disk: the ledger, and the texts of the tasks | [`list`] |
 //! | what was promised, the options, and the versions of the data | [`server`] |
-//! | the names of capabilities, as numbers for the ledger | `skills` |
-//! | gives tasks to the agents that wait | `awarding` |
-//! | does that by expected cost, and lets tasks wait | `choosing` |
-//! | predicts which agents the open tasks need | `forecast` |
-//! | knows the agents that ask or work, and their bids | `team` |
-//! | records why an agent got a task | `explaining` |
-//! | learns from attempts | `learning` |
-//! | checks the kinds of tasks | `kinds` |
-//! | finds the tasks that they could have | `queue` |
-//! | handles an award until it ends | `holding` |
-//! | tells an agent about its task | `briefing` |
-//! | holds a task back between attempts | `delaying` |
-//! | passes on a task that agents put off | `turns` |
-//! | hands requests and timers to their handlers | `dispatch` |
-//! | adds tasks | `posting` |
-//! | edits and retries tasks | `amending` |
-//! | posts subtasks, and continues their parent | `splitting` |
-//! | forgets ended tasks | `tidying` |
+//! | handles requests and timers | `handlers` |
+//! | gives tasks to the agents that wait | `awards` |
+//! | forgets ended tasks, and upgrades a cluster | `upkeep` |
 //! | compares paths and patterns | [`touches`] |
-//! | decides what fits within the limits | `admission` |
-//! | measures tasks and agents | `size` |
-//! | keeps the requests that wait, and answers them | `waiters`, `waiting` |
-//! | keeps the leases, and what the choice of winners remembers | `leases`, `award_policy` |
 //! | the decisions, each with its source | `rules` |
-//! | answers readers and watchers | `reading` |
-//! | switches a cluster to version 2 | `upgrade` |
 //! | says why a task waits | [`why`] |
 
-mod admission;
-mod amending;
-mod award_policy;
-mod awarding;
-mod briefing;
-mod choosing;
-mod delaying;
-mod dispatch;
-mod explaining;
-mod forecast;
-mod holding;
-mod kinds;
-mod learning;
-mod leases;
+mod awards;
+mod handlers;
 pub mod list;
-mod posting;
-mod queue;
-mod reading;
 pub mod request;
 pub(crate) mod rules;
 pub mod server;
-mod size;
-mod skills;
-mod splitting;
-mod team;
-mod tidying;
 pub mod touches;
-mod turns;
-mod upgrade;
+mod upkeep;
 mod version_1;
-mod waiters;
-mod waiting;
 pub mod why;
 pub mod worker;
 
@@ -128,13 +84,13 @@ use crate::contract_net::message::Pricing;
 use crate::contract_net::rules::{Published, Rules};
 use crate::machine::{Event, Machine};
 use crate::outbox::{Outbox, Persistent};
-use award_policy::AwardPolicy;
-use leases::{Lease, Leases};
-use queue::Queue;
+use awards::award_policy::AwardPolicy;
+use awards::leases::{Lease, Leases};
+use awards::queue::Queue;
+use handlers::waiters::{Asking, Waiters};
+use handlers::waiting::Outlook;
 use server::{Change, Options, Purpose, State};
-use upgrade::{Forgetters, Upgrade};
-use waiters::{Asking, Waiters};
-use waiting::Outlook;
+use upkeep::upgrade::{Forgetters, Upgrade};
 
 pub use list::{Entry, TaskList, Write};
 pub use request::{Answer, Ask, Holding, Posting, Refusal, Request, TaskRef, View, Work};

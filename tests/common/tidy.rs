@@ -35,8 +35,8 @@ const FROM_CALLERS: [&str; 3] =
 const FLOATS: [&str; 6] = [
     "src/auction/cost_model/",
     "src/coordination/",
-    "src/task_market/choosing.rs",
-    "src/task_market/forecast.rs",
+    "src/task_market/awards/choosing.rs",
+    "src/task_market/awards/forecast.rs",
     "src/task_market/server/basis.rs",
     "src/task_market/server/experience.rs",
 ];

@@ -14,8 +14,8 @@ use crate::contract_net::ledger::{Command, Ledger, ReleaseReason};
 use crate::contract_net::terms::Terms;
 use crate::machine::Durable;
 use crate::task_market::Text;
-use crate::task_market::size::Sizes;
-use crate::task_market::skills::Skills;
+use crate::task_market::awards::skills::Skills;
+use crate::task_market::handlers::size::Sizes;
 use amend::Losses;
 
 /// The list, as it is on the disk.

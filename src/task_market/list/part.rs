@@ -6,8 +6,8 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use core::ops::Bound::{Excluded, Unbounded};
 
 use crate::contract_net::ids::{AgentId, TaskId};
+use crate::task_market::handlers::size;
 use crate::task_market::list::{Member, TaskList};
-use crate::task_market::size;
 
 /// A part ends with the task or agent with which it reaches one of these limits.
 const TASKS: usize = 1_000;

@@ -5,9 +5,10 @@ use alloc::vec::Vec;
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::ledger::{Command, Phase, ReleaseReason};
 use crate::machine::Durable;
+use crate::task_market::handlers::size;
 use crate::task_market::server::state::{MAX_BRANCHES, Promises};
 use crate::task_market::server::{Attempt, Change, Definition, Details, Outcome, Pause, Policy, Split};
-use crate::task_market::{TaskList, Text, Write, size};
+use crate::task_market::{TaskList, Text, Write};
 
 impl Promises {
     pub(super) fn apply(&mut self, list: &mut TaskList, write: &Write) {

@@ -165,8 +165,8 @@ impl crate::raft::Command for Write {
                     + note.len() as u64
             }
             Change::Kind(_, kind) => length(kind),
-            Change::Basis(..) => task_market::size::BASIS,
-            Change::Learn(..) => task_market::size::ENCODED_EXPERIENCE as u64,
+            Change::Basis(..) => task_market::handlers::size::BASIS,
+            Change::Learn(..) => task_market::handlers::size::ENCODED_EXPERIENCE as u64,
             Change::Upgrade(_)
             | Change::Policy(_)
             | Change::Stopped(_)

@@ -6,8 +6,9 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::contract_net::ids::{AgentId, Digest, Epoch, Money, TaskId};
+use crate::task_market::Text;
+use crate::task_market::handlers::size;
 use crate::task_market::server::Basis;
-use crate::task_market::{Text, size};
 
 /// Times are milliseconds since 1970, as [requests tell them](super::RequestExtension::now), and 0 if they are unknown.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]

@@ -8,10 +8,10 @@ use crate::contract_net::ids::{AgentId, Epoch, TaskId};
 use crate::contract_net::ledger::Phase;
 use crate::contract_net::message::Pricing;
 use crate::machine::Durable;
+use crate::task_market::handlers::size::{self, Sizes};
 use crate::task_market::server::details::DetailsMap;
 use crate::task_market::server::experience::Profiles;
 use crate::task_market::server::{Change, DEFAULT_KIND, Details, Experience, VERSION, Write};
-use crate::task_market::size::{self, Sizes};
 use crate::task_market::{TaskList, Text};
 
 /// For how many branches the list records a head.

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
-use crate::task_market::queue::Rank;
+use crate::task_market::awards::queue::Rank;
 use crate::task_market::touches::{Effort, Index, Pattern};
 
 /// The locked patterns. A lock blocks all other tasks, and a reservation only those that rank after its owner.

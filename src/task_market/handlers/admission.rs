@@ -1,0 +1,204 @@
+//! Decides what still fits into the list; see [Limits](crate::task_market::server#limits).
+
+use crate::contract_net::rules::Rules;
+use crate::task_market::handlers::size::{self, SHORT_NOTE, Sizes};
+use crate::task_market::server::{
+    self, AGENTS_IN_ONE_PART, Briefing, Definition, Exceeded, Limits, Rejection, Usage,
+};
+use crate::task_market::{Answer, Ask, Out, Refusal, TaskServer, Text, Work};
+
+// These keep every message below 16 MiB. The largest one has a task with its note and its result, and 4 MiB of others.
+const MAX_ITEM: usize = 4 << 20;
+const MAX_TEXT: usize = 2 << 20;
+const MAX_NAME: usize = 4 << 10;
+const MAX_REF: usize = 1_000;
+/// What the log counts for a name besides its bytes.
+const LOGGED_NAME: usize = 16;
+
+/// Why a request is turned down.
+pub(crate) enum Denial {
+    Refused(Refusal),
+    Exceeded(Exceeded),
+    /// With the refusal that a client of version 1 gets.
+    Rejected(Rejection, Refusal),
+}
+
+impl From<Rejection> for Denial {
+    /// Clients of version 1 cannot make the requests that get this.
+    fn from(rejection: Rejection) -> Self {
+        Self::Rejected(rejection, Refusal::Full(0))
+    }
+}
+
+impl From<Refusal> for Denial {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl<R: Rules> TaskServer<R> {
+    /// The size of the list, and its limits.
+    pub fn usage(&self) -> Usage {
+        let Sizes { tasks, results, agents, .. } = self.state.sizes();
+        Usage { tasks, results, agents, limits: self.limits(), is_paused: !self.may_award() }
+    }
+
+    fn limits(&self) -> Limits {
+        self.options.limits.unwrap_or(Limits { bytes: u64::MAX, agent_bytes: u64::MAX })
+    }
+
+    /// A limit that a [`TaskMarket`](crate::task_market::TaskMarket) doesn't have.
+    fn unless_unlimited(&self, most: usize) -> usize {
+        if self.options.limits.is_some() { most } else { usize::MAX }
+    }
+
+    /// How long a task, a result or a note may be.
+    pub(crate) fn longest_text(&self) -> usize {
+        self.options.list.bytes.min(self.unless_unlimited(MAX_TEXT))
+    }
+
+    pub(crate) fn deny(&mut self, number: u64, denial: Denial, out: &mut Out<R>) {
+        let is_full = matches!(
+            denial,
+            Denial::Refused(Refusal::Full(_)) | Denial::Exceeded(Exceeded::Bytes | Exceeded::Agents)
+        );
+        self.was_full |= is_full && self.state.version() > 1;
+        let mut answer = server::Answer::from(Answer::Refused(Refusal::Full(self.list().len())));
+        match denial {
+            Denial::Refused(refusal) => answer.answer = Answer::Refused(refusal),
+            Denial::Exceeded(limit) => {
+                (answer.more.usage, answer.more.exceeded) = (Some(self.usage().into()), Some(limit))
+            }
+            Denial::Rejected(rejection, refusal) => {
+                (answer.answer, answer.more.rejection) = (Answer::Refused(refusal), Some(rejection.into()));
+            }
+        }
+        self.answer(number, answer, out);
+    }
+
+    /// Whether the list has reached its limit in tasks or in bytes.
+    pub(crate) fn is_full(&self) -> bool {
+        self.list().len() >= self.options.list.tasks || self.state.sizes().total() >= self.limits().bytes
+    }
+
+    /// `extra` is how many bytes the list needs besides the tasks.
+    pub(crate) fn admit_tasks(&self, tasks: &[Definition], extra: u64) -> Result<(), Denial> {
+        let sizes = tasks.iter().map(|definition| self.checked_size(definition));
+        self.admit_bytes(extra + sizes.sum::<Result<u64, _>>()?)
+    }
+
+    /// A split is one write, so its tasks must fit into a message together.
+    pub(crate) fn admit_split(&self, tasks: &[Definition], extra: u64) -> Result<(), Denial> {
+        self.check_size(tasks.iter().map(logged_size).sum(), MAX_ITEM)?;
+        self.admit_tasks(tasks, extra)
+    }
+
+    pub(crate) fn admit_edit(&self, definition: &Definition, extra: u64) -> Result<(), Denial> {
+        let note = self.list().entry(definition.task).map_or(0, |entry| Sizes::of_reports(entry).tasks);
+        self.admit_bytes(
+            (self.checked_size(definition)? + note + extra)
+                .saturating_sub(self.list().size_of(definition.task).tasks),
+        )
+    }
+
+    fn checked_size(&self, definition: &Definition) -> Result<u64, Refusal> {
+        definition.entry.needs.iter().try_for_each(|name| self.check_size(name.len(), MAX_NAME))?;
+        self.check_size(logged_size(definition), MAX_ITEM)?;
+        Ok(Sizes::of_task(&definition.entry, &definition.terms).tasks)
+    }
+
+    fn admit_bytes(&self, more: u64) -> Result<(), Denial> {
+        let total = self.state.sizes().total().saturating_add(more);
+        if more == 0 || self.rules().has_room_for_tasks(total, self.limits().bytes) {
+            Ok(())
+        } else {
+            Err(Denial::Exceeded(Exceeded::Bytes))
+        }
+    }
+
+    /// Whether the list has room for the attempts that it has recorded.
+    pub(crate) fn has_room_for_history(&self) -> bool {
+        self.rules().has_room_for_note(self.state.sizes().total(), self.limits().bytes)
+    }
+
+    pub(crate) fn has_room_for_basis(&self) -> bool {
+        self.rules()
+            .has_room_for_note(self.state.sizes().total().saturating_add(size::BASIS), self.limits().bytes)
+    }
+
+    /// Whether the list can learn about one more agent or kind.
+    pub(crate) fn has_room_for_experience(&self) -> bool {
+        let agents = self.state.sizes().agents.saturating_add(size::EXPERIENCE);
+        self.rules().has_room_for_agents(agents, self.limits().agent_bytes)
+    }
+
+    /// The names of branches and commits.
+    pub(crate) fn check_name(&self, name: &str) -> Result<(), Refusal> {
+        self.check_size(name.len(), MAX_REF)
+    }
+
+    /// An agent may always ask with what the list has already.
+    pub(crate) fn admit_agent(&self, ask: &Ask) -> Result<(), Denial> {
+        let known = self.list().agent(&ask.agent).and_then(|agent| self.list().can(agent));
+        if known == Some(&ask.can) {
+            return Ok(());
+        }
+        if known.is_none() {
+            self.check_size(ask.agent.len(), MAX_NAME)?;
+        }
+        self.check_size(size::encoded_agent(&ask.agent, &ask.can) + LOGGED_NAME * ask.can.len(), MAX_ITEM)?;
+        let (before, own) = (self.state.sizes(), known.map(|can| Sizes::of_agent(&ask.agent, can)));
+        let after = before.minus(own.unwrap_or_default()).plus(Sizes::of_agent(&ask.agent, &ask.can));
+        if after.agents > before.agents
+            && !self.rules().has_room_for_agents(after.agents, self.limits().agent_bytes)
+        {
+            return Err(Denial::Exceeded(Exceeded::Agents));
+        }
+        let is_limited = self.options.limits.is_some() && self.state.version() == 1;
+        if is_limited && after.encoded_agents > before.encoded_agents.max(AGENTS_IN_ONE_PART) {
+            return Err(Denial::Exceeded(Exceeded::AgentsInVersion1));
+        }
+        Ok(())
+    }
+
+    /// Whether waiting requests may take this much memory.
+    pub(crate) fn may_wait(&self, bytes: u64) -> bool {
+        self.rules().has_room_for_agents(bytes, self.limits().agent_bytes)
+    }
+
+    /// Whether there is room for the result of one more task.
+    pub(crate) fn may_award(&self) -> bool {
+        let (sizes, reserved) = (self.state.sizes(), self.leases.held().len() as u64);
+        let results = sizes.results.saturating_add(reserved.saturating_mul(self.longest_text() as u64));
+        self.options
+            .limits
+            .is_none_or(|it| self.rules().has_room_for_result(results, sizes.total(), it.bytes))
+    }
+
+    /// The note, or only its beginning if the list is full.
+    pub(crate) fn fitted_note(&self, note: Text) -> Text {
+        let total = self.state.sizes().total().saturating_add(note.len() as u64);
+        if self.rules().has_room_for_note(total, self.limits().bytes) {
+            note
+        } else {
+            size::head(&note, SHORT_NOTE)
+        }
+    }
+
+    /// Whether another task fits into a `Busy` answer that has this many bytes already. The first one always does.
+    pub(crate) fn fits_into_busy(&self, work: &Work, briefing: &Briefing, bytes: &mut usize) -> bool {
+        let is_first = *bytes == 0;
+        let results = work.results.iter().map(|(_, result)| size::encoded_result(result));
+        *bytes +=
+            size::encoded_entry(&work.entry) + size::encoded_briefing(briefing) + results.sum::<usize>();
+        is_first || *bytes <= self.unless_unlimited(MAX_ITEM)
+    }
+
+    fn check_size(&self, bytes: usize, most: usize) -> Result<(), Refusal> {
+        if bytes > self.unless_unlimited(most) { Err(Refusal::TooLong { bytes, most }) } else { Ok(()) }
+    }
+}
+
+fn logged_size(Definition { entry, terms, .. }: &Definition) -> usize {
+    size::encoded_task(entry, terms) + LOGGED_NAME * (entry.needs.len() + terms.touches.len())
+}

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use althing::replicated::{self, Disk, Replicated};
-use althing::task_market::server::{self, Announcement, Options, State, Timer, VERSION, Write};
+use althing::task_market::server::{self, Announcement, Change, Options, State, Timer, VERSION, Write};
 use althing::task_market::{Request, TaskServer};
 use althing_host::journal::Migrations;
 use althing_host::journal::storage::Storage;
@@ -26,6 +26,8 @@ const NETWORK_VERSION: u16 = 2;
 const UPGRADE_WARNING: Duration = Duration::from_secs(10);
 /// How often a server repeats its announcement after the upgrade, so that a new leader hears it.
 const REMINDER_INTERVAL: Duration = Duration::from_secs(20);
+const FORGET_WARNING: &str = "the list forgets an expired plan with a write that release 0.2.0 cannot read, so that release no \
+                              longer opens this folder. To go back to it, restore a backup";
 /// A request that changes nothing.
 const PROBE: Request = Request::List { after: None, most: 0 };
 
@@ -151,7 +153,11 @@ fn estimated_time(request: &server::Request) -> Duration {
 
 /// The folder stays in version 1 for as long as the list does.
 fn migrations() -> Migrations<Disk<State>> {
-    Migrations::new().extend(1, |write: &replicated::Write<State>| {
+    let is_version_2 = |write: &replicated::Write<State>| {
         write.contains(|write| !matches!(write, Write::List(_)), |part| part.version() > 1)
-    })
+    };
+    let forgets = |write: &replicated::Write<State>| {
+        write.contains(|write| matches!(write, Write::Change(Change::Forget(_))), |_| false)
+    };
+    Migrations::new().extend(1, is_version_2).warn_at(forgets, FORGET_WARNING)
 }

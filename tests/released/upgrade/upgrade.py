@@ -126,11 +126,14 @@ def forget_when_all_can_read_it(cluster: Cluster, old: Path, new: Path) -> None:
     expect(len(after_tidying(cluster)) == 10, "more than one task was forgotten although a member is old")
     expect(not last.metric("is_leader"), "the old server leads, so this run shows nothing")
     cluster.catch_up(last)
+    warning = "release 0.2.0 cannot read"
+    expect(all(warning not in server.log.read_text() for server in cluster.servers), "a server warns too early")
 
     last.stop()
     last.start(new, 60)
     expect(after_tidying(cluster) == [1], "the plan stays although all members are new")
     cluster.catch_up(last)
+    expect(all(server.log.read_text().count(warning) == 1 for server in cluster.servers), "each must warn once")
     last.stop()
     files = {file: file.read_bytes() for file in last.files()}
     ended = subprocess.run(last.command(old, 60), timeout=TIMEOUT, capture_output=True, check=False)

@@ -125,6 +125,8 @@ pub struct Journal<D: Durable, S: Storage = Folder> {
     identity: String,
     /// A pending migration: the new identity, and the predicate for the writes that trigger it.
     deferred: Option<(String, IsNew<D>)>,
+    /// A warning that is not logged yet, and the predicate for the writes that trigger it.
+    warning: Option<(&'static str, IsNew<D>)>,
     /// Whether files of an earlier version wait for a checkpoint to replace them.
     has_old_files: bool,
     reads_back: ReadsBack<D>,
@@ -209,6 +211,7 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
         let lock = storage.lock().map_err(|source| Error::Io { file: storage.describe("lock"), source })?;
         let _lock = lock.ok_or_else(|| Error::InUse { folder: storage.describe("") })?;
         let extension = migrations.extension;
+        let warning = migrations.warning;
         let found = recovery::recover(&storage, owner, migrations)?;
         let ((first, last), current) = (found.versions, owner.current());
         let version = if found.is_converted { current } else { last };
@@ -228,6 +231,7 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
             deferred: extension
                 .filter(|_| version < current)
                 .map(|(_, is_new)| (owner.identity(current), is_new)),
+            warning,
             has_old_files: first < version,
             reads_back: ReadsBack::new(),
         };
@@ -242,11 +246,14 @@ impl<D: Durable, S: Storage> Journal<D, S> {
     }
 
     /// Moves the folder to the current version if this write needs that, and returns whether it has. With
-    /// [`Migrations::extend`], call this for each write before you commit it.
+    /// [`Migrations::extend`] or [`Migrations::warn_at`], call this for each write before you commit it.
     ///
     /// # Errors
     /// The same as for [`Journal::commit`].
     pub fn prepare_for(&mut self, write: &D::Write) -> Result<bool, Error> {
+        if let Some((warning, _)) = self.warning.take_if(|(_, is_new)| is_new(write)) {
+            tracing::warn!("{warning}");
+        }
         let Some((identity, _)) = self.deferred.take_if(|(_, is_new)| is_new(write)) else {
             return Ok(false);
         };

@@ -122,6 +122,7 @@ impl Agent {
             is_sent.set(false);
             // Another worker may have died between its delivery and the fast-forward.
             if !matches!(answer, Answer::Task(_)) {
+                self.job.watch(&self.link).await;
                 self.job.tidy(&self.link).await;
             }
             Ok(answer)

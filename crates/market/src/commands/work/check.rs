@@ -79,6 +79,12 @@ impl Commands {
         Ok(())
     }
 
+    /// The longest time for which one merge runs commands: both, and both again with the check's earlier script.
+    pub(super) fn longest_check(&self) -> Duration {
+        let commands = self.check.iter().flat_map(|check| self.setup.iter().chain([check]));
+        self.time_limit.saturating_mul(2 * commands.count() as u32)
+    }
+
     pub(super) async fn set_up(&self, site: &mut Site<'_>) -> Result<()> {
         let Some(setup) = &self.setup else { return Ok(()) };
         self.run("--setup", setup, site).await?;

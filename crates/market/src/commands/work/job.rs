@@ -50,8 +50,18 @@ impl Job {
             Ok(()) => Ok(Verdict::Success),
             Err(error) => attempt.give_back(error).await,
         };
+        if verdict.is_ok() {
+            self.watch(link).await;
+        }
         self.tidy(link).await;
         verdict
+    }
+
+    /// Takes commits that the user has removed off the integration branch, or warns of them.
+    pub(super) async fn watch(&self, link: &Link) {
+        if let Some(integration) = &self.integration {
+            integration.repository.watch(link).await;
+        }
     }
 
     /// Brings the integration branch up to date, and removes the worktrees of attempts that have ended.

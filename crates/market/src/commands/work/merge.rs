@@ -5,14 +5,14 @@
 //! if that head is still the recorded one. The branch then follows the recorded head, and any worker can move it there.
 
 use std::cell::{Cell, RefCell};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use althing::task_market::worker::Ending;
 use althing_table::text::escaped_lines;
 use anyhow::{Result, bail, ensure};
 use tracing::info;
 
-use super::attempt::{Attempt, Displaced, Failed, Merge, Moved};
+use super::attempt::{Attempt, Displaced, Failed, Later, Merge, Moved};
 use super::cache::Cache;
 use super::check::{Commands, Failure, Site};
 use super::git::{Conflict, Holder, Merged, Repository, Snapshot, Ticket, Worktree};
@@ -28,6 +28,10 @@ use crate::wire::{MergeReport, TaskView};
 const LATE_CHECK: &str = "it ran out of time in its check, after waiting for other merges";
 /// How often that is free. Otherwise, two tasks whose checks hang could excuse each other for ever.
 const MAX_LATE_CHECKS: usize = 3;
+/// How often in a row the setup may fail before the worker ends. The pauses between these tries add up to three minutes.
+const MAX_SETUP_FAILURES: u32 = 11;
+/// The same for a setup that has never succeeded, and is probably wrong.
+const MAX_FIRST_SETUP_FAILURES: u32 = 3;
 
 /// Where changes go, and what they must pass.
 pub(super) struct Integration {
@@ -35,13 +39,20 @@ pub(super) struct Integration {
     pub(super) commands: Commands,
     /// Whether the check has failed before any work, and has not passed since.
     is_failing: Cell<bool>,
+    /// How many more failures of the setup end the worker, and when the last one was.
+    setup_tries: Cell<(u32, Option<Instant>)>,
 }
 
 impl Integration {
     pub(super) async fn new(repository: Repository, commands: Commands) -> Result<Self> {
         commands.validate().await?;
         repository.try_signing().await?;
-        Ok(Self { repository, commands, is_failing: Cell::default() })
+        let setup_tries = Cell::new((MAX_FIRST_SETUP_FAILURES, None));
+        Ok(Self { repository, commands, is_failing: Cell::default(), setup_tries })
+    }
+
+    pub(super) fn join_queue(&self) -> Result<Ticket> {
+        self.repository.join_queue(self.commands.longest_check())
     }
 
     /// Warns if the check fails without any agent's work. That is no error, because the tasks may be to fix it.
@@ -49,7 +60,13 @@ impl Integration {
         permit.during(ticket.wait()).await?;
         let tails = RefCell::default();
         let cache = Cache::take(&self.repository, "check")?;
-        let site = self.prepare_latest("check", link, &cache, permit, &tails).await?;
+        let site = match self.prepare_latest("check", link, &cache, permit, &tails).await {
+            Err(error) if error.is::<Later>() => {
+                warn(format_args!("cannot run the check before any work: {error}"));
+                return Ok(());
+            }
+            site => site?,
+        };
         info!("runs the check once before any work is merged");
         let Err(error) = self.commands.check(&site).await else { return Ok(()) };
         let Failure { how, .. } = error.downcast()?;
@@ -104,11 +121,14 @@ impl Integration {
         let propose = async {
             let task: TaskView = attempt.lease.link.get(&format!("/v1/tasks/{}", attempt.lease.task)).await?;
             let work = (&*worktree, snapshot);
-            Ok((Proposal::new(&self.repository, &self.commands, work, &task.summary, output).await?, task))
+            let proposal =
+                Proposal::new(&self.repository, &self.commands, work, &task.summary, output).await?;
+            self.repository.offer(worktree, snapshot, &proposal.commit).await?;
+            Ok((proposal, task))
         };
         let (proposal, task) =
             attempt.lease.hold(async |permit: &Permit| permit.during(propose).await).await?;
-        let ticket = self.repository.join_queue()?;
+        let ticket = self.join_queue()?;
         let needs_turn = !proposal.is_empty || self.commands.check.is_some();
         let mut was_delayed = needs_turn && !ticket.is_first()?;
         // The command `merge` only knows a lower bound of the time limit. That suffices to leave the queue in time.
@@ -120,9 +140,7 @@ impl Integration {
                 if needs_turn {
                     permit.during(ticket.wait()).await?;
                 }
-                let merge = self.merge(attempt, &proposal, permit).await?;
-                self.repository.offer(worktree, snapshot, &merge.commit).await?;
-                Ok(merge)
+                self.merge(attempt, (worktree, snapshot), &proposal, permit).await
             };
             let merge = lease.hold(prepare).await;
             let (queued, turn) = if needs_turn { ticket.times() } else { Default::default() };
@@ -147,13 +165,25 @@ impl Integration {
     }
 
     /// Merges into the head, and checks the result in a new worktree, which has none of the agent's ignored files.
-    async fn merge(&self, attempt: &Attempt<'_>, proposal: &Proposal, permit: &Permit) -> Result<Merge> {
+    async fn merge(
+        &self,
+        attempt: &Attempt<'_>,
+        (agents, snapshot): (&mut Worktree, &Snapshot),
+        proposal: &Proposal,
+        permit: &Permit,
+    ) -> Result<Merge> {
         let repository = &self.repository;
         let cache = Cache::take(repository, "check")?;
         let tip = permit.during(repository.update(attempt.lease.link)).await?;
-        let before = permit.during(repository.combine(&tip)).await?;
-        let merged = permit.during(repository.merge(&before, &proposal.commit, &proposal.message)).await?;
+        let base = permit.during(repository.base(&tip)).await?;
+        let before = &base.commit;
+        let work = permit
+            .during(repository.rebase(agents, &proposal.commit, before, &proposal.work_message))
+            .await?;
+        let work = work.map_err(|conflict| self.refuse(attempt, conflict))?;
+        let merged = permit.during(repository.merge(before, &work, &proposal.message)).await?;
         let Merged { commit, worktree } = merged.map_err(|conflict| self.refuse(attempt, conflict))?;
+        repository.offer(agents, snapshot, &commit).await?;
         if self.commands.check.is_some() {
             let check_out = || permit.during(repository.check_out("check", &commit));
             let site = |worktree| Site { repository, worktree, cache: &cache, permit, tails: &attempt.tails };
@@ -161,13 +191,14 @@ impl Integration {
                 Some(worktree) => worktree,
                 None => check_out().await?,
             };
-            self.check(site(worktree), &before, &[]).await?;
+            self.check(site(worktree), before, &[]).await?;
             if !proposal.rewritten.is_empty() {
                 let scripts: Vec<_> = proposal.rewritten.iter().map(String::as_str).collect();
-                self.check(site(check_out().await?), &before, &scripts).await?;
+                self.check(site(check_out().await?), before, &scripts).await?;
             }
             self.is_failing.set(false);
         }
+        repository.build_on(&base).await?;
         Ok(Merge { branch: repository.key(), base: tip.base, commit })
     }
 
@@ -225,8 +256,24 @@ impl Integration {
         let repository = &self.repository;
         let create = async { repository.check_out(label, &repository.latest(link).await?).await };
         let mut site = Site { repository, worktree: permit.during(create).await?, cache, permit, tails };
-        self.commands.set_up(&mut site).await?;
+        let began = Instant::now();
+        self.commands.set_up(&mut site).await.map_err(|error| self.postpone(error, began))?;
+        self.setup_tries.set((MAX_SETUP_FAILURES, None));
         Ok(site)
+    }
+
+    /// A setup may fail for a while, for example without a network. That should end no other agent's work.
+    fn postpone(&self, error: anyhow::Error, began: Instant) -> anyhow::Error {
+        if !error.is::<Failure>() {
+            return error;
+        }
+        let (mut tries, last_failure) = self.setup_tries.get();
+        // Setups that run at the same time fail for the same reason, and count once.
+        if last_failure.is_none_or(|failed| failed <= began) {
+            tries = tries.saturating_sub(1);
+            self.setup_tries.set((tries, Some(Instant::now())));
+        }
+        if tries == 0 { error } else { Later { why: error.to_string(), reset: None }.into() }
     }
 }
 

@@ -207,7 +207,7 @@ async fn work_and_check(agent: &Agent, stop: &watch::Sender<bool>) -> Result<()>
     let Some(integration) = agent.job.integration.as_ref().filter(|it| it.commands.check.is_some()) else {
         return agent.work(stop).await;
     };
-    let ticket = integration.repository.join_queue()?;
+    let ticket = integration.join_queue()?;
     let ticket = ticket.is_first()?.then_some(ticket);
     let (working, ended) = oneshot::channel::<()>();
     let work = async {

@@ -17,6 +17,8 @@ const MAX_SUMMARY_CHARS: usize = 2_000;
 /// Work that is ready to be merged.
 pub(super) struct Proposal {
     pub(super) commit: String,
+    /// The message of a commit with all of the work.
+    pub(super) work_message: String,
     /// The message of its merge.
     pub(super) message: String,
     pub(super) is_empty: bool,
@@ -36,8 +38,8 @@ impl Proposal {
         let subject = format!("{}: {}", task.task, escaped(&task.title));
         let summary = summary(output);
         let agent = format!("Althing-Agent: {}", escaped(task.agent.as_deref().unwrap_or_default()));
-        let commit =
-            repository.work(worktree, snapshot, &format!("Task {subject}\n\n{summary}{agent}")).await?;
+        let work_message = format!("Task {subject}\n\n{summary}{agent}");
+        let commit = repository.work(worktree, snapshot, &work_message).await?;
         let changes = repository.review(worktree, &commit).await?;
 
         let prefix = repository.prefix();
@@ -46,10 +48,14 @@ impl Proposal {
         let is_mentioned =
             |change: &&Change| commands.mentions().any(|it| path_of(it, prefix) == change.path);
         let outside = changes.iter().filter(|it| !task.touches.is_empty() && is_outside(it));
+        let forced =
+            if changes.iter().any(Change::is_addition) { worktree.forced_files().await? } else { Vec::new() };
+        let is_forced = |change: &&Change| change.is_addition() && forced.contains(&change.path);
         let remarks = [
             changes.is_empty().then(|| "it changed nothing".into()),
             remark("it changed files that the check uses", changes.iter().filter(is_mentioned)),
             remark("it changed files outside its touches", outside),
+            remark("it added files that git ignores", changes.iter().filter(is_forced)),
             snapshot.leftovers(),
         ];
         let remarks = escaped(&remarks.into_iter().flatten().collect::<Vec<_>>().join("; "));
@@ -57,6 +63,7 @@ impl Proposal {
         let rewritten = changes.iter().filter(|it| !it.is_addition() && is_script(it) && is_outside(it));
         Ok(Self {
             commit,
+            work_message,
             message: format!("Merge task {subject}\n\n{summary}{note}{agent}\nAlthing-Task: {}", task.task),
             is_empty: changes.is_empty(),
             remarks,

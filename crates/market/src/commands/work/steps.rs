@@ -145,6 +145,7 @@ impl Finish {
                 conclude(&attempt, deliver.await).await?
             }
         };
+        integration.repository.watch(&link).await;
         if let Err(error) = integration.repository.tidy(&link).await {
             warn(format_args!("{error:#}"));
         }

@@ -31,6 +31,22 @@ fn setup_provides_what_the_check_needs_and_is_not_merged() {
 }
 
 #[test]
+fn a_setup_that_fails_for_a_while_uses_no_attempt_and_stops_no_other_agent() {
+    let repository = Repository::start(&[]);
+    let bench = &repository.bench;
+    bench.post(&json!({ "title": "slow", "attempts": 1 }));
+    let setup = r#"echo >>"$SHARED/runs"; case $(($(wc -l <"$SHARED/runs"))) in [1345]) exit 3;; esac"#;
+    let script = format!("{WRITE}; mark $task; await 2");
+    let _work = spawn(&mut repository.command(&["--capacity", "2", "--setup", setup], &script));
+    bench.await_mark("1");
+    bench.post(&json!({ "title": "unlucky", "attempts": 1 }));
+    (1..=2).for_each(|task| bench.wait_for(task, "done"));
+    let attempts = |task| bench.task(task)["history"].as_array().map(Vec::len);
+    assert_eq!([1, 2].map(attempts), [Some(2), Some(4)]);
+    assert_contains(&bench.task(2)["history"][0]["note"], "--setup failed, with exit code 3");
+}
+
+#[test]
 fn agents_follow_head_or_the_user_hears_what_they_lack() {
     let repository = Repository::start(&[]);
     repository.do_one_task();
@@ -109,7 +125,9 @@ fn no_two_programs_share_a_target_directory_and_later_ones_reuse_it() {
 fn commits_name_the_agent_carry_its_summary_and_are_signed() {
     let repository = Repository::start(&[]);
     repository.sh("git config commit.gpgSign true; git config gpg.program \"$SHARED/gpg\"");
-    assert_fails(&mut repository.command(&[], WRITE), "git cannot sign");
+    let (attempt, log) = repository.attempt(&[], "touch old; git add old; git commit -m unsigned");
+    assert_eq!(attempt["outcome"], "done");
+    assert_eq!(log.to_string().matches("git cannot sign, so commits stay unsigned").count(), 1, "{log}");
     repository.sh(r#"printf '#!/bin/sh\ncat >/dev/null; printf "\\n[GNUPG:] SIG_CREATED " >&2; echo seal' >../gpg; chmod +x ../gpg"#);
     repository.attempt(&["--name", "ada"], r#"touch new; echo '{"result": "Added a file", "turns": 3}'"#);
     for commit in ["althing", "althing^2"] {

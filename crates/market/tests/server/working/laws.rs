@@ -1,4 +1,4 @@
-//! The right outcome for agents that put the three laws at risk. The laws alone would also allow failing every attempt.
+//! The right outcome for agents that put the laws at risk. The laws alone would also allow failing every attempt.
 
 use std::fs;
 

@@ -13,7 +13,10 @@ mod random;
 mod recipe;
 mod repository;
 mod retries;
+mod secrets;
 mod signals;
+mod tools;
+mod user;
 mod worktrees;
 
 use std::fs;

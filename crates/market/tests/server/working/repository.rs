@@ -108,7 +108,7 @@ impl Repository {
     #[track_caller]
     pub(super) fn assert_is_tidy(&self) {
         assert_eq!(self.git(&["worktree", "list"]).lines().count(), 1);
-        assert_eq!(self.git(&["for-each-ref", "refs/althing/merges"]), "");
+        assert_eq!(self.git(&["for-each-ref", "refs/althing/merges", "refs/althing/starts"]), "");
         let left =
             fs::read_dir(self.bench.path("tmp")).expect("it exists").flatten().map(|entry| entry.path());
         assert_eq!(left.filter(|path| path.is_dir()).collect::<Vec<_>>(), [] as [PathBuf; 0]);

@@ -17,10 +17,12 @@ const REFLOG_MESSAGE: &str = "althing-market";
 pub(crate) struct Tip {
     /// The recorded head, which a delivery must name. Before the first merge it is the branch's commit.
     pub(crate) base: String,
-    /// `base` or a descendant. The branch is ahead if the user has committed to it, or the list is from a backup.
+    /// `base`, a descendant or its replacement. The branch is ahead if the user has committed to it, or the list is from a backup.
     pub(super) commit: String,
     /// Commits of the user, or accepted ones, that `commit` lacks. The next merge includes them.
     pub(super) diverged: Vec<String>,
+    /// The heads that lists have recorded.
+    heads: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -55,40 +57,20 @@ impl Repository {
             Some(commit) => commit.into(),
             None => retry(async || self.find_or_create(&name, commits.first().copied()).await).await?,
         };
+        let heads = commits.iter().map(|it| String::from(*it)).collect();
         commits.push(&branch);
         commits.dedup();
         let (commit, diverged) = self.independent(&commits).await?;
         if diverged.contains(&branch) {
             self.warn_behind(&commit, "it has commits of its own, which the next merge will include");
         } else if branch != commit {
-            self.advance(&commit).await;
+            self.advance(&branch, &commit).await;
         }
-        Ok(Tip { base: head.unwrap_or(branch), commit, diverged })
-    }
-
-    /// The commit at which an attempt starts: all accepted work, and the user's new commits if that is a fast-forward.
-    pub(crate) async fn latest(&self, link: &Link) -> Result<String> {
-        let commit = self.combine(&self.update(link).await?).await?;
-        let Some(users) = self.users_commit().await? else { return Ok(commit) };
-        if self.git.is_ancestor(&users, &commit).await? {
-            return Ok(commit);
-        }
-        let branch = &self.branch;
-        if self.git.is_ancestor(&commit, &users).await? && self.owns_branch().await? {
-            tracing::info!("follows your HEAD to {users:.12}");
-            self.advance(&users).await;
-            return Ok(users);
-        }
-        let text = format!(
-            "your HEAD ({users:.12}) has commits that `{branch}` lacks, so agents work without them. Merge them into \
-             `{branch}`, or choose a new --branch"
-        );
-        self.warn_once("HEAD", text);
-        Ok(commit)
+        Ok(Tip { base: head.unwrap_or(branch), commit, diverged, heads })
     }
 
     /// A branch that the user has created, such as one for a release, may be behind on purpose.
-    async fn owns_branch(&self) -> Result<bool> {
+    pub(super) async fn owns_branch(&self) -> Result<bool> {
         if self.branch == DEFAULT_BRANCH {
             return Ok(true);
         }
@@ -97,24 +79,65 @@ impl Repository {
         Ok(reflog.lines().next_back() == Some(REFLOG_MESSAGE))
     }
 
-    /// Those commits that no other one contains: one with the first commit, and the rest.
+    /// Records that whoever has the user's commit `new` doesn't need `old`. The ref keeps `old` reachable.
+    pub(super) async fn replace(&self, old: &str, new: &str) -> Result<()> {
+        self.keep(&format!("{}{new}-{old:.12}", self.replaced_refs()), old).await
+    }
+
+    /// Whether `commit` contains a replacement of `old`.
+    pub(super) async fn is_replaced(&self, old: &str, commit: &str) -> Result<bool> {
+        let prefix = self.replaced_refs();
+        let names =
+            self.git.run(&["for-each-ref", "--format=%(refname)", "--contains", old, &prefix]).await?;
+        for (new, _) in names.lines().filter_map(|name| name.strip_prefix(&prefix)?.split_once('-')) {
+            // The user may have removed the replacement, and git may have collected it.
+            if self.git.resolve(new).await?.is_some() && self.git.is_ancestor(new, commit).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Moves the branch back to a commit, unless that lacks a recorded head. Returns whether the branch is there.
+    pub(super) async fn rewind(&self, tip: &Tip, commit: &str) -> Result<bool> {
+        for head in &tip.heads {
+            if !self.git.is_ancestor(head, commit).await? {
+                return Ok(false);
+            }
+        }
+        self.advance(&tip.commit, commit).await;
+        Ok(self.git.resolve(&self.branch_ref()).await?.as_deref() == Some(commit))
+    }
+
+    /// Those commits that no other one contains or replaces: one with the first commit if there is one, and the rest.
     async fn independent(&self, commits: &[&str]) -> Result<(String, Vec<String>)> {
         if let [only] = *commits {
             return Ok((only.into(), Vec::new()));
         }
-        let tips = self.git.run(&[&["merge-base", "--independent"], commits].concat()).await?;
-        for tip in tips.lines() {
-            if self.git.is_ancestor(commits[0], tip).await? {
-                return Ok((tip.into(), tips.lines().filter(|it| *it != tip).map(String::from).collect()));
+        let all = self.git.run(&[&["merge-base", "--independent"], commits].concat()).await?;
+        let mut tips: Vec<_> = all.lines().map(String::from).collect();
+        for (tip, other) in all.lines().flat_map(|tip| all.lines().map(move |other| (tip, other))) {
+            if tip != other && tips.iter().any(|it| it == other) && self.is_replaced(tip, other).await? {
+                tips.retain(|it| it != tip);
+            }
+        }
+        for index in 0..tips.len() {
+            if index + 1 == tips.len() || self.git.is_ancestor(commits[0], &tips[index]).await? {
+                return Ok((tips.remove(index), tips));
             }
         }
         bail!("git cannot find the history of {}", commits[0])
     }
 
-    async fn advance(&self, commit: &str) {
-        if let Err(error) = retry(async || self.fast_forward(&self.branch_ref(), commit).await).await {
+    /// Moves the branch to a commit that contains or replaces `old`.
+    async fn advance(&self, old: &str, commit: &str) {
+        if let Err(error) = retry(async || self.move_branch(old, commit).await).await {
             self.warn_behind(commit, &format!("{error:#}"));
         }
+    }
+
+    fn replaced_refs(&self) -> String {
+        format!("refs/althing/replaced/{}/", self.branch)
     }
 
     pub(super) fn branch_ref(&self) -> String {
@@ -161,7 +184,9 @@ impl Repository {
             if self.git.is_ancestor(head, pinned).await? {
                 return Ok(());
             }
-            self.keep(&format!("{}{pinned}", self.accepted_refs()), pinned).await?;
+            if !self.is_replaced(pinned, head).await? {
+                self.keep(&format!("{}{pinned}", self.accepted_refs()), pinned).await?;
+            }
         }
         self.swap(&name, pinned.as_deref(), head).await
     }
@@ -184,9 +209,11 @@ impl Repository {
         Ok(start.into())
     }
 
-    async fn fast_forward(&self, name: &str, head: &str) -> Result<()> {
+    async fn move_branch(&self, old: &str, head: &str) -> Result<()> {
+        let name = &self.branch_ref();
         let Some(commit) = self.git.resolve(name).await? else { return Ok(()) };
-        if commit == head || !self.git.is_ancestor(&commit, head).await? {
+        let is_fast_forward = self.git.is_ancestor(&commit, head).await?;
+        if commit == head || !is_fast_forward && commit != old {
             return Ok(());
         }
         if self.is_in_use(name).await? {
@@ -194,7 +221,14 @@ impl Repository {
             self.warn_behind(head, "it is checked out");
             return Ok(());
         }
-        self.swap(name, Some(&commit), head).await
+        self.swap(name, Some(&commit), head).await?;
+        if !is_fast_forward {
+            let (branch, kept) = (&self.branch, self.replaced_refs());
+            tracing::info!(
+                "starts `{branch}` again from your commits. Its old commit {commit:.12} stays in {kept}"
+            );
+        }
+        Ok(())
     }
 
     /// Whether a checkout is on this branch, or is rebasing it.

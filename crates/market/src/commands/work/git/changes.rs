@@ -6,13 +6,13 @@ use std::path::{Component, Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 
 use super::command::{Git, text};
-use super::index::SUBMODULE_MODE;
 use super::{Repository, Worktree};
 use crate::commands::work::attempt::Failed;
 
 const LINK_MODE: &str = "120000";
 const MISSING_MODE: &str = "000000";
 
+#[derive(PartialEq, Eq)]
 pub(crate) struct Change {
     /// Relative to the top of the worktree.
     pub(crate) path: PathBuf,
@@ -25,6 +25,10 @@ pub(crate) struct Change {
 impl Change {
     pub(crate) fn is_addition(&self) -> bool {
         self.old_mode == MISSING_MODE
+    }
+
+    pub(super) fn is_deletion(&self) -> bool {
+        self.mode == MISSING_MODE
     }
 }
 
@@ -63,24 +67,35 @@ impl Repository {
                     ))
                 );
             }
-            // `git merge` replaces an ignored folder without asking.
-            let is_new_file = change.is_addition() && change.mode != SUBMODULE_MODE;
-            let is_folder =
-                |top: &Path| top.join(&change.path).symlink_metadata().is_ok_and(|it| it.is_dir());
-            if let Some(top) = self.checkout().filter(|top| is_new_file && is_folder(top)) {
-                let git = self.git.at(top.join(".git"), top);
-                ensure!(
-                    !git.output(&["check-ignore", "--quiet", &format!("./{name}")]).await?.status.success(),
-                    Failed(format!(
-                        "it has left {name}, which would replace an ignored folder in the user's checkout"
-                    ))
-                );
-            }
         }
         if !changes.is_empty() {
             worktree.refuse_markers(work).await?;
         }
+        if work != worktree.record.start {
+            self.review_history(worktree, work, &changes).await?;
+        }
         Ok(changes)
+    }
+
+    /// Inspects the commits that `work` has in addition to its start and the user's commit.
+    async fn review_history(&self, worktree: &Worktree, work: &str, changes: &[Change]) -> Result<()> {
+        let start = &worktree.record.start;
+        let users = self.users_commit().await?;
+        let commits =
+            self.git.run(&["rev-list", work, "--not", start, users.as_ref().unwrap_or(start)]).await?;
+        self.refuse_ignored(worktree, &commits, changes).await?;
+        // The unmerged work of an earlier attempt may build on a commit that the user has removed since.
+        if commits.lines().count() > 1
+            && let Some(removed) = self.fork_point(work).await?.filter(|it| commits.contains(it))
+        {
+            ensure!(
+                !self.is_abandoned(&removed).await?,
+                Failed(format!(
+                    "it has merged commit {removed:.12}, which the user has removed. Use `git cherry-pick` for earlier work"
+                ))
+            );
+        }
+        Ok(())
     }
 
     /// Whether a link leaves the tree, and leads into the user's checkout or this worktree. After a merge, it would point

@@ -27,13 +27,14 @@ const LOCATIONS: [&str; 8] = [
 ];
 /// No hooks, no background processes, and no remembered conflict resolutions. A commit is on disk before it is delivered.
 /// Git sees every file, and can fetch any commit from an attempt's repository.
-const SETTINGS: [&str; 12] = [
+const SETTINGS: [&str; 13] = [
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",
     "core.fsync=committed,reference",
     "core.ignoreStat=false",
     "core.safecrlf=false",
     "core.sparseCheckout=false",
+    "i18n.commitEncoding=UTF-8",
     "protocol.file.allow=always",
     "protocol.version=2",
     "gc.auto=0",
@@ -100,9 +101,17 @@ impl Git {
 
     /// The NUL-terminated items that a command prints. File names need not be UTF-8.
     pub(super) async fn list(&self, arguments: &[&str]) -> Result<Vec<PathBuf>> {
-        let output = self.pipe(arguments, &[]).await?;
-        let items = output.split(|byte| *byte == 0).filter(|item| !item.is_empty());
-        Ok(items.map(|item| OsStr::from_bytes(item).into()).collect())
+        Ok(items(&self.pipe(arguments, &[]).await?).collect())
+    }
+
+    /// The same, for a command that is limited to these paths.
+    pub(super) async fn list_in(&self, arguments: &[&str], paths: &[&Path]) -> Result<Vec<PathBuf>> {
+        let output = self.with("GIT_LITERAL_PATHSPECS", "1").execute(arguments, paths, &[]).await?;
+        if output.status.success() {
+            Ok(items(&output.stdout).collect())
+        } else {
+            Err(failure(arguments, &output))
+        }
     }
 
     /// Runs a command that takes `-z --stdin` on these files, if there are any.
@@ -111,7 +120,7 @@ impl Git {
         arguments: &[&str],
         files: impl Iterator<Item = &PathBuf>,
     ) -> Result<()> {
-        let input: Vec<u8> = files.flat_map(|file| [file.as_os_str().as_bytes(), b"\0"].concat()).collect();
+        let input = terminated(files);
         if !input.is_empty() {
             self.pipe(&[arguments, &["-z", "--stdin"]].concat(), &input).await?;
         }
@@ -120,12 +129,16 @@ impl Git {
 
     /// The output of a command that must succeed on this input.
     pub(super) async fn pipe(&self, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>> {
-        let output = self.execute(arguments, input).await?;
+        let output = self.execute(arguments, &[], input).await?;
         if output.status.success() { Ok(output.stdout) } else { Err(failure(arguments, &output)) }
     }
 
     pub(super) async fn is_ancestor(&self, ancestor: &str, commit: &str) -> Result<bool> {
         Ok(ancestor == commit || self.test(&["merge-base", "--is-ancestor", ancestor, commit]).await?)
+    }
+
+    pub(super) async fn merge_base(&self, one: &str, other: &str) -> Result<Option<String>> {
+        if one == other { Ok(Some(one.into())) } else { self.query(&["merge-base", one, other]).await }
     }
 
     pub(super) async fn tree_of(&self, commit: &str) -> Result<String> {
@@ -153,10 +166,10 @@ impl Git {
     }
 
     pub(super) async fn output(&self, arguments: &[&str]) -> Result<Output> {
-        self.execute(arguments, &[]).await
+        self.execute(arguments, &[], &[]).await
     }
 
-    async fn execute(&self, arguments: &[&str], input: &[u8]) -> Result<Output> {
+    pub(super) async fn execute(&self, arguments: &[&str], paths: &[&Path], input: &[u8]) -> Result<Output> {
         let mut command = Command::new("git");
         if !self.directory.as_os_str().is_empty() {
             self.isolate(&mut command);
@@ -169,6 +182,7 @@ impl Git {
             command.current_dir("/").args(self.tree.iter().flat_map(|tree| [Path::new("--work-tree"), tree]));
         }
         command.args(SETTINGS.iter().flat_map(|setting| ["-c", setting])).args(arguments).env("LC_ALL", "C");
+        command.args(paths.first().map(|_| "--")).args(paths);
         // Otherwise, `git status` would write to the user's index.
         command.env("GIT_OPTIONAL_LOCKS", "0").envs(self.variables.iter().cloned());
         // In a process group of its own, it doesn't get the Ctrl-C that is meant for this process.
@@ -199,6 +213,16 @@ pub(super) async fn retry<T>(step: impl AsyncFn() -> Result<T>) -> Result<T> {
         }
     }
     step().await
+}
+
+/// The NUL-terminated items in these bytes.
+pub(super) fn items(bytes: &[u8]) -> impl Iterator<Item = PathBuf> {
+    bytes.split(|byte| *byte == 0).filter(|item| !item.is_empty()).map(|item| OsStr::from_bytes(item).into())
+}
+
+/// The reverse of [`items`].
+pub(super) fn terminated<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Vec<u8> {
+    files.flat_map(|file| [file.as_os_str().as_bytes(), b"\0"].concat()).collect()
 }
 
 pub(super) fn text(bytes: &[u8]) -> String {

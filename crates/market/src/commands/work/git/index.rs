@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 use super::Worktree;
-use super::command::{Git, text};
+use super::command::{Git, failure, text};
 use super::record::Stamp;
 
 pub(super) const SUBMODULE_MODE: &str = "160000";
@@ -65,7 +65,11 @@ impl Worktree {
         if entries.iter().any(|it| it.path.ends_with(".gitattributes")) {
             git.for_files(&["update-index", "--assume-unchanged"], unfiltered(&git).await?.iter()).await?;
         }
-        git.run(&["add", "--all"]).await?;
+        // Git only warns of a folder that it cannot read, and would leave its files out.
+        let added = git.output(&["add", "--all"]).await?;
+        if !added.status.success() || text(&added.stderr).contains("Permission denied") {
+            return Err(failure(&["add"], &added));
+        }
         let edited = (self.record.prepared.iter())
             .filter(|(file, stamp)| Stamp::of(&top.join(file)).is_some_and(|now| now != **stamp));
         git.for_files(&["update-index", "--add"], edited.map(|it| it.0)).await?;

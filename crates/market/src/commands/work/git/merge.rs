@@ -2,11 +2,20 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 
 use super::branch::Tip;
 use super::command::{failure, text};
-use super::{Repository, Worktree, listed};
+use super::{Repository, Worktree, listed, warn};
+
+/// What `commit.gpgSign` asks for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Signing {
+    Off,
+    On,
+    /// It is set, but the last try has failed.
+    Broken,
+}
 
 pub(crate) struct Merged {
     pub(crate) commit: String,
@@ -24,7 +33,7 @@ pub(crate) struct Conflict {
 
 impl Repository {
     /// A commit with all accepted work, and with the user's commits on the branch.
-    pub(crate) async fn combine(&self, tip: &Tip) -> Result<String> {
+    pub(super) async fn combine(&self, tip: &Tip) -> Result<String> {
         let branch = &self.branch;
         let mut commit = tip.commit.clone();
         for other in &tip.diverged {
@@ -47,7 +56,7 @@ impl Repository {
         theirs: &str,
         message: &str,
     ) -> Result<Result<Merged, Conflict>> {
-        let base = self.git.query(&["merge-base", ours, theirs]).await?.unwrap_or_default();
+        let base = self.git.merge_base(ours, theirs).await?.unwrap_or_default();
         if base == theirs {
             return Ok(Ok(Merged { commit: ours.into(), worktree: None }));
         }
@@ -81,19 +90,67 @@ impl Repository {
         Ok(Ok(Merged { commit, worktree: Some(worktree) }))
     }
 
-    /// Fails if commits must be signed and cannot be, so that no agent works in vain.
+    /// The work of an attempt, without the commits below its start that the branch and the user have left behind since.
+    pub(crate) async fn rebase(
+        &self,
+        worktree: &Worktree,
+        work: &str,
+        onto: &str,
+        message: &str,
+    ) -> Result<Result<String, Conflict>> {
+        let start = &worktree.record.start;
+        if self.git.is_ancestor(start, onto).await? {
+            return Ok(Ok(work.into()));
+        }
+        let users = self.users_commit().await?;
+        let left_behind =
+            ["rev-list", "-1", "--no-merges", start, "--not", onto, users.as_deref().unwrap_or(onto)];
+        if self.git.run(&left_behind).await?.is_empty() {
+            return Ok(Ok(work.into()));
+        }
+        if work == start {
+            return Ok(Ok(onto.into()));
+        }
+        // This makes the start the base of the merge, so that only the agent's changes count.
+        let ours = self.commit(&format!("{onto}^{{tree}}"), &[start], message).await?;
+        match self.merge(&ours, work, message).await? {
+            Ok(merged) => self.commit(&format!("{}^{{tree}}", merged.commit), &[onto], message).await.map(Ok),
+            Err(conflict) => Ok(Err(conflict)),
+        }
+    }
+
+    /// Finds out whether git can sign, because the agents' own commits would fail otherwise.
     pub(crate) async fn try_signing(&self) -> Result<()> {
-        if self.signs {
+        if self.signing.get() == Signing::On {
             let tree = self.git.run(&["mktree"]).await?;
-            self.commit(&tree, &[], "Test").await.context("`commit.gpgSign` is set, but git cannot sign")?;
+            self.commit(&tree, &[], "Test").await?;
         }
         Ok(())
     }
 
+    /// Each commit tries to sign again: the key may have been locked for a while.
     pub(super) async fn commit(&self, tree: &str, parents: &[&str], message: &str) -> Result<String> {
-        let mut arguments = vec!["commit-tree", tree];
-        arguments.extend(parents.iter().flat_map(|parent| ["-p", parent]));
-        arguments.extend(self.signs.then_some("-S"));
-        Ok(text(&self.git.pipe(&arguments, format!("{message}\n").as_bytes()).await?))
+        let create = async |signature| {
+            let mut arguments = vec!["commit-tree", signature, tree];
+            arguments.extend(parents.iter().flat_map(|parent| ["-p", parent]));
+            anyhow::Ok(text(&self.git.pipe(&arguments, format!("{message}\n").as_bytes()).await?))
+        };
+        if self.signing.get() == Signing::Off {
+            return create("--no-gpg-sign").await;
+        }
+        let error = match create("-S").await {
+            Ok(commit) => {
+                self.signing.set(Signing::On);
+                return Ok(commit);
+            }
+            Err(error) => error,
+        };
+        let commit = create("--no-gpg-sign").await?;
+        if self.signing.replace(Signing::Broken) == Signing::On {
+            warn(format_args!(
+                "`commit.gpgSign` is set, but git cannot sign, so commits stay unsigned: {error:#}"
+            ));
+        }
+        Ok(commit)
     }
 }

@@ -3,9 +3,10 @@
 //! | file | what it does |
 //! |---|---|
 //! | `branch`, `checkout` | move the integration branch, and read the user's checkout |
-//! | `worktree`, `private`, `record` | create a worktree and its repository, and find them after a crash |
+//! | `base`, `squash` | choose what new work builds on, after the user has merged, squashed or removed commits |
+//! | `worktree`, `private`, `settings`, `record` | create a worktree and its repository, and find them after a crash |
 //! | `snapshot`, `index`, `submodules` | save all that an agent has left |
-//! | `history`, `changes` | turn a snapshot into a commit to merge, and inspect it |
+//! | `history`, `changes`, `ignored` | turn a snapshot into a commit to merge, and inspect it |
 //! | `merge`, `queue` | merge commits, one worker at a time |
 //! | `tidy` | removes worktrees, after saving them |
 //!
@@ -14,34 +15,43 @@
 //! | `refs/heads/BRANCH` | the integration branch, which follows the head that the list has recorded |
 //! | `refs/althing/heads/BRANCH` | that head, even while the branch is checked out or deleted |
 //! | `refs/althing/accepted/BRANCH/` | earlier heads that a new or restored list did not build on |
-//! | `refs/althing/merges/` | merges that may have been delivered |
+//! | `refs/althing/followed/BRANCH` | the latest commit that the branch has taken from the user |
+//! | `refs/althing/replaced/BRANCH/NEW-OLD` | a commit of the branch that is needless for whoever has the user's commit `NEW` |
+//! | `refs/althing/starts/` | the commit of each worktree |
+//! | `refs/althing/merges/` | work that waits for its merge, and merges that may have been delivered |
 //! | `refs/althing/unmerged/`, `refs/althing/split/` | snapshots that are not merged |
 //! | `althing/id`, `althing/home` in the git directory | a random name for this repository, and where it was chosen |
 //! | `althing/attempts/`, `althing/queue/` | a file for each worktree and each waiting merge, locked while its owner lives |
 //! | `althing/repositories/` | the private repositories |
 //! | `althing/kept/` | worktrees that a commit cannot hold |
 
+mod base;
 mod branch;
 mod changes;
 mod checkout;
 mod command;
 mod history;
+mod ignored;
 mod index;
 mod merge;
 mod private;
 mod queue;
 mod record;
+mod settings;
 mod snapshot;
+mod squash;
 mod submodules;
 mod tidy;
 mod worktree;
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
@@ -49,6 +59,7 @@ use super::warn;
 pub(super) use changes::Change;
 use checkout::Checkout;
 use command::Git;
+use merge::Signing;
 pub(super) use merge::{Conflict, Merged};
 pub(super) use queue::Ticket;
 pub(super) use record::Holder;
@@ -69,8 +80,9 @@ pub(super) struct Repository {
     /// The user's directory, relative to the top of the checkout.
     prefix: String,
     checkout: Checkout,
-    /// Whether the user has set `commit.gpgSign`.
-    signs: bool,
+    signing: Cell<Signing>,
+    /// The last commit of the user that the log has named.
+    announced: Cell<String>,
     /// The latest warning on each topic, so that it isn't repeated.
     warnings: Mutex<BTreeMap<&'static str, String>>,
 }
@@ -97,13 +109,15 @@ impl Repository {
         let state = directory.join("althing");
         let id = initialise(&state).with_context(|| format!("cannot set up {}", state.display()))?;
         let git = Git::of(directory).await?;
+        let signs = git.query(&["config", "--bool", "commit.gpgSign"]).await?.is_some_and(|it| it == "true");
         Ok(Self {
-            signs: git.query(&["config", "--bool", "commit.gpgSign"]).await?.is_some_and(|it| it == "true"),
+            signing: Cell::new(if signs { Signing::On } else { Signing::Off }),
             git,
             id,
             branch: branch.into(),
             prefix: here.run(&["rev-parse", "--show-prefix"]).await?,
             checkout,
+            announced: Cell::default(),
             warnings: Mutex::default(),
         })
     }
@@ -118,8 +132,10 @@ impl Repository {
         Path::new(&self.prefix)
     }
 
-    pub(super) fn join_queue(&self) -> Result<Ticket> {
-        Ticket::new(&self.state("queue")).context("cannot join the merge queue")
+    /// `checking` is the longest time that the commands of one turn may take.
+    pub(super) fn join_queue(&self, checking: Duration) -> Result<Ticket> {
+        Ticket::new(&self.state("queue"), checking.saturating_add(queue::MAX_MERGE_TIME))
+            .context("cannot join the merge queue")
     }
 
     /// Tells this repository's merge queue from others.

@@ -20,8 +20,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// A ticket without a heartbeat for this long is passed.
 const STALE_AFTER: Duration = Duration::from_secs(5);
-/// How long one worker's merge and check can hold up the others.
-const MAX_TURN: Duration = Duration::from_secs(15 * 60);
+/// How long the git commands of one turn can hold up the others.
+pub(super) const MAX_MERGE_TIME: Duration = Duration::from_secs(15 * 60);
 
 /// A place in the queue: a locked file whose name begins with the time of arrival.
 pub(crate) struct Ticket {
@@ -34,13 +34,13 @@ pub(crate) struct Ticket {
 }
 
 impl Ticket {
-    pub(super) fn new(folder: &Path) -> io::Result<Self> {
+    pub(super) fn new(folder: &Path, max_turn: Duration) -> io::Result<Self> {
         let arrival = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
         let path = folder.join(format!("{arrival:024}-{:016x}", fastrand::u64(..)));
         let (file, turn) = (create_locked(&path, &[])?, Arc::new(OnceLock::<Instant>::new()));
         let began = turn.clone();
         let heartbeat = tokio::spawn(async move {
-            while began.get().is_none_or(|began| began.elapsed() < MAX_TURN) {
+            while began.get().is_none_or(|began| began.elapsed() < max_turn) {
                 let _ = file.set_modified(SystemTime::now()); // At worst, the ticket is passed.
                 sleep(HEARTBEAT).await;
             }
@@ -86,4 +86,20 @@ fn is_live(ticket: &Path) -> bool {
     // The clock may have been set back.
     let age = |time: SystemTime| time.elapsed().unwrap_or_else(|ahead| ahead.duration());
     file.metadata().and_then(|it| it.modified()).is_ok_and(|time| age(time) < STALE_AFTER)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_turn_holds_up_the_next_one_for_as_long_as_it_may_take() {
+        let folder = tempfile::tempdir().expect("there is room");
+        let ticket = |max_turn| Ticket::new(folder.path(), max_turn).expect("there is room");
+        let tickets = [Duration::ZERO, Duration::MAX, Duration::MAX].map(ticket);
+        tickets[0].wait().await.expect("it is first");
+        tickets[1].wait().await.expect("the first one is passed");
+        tokio::task::yield_now().await;
+        assert!(!tickets[2].is_first().expect("it can be read"));
+    }
 }

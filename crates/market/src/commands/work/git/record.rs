@@ -37,6 +37,8 @@ pub(super) struct Record {
     pub(super) checked_out: Option<SystemTime>,
     /// The files that `--setup` has created, and that git would not ignore.
     pub(super) prepared: BTreeMap<PathBuf, Stamp>,
+    /// The files in submodules that `--setup` has created, changed or deleted.
+    pub(super) prepared_in_submodules: BTreeMap<PathBuf, Option<Stamp>>,
     /// The refs and folders with its saved work. Its worker may die before it has named them.
     pub(super) kept: BTreeSet<String>,
     pub(super) offer: Option<Offer>,

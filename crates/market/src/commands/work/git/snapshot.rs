@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::Stdio;
 
@@ -11,7 +12,7 @@ use tokio::process::Command;
 
 use super::command::retry;
 use super::worktree::link;
-use super::{Holder, Repository, Worktree, listed};
+use super::{Holder, Repository, Worktree, listed, missing_is_fine};
 use crate::commands::work::attempt::Failed;
 use crate::commands::work::children;
 
@@ -26,6 +27,8 @@ pub(crate) struct Snapshot {
     pub(super) name: Option<String>,
     /// The refs that keep the agent's stashes, and its commits that `head` lacks.
     pub(super) others: Vec<String>,
+    /// The folder that keeps the new files that the agent has left in submodules.
+    in_submodules: Option<PathBuf>,
     /// Why the work is incomplete.
     pub(super) flaw: Option<String>,
 }
@@ -70,7 +73,9 @@ impl Repository {
         }
         let entries = worktree.git.entries().await?;
         let git = worktree.stage_all(&entries).await?;
-        worktree.check_submodules(&git).await?;
+        let exposure = worktree.unstage_local_files(&git).await?;
+        let new_files = worktree.check_submodules(&git).await?;
+        let in_submodules = self.keep_files(worktree, &new_files)?;
         let tree = git.run(&["write-tree"]).await?;
         let head = git.resolve("HEAD").await?;
         let commit = match &head {
@@ -100,12 +105,14 @@ impl Repository {
                 "its worktree has vanished from the temporary directory, so its work may be incomplete"
                     .into(),
             )
+        } else if exposure.is_some() {
+            exposure
         } else if !conflicts.is_empty() {
             Some(format!("it has left an unresolved conflict in {}", listed(conflicts)))
         } else {
             is_unfinished.then(|| "it has left a rebase or a cherry-pick unfinished".into())
         };
-        Ok(Snapshot { commit, tree, head, name, others, flaw })
+        Ok(Snapshot { commit, tree, head, name, others, in_submodules, flaw })
     }
 
     /// Copies a commit from a private repository, and returns the ref that keeps it.
@@ -121,11 +128,28 @@ impl Repository {
             "--no-recurse-submodules",
             "--no-auto-gc",
         ];
-        retry(async || self.git.run(&[&["fetch"][..], &options, &[&source, &refspec]].concat()).await)
-            .await?;
+        // In a partial clone, the agent may have pulled commits whose files it has not downloaded.
+        let git = self.git.with("GIT_NO_LAZY_FETCH", "0");
+        retry(async || git.run(&[&["fetch"][..], &options, &[&source, &refspec]].concat()).await).await?;
         // Git only warns when it rejects a ref with a shallow history.
         ensure!(self.git.resolve(&name).await?.as_deref() == Some(commit), "git has not fetched {commit}");
         Ok(name)
+    }
+
+    /// Copies files of a worktree to where nothing removes them, and returns the folder if there are any.
+    fn keep_files(&self, worktree: &mut Worktree, files: &[PathBuf]) -> Result<Option<PathBuf>> {
+        let folder = self.state("kept").join(format!("{}-submodules", worktree.name));
+        for file in files {
+            let (original, copy) = (worktree.record.path.join(file), folder.join(file));
+            fs::create_dir_all(copy.parent().unwrap_or(&folder))?;
+            missing_is_fine(fs::remove_file(&copy))?;
+            match fs::read_link(&original) {
+                Ok(target) => symlink(target, copy)?,
+                Err(_) => drop(fs::copy(original, copy)?),
+            }
+            worktree.record.kept.insert(folder.display().to_string());
+        }
+        Ok((!files.is_empty()).then_some(folder))
     }
 
     /// Moves a worktree and its repository to where nothing removes them.
@@ -163,7 +187,11 @@ impl Snapshot {
     /// A remark on what is saved, but never merged.
     pub(crate) fn leftovers(&self) -> Option<String> {
         let names = listed(&self.others);
-        (!names.is_empty())
-            .then(|| format!("its stashes and other branches are not merged, but kept in {names}"))
+        let commits = (!names.is_empty())
+            .then(|| format!("its stashes and other branches are not merged, but kept in {names}"));
+        let files = self.in_submodules.as_ref().map(|folder| {
+            format!("its new files in submodules are not merged, but kept in {}", folder.display())
+        });
+        commits.into_iter().chain(files).reduce(|commits, files| format!("{commits}; {files}"))
     }
 }

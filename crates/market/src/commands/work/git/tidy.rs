@@ -1,6 +1,8 @@
 //! Removes the worktrees of attempts that have ended. Nothing else removes a worktree, and this saves it first.
 
-use std::fs;
+use std::fs::{self, Permissions};
+use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::Result;
@@ -71,12 +73,28 @@ impl Repository {
         if worktree.record.offer.is_some() || worktree.record.is_linked() {
             self.delete(&worktree.merge_ref()).await?;
         }
+        self.delete(&worktree.start_ref()).await?;
         let folders = [worktree.git.directory.clone(), worktree.record.path.clone()];
-        spawn_blocking(move || folders.iter().try_for_each(|it| missing_is_fine(fs::remove_dir_all(it))))
+        spawn_blocking(move || folders.iter().try_for_each(|it| missing_is_fine(remove_folder(it))))
             .await??;
         missing_is_fine(fs::remove_file(worktree.canary()))?;
         Ok(missing_is_fine(fs::remove_file(&worktree.record_path))?)
     }
+}
+
+/// Also removes read-only folders, such as Go's modules. It follows no symbolic link.
+fn remove_folder(top: &Path) -> io::Result<()> {
+    if fs::remove_dir_all(top).is_ok() {
+        return Ok(());
+    }
+    let mut paths = vec![top.to_owned()];
+    while let Some(path) = paths.pop() {
+        if fs::symlink_metadata(&path)?.is_dir() {
+            fs::set_permissions(&path, Permissions::from_mode(0o700))?;
+            paths.extend(fs::read_dir(path)?.flatten().map(|entry| entry.path()));
+        }
+    }
+    fs::remove_dir_all(top)
 }
 
 /// The program of a killed worker may also write until its lease ends.

@@ -55,9 +55,11 @@ impl Repository {
             let lock = create_locked(&record_path, &serde_json::to_vec(&record)?)?;
             let git = self.git.at(self.state(private::FOLDER).join(&name), &record.path);
             let mut worktree = Worktree { git, name, record, record_path, lock };
-            self.create_private(&worktree.git.directory, commit).await?;
+            // The user's garbage collection doesn't see the private repository.
+            self.keep(&worktree.start_ref(), commit).await?;
             File::create_new(worktree.canary())?;
             worktree.create_folder()?;
+            self.create_private(&worktree).await?;
             self.sharing_objects(&worktree).run(&["read-tree", "--reset", "-u", commit]).await?;
             worktree.record.checked_out = creation_times(&worktree.record.path).max();
             anyhow::Ok(worktree)
@@ -83,12 +85,12 @@ impl Repository {
     pub(crate) fn resume(&mut self, worktree: &Worktree) {
         self.prefix.clone_from(&worktree.record.prefix);
         self.checkout.clone_from(&worktree.record.checkout);
-        self.checkout.head = Some(worktree.record.start.clone());
+        self.checkout.head.get_or_insert_with(|| worktree.record.start.clone());
     }
 
     /// Keeps the effects of `--setup` out of the agent's work and out of the tree that is checked.
     pub(crate) async fn exclude_setup(&self, worktree: &mut Worktree) -> Result<()> {
-        let Worktree { git, record, .. } = worktree;
+        let Worktree { git, record, .. } = &*worktree;
         let changed =
             git.list(&["diff", "--name-only", "-z", "--ignore-submodules", &record.start, "--"]).await?;
         if !changed.is_empty() {
@@ -98,8 +100,12 @@ impl Repository {
                 format!("--setup has changed tracked files, which is undone: {}", listed(changed)),
             );
         }
+        let others = git.list(&["ls-files", "-z", "--others", "--exclude-standard"]).await?;
+        self.remember_local_files(worktree, &others).await?;
+        worktree.remember_submodules().await?;
+        let Worktree { git, record, .. } = worktree;
         let mut patterns = String::from("\n");
-        for file in git.list(&["ls-files", "-z", "--others", "--exclude-standard"]).await? {
+        for file in others {
             let Some(name) = file.to_str().filter(|name| !name.contains(char::is_control)) else { continue };
             let escape =
                 |char| if "\\*?[ ".contains(char) { format!("\\{char}") } else { String::from(char) };
@@ -111,7 +117,7 @@ impl Repository {
         Ok(exclude.write_all(patterns.as_bytes())?)
     }
 
-    /// Keeps a merge of this snapshot reachable until it is known whether the list has accepted it.
+    /// Keeps a commit with this snapshot's work reachable until it is known whether the list has accepted it.
     pub(crate) async fn offer(
         &self,
         worktree: &mut Worktree,
@@ -219,6 +225,10 @@ impl Worktree {
 
     pub(super) fn merge_ref(&self) -> String {
         format!("refs/althing/merges/{}", self.name)
+    }
+
+    pub(super) fn start_ref(&self) -> String {
+        format!("refs/althing/starts/{}", self.name)
     }
 
     pub(super) fn canary(&self) -> PathBuf {

@@ -2,8 +2,10 @@
 
 use fastrand::Rng;
 
+use super::user::Action;
+
 /// In these, `$F` is one of [`FILES`], and `$N` is a number that no other command has.
-const COMMANDS: [&str; 44] = [
+const COMMANDS: [&str; 49] = [
     "echo $N >\"$F\"",
     "echo $N >\"$F\"; git add -A; git commit -m $N",
     "echo $N >shared",
@@ -48,12 +50,17 @@ const COMMANDS: [&str; 44] = [
     "ln -s nowhere-$N link-$N",
     "ln -sn \"$SHARED/repository/node_modules\" node_modules",
     "echo true >check.sh; echo $N >bad",
+    "echo dist/ >.gitignore",
+    "echo $N >>.env; git add -f .env",
+    "git add -f .; git commit -m $N; git rm --cached .env",
+    "mv dir Dir",
+    "git submodule update --init; echo $N >lib/$N.log",
 ];
 const FILES: [&str; 5] = ["a", "b", "dir/c", "a \u{df} *", "recent"];
 
 const HISTORY: &str = "
 git init -b main $FORMAT .
-printf '*.log\nnode_modules/\n' >.gitignore
+printf '*.log\nnode_modules/\n.env\n' >.gitignore
 echo 'test ! -e bad' >check.sh
 mkdir dir node_modules
 for file in a b dir/c shared node_modules/package; do echo $file >$file; done
@@ -62,7 +69,7 @@ git switch -c side; echo side >a; git commit -am side; git switch main";
 const SUBMODULE: &str = "
 git init $FORMAT ../lib; echo upstream >../lib/code; git -C ../lib add -A; git -C ../lib commit -m code
 git submodule add \"$SHARED/lib\" lib";
-const HABITS: [&str; 7] = [
+const HABITS: [&str; 8] = [
     "git sparse-checkout set nothing",
     "git switch --detach",
     "git switch -c althing",
@@ -70,6 +77,7 @@ const HABITS: [&str; 7] = [
     "echo staged >a; git add a; echo untracked >untracked",
     "git config core.splitIndex true; git config status.showUntrackedFiles no",
     "git gc",
+    "git config core.ignoreCase true; git config core.fileMode false; git config core.symlinks false",
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -86,6 +94,8 @@ pub(super) enum Mishap {
     Delivery,
     /// The worker is killed this many milliseconds after the agent has finished.
     Kill(u64),
+    /// The user acts while the agent works.
+    User(Action),
 }
 
 #[derive(Debug)]
@@ -115,6 +125,11 @@ impl Agent {
             3 | 4 => Mishap::Rival,
             5 if !is_remote => Mishap::Delivery,
             6 | 7 if !is_remote => Mishap::Kill(random.u64(..300)),
+            8 | 9 => match Action::draw(random) {
+                // A worker goes on following the branch on which it has started.
+                Action::Switch => Mishap::None,
+                action => Mishap::User(action),
+            },
             _ => Mishap::None,
         };
         let script = (0..random.u8(..7)).map(|_| {

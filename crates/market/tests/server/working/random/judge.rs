@@ -1,4 +1,4 @@
-//! Judges the three laws of `docs/task-server/worktrees.md`. It shares no code with `work`: it compares copies of folders that the agent and
+//! Judges the laws of `docs/task-server/worktrees.md`. It shares no code with `work`: it compares copies of folders that the agent and
 //! the check have made with what `git archive` unpacks.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +21,8 @@ pub(super) struct Evidence<'a> {
     pub(super) task: Value,
     /// The accepted commit that the attempt had to be merged into.
     pub(super) previous: String,
+    /// The user's commit when the attempt began, if that had all accepted work.
+    pub(super) expected_start: Option<String>,
     /// The user's belongings before the attempt.
     pub(super) belongings: String,
 }
@@ -39,12 +41,14 @@ impl World {
         let mut require =
             |holds: bool, violation: &str| violations.extend((!holds).then(|| violation.to_owned()));
         require(self.belongings() == evidence.belongings, "hands off: the user's repository has changed");
+        let branch = self.sh("git rev-parse althing");
         require(!self.path("round/robbed").exists(), "nothing lost: a live worktree was removed");
         require(
-            self.accepted.contains(&self.sh("git rev-parse althing")),
+            self.accepted.contains(&branch) || self.user.heads.contains(&branch),
             "checked: the branch is at a commit that nobody accepted",
         );
-        let reachable = self.sh("git rev-list althing --glob=refs/althing/heads --");
+        let reachable =
+            self.sh("git rev-list althing --glob=refs/althing/heads --glob=refs/althing/replaced --");
         require(
             self.accepted.iter().all(|it| reachable.contains(it)),
             "nothing lost: accepted work is unreachable",
@@ -52,6 +56,11 @@ impl World {
 
         let before = read(&self.path("round/before"));
         let after = read(&self.path("round/after"));
+        self.judge_next_merge(&mut require);
+        require(
+            evidence.expected_start.as_ref().is_none_or(|it| self.files_of(it) == before),
+            "no surprises: the agent has started on old code",
+        );
         let note = evidence.task["history"][0]["note"].as_str().unwrap_or_default();
         if evidence.task["state"] == "done" {
             self.judge_merge(evidence, note, [&before, &after], &mut require);
@@ -79,8 +88,16 @@ impl World {
         [before, after]: [&Files; 2],
         require: &mut impl FnMut(bool, &str),
     ) {
-        let previous = self.files_of(&evidence.previous);
-        let head = self.files_of(evidence.task["commit"].as_str().unwrap_or(&evidence.previous));
+        let commit = evidence.task["commit"].as_str().unwrap_or(&evidence.previous);
+        let is_merge = commit != evidence.previous && !self.user.heads.iter().any(|it| it == commit);
+        let base = if is_merge { self.sh(&format!("git rev-parse {commit}~")) } else { commit.into() };
+        require(
+            base == evidence.previous
+                || self.user.heads.contains(&base) && self.may_leave_behind(&evidence.previous, &base),
+            "nothing lost: the merge doesn't build on the accepted work",
+        );
+        let previous = self.files_of(&base);
+        let head = self.files_of(commit);
         let mut checked = fs::read_dir(self.path("round/checked")).expect("it exists").flatten();
         require(checked.any(|it| read(&it.path()) == head), "checked: the check has not passed on the head");
         require(!head.contains_key("bad"), "checked: the head fails the user's check");
@@ -92,8 +109,9 @@ impl World {
         let has_switched =
             ["switch side", "switch --detach"].iter().any(|it| evidence.agent.script.contains(it));
         // An earlier attempt may have merged `side`, which makes that an older commit, too.
-        let fork = self.sh(&format!("git merge-base side {}", evidence.previous));
-        let older = ["main~", &fork].map(|commit| has_switched.then(|| self.files_of(commit)));
+        let fork = self.sh(&format!("git merge-base side {base}"));
+        let older = [self.read("round/older").trim(), &fork]
+            .map(|commit| has_switched.then(|| self.files_of(commit)));
         for path in
             [before, after, &previous, &head].into_iter().flat_map(Files::keys).collect::<BTreeSet<_>>()
         {
@@ -168,6 +186,6 @@ fn read(top: &Path) -> Files {
             }
         }
     }
-    files.retain(|name, content| !name.ends_with(".log") && content != "file upstream\n");
+    files.retain(|name, content| !name.ends_with(".log") && name != ".env" && content != "file upstream\n");
     files
 }

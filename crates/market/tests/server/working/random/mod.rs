@@ -1,8 +1,9 @@
-//! Random agents in random repositories, and a judge of the three laws. Each seed is a repository with several attempts.
+//! Random agents in random repositories, and a judge of the four laws. Each seed is a repository with several attempts.
 //! `SEEDS=7..8` repeats one.
 
 mod agent;
 mod judge;
+mod user;
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -18,13 +19,15 @@ use super::{Bench, QUICK_RETRIES, finish, spawn};
 use crate::common::{Server, until};
 use agent::{Agent, Mishap};
 use judge::Evidence;
+use user::{Action, SECRET, User};
 
 const ATTEMPTS_PER_SEED: usize = 5;
 const CHECK: &str = r#"sh check.sh && cp -RPp . "$SHARED/round/checked/$$""#;
+const SETUP: &str = r#"--setup 'cp "$SHARED/repository/.env" .'"#;
 const GLOBAL_CONFIG: &str =
     "[user]\nname = User\nemail = user@localhost\n[protocol \"file\"]\nallow = always\n";
-/// Faults of release 0.2.0: what the agent or the world does, and the violation that follows.
-const KNOWN_FAULTS: [(&str, &str); 12] = [
+/// Faults of a release: what the agent, the user or the world does, and the violation that follows.
+const FAULTS_OF_0_2_0: [(&str, &str); 12] = [
     ("Reboot", "the agent did not change"),
     ("Copy", "a live worktree was removed"),
     ("NewList", "accepted work is unreachable"),
@@ -38,6 +41,15 @@ const KNOWN_FAULTS: [(&str, &str); 12] = [
     ("git config", "the user's repository has changed"),
     ("node_modules", "destroy node_modules"),
 ];
+const FAULTS_OF_0_3_0: [(&str, &str); 7] = [
+    (">.gitignore", "the user's secret"),
+    ("add -f .env", "overwrite an ignored file"),
+    ("mv dir Dir", "lacks the change to Dir"),
+    ("chmod", "lacks the change"),
+    ("Reset", "although no work builds on it"),
+    ("Reset", "without a word"),
+    ("Squash", "old code"),
+];
 
 #[test]
 fn random_agents_break_no_law() {
@@ -47,11 +59,12 @@ fn random_agents_break_no_law() {
         let mut random = Rng::with_seed(seed);
         let mut world = World::new(env!("CARGO_BIN_EXE_althing-market").into(), &mut random);
         for _ in 0..ATTEMPTS_PER_SEED {
+            let actions = world.let_user_act(&mut random);
             let agent = Agent::draw(&mut random);
             let violations = world.attempt(&agent);
             assert!(
                 violations.is_empty(),
-                "seed {seed}: {violations:#?}\n{agent:?}\n{}",
+                "seed {seed}: {violations:#?}\n{actions:?}\n{agent:?}\n{}",
                 world.read("round/log")
             );
         }
@@ -65,16 +78,30 @@ fn random_agents_break_no_law() {
 
 #[test]
 #[ignore = "needs althing-market of release 0.2.0 in $RELEASED_MARKET: see .ci/worktrees"]
-fn random_agents_find_the_faults_of_the_release() {
+fn random_agents_find_the_faults_of_0_2_0() {
+    let missing = find_faults(&FAULTS_OF_0_2_0, false);
+    assert!(missing.len() <= 4, "not found: {missing:?}");
+}
+
+#[test]
+#[ignore = "needs althing-market of release 0.3.0 in $RELEASED_MARKET: see .ci/worktrees"]
+fn random_agents_find_the_faults_of_0_3_0() {
+    assert_eq!(find_faults(&FAULTS_OF_0_3_0, true), []);
+}
+
+/// Returns the faults that it has not found. Release 0.2.0 has no `--setup`, and would fail too early with an active user.
+fn find_faults<'a>(faults: &[(&'a str, &'a str)], is_recent: bool) -> Vec<(&'a str, &'a str)> {
     let program = env::var("RELEASED_MARKET").expect("it names the program");
-    let mut missing = KNOWN_FAULTS.to_vec();
+    let mut missing = faults.to_vec();
     for seed in seeds(0..150) {
         let mut random = Rng::with_seed(seed);
         let mut world = World::new(program.clone(), &mut random);
+        world.has_setup &= is_recent;
         for _ in 0..ATTEMPTS_PER_SEED {
+            let actions = if is_recent { world.let_user_act(&mut random) } else { Vec::new() };
             let agent = Agent::draw(&mut random);
             let violations = world.attempt(&agent);
-            let story = format!("{agent:?}");
+            let story = format!("{actions:?} {agent:?}");
             let is_found = |it: &mut (&str, &str)| story.contains(it.0) && violations.concat().contains(it.1);
             missing.extract_if(.., is_found).for_each(|fault| println!("seed {seed} finds {fault:?}"));
             // A damaged repository would also fail the next attempt.
@@ -85,8 +112,11 @@ fn random_agents_find_the_faults_of_the_release() {
                 break;
             }
         }
+        if missing.is_empty() {
+            break;
+        }
     }
-    assert!(missing.len() <= 4, "not found: {missing:?}");
+    missing
 }
 
 fn seeds(usual: Range<u64>) -> Range<u64> {
@@ -99,20 +129,42 @@ struct World {
     bench: Bench,
     /// The client. The server is always today's.
     program: String,
-    /// The user's commit, and then each head that a list has accepted.
+    /// Each head that a list has accepted.
     accepted: Vec<String>,
     done: usize,
+    user: User,
+    /// Whether `--setup` copies the user's `.env`.
+    has_setup: bool,
+    /// Whether the user has begun on the integration branch, which makes its first commits the user's own choice.
+    was_checked_out: bool,
 }
 
 impl World {
     fn new(program: String, random: &mut Rng) -> Self {
-        let mut world = Self { bench: Bench::start(&[]), program, accepted: Vec::new(), done: 0 };
+        let mut world = Self {
+            bench: Bench::start(&[]),
+            program,
+            accepted: Vec::new(),
+            done: 0,
+            user: User::default(),
+            has_setup: random.bool(),
+            was_checked_out: false,
+        };
         fs::create_dir(world.path("repository")).expect("there is room");
         fs::write(world.path("global"), GLOBAL_CONFIG).expect("there is room");
         let output = world.shell(&agent::repository(random)).output().expect("it runs");
         assert!(output.status.success(), "{output:?}");
-        world.accepted.push(world.sh("git rev-parse HEAD"));
+        fs::write(world.path("repository/.env"), SECRET).expect("there is room");
+        world.user.heads = world.sh("git rev-list HEAD").lines().map(String::from).collect();
+        world.was_checked_out = world.sh("git branch --show-current") == "althing";
+        world.user.commits.extend((!world.was_checked_out).then(|| (world.sh("git rev-parse HEAD"), false)));
         world
+    }
+
+    fn let_user_act(&mut self, random: &mut Rng) -> Vec<Action> {
+        let actions: Vec<_> = (0..random.u8(..3)).map(|_| Action::draw(random)).collect();
+        actions.iter().for_each(|action| self.act(*action));
+        actions
     }
 
     /// Lets an agent work on a new task, and returns the violations.
@@ -124,40 +176,75 @@ impl World {
             self.bench.server.must("/v1/tasks", &json!({ "title": "a", "attempts": 1, "touches": ["a"] }));
         let number = posted["tasks"][0].as_u64().expect("it has a number");
         self.sh("rm -rf ../round; mkdir -p ../round/checked");
-        let belongings = self.belongings();
-        self.run(agent, number);
+        let expected_start = (self.user.is_up_to_date).then(|| self.sh("git rev-parse HEAD"));
+        let belongings = self.run(agent, number);
         if agent.mishap == Mishap::Rival {
             self.accepted.extend(self.bench.task(number + 1)["commit"].as_str().map(String::from));
         }
-        let previous = self.accepted.last().cloned().unwrap_or_default();
+        let previous = self.accepted.last().unwrap_or(&self.user.heads[0]).clone();
         let task = self.bench.task(number);
         self.accepted.extend(task["commit"].as_str().map(String::from));
         self.done += usize::from(task["state"] == "done");
-        self.judge(&Evidence { agent, task, previous, belongings })
+        if task["state"] == "done" || agent.mishap == Mishap::Rival {
+            let history = self.sh("git rev-list althing --glob=refs/althing/heads --");
+            self.user.commits.iter_mut().for_each(|it| it.1 |= history.contains(&it.0));
+            self.user.is_up_to_date = false;
+        }
+        if agent.script.contains("main~") {
+            // The agent has taken the user's commits on purpose.
+            let history = self.sh("git rev-list main~ --");
+            self.user.commits.retain(|it| !history.contains(&it.0));
+        }
+        if !self.read("round/log").contains("would bring them back") {
+            return self.judge(&Evidence { agent, task, previous, expected_start, belongings });
+        }
+        let violations =
+            Vec::from_iter((!self.may_refuse()).then(|| "work has stopped without a reason".into()));
+        self.bench.server.run(&["cancel", &number.to_string(), &(number + 1).to_string()]);
+        self.sh("git reset --hard; git merge --no-edit -X ours althing || git merge --abort");
+        self.user.heads.push(self.sh("git rev-parse HEAD"));
+        violations
     }
 
-    fn run(&self, agent: &Agent, task: u64) {
+    /// Returns the user's belongings, as the user has last left them.
+    fn run(&mut self, agent: &Agent, task: u64) -> String {
+        let mut belongings = self.belongings();
+        let setup = if self.has_setup { SETUP } else { "" };
         fs::write(self.path("round/agent"), script(agent, task)).expect("there is room");
         let command = if agent.is_remote {
             self.bench.server.work("ada");
             format!(
-                r#"tree=$("$MARKET" worktree {task} 1 --name ada) && (cd "$tree" && sh "$SHARED/round/agent")
-                "$MARKET" merge {task} 1 --name ada --check '{CHECK}'"#
+                r#"tree=$("$MARKET" worktree {task} 1 --name ada {setup}) && (cd "$tree" && sh "$SHARED/round/agent")
+                "$MARKET" merge {task} 1 --name ada {setup} --check '{CHECK}'"#
             )
         } else {
             format!(
-                r#"exec "$MARKET" work --worktree --until-idle --name ada --check '{CHECK}' -- sh "$SHARED/round/agent""#
+                r#"exec "$MARKET" work --worktree --until-idle --name ada {setup} --check '{CHECK}' -- sh "$SHARED/round/agent""#
             )
         };
         let mut worker = spawn(&mut self.shell(&format!("exec >>../round/log 2>&1\n{command}")));
         until("the agent has finished", || {
             self.path("round/finished").exists() || worker.0.try_wait().is_ok_and(|it| it.is_some())
         });
-        assert!(self.path("round/finished").exists(), "{agent:?}\n{}", self.read("round/log"));
+        let is_refused = |world: &Self| world.read("round/log").contains("would bring them back");
+        if !self.path("round/finished").exists() {
+            assert!(is_refused(self), "{agent:?}\n{}", self.read("round/log"));
+            return belongings;
+        }
+        if let Mishap::User(action) = agent.mishap {
+            // The first check runs next to the attempt, and `git gc --prune=now` may take any object that is being written.
+            until("the first check has ended", || self.sh("ls .git/althing/queue").is_empty());
+            // A worker that has started on a detached `HEAD` follows only that commit.
+            if self.holds("git symbolic-ref HEAD") && !self.holds("git symbolic-ref HEAD | grep althing") {
+                self.act(action);
+            }
+            belongings = self.belongings();
+            self.bench.mark("round/resume");
+        }
         let tell = |what, body| self.bench.server.post(&format!("/v1/tasks/{task}/{what}"), &body);
         if agent.mishap == Mishap::Delivery {
             tell("result", json!({ "agent": "ada", "token": 1, "result": "" }));
-            self.bench.mark("round/delivered");
+            self.bench.mark("round/resume");
         }
         if let Mishap::Kill(millis) = agent.mishap {
             thread::sleep(Duration::from_millis(millis));
@@ -168,11 +255,16 @@ impl World {
             });
         } else {
             let code = finish(worker);
-            assert!(code == Some(0) || code == Some(1), "{agent:?}\n{}", self.read("round/log"));
+            assert!(
+                code == Some(0) || code == Some(1) || is_refused(self),
+                "{agent:?}\n{}",
+                self.read("round/log")
+            );
         }
         if matches!(agent.mishap, Mishap::Kill(_)) || self.bench.task(task)["state"] == "open" {
             self.sh(r#""$MARKET" work --worktree --until-idle -- false 2>>../round/log"#);
         }
+        belongings
     }
 
     /// A shell in the user's checkout, with none of the tester's settings.
@@ -190,6 +282,10 @@ impl World {
 
     fn sh(&self, script: &str) -> String {
         String::from_utf8_lossy(&self.shell(script).output().expect("it runs").stdout).trim().into()
+    }
+
+    fn holds(&self, script: &str) -> bool {
+        self.shell(script).output().expect("it runs").status.success()
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -215,7 +311,9 @@ fn script(agent: &Agent, task: u64) -> String {
         Mishap::Rival => format!(
             r#"echo '{{"title": "rival"}}' | "$MARKET" post; (cd "$SHARED/repository" && {WORK} -- sh -c 'echo $$ >shared')"#
         ),
-        Mishap::None | Mishap::NewList | Mishap::Delivery | Mishap::Kill(_) => String::new(),
+        Mishap::None | Mishap::NewList | Mishap::Delivery | Mishap::Kill(_) | Mishap::User(_) => {
+            String::new()
+        }
     };
     format!(
         r#"exec >&2
@@ -225,12 +323,13 @@ fn script(agent: &Agent, task: u64) -> String {
         mkdir -p "$tree" && cd "$tree" || exit 1
         cp -RPp . "$round/before"
         repository=$(git rev-parse --absolute-git-dir)
+        git rev-parse --verify --quiet main~ >"$round/older"
         {}
         cp -RPp . "$round/after"
         git --git-dir="$repository" ls-files -t >"$round/hidden"
         touch "$round/finished"
-        while {} && [ -d "$round" ] && [ ! -e "$round/delivered" ]; do sleep 0.02; done"#,
+        while {} && [ -d "$round" ] && [ ! -e "$round/resume" ]; do sleep 0.02; done"#,
         agent.script,
-        agent.mishap == Mishap::Delivery
+        matches!(agent.mishap, Mishap::Delivery | Mishap::User(_))
     )
 }

@@ -94,6 +94,11 @@ pub enum Error {
     SeveralParameters { columns: Vec<String> },
     #[error("a run has failed in every row: {failures}")]
     AllFailed { failures: String },
+    #[error(
+        "column {} divides the rows into series that differ at the same k: {}; keep the rows of one series, or \
+         remove the column to pool them", quoted(.name), listed(.labels)
+    )]
+    SeveralSeries { name: String, labels: Vec<String> },
 }
 
 impl Error {

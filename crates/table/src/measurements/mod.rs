@@ -6,6 +6,7 @@
 mod columns;
 mod hyperfine;
 mod names;
+mod series;
 
 use crate::number::is_number;
 use crate::text::{is_among, quoted, words};
@@ -74,7 +75,7 @@ pub struct Measurements {
     pub unit: Option<String>,
     /// What was left out or assumed.
     pub notes: Vec<Note>,
-    /// Reasons to doubt that the meaning is right, and runs that have failed.
+    /// Reasons to doubt that the meaning is right, runs that have failed, and series that were pooled.
     pub warnings: Vec<Note>,
 }
 
@@ -82,7 +83,8 @@ impl Measurements {
     /// Reads a table, or the JSON export of hyperfine.
     ///
     /// # Errors
-    /// [`Error`] if the table cannot be read, or if a column, the meaning or a number is ambiguous.
+    /// [`Error`] if the table cannot be read, if a column, the meaning or a number is ambiguous, or if
+    /// the rows form several series that differ.
     pub fn read(bytes: &[u8], options: &Options) -> Result<Self, Error> {
         let (mut table, failures) =
             if json::is_json(bytes) { hyperfine::table(bytes)? } else { (table(bytes, options)?, None) };
@@ -107,6 +109,8 @@ impl Measurements {
         };
         let values = table.numbers((value, role), &[agents], options.decimal_mark)?;
         let pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
+        // The other columns of hyperfine are statistics, and its commands have been checked.
+        let pooled = if is_hyperfine { Vec::new() } else { series::check(&table, [agents, value], &pairs)? };
         // If the name says nothing, the unit in the cells may.
         let of_unit =
             values.unit.as_deref().filter(|it| kind == Kind::Unknown && unit::is_unit(it)).map(Kind::of);
@@ -128,7 +132,7 @@ impl Measurements {
             meaning,
             unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
             notes,
-            warnings: warning.into_iter().chain(failures).collect(),
+            warnings: warning.into_iter().chain(failures).chain(pooled).collect(),
         })
     }
 

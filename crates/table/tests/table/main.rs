@@ -2,6 +2,7 @@
 
 mod examples;
 mod layouts;
+mod series;
 
 use althing_table::Error;
 use althing_table::measurements::{Measurements, Options};

@@ -53,6 +53,9 @@ Measurements:
   For run times, the law is T(k) = W (s + (1 - s) / k) + c (k - 1): the work W, its serial fraction s, and the
   cost c of coordinating each further agent.
 
+  Rows with the same k are repetitions. If a column such as `version` divides them into series that differ,
+  the table is refused: fit one series at a time.
+
   Without a header, the columns are k and throughput. k may be any real number from 1. At least 4 rows with
   3 different k are needed. The limits are 16 MiB, 100,000 rows and 1,000 columns.
 

@@ -162,6 +162,11 @@ impl Table {
         self.rows.retain(|_| indices.next().is_some_and(&is_kept));
     }
 
+    /// Leaves out the rows for which `is_skipped` returns true, such as subtotals. The [`notes`](Self::notes) mention them.
+    pub fn skip(&mut self, is_skipped: impl Fn(&Row) -> bool) {
+        self.skipped.extend(self.rows.extract_if(.., |row| is_skipped(row)));
+    }
+
     /// Leaves out the last row, such as a total. The [`notes`](Self::notes) mention it.
     pub fn skip_last(&mut self) {
         self.skipped.extend(self.rows.pop());

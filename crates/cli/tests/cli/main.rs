@@ -14,6 +14,7 @@ mod overview;
 mod plan;
 mod plan_advice;
 mod plan_outlines;
+mod plan_rows;
 mod plan_tables;
 mod spill;
 mod summary;

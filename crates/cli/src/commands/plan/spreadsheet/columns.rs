@@ -38,7 +38,8 @@ const NAMES: [(&str, &[&str]); 4] = [
 ];
 /// Words that may come with a name, as in `Task name` or `Estimated duration`.
 const FILLERS: &str = "task activity job estimated expected est planned immediate in working ids names";
-const UNITS: &str = "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
+pub const UNITS: &str =
+    "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
 
 pub struct Columns {
     pub name: usize,

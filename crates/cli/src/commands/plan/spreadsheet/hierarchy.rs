@@ -6,6 +6,7 @@ use althing_table::text::{is_among, normalised, quoted, words};
 use althing_table::{Row, Table};
 
 use super::columns::{Columns, DURATION, OUTLINE};
+use super::totals::is_labelled;
 use super::{SpreadsheetError, TableArgs};
 
 /// Names of columns, without spaces and punctuation.
@@ -91,7 +92,11 @@ impl Reader<'_> {
         let is_missing = |text: &str| {
             text.is_empty() || text.starts_with('#') || is_among(&text.to_lowercase(), "n/a nan")
         };
-        let unnumbered = self.table.rows().iter().find(|row| is_missing(row.cell(column)) && !row.is_total());
+        let unnumbered = self
+            .table
+            .rows()
+            .iter()
+            .find(|row| is_missing(row.cell(column)) && !is_labelled(row, self.columns));
         if let Some(row) = unnumbered.filter(|_| self.has_numbers(column)) {
             doubts.push(format!("row {} has no outline number, so it counts as work", row.line()));
         }
@@ -170,7 +175,7 @@ impl Reader<'_> {
             let text = row.cell(column);
             let level = bare(&normalised(text)).parse::<usize>().ok();
             // A row of totals has no level, or the sum of all levels.
-            if row.is_total() && level.is_none_or(|level| level > deepest) {
+            if is_labelled(row, self.columns) && level.is_none_or(|level| level > deepest) {
                 levels.push(None);
                 continue;
             }
@@ -189,7 +194,9 @@ impl Reader<'_> {
         let mut times = self.times.iter().flatten().zip(self.table.rows());
         numbers.next().is_some_and(|number| number == "0")
             && numbers.any(|number| number.contains(SEPARATORS))
-            && times.next().is_none_or(|(first, _)| times.all(|(time, row)| time <= first || row.is_total()))
+            && times.next().is_none_or(|(first, _)| {
+                times.all(|(time, row)| time <= first || is_labelled(row, self.columns))
+            })
     }
 
     fn by_indentation(&self) -> Parents {

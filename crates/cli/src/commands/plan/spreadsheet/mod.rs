@@ -2,14 +2,16 @@
 
 mod columns;
 mod hierarchy;
+mod numbering;
 mod outline;
 mod references;
+mod totals;
 
 use std::num::NonZeroU64;
 
 use althing::coordination::dag::{GraphError, Task, TaskGraph};
 use althing_table::text::quoted;
-use althing_table::{Choice, Error, Numbers, Row, Table};
+use althing_table::{Choice, Error, Row};
 use clap::Args;
 
 use super::problem::{PlanError, PlanProblem, Team};
@@ -19,6 +21,7 @@ use columns::{AFTER, Columns, DURATION, ID, NAME, OUTLINE};
 use hierarchy::Hierarchy;
 use outline::{MAX_DEPENDENCIES, Outline};
 use references::References;
+use totals::Totals;
 
 const FLAGS: ColumnFlags = &[
     (NAME, "--name-column"),
@@ -79,6 +82,10 @@ pub enum SpreadsheetError {
     Unknown { row: usize, text: String, hint: String },
     #[error("row {row}: the predecessor {} may be the task in row {one} or in row {other}", quoted(.text))]
     Ambiguous { row: usize, text: String, one: usize, other: usize },
+    #[error(
+        "row {row}: the predecessor `{number}` is unclear, because {why}; add a column `ID`, or choose one with --id-column COLUMN"
+    )]
+    UnclearNumber { row: usize, number: usize, why: String },
     #[error("{}", with_flag(format!("column {} refers to tasks, but is not named as predecessors", quoted(.0)), Some(Choice::Column(AFTER)), FLAGS) + ", or `none`")]
     UnreadReferences(String),
     #[error("row {row}: the dependencies form a cycle: {}", listed(.names))]
@@ -110,23 +117,29 @@ impl Tasks {
     fn read(bytes: &[u8], args: &TableArgs) -> Result<Self, SpreadsheetError> {
         let mut table = columns::table(bytes, args)?;
         let columns = Columns::choose(&table, args)?;
-        let outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
+        let mut outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
+        let totals = Totals::find(&table, &columns, &outline, args);
+        if !totals.lines.is_empty() {
+            table.skip(|row| totals.lines.contains(&row.line()));
+            outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
+        }
         let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
         let mut work = table.clone();
         work.retain(|row| outline.is_task(row));
-        let with_total = work.rows().len();
-        let (durations, doubt) = durations(&mut work, &columns, args)?;
-        if work.rows().len() < with_total {
-            table.skip_last();
-        }
-        let references = References::new(&table, &columns)?;
+        let durations = work.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into))?;
+        let is_numbered = numbering::is_used(&table, &columns);
+        let references = References::new(&table, &columns, is_numbered)?;
         let mut links = Vec::new();
         for (to, row) in table.rows().iter().enumerate() {
             let from = references.resolve(columns.after.map_or("", |it| row.cell(it)), row.line())?;
             links.extend(from.into_iter().map(|from| (from, to)));
         }
-        let mut edges = outline.edges(&links)?;
-        edges.retain(|edge| edge.from.max(edge.to) < work.rows().len());
+        let mut notes = vec![columns.reading(&table)];
+        if is_numbered {
+            let first_total = totals.lines.first().copied();
+            notes.extend(numbering::check(&table, &columns, outline.column, first_total, &links)?);
+        }
+        let edges = outline.edges(&links)?;
         if columns.after.is_none() && args.after_column.is_none() {
             let mut unused = table.columns().into_iter().filter(|it| !used.contains(it));
             if let Some(column) = unused.find(|it| references.occur_in(*it)) {
@@ -146,39 +159,12 @@ impl Tasks {
             },
             other => SpreadsheetError::Graph(other),
         })?;
-        let mut notes = vec![columns.reading(&table)];
         notes.extend(outline.notes);
         notes.extend(with_flags(&table.notes(&used), FLAGS));
-        notes.extend(with_flags(durations.note.as_slice(), FLAGS).into_iter().chain(doubt));
+        notes.extend(with_flags(durations.note.as_slice(), FLAGS));
+        notes.extend(totals.notes);
         Ok(Self { graph, names, ticks, unit: durations.unit, notes })
     }
-}
-
-/// Reads the durations, and leaves out a last row with their total. If a last row only has the label of a
-/// total, it stays, and the text says so.
-fn durations(
-    table: &mut Table,
-    columns: &Columns,
-    args: &TableArgs,
-) -> Result<(Numbers, Option<String>), Error> {
-    let read = |table: &Table| table.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into));
-    let total = table.rows().last().filter(|row| row.is_total() && table.rows().len() > 1);
-    let Some(total) = total.filter(|row| columns.after.is_none_or(|it| row.cell(it).is_empty())).cloned()
-    else {
-        return Ok((read(table)?, None));
-    };
-    if !total.cell(columns.duration).is_empty() {
-        let all = read(table)?;
-        let (last, others) = all.values.split_last().unwrap_or((&0.0, &[]));
-        // A spreadsheet exports rounded numbers, but adds exact ones.
-        if (last - others.iter().sum::<f64>()).abs() > 0.01 * last {
-            let doubt =
-                format!("row {} was read as a task, because it is not the total of the others", total.line());
-            return Ok((all, Some(doubt)));
-        }
-    }
-    table.skip_last();
-    Ok((read(table)?, None))
 }
 
 /// Converts durations to ticks. A unit has 1,000 of them, or up to 10^9 if the durations have more decimals.

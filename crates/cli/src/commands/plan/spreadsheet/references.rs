@@ -1,4 +1,4 @@
-//! Finds the tasks that a cell of predecessors refers to, by ID or by name.
+//! Finds the tasks that a cell of predecessors refers to, by ID, by name or by row number.
 
 use std::collections::HashMap;
 
@@ -11,6 +11,7 @@ use super::columns::{Columns, ID, NAME};
 /// A list is split at the first of these, its parts at the second, and so on, until they name tasks. So a
 /// name may contain a comma if semicolons separate the list.
 const SEPARATORS: [&[char]; 3] = [&['\n', ';', '|'], &[','], &[' ']];
+const QUOTES: [char; 3] = ['\'', '"', '`'];
 /// What people and data frames write for "no predecessors".
 const NOTHING: &str = "- -- \u{2013} \u{2014} none n/a na nan <na> null nil [] keine";
 
@@ -19,6 +20,8 @@ pub struct References<'a> {
     ids: HashMap<String, usize>,
     /// The first task with each name, and the second if there is one.
     names: HashMap<String, (usize, Option<usize>)>,
+    /// Whether the rows' numbers serve as IDs.
+    is_numbered: bool,
 }
 
 /// Why a text does not refer to tasks.
@@ -29,7 +32,8 @@ enum Failure {
 
 impl<'a> References<'a> {
     /// Checks that each task has an ID of its own or, without a column of IDs, a name of its own.
-    pub fn new(table: &'a Table, columns: &Columns) -> Result<Self, SpreadsheetError> {
+    /// Names may recur if the rows are numbered.
+    pub fn new(table: &'a Table, columns: &Columns, is_numbered: bool) -> Result<Self, SpreadsheetError> {
         let (mut ids, mut names) = (HashMap::new(), HashMap::<_, (usize, Option<usize>)>::new());
         let (unique, role) = columns.id.map_or((columns.name, NAME), |id| (id, ID));
         for (task, row) in table.rows().iter().enumerate() {
@@ -37,18 +41,19 @@ impl<'a> References<'a> {
             if text.is_empty() {
                 return Err(Error::Missing { row: row.line(), role }.into());
             }
-            if let Some(first) = ids.insert(key(text), task) {
+            let id = if is_numbered { (task + 1).to_string() } else { key(text) };
+            if let Some(first) = ids.insert(id, task) {
                 let first = table.rows()[first].line();
                 return Err(SpreadsheetError::Duplicate { row: row.line(), role, text: text.into(), first });
             }
-            if columns.id.is_some() {
+            if columns.id.is_some() || is_numbered {
                 names
                     .entry(key(row.cell(columns.name)))
                     .and_modify(|it| it.1 = Some(task))
                     .or_insert((task, None));
             }
         }
-        Ok(Self { table, ids, names })
+        Ok(Self { table, ids, names, is_numbered })
     }
 
     /// The tasks that a cell in this row of the file lists.
@@ -84,7 +89,8 @@ impl<'a> References<'a> {
         let text = text.trim();
         // Data frames write a list as `['a', 'b']`.
         let unlisted = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
-        let bare = unlisted.trim_matches(['\'', '"', '`']);
+        let bare = unlisted.trim_matches(QUOTES);
+        let bare = if self.is_numbered { bare.trim_start_matches('#') } else { bare };
         if bare.is_empty() && !self.ids.contains_key(text) {
             return Ok(());
         }
@@ -104,7 +110,7 @@ impl<'a> References<'a> {
                 (None, None) => {}
             }
         }
-        if text.len() <= 5 && is_among(&text.to_lowercase(), NOTHING) {
+        if is_nothing(text) {
             return Ok(());
         }
         let unknown = || Failure::Unknown(bare.into());
@@ -130,16 +136,38 @@ impl<'a> References<'a> {
             {
                 "; link types and lags are not supported: write only the ID".into()
             }
-            None if self.names.is_empty() && self.table.columns().into_iter().any(is_id_column) => {
+            None if self.is_numbered && link.is_empty() => format!(
+                "; the tasks count from 1 to {}, unless you choose their IDs with --id-column COLUMN",
+                self.ids.len()
+            ),
+            None if (self.names.is_empty() || self.is_numbered)
+                && self.table.columns().into_iter().any(is_id_column) =>
+            {
                 "; if it is an ID, choose with --id-column COLUMN".into()
+            }
+            None if self.names.is_empty() && link.is_empty() => {
+                "; list all predecessors by name, or all by row number".into()
             }
             None => String::new(),
         }
     }
 }
 
+/// Whether a cell is empty, or has a placeholder such as a dash.
+pub fn is_nothing(text: &str) -> bool {
+    text.is_empty() || text.len() <= 5 && is_among(&text.to_lowercase(), NOTHING)
+}
+
+/// Each part of a cell of predecessors that could refer to a task.
+pub fn mentions(cell: &str) -> impl Iterator<Item = &str> {
+    let parts = (0..=SEPARATORS.len()).flat_map(move |depth| {
+        cell.split(move |char| SEPARATORS[..depth].iter().any(|it| it.contains(&char)))
+    });
+    parts.flat_map(|part| [part.trim(), part.trim().trim_matches(['[', ']']).trim_matches(QUOTES)])
+}
+
 /// The form in which references are compared. A data frame writes the ID 3 as `3.0` in a column with gaps.
-fn key(text: &str) -> String {
+pub fn key(text: &str) -> String {
     let text = normalised(text);
     text.strip_suffix(".0")
         .filter(|it| it.bytes().all(|byte| byte.is_ascii_digit()))

@@ -22,7 +22,9 @@ const EXAMPLES: &str = r#"Examples:
   echo '{"title": "Review the tests", "input": {"pages": [1, 2]}, "after": [1]}' | althing-market post --wait | jq .result
   althing-market post plan.md
 
-In a Markdown list, each item is a task. Its first line is the title, and the text below it is the input.
+In Markdown, the tasks are headings such as `## Task 1: Title`, or else the open checkboxes, or else the list items.
+The first line is the title, and the text below it is the input. Sections such as `Notes` and `Out of scope` are skipped,
+with a message. If a list may be either tasks or notes, nothing is posted.
 In JSON, each task is an object with these fields, of which only `title` is needed:
   title, input (any JSON), needs, after (numbers or keys of other tasks), touches, priority, kind, price_limit, attempts,
   time_limit (seconds), key (a name of your choice: posting the same key again changes nothing)
@@ -32,7 +34,7 @@ A file may list its tasks in any order."#;
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub struct Post {
-    /// Read tasks from this file: a Markdown list, or JSON objects, one after another or in an array [default: standard input]
+    /// Read tasks from this file: Markdown, or JSON objects, one after another or in an array [default: standard input]
     #[arg(conflicts_with = "title", value_name = "FILE")]
     file: Option<String>,
     /// Wait until the tasks have ended, and print them with their results. The exit code is 1 if one has no result
@@ -99,7 +101,7 @@ impl Post {
         plan.notes.iter().for_each(|note| warn(note));
         ensure!(
             !plan.tasks.is_empty(),
-            "there is no task in the input: tasks must be JSON objects, or the open items of a Markdown list"
+            "there is no task in the input: tasks must be JSON objects, open items of a Markdown list, or headings such as `## Task 1: Title`"
         );
         Ok(plan.tasks)
     }

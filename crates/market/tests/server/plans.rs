@@ -72,7 +72,7 @@ fn a_markdown_list_is_posted_and_the_rest_is_reported() {
     let plan = b"# Plan\n\n1. [x] Design\n2. **Build**\n   - in Rust\n3. Test\n";
     let (code, text) = post_file(&server, plan);
     assert!(code == Some(0) && text.starts_with("1\n2\n"), "{text}");
-    for words in ["line 1 (not part of a list item): `# Plan`", "line 3 (checked off)", "no dependencies"] {
+    for words in ["line 1 (not part of a task): `# Plan`", "line 3 (checked off)", "no dependencies"] {
         assert!(text.contains(words), "{text}");
     }
     let work = server.work("ada");

@@ -1,74 +1,83 @@
-//! Reads a plan as a Markdown list: an item's first line is a title, and the text below it is the input.
+//! Reads a plan in Markdown: a list item or a heading is a title, and the text below it is the input.
 
 use std::ops::Range;
 
 use althing_table::text::quoted;
 use anyhow::{Context, Result, ensure};
-use pulldown_cmark::{Event, Parser, Tag};
 use serde_json::Value;
 
-use super::outline::{self, Block, Item, indent};
-use super::{Plan, place};
+use super::marks::{self, Checkbox};
+use super::sections::Section;
+use super::{Plan, headings, lists, outline, place};
 use crate::service::check_task;
 use crate::wire::{Changes, NewTask};
 
+pub(super) const OUTSIDE: &str = "not part of a task";
 /// Words with which a plan says that one task waits for another.
 const ORDERING_WORDS: [&str; 4] = ["depends on", "blocked by", "after:", "(after "];
-const NO_ORDER: &str = "these tasks may run at the same time, because a Markdown list sets no dependencies. \
+const NO_ORDER: &str = "these tasks may run at the same time, because Markdown sets no dependencies. \
                         To make one wait, use `althing-market edit TASK --after TASK`";
+
+/// Lines that are posted or left out together.
+pub(super) struct Piece<'a> {
+    pub(super) lines: Range<usize>,
+    pub(super) fate: Fate<'a>,
+}
+
+#[derive(PartialEq, Eq)]
+pub(super) enum Fate<'a> {
+    /// `text` is the first line, without its bullet or the marks of a heading.
+    Task { text: &'a str, is_numbered: bool },
+    /// Left out for this reason.
+    Skipped(String),
+}
+
+impl Fate<'_> {
+    pub(super) fn under(section: Section<'_>) -> Self {
+        Self::Skipped(format!("under {}", quoted(section.name)))
+    }
+}
 
 pub(super) fn parse(text: &str) -> Result<Plan> {
     let text = text.replace("\r\n", "\n");
     let lines: Vec<_> = text.split(['\n', '\r']).collect();
+    let blocks = outline::blocks(&lines);
+    let mut pieces = match headings::pieces(&lines, &blocks)? {
+        Some(pieces) => pieces,
+        None => lists::pieces(&lines, &blocks)?,
+    };
+    // A long list of notes gets one message.
+    pieces.retain(|piece| !piece.lines.is_empty());
+    pieces.dedup_by(|next, piece| {
+        let joins = matches!(next.fate, Fate::Skipped(_)) && next.fate == piece.fate;
+        if joins {
+            piece.lines.end = next.lines.end;
+        }
+        joins
+    });
     let mut plan = Plan::default();
     let lowercase = text.to_lowercase();
     let mut implies_order = ORDERING_WORDS.iter().any(|words| lowercase.contains(words));
-    let mut blocks = outline::blocks(&lines).into_iter().peekable();
-    while let Some(Block { item, lines: Range { start, end } }) = blocks.next() {
-        let Some(item) = item else {
-            plan.notes.extend(skipped(&lines, start..end, "not part of a list item"));
-            continue;
-        };
-        let last = (start + 1..end).rfind(|line| !lines[*line].trim().is_empty());
-        let list_goes_on = blocks.peek().is_some_and(|next| next.item.is_some());
-        let label = last.filter(|line| list_goes_on && is_label(lines[*line], item)).unwrap_or(end);
-        if let Some(title) = open_title(item.text) {
-            let task = task(&title, &lines[start + 1..label]);
-            plan.tasks.push(task.with_context(|| place(plan.tasks.len(), &title, start))?);
-            implies_order |= item.is_numbered;
-        } else {
-            plan.notes.extend(skipped(&lines, start..label, "checked off"));
+    for Piece { lines: Range { start, end }, fate } in pieces {
+        match fate {
+            Fate::Task { text, is_numbered } => {
+                let task = task(text, &lines[start + 1..end]);
+                plan.tasks.push(task.with_context(|| place(plan.tasks.len(), &marks::title(text), start))?);
+                implies_order |= is_numbered;
+            }
+            Fate::Skipped(why) => plan.notes.extend(skipped(&lines, start..end, &why)),
         }
-        plan.notes.extend(skipped(&lines, label..end, "not part of a list item"));
     }
     plan.notes.extend((implies_order && plan.tasks.len() > 1).then(|| NO_ORDER.into()));
     Ok(plan)
 }
 
-/// Whether a line such as `Backend:` or `**Phase 2**` is a heading for the items after it.
-fn is_label(line: &str, above: Item) -> bool {
-    let text = line.trim();
-    indent(line) <= above.indent && (text.ends_with(':') || bold_length(text) == Some(text.len()))
-}
-
-/// An item's title without its checkbox and leading bold marks, unless the item is checked off.
-fn open_title(text: &str) -> Option<String> {
-    let after_box = |mark| text.strip_prefix(mark).filter(|rest: &&str| !rest.starts_with(['(', '[']));
-    if after_box("[x]").or(after_box("[X]")).is_some() {
-        return None;
-    }
-    let title = after_box("[ ]").unwrap_or(text).trim_start();
-    Some(bold_length(title).map_or_else(|| title.into(), |end| [&title[2..end - 2], &title[end..]].concat()))
-}
-
-/// The bytes of the bold text with which a line begins, with its marks. `__init__` and `**/*.rs` are not bold.
-fn bold_length(line: &str) -> Option<usize> {
-    let (event, range) = Parser::new(line).into_offset_iter().nth(1)?;
-    let is_bold = event == Event::Start(Tag::Strong) && line.starts_with("**") && !line.starts_with("**/");
-    is_bold.then_some(range.end)
-}
-
-fn task(title: &str, below: &[&str]) -> Result<NewTask> {
+fn task(text: &str, below: &[&str]) -> Result<NewTask> {
+    ensure!(
+        marks::checkbox(text).0 != Some(Checkbox::Unclear),
+        "its checkbox is unclear: write `[ ]` or `[x]`"
+    );
+    let title = marks::title(text);
     ensure!(
         !title.starts_with("title: "),
         "this looks like YAML, but a plan must be JSON or a Markdown list"

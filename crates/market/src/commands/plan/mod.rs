@@ -1,8 +1,12 @@
 //! Reads a file of tasks, and cuts it into requests.
 
+mod headings;
 pub(super) mod json;
+mod lists;
 mod markdown;
+mod marks;
 mod outline;
+mod sections;
 #[cfg(test)]
 mod tests;
 
@@ -51,7 +55,7 @@ pub(super) fn read_text(file: &str) -> Result<String> {
     }
 }
 
-/// Reads JSON or a Markdown list. The content decides which, because standard input has no name.
+/// Reads JSON or Markdown. The content decides which, because standard input has no name.
 pub(super) fn parse(text: &str) -> Result<Plan> {
     if is_json(text.trim_start().as_bytes()) {
         Ok(Plan { tasks: json::parse(text)?, notes: Vec::new() })

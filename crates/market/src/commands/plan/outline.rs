@@ -4,6 +4,9 @@ use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag};
 
+use super::headings::{self, Unit};
+use super::marks::{self, Checkbox};
+
 /// Word processors and chat windows turn Markdown's bullets into the later ones.
 const BULLETS: [char; 9] = ['-', '*', '+', '•', '◦', '▪', '●', '–', '—'];
 /// CommonMark's limit for the number of an item.
@@ -19,10 +22,22 @@ pub(super) struct Item<'a> {
     pub(super) text: &'a str,
 }
 
-/// Lines that belong together: an item with the text below it, or text outside any item.
+pub(super) struct Heading {
+    /// From 1, for the outermost.
+    pub(super) level: usize,
+    pub(super) text: String,
+}
+
+/// Lines that belong together: an item or a heading with the text below it, or other text.
 pub(super) struct Block<'a> {
-    pub(super) item: Option<Item<'a>>,
+    pub(super) start: Start<'a>,
     pub(super) lines: Range<usize>,
+}
+
+pub(super) enum Start<'a> {
+    Item(Item<'a>),
+    Heading(Heading),
+    Text,
 }
 
 /// Divides the lines into blocks, without gaps.
@@ -30,7 +45,8 @@ pub(super) fn blocks<'a>(lines: &[&'a str]) -> Vec<Block<'a>> {
     let margin = margin(lines);
     let mut source: Vec<_> = lines.iter().map(|line| as_commonmark(line, margin)).collect();
     let (blocks, fences) = scan(lines, &source);
-    if blocks.iter().any(|block| block.item.is_some()) {
+    let is_task = |heading: &Heading| headings::unit(&heading.text).is_some();
+    if blocks.iter().any(|block| block.item().is_some() || block.heading().is_some_and(is_task)) {
         return blocks;
     }
     // Models often put the whole plan into a code block.
@@ -51,16 +67,23 @@ fn scan<'a>(lines: &[&'a str], source: &[String]) -> (Vec<Block<'a>>, Vec<usize>
     options.set(Options::ENABLE_YAML_STYLE_METADATA_BLOCKS, text.starts_with("---\n"));
     let mut blocks = Vec::new();
     let mut fences = Vec::new();
-    let mut open = Block { item: None, lines: 0..lines.len() };
+    let mut open = Block { start: Start::Text, lines: 0..lines.len() };
     let mut depth = 0;
     for (event, range) in Parser::new_ext(&text, options).into_offset_iter() {
         let line = line_at(range.end - text[range.clone()].trim_start().len());
         let begins = match (&event, depth) {
             (Event::Start(Tag::Item), 1) => {
                 let item = lines.get(line).and_then(|line| Item::parse(line));
-                item.filter(|item| !open.item.is_some_and(|above| item.is_detail_of(above))).map(Some)
+                item.filter(|item| !open.item().is_some_and(|above| item.is_detail_of(above)))
+                    .map(Start::Item)
             }
-            (Event::Start(Tag::Heading { .. }) | Event::Rule, 0) => open.item.map(|_| None),
+            (Event::Start(Tag::Heading { level, .. }), 0) => source.get(line).map(|text| {
+                let text = text.trim().trim_start_matches('#');
+                // `C#` keeps its sign.
+                let text = text.trim_end_matches('#').strip_suffix(' ').unwrap_or(text);
+                Start::Heading(Heading { level: *level as usize, text: text.trim().into() })
+            }),
+            (Event::Rule, 0) => open.item().map(|_| Start::Text),
             (Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(language))), 0) => {
                 if matches!(&**language, "" | "md" | "markdown" | "text") {
                     fences.extend([line, line_at(range.end - 1)]);
@@ -69,10 +92,10 @@ fn scan<'a>(lines: &[&'a str], source: &[String]) -> (Vec<Block<'a>>, Vec<usize>
             }
             _ => None,
         };
-        if let Some(item) = begins {
+        if let Some(start) = begins {
             open.lines.end = line;
             blocks.push(open);
-            open = Block { item, lines: line..lines.len() };
+            open = Block { start, lines: line..lines.len() };
         }
         match event {
             Event::Start(_) => depth += 1,
@@ -91,8 +114,26 @@ fn as_commonmark(line: &str, margin: usize) -> String {
         Some(Item { is_numbered: true, text, .. }) => format!("{spaces}1. {text}\n"),
         // Other lines with a bullet are rules, such as `* * *`.
         Some(Item { text, .. }) if text.contains(char::is_alphanumeric) => format!("{spaces}- {text}\n"),
+        _ if spaces.is_empty() => format!("{}\n", as_heading(line.trim()).as_deref().unwrap_or(line.trim())),
         _ => format!("{spaces}{}\n", line.trim()),
     }
+}
+
+/// Repairs a heading with a no-break space, and a task's heading that is written `##Task 1` or `**Task 1**`.
+fn as_heading(line: &str) -> Option<String> {
+    let text = line.trim_start_matches('#');
+    let is_task = || headings::unit(text) == Some(Unit::Task);
+    match &line[..line.len() - text.len()] {
+        "" => (text.starts_with("**") && is_task()).then(|| format!("###### {text}")),
+        signs => {
+            (text.starts_with(char::is_whitespace) || is_task()).then(|| format!("{signs} {}", text.trim()))
+        }
+    }
+}
+
+/// The checkboxes of the items in these lines, at any depth.
+pub(super) fn checkboxes(lines: &[&str]) -> impl Iterator<Item = Checkbox> {
+    lines.iter().filter_map(|line| marks::checkbox(Item::parse(line)?.text).0)
 }
 
 /// The indentation of the outermost items. Markdown would take a list with four spaces for code.
@@ -104,6 +145,16 @@ fn margin(lines: &[&str]) -> usize {
 pub(super) fn indent(line: &str) -> usize {
     let spaces = line.chars().take_while(|it| it.is_whitespace());
     spaces.map(|space| if space == '\t' { TAB_WIDTH } else { 1 }).sum()
+}
+
+impl<'a> Block<'a> {
+    pub(super) fn item(&self) -> Option<Item<'a>> {
+        if let Start::Item(item) = self.start { Some(item) } else { None }
+    }
+
+    pub(super) fn heading(&self) -> Option<&Heading> {
+        if let Start::Heading(heading) = &self.start { Some(heading) } else { None }
+    }
 }
 
 impl<'a> Item<'a> {

@@ -1,3 +1,5 @@
+mod documents;
+
 use serde_json::json;
 
 use super::parse;
@@ -91,7 +93,7 @@ fn a_mistake_has_its_place_and_its_cause() {
 #[test]
 fn random_text_is_posted_reported_or_refused() {
     let pieces: Vec<_> =
-        "\n|\n|\n- |\n2. |\r|  |\t|\u{a0}|• |```|---|# |> |**|*|[x] |é|:|<!--|{|\"".split('|').collect();
+        "\n|\n|\n- |\n2. |\r|  |\t|\u{a0}|• |```|---|# |> |**|*|[x] |[ ] |\n## Task 1|\n## Notes\n|é|:|<!--|{|\"".split('|').collect();
     let mut random = fastrand::Rng::with_seed(1);
     for _ in 0..5_000 {
         let text: String = (0..random.usize(..16)).map(|_| pieces[random.usize(..pieces.len())]).collect();

@@ -74,7 +74,7 @@ const table = (headings, rows) => html('table', {},
   html('thead', {}, html('tr', {}, headings.map((heading) => html('th', { scope: 'col' }, heading)))),
   html('tbody', {}, rows.map((cells) => html('tr', {}, cells.map((cell) => html('td', {}, cell))))));
 
-function summary({ run, speedup, efficiency, critical_path: path, notes }) {
+function summary({ run, speedup, efficiency, critical_path: path, notes, forecast_warning: warning }) {
   return [
     html('dl', { class: 'figures' },
       figure('Elapsed', duration(run.elapsed_ms), `with ${amount(run.agents, 'agent')}`),
@@ -83,7 +83,7 @@ function summary({ run, speedup, efficiency, critical_path: path, notes }) {
       figure('Critical path', duration(path.length_ms), 'no team is faster')),
     html('div', {},
       small(`${amount(run.tasks, 'task')}, from #${run.first} to #${run.last}`, run.started && `, since ${moment(run.started)}`, '.'),
-      notes.map((note) => small(note))),
+      notes.filter((note) => note !== warning).map((note) => small(note))),
   ];
 }
 
@@ -104,6 +104,7 @@ function timeSpent({ run, elapsed, task_time: taskTime, task_time_ms: total }) {
 function forecast(report) {
   const rows = report.forecast.map((it) => [it.agents, duration(it.elapsed_ms), factor(it.speedup), percent(it.efficiency)]);
   return card('With more or fewer agents', rows.length === 0 ? small('There is no work to replay yet.') : [
+    report.forecast_warning && html('p', {}, html('b', {}, report.forecast_warning)),
     html('div', { id: 'forecast' }),
     html('details', {}, html('summary', {}, 'As a table'), table(['Agents', 'Time', 'Speed-up', 'Efficiency'], rows)),
   ]);

@@ -26,7 +26,8 @@ How to read it:
   not recorded   the time before a task was posted, or of attempts that the list has dropped
   speed-up       work divided by elapsed time; efficiency is the speed-up for each agent
   critical path  the longest chain of dependent attempts. No number of agents is faster
-  forecast       the same attempts, replayed by the server's own scheduler with equal agents
+  forecast       the same attempts, replayed by the server's own scheduler with equal agents.
+                 If it misses this run's own time by more than 15 %, the report says that it cannot be trusted
 
 A run begins when a task is posted after the list was idle for 10 seconds. A report covers up to 20000 tasks.
 An agent counts as often as it held tasks at once.
@@ -86,7 +87,9 @@ fn may_replace(file: &Path) -> bool {
 
 /// The report as people read it.
 pub(super) fn describe(report: &Report) -> String {
-    let notes = report.notes.iter().map(|note| escaped(note)).collect();
+    // The warning is shown with the forecast.
+    let notes = report.notes.iter().filter(|note| Some(*note) != report.forecast_warning.as_ref());
+    let notes = notes.map(|note| escaped(note)).collect();
     let sections = if report.run.tasks == 0 {
         vec![notes]
     } else {
@@ -175,7 +178,7 @@ fn forecast(report: &Report) -> Vec<String> {
         let mark = if row.agents == report.run.agents { "  as in this run" } else { "" };
         format!("{:>6}  {time:>10}  {:>8.2}  {percent:>9.0}%{mark}", row.agents, row.speedup)
     });
-    heading.into_iter().chain(rows).collect()
+    report.forecast_warning.as_deref().map(escaped).into_iter().chain(heading).chain(rows).collect()
 }
 
 fn count(number: u64, noun: &str) -> String {

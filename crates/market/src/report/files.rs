@@ -7,7 +7,7 @@
 //! the next start of an attempt that overlaps it, or the end of a lease if that comes first.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use althing::NodeId;
@@ -50,7 +50,7 @@ pub(super) fn attribute(
             if let Some(locked) = cache.get(name) {
                 in_use = in_use.union(locked.ranges());
             } else {
-                let times = rivals(names, name).into_iter().flat_map(|user| &locks[user]);
+                let times = names.rivals(name).into_iter().flat_map(|user| &locks[user]);
                 let locked = Spans::default().union(times.map(|time| on_clock(time.start, time.end)));
                 in_use = in_use.union(locked.ranges());
                 if names.users(name).len() > tasks.len() && cached_spans < MAX_CACHED_SPANS {
@@ -78,11 +78,6 @@ pub(super) fn attribute(
     Ok(costs.into_iter().take(MAX_FILES).map(file).collect())
 }
 
-/// The tasks that touch something that overlaps this name.
-fn rivals(names: &Names<'_>, name: &str) -> BTreeSet<usize> {
-    names.overlapping(name).flat_map(|other| names.users(other)).copied().collect()
-}
-
 /// When each task had its files locked.
 fn lock_times(run: &Run, names: &Names<'_>, settings: Settings) -> Result<Vec<Vec<Range<u64>>>, TooLarge> {
     // The server adds a margin to each lease, for drifting clocks and for the time to stop.
@@ -97,7 +92,7 @@ fn lock_times(run: &Run, names: &Names<'_>, settings: Settings) -> Result<Vec<Ve
                 end = end.saturating_add(longest);
                 for name in &task.touches {
                     settings.deadline.check()?;
-                    let others = rivals(names, name).into_iter().flat_map(|user| &run.tasks[user].attempts);
+                    let others = names.rivals(name).into_iter().flat_map(|user| &run.tasks[user].attempts);
                     let later =
                         others.filter(|it| it.started >= attempt.ended && !std::ptr::eq(*it, attempt));
                     end = later.map(|it| it.started).fold(end, u64::min);

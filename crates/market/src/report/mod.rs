@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `record`, `selection` | keep what a report needs of each task, and choose the tasks of a run |
 //! | `run` | puts the recorded times in order, and counts the agents |
+//! | `conflicts` | finds the files that merge conflicts have added to a task |
 //! | `timeline` | divides each task's lifetime, and the run's elapsed time, into parts |
 //! | `files`, `names`, `spans` | tell waiting for a file from waiting for an agent |
 //! | `stages`, `plan` | the run as a task graph, for the critical path and for `althing plan` |
 //! | `replay` | runs that graph on the real task server, in simulated time |
 //! | `notes` | name what limits the accuracy |
 
+mod conflicts;
 mod files;
 mod names;
 mod notes;
@@ -77,7 +79,8 @@ impl Deadline {
 pub(crate) fn measure(selection: Selection, settings: Settings) -> Result<Report, TooLarge> {
     selection.check()?;
     let mut notes = notes::on_selection(&selection);
-    let run = Run::new(selection.tasks, settings);
+    let mut run = Run::new(selection.tasks, settings);
+    conflicts::date_touches(&mut run, settings.deadline)?;
     let (Some(first), Some(last)) = (run.tasks.first(), run.tasks.last()) else {
         return Ok(Report { notes, ..Report::default() });
     };
@@ -101,6 +104,8 @@ pub(crate) fn measure(selection: Selection, settings: Settings) -> Result<Report
         notes.push("The forecast is incomplete: the run is too large to replay for every team size.".into());
     }
     forecast.sort_by_key(|row| row.agents);
+    let forecast_warning = notes::on_forecast(&run, &forecast);
+    notes.extend(forecast_warning.clone());
 
     let Forecast { agents, elapsed_ms, speedup, efficiency } = rate(run.agents, run.ended - run.started);
     Ok(Report {
@@ -121,6 +126,7 @@ pub(crate) fn measure(selection: Selection, settings: Settings) -> Result<Report
         critical_path: stages.critical_path(),
         files,
         forecast,
+        forecast_warning,
         notes,
         plan,
     })

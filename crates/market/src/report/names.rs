@@ -1,6 +1,6 @@
 //! Finds the touched names that overlap, without comparing all pairs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use althing::task_market::touches::NameIndex;
 
@@ -27,6 +27,11 @@ impl<'a> Names<'a> {
 
     pub(super) fn users(&self, name: &str) -> &[usize] {
         self.users.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// The tasks that touch something that overlaps this name.
+    pub(super) fn rivals(&self, name: &str) -> BTreeSet<usize> {
+        self.overlapping(name).flat_map(|other| self.users(other)).copied().collect()
     }
 
     /// The names that overlap this one, including itself.

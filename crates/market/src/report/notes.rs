@@ -3,6 +3,10 @@
 use althing::task_market::server::{Outcome, Status};
 
 use super::{Run, Selection, Stages, Task};
+use crate::wire::report::Forecast;
+
+/// By how many percent a forecast may miss the run that it was made from.
+const TOLERANCE: u64 = 15;
 
 pub(super) fn on_selection(selection: &Selection) -> Vec<String> {
     let older = selection.cut().map(|first| {
@@ -28,12 +32,13 @@ pub(super) fn on_run(run: &Run, stages: &Stages<'_>) -> Vec<String> {
     };
     let was_held_back = |task: &Task| {
         let is_open_ended = |outcome| matches!(outcome, Some(Outcome::Postponed | Outcome::Cancelled));
-        task.used_before_retry > 0 || task.attempts.iter().any(|it| it.delay > 0 && is_open_ended(it.outcome))
+        task.used_before_retry > 0
+            || task.attempts.iter().any(|it| it.delay > 0 && !it.is_delay_known && is_open_ended(it.outcome))
     };
     let kept_files = |task: &Task| {
         !task.touches.is_empty() && task.attempts.iter().any(|it| it.outcome == Some(Outcome::Cancelled))
     };
-    let cases: [(&str, &dyn Fn(&Task) -> bool); 7] = [
+    let cases: [(&str, &dyn Fn(&Task) -> bool); 8] = [
         ("Unfinished, so all figures cover only the work up to now", &|task| !task.has_ended()),
         ("Failed or cancelled, and counted up to the end of their last attempt", &|task| {
             matches!(task.status, Status::Failed | Status::Cancelled)
@@ -50,6 +55,10 @@ pub(super) fn on_run(run: &Run, stages: &Stages<'_>) -> Vec<String> {
         (
             "Dependencies or subtasks are outside this report, so waiting for them may count as waiting for agents",
             &has_outside,
+        ),
+        (
+            "Had merge conflicts, which the forecast repeats for every team, although a smaller one would have fewer",
+            &|task| !task.added_touches.is_empty(),
         ),
         ("Some agents may not qualify, but the forecast assumes that all do", &|task| task.is_selective),
     ];
@@ -69,6 +78,18 @@ pub(super) fn on_run(run: &Run, stages: &Stages<'_>) -> Vec<String> {
         );
     }
     notes
+}
+
+/// The replay with the real number of agents tests the assumptions behind all rows.
+pub(super) fn on_forecast(run: &Run, forecast: &[Forecast]) -> Option<String> {
+    let replayed = forecast.iter().find(|row| row.agents == run.agents)?.elapsed_ms;
+    let real = run.ended - run.started;
+    (replayed.abs_diff(real).saturating_mul(100) > real * TOLERANCE).then(|| {
+        let [replayed, real] = [replayed, real].map(|millis| millis as f64 / 1000.0);
+        format!(
+            "The forecast cannot be trusted: for this run's own team it gives {replayed:.3} s, but the run took {real:.3} s."
+        )
+    })
 }
 
 /// A remark with the tasks that it applies to, unless there are none.

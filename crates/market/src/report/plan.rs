@@ -20,19 +20,34 @@ pub(super) fn export(stages: &Stages<'_>, names: &Names<'_>, deadline: Deadline)
     }
     let mut after = vec![BTreeSet::new(); stages.all.len()];
     edges.iter().for_each(|edge| _ = after[edge.to].insert(edge.from));
-    let name = |index: usize| {
+    let name = |index: usize, remark: &str| {
         let stage = &stages.all[index];
         let part = if stage.part == 0 { String::new() } else { format!(" (part {})", stage.part + 1) };
-        format!("{}{part}: {}", stage.task.number, stage.task.title)
+        format!("{}{part}{remark}: {}", stage.task.number, stage.task.title)
     };
-    let task = |(index, after): (usize, BTreeSet<usize>)| WrittenTask {
-        name: name(index),
-        time: stages.all[index].length() as f64 / 1000.0,
+    let task = |name, millis: u64, after: Vec<String>| WrittenTask {
+        name,
+        time: millis as f64 / 1000.0,
         needs: Vec::new(),
         by: None,
-        after: after.into_iter().map(|from| After::Task(name(from))).collect(),
+        after: after.into_iter().map(After::Task).collect(),
     };
-    Ok(layout(after.into_iter().enumerate().map(task)))
+    let mut dependencies = vec![BTreeSet::new(); stages.all.len()];
+    stages.edges.iter().for_each(|edge| _ = dependencies[edge.to].insert(edge.from));
+    let named = |stages: &BTreeSet<usize>| stages.iter().map(|from| name(*from, "")).collect::<Vec<_>>();
+    let mut tasks = Vec::new();
+    for (index, stage) in stages.all.iter().enumerate() {
+        let mut after = named(&after[index]);
+        // The attempts before a conflict have not waited for its files.
+        let early = stage.length_before_conflict();
+        if early > 0 {
+            let name = name(index, " (before a conflict)");
+            after.push(name.clone());
+            tasks.push(task(name, early, named(&dependencies[index])));
+        }
+        tasks.push(task(name(index, ""), stage.length() - early, after));
+    }
+    Ok(layout(tasks))
 }
 
 /// Whether [`export`] could have written exactly this text. People and other programs lay out their plans differently.

@@ -1,6 +1,6 @@
 //! What a report keeps of a task. Inputs, results and output stay in the list.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use althing::contract_net::ids::TaskId;
 use althing::task_market::server::{Details, Outcome, Pause, Status};
@@ -25,6 +25,8 @@ pub(crate) struct Task {
     pub(super) priority: i32,
     pub(super) after: Vec<u64>,
     pub(super) touches: BTreeSet<Text>,
+    /// The names in `touches` that a conflict has added, and when.
+    pub(super) added_touches: BTreeMap<Text, u64>,
     pub(super) parent: Option<u64>,
     /// Whether its needs or its price limit may exclude some agents.
     pub(super) is_selective: bool,
@@ -48,6 +50,8 @@ pub(super) struct Attempt {
     pub(super) subtasks: Vec<u64>,
     /// How long no agent could have the task afterwards. [`Run`](super::Run) sets it.
     pub(super) delay: u64,
+    /// Whether it was postponed by a conflict, whose delay is fixed.
+    pub(super) is_delay_known: bool,
     /// The name of its merge queue.
     pub(super) queue: Text,
     /// It ends with this wait and this turn in the queue. In a [`Run`](super::Run), `queued + merging <= ended - started`.
@@ -93,6 +97,7 @@ impl Task {
             priority: details.priority,
             after,
             touches: view.terms.touches.clone(),
+            added_touches: BTreeMap::new(),
             parent: details.parent.map(TaskId::get),
             is_selective: !view.entry.needs.is_empty() || view.terms.reserve.get() < u64::MAX,
             attempts,
@@ -104,6 +109,12 @@ impl Task {
 
     pub(super) fn has_ended(&self) -> bool {
         matches!(self.status, Status::Done | Status::Cancelled | Status::Failed)
+    }
+
+    /// The names that it touched at this time.
+    pub(super) fn touches_at(&self, time: u64) -> BTreeSet<Text> {
+        let is_touched = |name: &&Text| self.added_touches.get(*name).is_none_or(|added| *added <= time);
+        self.touches.iter().filter(is_touched).cloned().collect()
     }
 
     /// Roughly the memory that a report needs for its lists.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use althing::contract_net::ids::TaskId;
-use althing::task_market::server::{self, Announcement, Limits, Options, Purpose, State};
+use althing::task_market::server::{self, Action, Announcement, Edit, Limits, Options, Purpose, State};
 use althing::task_market::{Answer, Ask, Config, Holding, Posting, Request, TaskRef, TaskServer, Text};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 
@@ -133,7 +133,13 @@ impl<'a> Replay<'a> {
                 self.step(Event::Input((agent, Request::Ask(ask).into())));
             }
             Step::End(agent, holding, delay) => {
+                let edit = delay.and_then(|_| self.edit_after_conflict(holding.task));
+                // Without a delay, another agent could get the task before the edit.
+                let delay = delay.map(|delay| delay.max(edit.is_some().into()));
                 self.step(Event::Input((agent, ending(holding, delay))));
+                if let Some(edit) = edit {
+                    self.step(Event::Input((agent, edit.into())));
+                }
                 if agent != GATEKEEPER {
                     self.schedule(self.handoff, Step::Ask(agent));
                 }
@@ -146,6 +152,18 @@ impl<'a> Replay<'a> {
             }
             Step::Timer(timer) => self.step(Event::Timer(timer)),
         }
+    }
+
+    /// Adds the files in which the task's current attempt has conflicted, as the real server did.
+    fn edit_after_conflict(&self, task: TaskId) -> Option<Action> {
+        let index = (task.get() as usize).checked_sub(self.gates + 1)?;
+        let stage = self.stages[index];
+        let ended = stage.attempts.get(self.begun[index].checked_sub(1)?)?.ended;
+        stage.task.added_touches.values().any(|added| *added == ended).then(|| {
+            let mut edit = Edit::default();
+            edit.touches = Some(stage.task.touches_at(ended));
+            Action::Edit(task, edit)
+        })
     }
 
     /// Only the timers of delays and searches run: no simulated agent dies or loses patience.
@@ -205,8 +223,8 @@ fn posting(stages: &Stages<'_>, chosen: &[usize], times: &[u64]) -> server::Requ
     let mut priorities = vec![i32::MAX; times.len()];
     for stage in chosen.iter().map(|index| &stages.all[*index]) {
         let after = times.binary_search(&stage.posted).into_iter().map(task).collect();
-
-        tasks.push(Posting { after, touches: stage.task.touches.clone(), ..empty.clone() });
+        let touches = stage.task.touches_at(stage.attempts.first().map_or(0, |attempt| attempt.started));
+        tasks.push(Posting { after, touches, ..empty.clone() });
         priorities.push(stage.task.priority);
     }
     for edge in &stages.edges {

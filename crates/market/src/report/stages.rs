@@ -93,6 +93,12 @@ impl Stage<'_> {
         self.attempts.iter().map(Attempt::length).sum()
     }
 
+    /// The time of the attempts up to its task's last merge conflict.
+    pub(super) fn length_before_conflict(&self) -> u64 {
+        let conflict = self.task.added_touches.values().max();
+        self.attempts.iter().filter(|attempt| Some(&attempt.ended) <= conflict).map(Attempt::length).sum()
+    }
+
     pub(super) fn ended(&self) -> u64 {
         self.attempts.last().map_or(self.task.ended, |attempt| attempt.ended)
     }

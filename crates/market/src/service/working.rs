@@ -13,15 +13,13 @@ use super::managing::{check_kind, kinds, posted, postings};
 use super::{Caller, Fault, Problem, Service, check};
 use crate::json::Deadline;
 use crate::retry::LONGEST_WAIT;
-use crate::wire::{Ask, Assignment, Delivery, MAX_CONFLICTS, Posted, Return, Splitting};
+use crate::wire::{Ask, Assignment, CONFLICT_DELAY, Delivery, MAX_CONFLICTS, Posted, Return, Splitting};
 use crate::withdraw::Call;
 
 /// If work is found this quickly, the agent loses little when its time counts from the request.
 const PROMPT: Duration = Duration::from_millis(200);
 /// The longest delay that an agent may ask for, in seconds.
 const MAX_RETRY_AFTER: u32 = 7 * 24 * 60 * 60;
-/// The delay after a conflict, in seconds. No agent gets the task while its `touches` are edited.
-const CONFLICT_DELAY: u32 = 1;
 
 /// The answer to a request for work.
 pub(crate) enum Offer {

@@ -18,7 +18,7 @@ pub(crate) use merge_report::MergeReport;
 pub(crate) use number::whole_number;
 pub(crate) use posting::{Changes, Known, NewTask, Posted};
 pub(crate) use task::{Attempt, Counts, Page, TaskView, state};
-pub(crate) use work::{Assignment, Delivery, MAX_CONFLICTS, Return, Splitting};
+pub(crate) use work::{Assignment, CONFLICT_DELAY, Delivery, MAX_CONFLICTS, Return, Splitting};
 
 /// A time of the list in RFC 3339, unless it is unknown or after the year 9999.
 pub(crate) fn timestamp(millis: u64) -> Option<String> {

@@ -27,6 +27,9 @@ pub(crate) struct Report {
     /// The time to expect with 1 to twice as many agents, and at least up to 8. Large teams get a selection.
     /// It is empty until an attempt has begun.
     pub(crate) forecast: Vec<Forecast>,
+    /// Says that the forecast cannot be trusted, if it misses this run's own time by more than 15 %. It is in `notes`, too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) forecast_warning: Option<String>,
     /// What limits the accuracy of this report, such as unfinished tasks or attempts that the list no longer has.
     pub(crate) notes: Vec<String>,
     /// With `plan=true`: the run as a file for `althing plan`.

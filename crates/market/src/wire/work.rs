@@ -15,6 +15,8 @@ use crate::payload::Payload;
 
 /// How many conflicting files an agent may name.
 pub(crate) const MAX_CONFLICTS: usize = 100;
+/// The delay after a conflict, in seconds. No agent gets the task while its `touches` are edited.
+pub(crate) const CONFLICT_DELAY: u32 = 1;
 
 /// A task that an agent works on.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

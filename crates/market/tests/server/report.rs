@@ -67,6 +67,25 @@ fn a_run_with_a_split_and_a_failure_is_measured_and_exported() {
 }
 
 #[test]
+fn a_forecast_that_misses_its_own_run_says_so() {
+    let server = Server::start(&[]);
+    server.must("/v1/tasks", &json!({ "title": "a" }));
+    // The replay's agent is there from the start. On a slow machine, this one has to come even later.
+    let is_late = (0..8).any(|doublings| {
+        std::thread::sleep(std::time::Duration::from_millis(50 << doublings));
+        end_next(&server, "result", json!({ "result": "" }));
+        let is_late = server.get("/v1/report?from=1").1["forecast_warning"].is_string();
+        if !is_late {
+            server.must("/v1/tasks", &json!({ "title": "b" }));
+        }
+        is_late
+    });
+    let text = String::from_utf8_lossy(&server.run(&["report", "--from", "1"]).stdout).into_owned();
+    assert!(is_late && text.matches("cannot be trusted").count() == 1, "{text}");
+    assert!(text.find("cannot be trusted") < text.find("FORECAST"), "{text}");
+}
+
+#[test]
 fn an_empty_list_and_bad_ranges_are_explained() {
     let server = Server::start(&[]);
     assert!(String::from_utf8_lossy(&server.run(&["report"]).stdout).starts_with("There are no such tasks"));

@@ -1,3 +1,5 @@
+mod own_run;
+
 use std::collections::BTreeSet;
 
 use althing::coordination::dag::project::WrittenProject;
@@ -226,7 +228,7 @@ fn everything_that_is_missing_or_estimated_is_named() {
         ("Retried", 4),
         ("outside", 3),
     ];
-    assert_eq!(report.notes.len(), expected.len());
+    assert_eq!(report.notes[expected.len()..], *report.forecast_warning.as_slice());
     for (note, (words, task)) in report.notes.iter().zip(expected) {
         assert!(note.contains(words) && note.ends_with(&format!("task {task}.")), "{note}");
     }

@@ -57,7 +57,7 @@ fn numbers_that_may_count_in_another_way_are_refused() {
     for (rest, cause) in [
         ("\na,1,\nb,1,2\n", "row 3: the predecessor `2` is unclear, because it is the task's own number"),
         ("\na,1,\nb,1,0\n", "the tasks count from 1 to 2"),
-        ("\na,1,\nb,1,a\nc,1,2\n", "by name, or all by row number"),
+        ("\na,1,-\nb,2,a\nc,1,2\n", "by name, or all by row number"),
         ("\na,1,\nb,1,1SS\n", "link types"),
         ("\na,1,\n,,\nb,1,\nc,1,\nd,1,3\n", "an empty or skipped row"),
         ("\na,1,\nSubtotal,1,\nb,1,\nc,1,2\n", "an empty or skipped row"),

@@ -22,6 +22,8 @@ pub struct References<'a> {
     names: HashMap<String, (usize, Option<usize>)>,
     /// Whether the rows' numbers serve as IDs.
     is_numbered: bool,
+    /// The columns that have a role, and so cannot have unknown IDs.
+    used: Vec<usize>,
 }
 
 /// Why a text does not refer to tasks.
@@ -53,7 +55,7 @@ impl<'a> References<'a> {
                     .or_insert((task, None));
             }
         }
-        Ok(Self { table, ids, names, is_numbered })
+        Ok(Self { table, ids, names, is_numbered, used: columns.used() })
     }
 
     /// The tasks that a cell in this row of the file lists.
@@ -127,7 +129,9 @@ impl<'a> References<'a> {
         let link = text.trim_start_matches(|char: char| char.is_ascii_digit());
         let is_id_column = |column| {
             let cells = || self.table.rows().iter().map(|row| row.cell(column));
-            cells().all(|cell| !cell.is_empty()) && cells().any(|cell| key(cell) == key(text))
+            !self.used.contains(&column)
+                && cells().all(|cell| !cell.is_empty())
+                && cells().any(|cell| key(cell) == key(text))
         };
         match similar {
             Some(similar) => format!("; did you mean {}?", quoted(similar)),

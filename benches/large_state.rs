@@ -10,6 +10,7 @@
 //! finds the beginning of a part more slowly the larger the map is.
 
 mod clock;
+#[path = "../tests/support/cluster.rs"]
 mod cluster;
 
 use std::collections::VecDeque;

@@ -4,6 +4,7 @@
 //! down both. Prints the median processor time of a command, and how many messages it takes.
 
 mod clock;
+#[path = "../tests/support/cluster.rs"]
 mod cluster;
 
 use std::hint::black_box;

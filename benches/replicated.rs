@@ -10,6 +10,7 @@
 //! each, and the median of how many times as long `Replicated` takes.
 
 mod clock;
+#[path = "../tests/support/cluster.rs"]
 mod cluster;
 
 use std::hint::black_box;

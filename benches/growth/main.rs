@@ -6,7 +6,7 @@
 
 mod chart;
 mod checker;
-#[path = "../cluster.rs"]
+#[path = "../../tests/support/cluster.rs"]
 mod cluster;
 #[path = "../assignment/instances.rs"]
 mod instances;

@@ -1,7 +1,7 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
-mod cluster;
 mod members;
+mod replicas;
 mod snapshots;
 mod steady;
 mod store;
@@ -10,7 +10,7 @@ use althing::raft::{self, Membership};
 use althing::replicated::{Input, Limits, Message, Output, Refusal, Timer};
 use althing::{Event, NodeSet};
 
-use cluster::{Cluster, node};
+use replicas::{Cluster, node};
 use store::{Ask, Store};
 
 fn told(outputs: &[(u8, Output<Store>)]) -> Vec<(u8, Option<u8>)> {

@@ -6,7 +6,7 @@ use althing::replicated::{Config, Disk, Input, Replicated, Timer};
 use althing::task_market::{self, TaskMarket};
 use althing::{Event, Machine, NodeSet, Op, Outbox};
 
-use crate::cluster::node;
+use crate::replicas::node;
 
 /// Only a machine with numbered requests can be asked for a change.
 type Replica = Replicated<TaskMarket>;

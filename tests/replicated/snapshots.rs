@@ -5,7 +5,7 @@ use althing::replicated::{Config, Input, Limits, Output, Refusal};
 use althing::{Event, Machine, NodeSet};
 use althing_test_size::is_large;
 
-use crate::cluster::{Cluster, node};
+use crate::replicas::{Cluster, node};
 use crate::store::Ask;
 use crate::told;
 

@@ -7,7 +7,7 @@ use althing::raft::{self, Membership};
 use althing::replicated::{Config, Input, Inputs, Limits, Output, Replicated, Timer};
 use althing::{Event, Machine, NodeSet, Op, Outbox};
 
-use crate::cluster::node;
+use crate::replicas::node;
 use crate::store::{Ask, Store};
 
 const REPLICAS: u8 = 3;

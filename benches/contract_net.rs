@@ -11,6 +11,10 @@
 //!
 //! Each measurement starts with 1,000 completed tasks and completes 1,000 more.
 
+#[path = "../tests/support/cluster.rs"]
+mod cluster;
+#[path = "../tests/support/contract_net.rs"]
+mod contract_net;
 mod ledgers;
 
 use std::collections::VecDeque;
@@ -18,22 +22,19 @@ use std::hint::black_box;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use althing::contract_net::contractor::{self, Contractor};
 use althing::contract_net::manager::{self, Manager};
 use althing::contract_net::{
-    Bid, BidId, Claim, Digest, Epoch, Ledger, Message, Money, Outcome, Promises, Round, TaskId, Terms,
+    Bid, BidId, Claim, Digest, Epoch, Message, Money, Outcome, Round, TaskId, Terms,
 };
 use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 
+use cluster::consume;
+use contract_net::{Net, manager};
 use ledgers::{award_and_release, ledger};
 
 const TASKS: u64 = 1_000;
 const BOSS: u32 = 0;
-
-fn perform<T>(what: T) {
-    black_box(what);
-}
 
 fn node(number: u32) -> NodeId {
     NodeId::outside(number)
@@ -49,92 +50,16 @@ fn bid(contractor: u32, task: TaskId) -> Bid {
     Bid { id: BidId::new(1), cost, capability_match: 1, time_estimate: 1 }
 }
 
-fn manager(contractors: u32) -> Manager {
-    let mut out = Outbox::new();
-    let mut manager = Manager::restart(manager::Config::new(node(BOSS)), Ledger::default(), &mut out);
-    for number in 1..=contractors {
-        let (node, capabilities, capacity) = (node(number), Capabilities::NONE, NonZeroU32::MIN);
-        manager.step(Event::Input(manager::Input::Join { node, capabilities, capacity }), &mut out);
-    }
-    manager
-}
-
 fn create(task: u64) -> Event<Manager> {
     Event::Input(manager::Input::Create { task: TaskId::new(task), terms: Terms::new(Money::new(100)) })
 }
 
-/// A manager and its contractors, without hosts. Messages arrive at once and in order.
-#[derive(Clone)]
-struct Net {
-    manager: Manager,
-    contractors: Vec<Contractor>,
-    asks: Outbox<Manager>,
-    says: Outbox<Contractor>,
-    queue: VecDeque<(NodeId, NodeId, Message)>,
-    accepted: u64,
-}
-
-impl Net {
-    fn new(contractors: u32) -> Self {
-        let mut says = Outbox::new();
-        let start = |number| {
-            let config = contractor::Config::new(node(number), node(BOSS), NonZeroU32::MIN)
-                .expect("the contractor is not its own manager");
-            Contractor::restart(config, Promises::default(), &mut says)
-        };
-        let all = (1..=contractors).map(start).collect();
-        let (asks, queue) = (Outbox::new(), VecDeque::new());
-        let mut net =
-            Self { manager: manager(contractors), contractors: all, asks, says, queue, accepted: 0 };
-        net.run(0);
-        net
-    }
-
-    /// Completes `TASKS` tasks, one after the other, starting with number `from`.
-    fn run(&mut self, from: u64) {
-        for task in from..from + TASKS {
-            self.manager.step(create(task), &mut self.asks);
-            self.post();
-            while let Some((from, to, message)) = self.queue.pop_front() {
-                let to_manager = to.get() == BOSS;
-                if to_manager {
-                    self.manager.step(Event::Message { from, message }, &mut self.asks);
-                    self.post();
-                } else {
-                    self.tell(to, Event::Message { from, message });
-                }
-            }
-        }
-    }
-
-    fn post(&mut self) {
-        for op in self.asks.drain() {
-            match op {
-                Op::Send { to, message } => self.queue.push_back((node(BOSS), to, message)),
-                Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => perform(op),
-            }
-        }
-    }
-
-    fn tell(&mut self, at: NodeId, event: Event<Contractor>) {
-        let mut next = Some(event);
-        while let Some(event) = next.take() {
-            self.contractors[at.index() - 1].step(event, &mut self.says);
-            for op in self.says.drain() {
-                match op {
-                    Op::Send { to, message } => self.queue.push_back((at, to, message)),
-                    Op::Output(contractor::Output::Asked { task, round, .. }) => {
-                        let bid = bid(at.get(), task);
-                        next = Some(Event::Input(contractor::Input::Bid { task, round, bid }));
-                    }
-                    Op::Output(contractor::Output::Start { task, epoch }) => {
-                        let result = Digest::new(task.get());
-                        next = Some(Event::Input(contractor::Input::Finished { task, epoch, result }));
-                    }
-                    Op::Output(contractor::Output::Settled { .. }) => self.accepted += 1,
-                    Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => perform(op),
-                }
-            }
+/// Completes `TASKS` tasks, one after the other, starting with number `from`.
+fn converse(net: &mut Net<impl Fn(u32, TaskId) -> Option<Bid>>, from: u64) {
+    for task in from..from + TASKS {
+        net.step_manager(create(task));
+        while let Some((from, to, message)) = net.in_flight.pop_front() {
+            net.deliver(from, to, message);
         }
     }
 }
@@ -154,7 +79,7 @@ fn manage(manager: &mut Manager, out: &mut Outbox<Manager>, contractors: u32, fr
             match op {
                 Op::Send { to, message: Message::Award { .. } } => winner = Some(to),
                 Op::Send { .. } | Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {
-                    perform(op);
+                    consume(op);
                 }
             }
         }
@@ -163,7 +88,7 @@ fn manage(manager: &mut Manager, out: &mut Outbox<Manager>, contractors: u32, fr
         for message in [Message::Claim { task, epoch, claim }, Message::Report { task, epoch, outcome }] {
             manager.step(Event::Message { from, message }, out);
         }
-        out.drain().for_each(perform);
+        out.drain().for_each(consume);
     }
 }
 
@@ -216,7 +141,7 @@ impl Naive {
                 }
             }
             Said::Award { task } => self.queue.push_back((to, BOSS, Said::Done { task, result: task })),
-            Said::Reject { task } => perform(task),
+            Said::Reject { task } => consume(task),
             Said::Done { task, result } => {
                 self.earned[from as usize] += black_box(result);
                 self.queue.push_back((BOSS, from, Said::Ack { task }));
@@ -231,12 +156,13 @@ fn tasks(c: &mut Criterion) {
     group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(3));
     group.sample_size(20).throughput(Throughput::Elements(TASKS));
     for contractors in [5, 20, 100, 1_000] {
-        let net = Net::new(contractors);
-        assert_eq!(net.accepted, TASKS);
+        let mut net = Net::new(contractors, NonZeroU32::MIN, |bidder, task| Some(bid(bidder, task)));
+        converse(&mut net, 0);
+        assert_eq!(net.settled, TASKS);
         group.bench_function(BenchmarkId::new("conversation", contractors), |b| {
-            b.iter_batched_ref(|| net.clone(), |net| net.run(TASKS), BatchSize::LargeInput);
+            b.iter_batched_ref(|| net.clone(), |net| converse(net, TASKS), BatchSize::LargeInput);
         });
-        let (mut manager, mut out) = (manager(contractors), Outbox::new());
+        let (mut manager, mut out) = (manager(contractors, NonZeroU32::MIN), Outbox::new());
         manage(&mut manager, &mut out, contractors, 0);
         group.bench_function(BenchmarkId::new("manager", contractors), |b| {
             let started = || (manager.clone(), Outbox::new());

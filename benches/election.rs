@@ -5,27 +5,23 @@
 //! same state, and emptying the outbox, which every host has to do. The outbox is reused, as in a host,
 //! so nothing is allocated.
 
-use std::collections::VecDeque;
+#[path = "../tests/support/cluster.rs"]
+mod cluster;
+
 use std::hint::black_box;
 use std::time::Duration;
 
 use althing::raft::election::{Ballot, Config, Election, Message, Role, Term, Timer};
-use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+use althing::{Event, Machine, NodeSet, Outbox};
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+
+use cluster::{Cluster, consume, node, nodes};
 
 type Server = Election<u64>;
 type Happens = Event<Server>;
 
 /// The cluster size for single steps: a candidate needs two votes from others to win.
 const SERVERS: u8 = 5;
-
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("the number is below 128")
-}
-
-fn nodes(numbers: &[u8]) -> NodeSet {
-    numbers.iter().copied().map(node).collect()
-}
 
 fn config(number: u8, servers: u8) -> Config<u64> {
     Config::new(node(number), NodeSet::first(servers)).expect("the server is a voter").with_credential(7)
@@ -68,10 +64,6 @@ fn kinds() -> Vec<(&'static str, Server, Happens)> {
     ]
 }
 
-fn perform(op: Op<Server>) {
-    black_box(op);
-}
-
 fn step(c: &mut Criterion) {
     let mut group = c.benchmark_group("step");
     group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(1));
@@ -82,54 +74,12 @@ fn step(c: &mut Criterion) {
             b.iter(|| {
                 let mut server = black_box(server);
                 server.step(black_box(&event).clone(), &mut out);
-                out.drain().for_each(perform);
+                out.drain().for_each(consume);
                 server
             });
         });
     }
     group.finish();
-}
-
-/// Servers without hosts. Messages arrive at once and in order.
-struct Cluster {
-    started: Vec<Server>,
-    servers: Vec<Server>,
-    flight: VecDeque<(NodeId, Happens)>,
-    out: Outbox<Server>,
-}
-
-impl Cluster {
-    fn new(servers: u8, pre_vote: bool) -> Self {
-        let mut out = Outbox::new();
-        let start = |number| {
-            let config = config(number, servers).with_pre_vote(pre_vote);
-            Server::restart(config, Ballot::default(), &mut out)
-        };
-        let started: Vec<_> = (0..servers).map(start).collect();
-        out.drain().for_each(drop);
-        Self { servers: started.clone(), started, flight: VecDeque::new(), out }
-    }
-
-    /// Runs one election: resets all servers, lets one election timer expire, and delivers all messages.
-    fn elect(&mut self) {
-        self.servers.copy_from_slice(&self.started);
-        self.flight.push_back((node(0), Event::Timer(Timer::Election)));
-        while let Some((to, event)) = self.flight.pop_front() {
-            self.servers[to.index()].step(event, &mut self.out);
-            for op in self.out.drain() {
-                match op {
-                    Op::Send { to: receiver, message } => {
-                        self.flight.push_back((receiver, Event::Message { from: to, message }));
-                    }
-                    Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => perform(op),
-                }
-            }
-        }
-    }
-
-    fn all_follow_the_first(&self) -> bool {
-        self.servers.iter().all(|server| server.leader() == Some(node(0)))
-    }
 }
 
 fn elections(c: &mut Criterion) {
@@ -138,10 +88,17 @@ fn elections(c: &mut Criterion) {
     group.throughput(Throughput::Elements(1));
     for (name, pre_vote) in [("without pre-vote", false), ("with pre-vote", true)] {
         for servers in [3, 5, 7] {
-            let mut cluster = Cluster::new(servers, pre_vote);
-            cluster.elect();
-            assert!(cluster.all_follow_the_first());
-            group.bench_function(BenchmarkId::new(name, servers), |b| b.iter(|| cluster.elect()));
+            let mut cluster: Cluster<Server> =
+                Cluster::new(servers, |id| config(id.get() as u8, servers).with_pre_vote(pre_vote));
+            let started = cluster.machines.clone();
+            // One election: resets all servers, lets one election timer expire, and delivers all messages.
+            let elect = |cluster: &mut Cluster<Server>| {
+                cluster.machines.copy_from_slice(&started);
+                cluster.run(0, Event::Timer(Timer::Election), consume);
+            };
+            elect(&mut cluster);
+            assert!(cluster.machines.iter().all(|server| server.leader() == Some(node(0))));
+            group.bench_function(BenchmarkId::new(name, servers), |b| b.iter(|| elect(&mut cluster)));
         }
     }
     group.finish();

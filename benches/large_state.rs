@@ -19,14 +19,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::raft::{self, Command, Index, Membership};
-use althing::replicated::{Config, Disk, Input, Inputs, Limits, Message, Replicated, Timer};
+use althing::replicated::{Config, Input, Inputs, Limits, Message, Replicated, Timer};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
 use imbl::OrdMap;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use clock::thread_time;
-use cluster::Cluster;
+use cluster::{Cluster, on_output};
 
 const VALUES: u64 = 1_000_000;
 const BYTES: usize = 1_000;
@@ -102,15 +102,15 @@ struct Replicas {
     answers: usize,
 }
 
-fn start(id: NodeId, out: &mut Outbox<Replica>) -> Replica {
+fn config(id: NodeId) -> Config<Store> {
     let members = Membership::new(NodeSet::first(3), NodeSet::EMPTY).expect("there are voters");
-    Replicated::restart(Config::new(raft::Config::new(id, members), ()), Disk::default(), out)
+    Config::new(raft::Config::new(id, members), ())
 }
 
 impl Replicas {
     fn step(&mut self, id: usize, event: Event<Replica>) {
         let start = thread_time();
-        self.cluster.step(id, event, |_| self.answers += 1);
+        self.cluster.step(id, event, on_output(|_| self.answers += 1));
         self.longest[id] = self.longest[id].max(thread_time() - start);
     }
 
@@ -154,12 +154,12 @@ impl Replicas {
     }
 
     fn commit(&self, id: usize) -> Index {
-        self.cluster.machines[id].raft().commit()
+        self.cluster[id].raft().commit()
     }
 
     /// How many entries the leader's log has.
     fn log(&self) -> u64 {
-        let log = self.cluster.machines[0].raft().log();
+        let log = self.cluster[0].raft().log();
         log.last().index.beyond(log.snapshot().last.index)
     }
 }
@@ -167,7 +167,7 @@ impl Replicas {
 fn main() {
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let mut replicas =
-        Replicas { cluster: Cluster::new(3, start), slow: None, longest: Default::default(), answers: 0 };
+        Replicas { cluster: Cluster::new(3, config), slow: None, longest: Default::default(), answers: 0 };
     replicas.run(Event::Timer(Timer::Raft(raft::Timer::Election)));
     replicas.put(0..VALUES);
     println!(
@@ -185,14 +185,14 @@ fn main() {
         replicas.feed_slow();
         turns += 1;
         // The follower learns of each commit with the next entries, so its own index always lags.
-        if replicas.cluster.machines[SLOW].raft().log().last().index >= replicas.commit(0) {
+        if replicas.cluster[SLOW].raft().log().last().index >= replicas.commit(0) {
             caught_up = caught_up.or(Some(thread_time() - begin));
         }
     }
     let Replicas { longest: [leader, _, follower], answers, .. } = replicas;
     replicas.heartbeat();
     replicas.feed_slow();
-    let [expected, received] = [0, SLOW].map(|id| replicas.cluster.machines[id].committed());
+    let [expected, received] = [0, SLOW].map(|id| replicas.cluster[id].committed());
     assert!(received == expected, "the follower has another state");
     println!("It caught up in {:.1?}.", caught_up.unwrap_or_default());
     println!(

@@ -10,11 +10,11 @@ mod cluster;
 use std::hint::black_box;
 
 use althing::paxos::{self, Change, Register};
-use althing::raft::{self, Disk, Index, Input, Membership, Output, Raft};
-use althing::{Event, Machine, NodeSet};
+use althing::raft::{self, Index, Input, Membership, Output, Raft};
+use althing::{Event, NodeSet};
 
 use clock::thread_time;
-use cluster::Cluster;
+use cluster::{Cluster, on_output};
 
 const SIZE: u8 = 3;
 /// Turns of each.
@@ -22,48 +22,32 @@ const TURNS: usize = 30;
 /// Commands in a turn.
 const COMMANDS: u64 = 20_000;
 
-/// Hands an event to a machine, and all messages that follow from it. Returns how many there were.
-fn run<M: Machine>(
-    cluster: &mut Cluster<M>,
-    id: usize,
-    event: Event<M>,
-    mut host: impl FnMut(M::Output),
-) -> u64 {
-    cluster.step(id, event, &mut host);
-    let mut messages = 0;
-    while let Some((to, event)) = cluster.next_message() {
-        cluster.step(to, event, &mut host);
-        messages += 1;
-    }
-    messages
-}
-
 /// A log whose leader is server 0. Its servers compact it now and then, or it would grow for ever.
 struct Log(Cluster<Raft<u64>>);
 
 impl Log {
     fn new() -> Self {
         let members = Membership::new(NodeSet::first(SIZE), NodeSet::EMPTY).expect("there are voters");
-        let start = |id, out: &mut _| Raft::restart(raft::Config::new(id, members), Disk::default(), out);
-        let mut log = Self(Cluster::new(SIZE, start));
-        run(&mut log.0, 0, Event::Timer(raft::Timer::Election), drop);
-        assert!(log.0.machines[0].is_leader());
+        let mut log = Self(Cluster::new(SIZE, |id| raft::Config::new(id, members)));
+        log.0.run(0, Event::Timer(raft::Timer::Election), on_output(drop));
+        assert!(log.0[0].is_leader());
         log
     }
 
     fn write(&mut self, number: u64) -> u64 {
         let mut committed = Index::default();
         let propose = Event::Input(Input::Propose([number].into()));
-        let messages = run(&mut self.0, 0, propose, |output| {
+        let host = on_output(|output| {
             if let Output::Committed(index) = output {
                 committed = committed.max(index);
             }
         });
+        let messages = self.0.run(0, propose, host);
         assert!(committed > Index::default(), "it is committed");
         if number.is_multiple_of(1024) {
             for id in 0..usize::from(SIZE) {
-                let index = self.0.machines[id].commit();
-                run(&mut self.0, id, Event::Input(Input::Compact(index)), drop);
+                let index = self.0[id].commit();
+                self.0.run(id, Event::Input(Input::Compact(index)), on_output(drop));
             }
         }
         messages
@@ -75,16 +59,17 @@ struct Cell(Cluster<Register<u64>>);
 impl Cell {
     fn new() -> Self {
         let config = |id| paxos::Config::new(id, NodeSet::first(SIZE)).expect("it is a member");
-        Self(Cluster::new(SIZE, |id, out| Register::restart(config(id), Default::default(), out)))
+        Self(Cluster::new(SIZE, config))
     }
 
     fn write(&mut self, id: usize, number: u64) -> u64 {
         let mut answers = 0;
         let write = Event::Input((number, Change::Write(number)));
-        let messages = run(&mut self.0, id, write, |output| {
+        let host = on_output(|output| {
             answers += 1;
             black_box(output);
         });
+        let messages = self.0.run(id, write, host);
         assert_eq!(answers, 1, "it is answered");
         messages
     }

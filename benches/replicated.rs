@@ -15,12 +15,12 @@ mod cluster;
 
 use std::hint::black_box;
 
-use althing::raft::{self, Applied, Commands, Disk, Index, Membership, Raft};
+use althing::raft::{self, Applied, Commands, Index, Membership, Raft};
 use althing::replicated::{Config, Input, Inputs, Limits, Output, Replicated, Timer};
 use althing::{Durable, Event, Machine, NodeSet, Op, Outbox, Persistent};
 
 use clock::thread_time;
-use cluster::Cluster;
+use cluster::{Cluster, consume, on_output};
 
 const SERVERS: u8 = 3;
 /// Turns of each.
@@ -79,10 +79,7 @@ struct Raw {
 
 impl Raw {
     fn new(options: raft::Options) -> Self {
-        let cluster = Cluster::new(SERVERS, |id, out| {
-            let config = raft::Config::new(id, members()).with_options(options);
-            Raft::restart(config, Disk::default(), out)
-        });
+        let cluster = Cluster::new(SERVERS, |id| raft::Config::new(id, members()).with_options(options));
         let mut raw = Self { cluster, sums: vec![Applied::default(); usize::from(SERVERS)] };
         raw.run(Event::Timer(raft::Timer::Election));
         raw
@@ -95,13 +92,10 @@ impl Raw {
     }
 
     fn run(&mut self, event: Event<Raft<u64>>) -> u64 {
-        self.cluster.step(0, event, |output| _ = black_box(output));
-        while let Some((to, event)) = self.cluster.next_message() {
-            self.cluster.step(to, event, |output| _ = black_box(output));
-        }
+        self.cluster.run(0, event, on_output(consume));
         let mut answers = 0_u64;
         for (id, sum) in self.sums.iter_mut().enumerate() {
-            let server = &self.cluster.machines[id];
+            let server = &self.cluster[id];
             let answer = |sum: &mut Sum, _, number: &u64| {
                 sum.apply(number);
                 if id == 0 {
@@ -118,12 +112,11 @@ impl Raw {
     fn compact(&mut self) {
         let limit = Limits::default().log;
         for id in 0..self.sums.len() {
-            let server = &self.cluster.machines[id];
+            let server = &self.cluster[id];
             let commit = server.commit();
             if commit.beyond(server.log().snapshot().last.index) >= limit {
                 let index = Index::new(commit.get() - limit / 2);
-                self.cluster
-                    .step(id, Event::Input(raft::Input::Compact(index)), |output| _ = black_box(output));
+                self.cluster.step(id, Event::Input(raft::Input::Compact(index)), on_output(consume));
             }
         }
     }
@@ -133,9 +126,8 @@ struct Replicas(Cluster<Replicated<Adder>>);
 
 impl Replicas {
     fn new() -> Self {
-        let mut replicas = Self(Cluster::new(SERVERS, |id, out| {
-            Replicated::restart(Config::new(raft::Config::new(id, members()), ()), Default::default(), out)
-        }));
+        let mut replicas =
+            Self(Cluster::new(SERVERS, |id| Config::new(raft::Config::new(id, members()), ())));
         replicas.run(Event::Timer(Timer::Raft(raft::Timer::Election)));
         replicas
     }
@@ -147,15 +139,12 @@ impl Replicas {
 
     fn run(&mut self, event: Event<Replicated<Adder>>) -> u64 {
         let mut answers = 0_u64;
-        let mut host = |output| {
+        let host = on_output(|output| {
             if let Output::Machine(answer) = output {
                 answers = answers.wrapping_add(black_box(answer));
             }
-        };
-        self.0.step(0, event, &mut host);
-        while let Some((to, event)) = self.0.next_message() {
-            self.0.step(to, event, &mut host);
-        }
+        });
+        self.0.run(0, event, host);
         answers
     }
 }

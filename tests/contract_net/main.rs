@@ -1,5 +1,9 @@
 //! Tests of the contract net: one for each row of its state table, and long random runs.
 
+#[path = "../support/cluster.rs"]
+mod cluster;
+#[path = "../support/contract_net.rs"]
+mod contract_net;
 mod contractor;
 mod counts;
 mod declines;

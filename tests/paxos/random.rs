@@ -36,19 +36,19 @@ fn schedule() -> impl Strategy<Value = Vec<Happens>> {
 fn run<P: Proposal>(size: u8, schedule: &[Happens], proposal: impl Fn(usize, u64) -> P) -> Group<P> {
     let (mut group, count) = (Group::new(size), usize::from(size));
     for (request, happens) in (0..).zip(schedule) {
-        let message = |group: &Group<P>, choice: usize| choice.checked_rem(group.in_flight.len());
+        let message = |group: &Group<P>, choice: usize| choice.checked_rem(group.nodes.in_flight.len());
         match *happens {
             Happens::Ask(id) => group.ask(id % count, request, proposal(id % count, request)),
             Happens::Deliver(choice) | Happens::Repeat(choice) => {
                 let Some(chosen) = message(&group, choice) else { continue };
-                let (from, to, message) = group.in_flight[chosen].clone();
+                let (from, to, message) = group.nodes.in_flight[chosen].clone();
                 if matches!(happens, Happens::Deliver(_)) {
-                    group.in_flight.swap_remove_back(chosen);
+                    group.nodes.in_flight.swap_remove_back(chosen);
                 }
                 group.step(to.index(), Event::Message { from, message });
             }
             Happens::Lose(choice) => {
-                message(&group, choice).and_then(|chosen| group.in_flight.swap_remove_back(chosen));
+                message(&group, choice).and_then(|chosen| group.nodes.in_flight.swap_remove_back(chosen));
             }
             Happens::Expire(id) if group.armed.contains(group.nodes[id % count].id()) => {
                 group.step(id % count, Event::Timer(Timer));
@@ -57,7 +57,7 @@ fn run<P: Proposal>(size: u8, schedule: &[Happens], proposal: impl Fn(usize, u64
             Happens::Crash(id) => group.crash(id % count),
         }
     }
-    group.in_flight.clear();
+    group.nodes.in_flight.clear();
     for id in 0..count {
         while group.armed.contains(group.nodes[id].id()) {
             group.step(id, Event::Timer(Timer));

@@ -10,7 +10,7 @@ type Register = Group<Change<u64>>;
 
 /// Every participant changes the value and reads it, and two of them interrupt each other.
 fn run(group: &mut Register) {
-    for id in 0..group.nodes.len() {
+    for id in 0..group.nodes.size() {
         group.ask(id, 1, Change::Write(3));
         group.ask(id, 2, Change::CompareAndSet { expected: Some(3), new: 4 });
         group.ask(id, 3, Change::Read);

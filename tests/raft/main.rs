@@ -14,6 +14,8 @@
 
 mod applied;
 mod bad_input;
+#[path = "../support/cluster.rs"]
+mod cluster;
 mod election;
 mod inductive;
 mod log;

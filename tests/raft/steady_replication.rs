@@ -1,21 +1,17 @@
 //! In steady state, replication allocates only the memory of the commands themselves, plus a fixed number
 //! of blocks for each batch.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 use allocation_counter::measure;
-use althing::raft::{
-    Command, Commands, Config, Disk, Index, Input, Membership, Message, Options, Output, Raft,
-};
+use althing::raft::{Command, Commands, Config, Index, Input, Membership, Message, Options, Output, Raft};
 use althing::raft::{Position, Timer, Write};
-use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+use althing::{Event, NodeSet, Op};
 
-/// A cluster as a host would run it, with one outbox and one queue that are reused.
+use crate::cluster;
+
 struct Cluster<T: Command> {
-    servers: Vec<Raft<T>>,
-    out: Outbox<Raft<T>>,
-    in_flight: VecDeque<(NodeId, NodeId, Message<T>)>,
+    servers: cluster::Cluster<Raft<T>>,
     /// The last entry on the leader's disk that has not been reported to the leader yet.
     persisted: Option<Position>,
     seen: Seen,
@@ -36,14 +32,9 @@ struct Seen {
 impl<T: Command> Cluster<T> {
     /// Starts a cluster and elects server 0.
     fn new(size: u8, options: Options) -> Self {
-        let mut out = Outbox::new();
         let members = Membership::new(NodeSet::first(size), NodeSet::EMPTY).expect("a valid membership");
-        let start =
-            |id| Raft::restart(Config::new(id, members).with_options(options), Disk::default(), &mut out);
-        let servers = NodeSet::first(size).iter().map(start).collect();
-        out.drain().for_each(drop);
-        let (in_flight, persisted, seen) = (VecDeque::new(), None, Seen::default());
-        let mut cluster = Self { servers, out, in_flight, persisted, seen };
+        let servers = cluster::Cluster::new(size, |id| Config::new(id, members).with_options(options));
+        let mut cluster = Self { servers, persisted: None, seen: Seen::default() };
         cluster.step(0, Event::Timer(Timer::Election));
         cluster.deliver_all();
         assert!(cluster.servers[0].is_leader());
@@ -51,28 +42,22 @@ impl<T: Command> Cluster<T> {
     }
 
     fn step(&mut self, id: usize, event: Event<Raft<T>>) {
-        let server = &mut self.servers[id];
-        let from = server.id();
-        server.step(event, &mut self.out);
-        for op in self.out.drain() {
-            match op {
-                Op::Send { to, message } => self.in_flight.push_back((from, to, message)),
-                Op::Write(write) => {
-                    self.seen.writes += 1;
-                    self.persisted =
-                        if id == 0 { Write::last(&write).or(self.persisted) } else { self.persisted };
-                }
-                Op::Arm(_) | Op::Disarm(_) => self.seen.timers += 1,
-                Op::Output(Output::Committed(_)) => self.seen.committed += 1,
-                Op::Output(Output::Read { .. }) => self.seen.reads += 1,
-                Op::Output(_) | Op::Sync => {}
+        self.servers.step(id, event, |op| match op {
+            Op::Write(write) => {
+                self.seen.writes += 1;
+                self.persisted =
+                    if id == 0 { Write::last(&write).or(self.persisted) } else { self.persisted };
             }
-        }
+            Op::Arm(_) | Op::Disarm(_) => self.seen.timers += 1,
+            Op::Output(Output::Committed(_)) => self.seen.committed += 1,
+            Op::Output(Output::Read { .. }) => self.seen.reads += 1,
+            Op::Output(_) | Op::Sync | Op::Send { .. } => {}
+        });
     }
 
     fn deliver_all(&mut self) {
         loop {
-            if let Some((from, to, message)) = self.in_flight.pop_front() {
+            if let Some((from, to, message)) = self.servers.in_flight.pop_front() {
                 match message {
                     Message::Append { .. } => self.seen.appends += 1,
                     Message::AppendReply { .. } => self.seen.replies += 1,
@@ -107,7 +92,7 @@ impl<T: Command> Cluster<T> {
                 self.step(0, Event::Timer(Timer::Quorum));
             }
         }
-        for id in 0..self.servers.len() {
+        for id in 0..self.servers.size() {
             let upto = Index::new(self.servers[id].commit().get() - 4);
             self.step(id, Event::Input(Input::Compact(upto)));
         }
@@ -123,7 +108,7 @@ impl<T: Command> Cluster<T> {
         let kinds = [appends, replies, notices, committed, reads, writes, timers];
         assert!(kinds.iter().all(|count| *count > 0), "some kinds of work were not done: {:?}", self.seen);
         let last = self.servers[0].log().last();
-        for server in &self.servers {
+        for server in &self.servers.machines {
             assert_eq!((server.log().last(), server.commit()), (last, last.index));
         }
         cost

@@ -1,18 +1,15 @@
 //! No step of an election allocates once the host's buffers have grown.
 
-use std::collections::VecDeque;
-
 use allocation_counter::measure;
 use althing::raft::election::{Config, Election, Message, Role, Timer};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 
+use crate::cluster;
+
 type Server = Election<u64>;
 
-/// A cluster as a host would run it, with one outbox and one queue that are reused.
 struct Cluster {
-    servers: Vec<Server>,
-    out: Outbox<Server>,
-    in_flight: VecDeque<(NodeId, NodeId, Message<u64>)>,
+    servers: cluster::Cluster<Server>,
     seen: Seen,
 }
 
@@ -33,38 +30,31 @@ struct Seen {
 
 impl Cluster {
     fn new(size: u8) -> Self {
-        let mut out = Outbox::new();
-        let start = |id| {
-            let config =
-                Config::new(id, NodeSet::first(size)).expect("every server is a voter").with_credential(0);
-            Server::restart(config, Default::default(), &mut out)
-        };
-        let servers = NodeSet::first(size).iter().map(start).collect();
-        out.drain().for_each(drop);
-        Self { servers, out, in_flight: VecDeque::new(), seen: Seen::default() }
+        let config =
+            |id| Config::new(id, NodeSet::first(size)).expect("every server is a voter").with_credential(0);
+        Self { servers: cluster::Cluster::new(size, config), seen: Seen::default() }
     }
 
     /// One server handles one event, and the host performs the resulting operations.
     fn step(&mut self, id: usize, event: Event<Server>, grouped: bool) {
-        let server = &mut self.servers[id];
-        let (led, from) = (server.is_leader(), server.id());
-        server.step(event, &mut self.out);
-        self.seen.elected += u32::from(!led && server.is_leader());
-        self.seen.deposed += u32::from(led && !server.is_leader());
-        let ops = if grouped { self.out.drain_grouped() } else { self.out.drain() };
-        for op in ops {
-            match op {
-                Op::Send { to, message } => self.in_flight.push_back((from, to, message)),
-                Op::Write(_) => self.seen.writes += 1,
-                Op::Arm(_) | Op::Disarm(_) => self.seen.timers += 1,
-                Op::Output(_) => self.seen.outputs += 1,
-                Op::Sync => {}
-            }
+        let led = self.servers[id].is_leader();
+        let host = |op| match op {
+            Op::Write(_) => self.seen.writes += 1,
+            Op::Arm(_) | Op::Disarm(_) => self.seen.timers += 1,
+            Op::Output(_) => self.seen.outputs += 1,
+            Op::Sync | Op::Send { .. } => {}
+        };
+        if grouped {
+            self.servers.step_grouped(id, event, host);
+        } else {
+            self.servers.step(id, event, host);
         }
+        self.seen.elected += u32::from(!led && self.servers[id].is_leader());
+        self.seen.deposed += u32::from(led && !self.servers[id].is_leader());
     }
 
     fn deliver_all(&mut self) {
-        while let Some((from, to, message)) = self.in_flight.pop_front() {
+        while let Some((from, to, message)) = self.servers.in_flight.pop_front() {
             match message {
                 Message::VoteReply { granted: true, .. } => self.seen.votes += 1,
                 Message::VoteReply { granted: false, .. } => self.seen.refusals += 1,
@@ -80,7 +70,7 @@ impl Cluster {
     /// Each server in turn is elected, leads for a while, and steps down. Then all servers start an
     /// election at once and split the vote.
     fn whole_life(&mut self) {
-        for leader in 0..self.servers.len() {
+        for leader in 0..self.servers.size() {
             self.step(leader, Event::Timer(Timer::Election), false);
             self.deliver_all();
             assert!(matches!(self.servers[leader].role(), Role::Leader { .. }));
@@ -90,15 +80,15 @@ impl Cluster {
                 self.step(leader, Event::Timer(Timer::Quorum), false);
             }
             self.step(leader, Event::Timer(Timer::Quorum), false);
-            for follower in 0..self.servers.len() {
+            for follower in 0..self.servers.size() {
                 self.step(follower, Event::Timer(Timer::Lease), true);
             }
         }
-        for candidate in 0..self.servers.len() {
+        for candidate in 0..self.servers.size() {
             self.step(candidate, Event::Timer(Timer::Election), false);
         }
         self.deliver_all();
-        for server in 0..self.servers.len() {
+        for server in 0..self.servers.size() {
             self.step(server, Event::Timer(Timer::Quorum), false);
             self.step(server, Event::Timer(Timer::Quorum), false);
             self.step(server, Event::Timer(Timer::Lease), false);

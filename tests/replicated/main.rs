@@ -1,5 +1,7 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
+#[path = "../support/cluster.rs"]
+mod cluster;
 mod members;
 mod replicas;
 mod snapshots;
@@ -10,7 +12,8 @@ use althing::raft::{self, Membership};
 use althing::replicated::{Input, Limits, Message, Output, Refusal, Timer};
 use althing::{Event, NodeSet};
 
-use replicas::{Cluster, node};
+use cluster::node;
+use replicas::Cluster;
 use store::{Ask, Store};
 
 fn told(outputs: &[(u8, Output<Store>)]) -> Vec<(u8, Option<u8>)> {

@@ -2,38 +2,32 @@
 
 use althing::hosted::{Change, Hosted, Obstacle};
 use althing::raft::{self, Membership};
-use althing::replicated::{Config, Disk, Input, Replicated, Timer};
+use althing::replicated::{Config, Input, Replicated, Timer};
 use althing::task_market::{self, TaskMarket};
-use althing::{Event, Machine, NodeSet, Op, Outbox};
+use althing::{Event, Machine, NodeSet};
 
-use crate::replicas::node;
+use crate::cluster::{Cluster, node};
 
 /// Only a machine with numbered requests can be asked for a change.
 type Replica = Replicated<TaskMarket>;
 
 /// Four servers. The first three are the voters, and the first one leads.
-fn servers() -> Vec<Replica> {
+fn servers() -> Cluster<Replica> {
     let members = Membership::new(NodeSet::first(3), NodeSet::EMPTY).expect("some voters");
     let config = |id| Config::new(raft::Config::new(id, members), task_market::Config::default());
-    let start = |id| Replica::restart(config(id), Disk::default(), &mut Outbox::new());
-    let mut servers: Vec<_> = NodeSet::first(4).iter().map(start).collect();
-    for server in &mut servers {
-        server.step(Event::Timer(Timer::Raft(raft::Timer::Lease)), &mut Outbox::new());
-    }
+    let mut servers = Cluster::new(4, config);
+    (0..4).for_each(|id| servers.step(id, Event::Timer(Timer::Raft(raft::Timer::Lease)), drop));
     step(&mut servers, Event::Timer(Timer::Raft(raft::Timer::Election)), NodeSet::first(3));
     servers
 }
 
 /// Hands an event to the first server, and delivers all messages to those that are up.
-fn step(servers: &mut [Replica], event: Event<Replica>, up: NodeSet) {
-    let mut events = std::collections::VecDeque::from([(node(0), event)]);
-    while let Some((from, event)) = events.pop_front() {
-        let mut out = Outbox::new();
-        servers[from.index()].step(event, &mut out);
-        events.extend(out.drain().filter_map(|op| match op {
-            Op::Send { to, message } if up.contains(to) => Some((to, Event::Message { from, message })),
-            _ => None,
-        }));
+fn step(servers: &mut Cluster<Replica>, event: Event<Replica>, up: NodeSet) {
+    servers.step(0, event, drop);
+    while let Some((to, event)) = servers.next_message() {
+        if up.contains(node(to as u8)) {
+            servers.step(to, event, drop);
+        }
     }
 }
 

@@ -1,22 +1,15 @@
 //! A few replicas whose messages arrive at once, in order.
 
-use std::collections::VecDeque;
-
 use althing::raft::{self, Membership};
 use althing::replicated::{Config, Disk, Input, Message, Output, Replicated, Timer};
-use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
+use althing::{Durable, Event, Machine, NodeSet, Op};
 
+use crate::cluster::{self, InFlight};
 use crate::store::{Ask, Contents, Store};
 
-pub(crate) fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("a small number")
-}
-
 pub(crate) struct Cluster {
-    pub(crate) replicas: Vec<Replicated<Store>>,
-    configs: Vec<Config<Store>>,
+    pub(crate) replicas: cluster::Cluster<Replicated<Store>>,
     disks: Vec<Disk<Contents>>,
-    network: VecDeque<(NodeId, NodeId, Message<Store>)>,
     /// Replicas that get no messages, and whose messages get lost.
     pub(crate) down: NodeSet,
     /// What the machine and the replicas have told since the last request, except who leads.
@@ -32,7 +25,7 @@ pub(crate) struct Cluster {
     /// Whether a disk is compared with its replica after each message, or only when no message is left. A comparison
     /// takes time in proportion to the log.
     pub(crate) compares_often: bool,
-    late: VecDeque<(NodeId, NodeId, Message<Store>)>,
+    late: InFlight<Message<Store>>,
 }
 
 impl Cluster {
@@ -40,15 +33,10 @@ impl Cluster {
         let members = Membership::new(NodeSet::first(count), NodeSet::EMPTY).expect("some voters");
         // Each message has one entry, so that a follower can be slow.
         let limits = raft::Limits { message_entries: 1, ..raft::Limits::default() };
-        let raft = |number| raft::Config::new(node(number), members).with_limits(limits);
-        let configs: Vec<_> = (0..count).map(|number| change(Config::new(raft(number), ()))).collect();
-        let start =
-            |config: &Config<Store>| Replicated::restart(config.clone(), Disk::default(), &mut Outbox::new());
+        let config = |id| change(Config::new(raft::Config::new(id, members).with_limits(limits), ()));
         Self {
-            replicas: configs.iter().map(start).collect(),
-            disks: configs.iter().map(|_| Disk::default()).collect(),
-            configs,
-            network: VecDeque::new(),
+            replicas: cluster::Cluster::new(count, config),
+            disks: vec![Disk::default(); count.into()],
             down: NodeSet::EMPTY,
             outputs: Vec::new(),
             armed: Vec::new(),
@@ -56,46 +44,43 @@ impl Cluster {
             most: usize::MAX,
             is_slow: false,
             compares_often: true,
-            late: VecDeque::new(),
+            late: InFlight::new(),
         }
     }
 
     /// Hands an event to a replica, and delivers messages until there are none.
     pub(crate) fn step(&mut self, to: u8, event: Event<Replicated<Store>>) {
         let (mut left, mut late) = (self.most, std::mem::take(&mut self.late));
-        self.take(node(to), event);
-        while let Some((from, to, message)) = self.network.pop_front().or_else(|| late.pop_front()) {
-            let is_last = to.index() + 1 == self.replicas.len();
+        self.take(to.into(), event);
+        while let Some((from, to, message)) = self.replicas.in_flight.pop_front().or_else(|| late.pop_front())
+        {
+            let is_last = to.index() + 1 == self.replicas.size();
             if self.down.contains(from) || self.down.contains(to) || is_last && left == 0 {
                 continue;
             }
             left -= usize::from(is_last);
-            self.take(to, Event::Message { from, message });
+            self.take(to.index(), Event::Message { from, message });
         }
         if !self.compares_often {
-            (0..self.replicas.len()).for_each(|replica| self.compare_disk(replica));
+            (0..self.replicas.size()).for_each(|replica| self.compare_disk(replica));
         }
     }
 
-    fn take(&mut self, id: NodeId, event: Event<Replicated<Store>>) {
-        let mut out = Outbox::new();
-        self.replicas[id.index()].step(event, &mut out);
-        for op in out.drain() {
-            match op {
-                Op::Write(write) => self.disks[id.index()].apply(&write),
-                Op::Send { to, message } => {
-                    self.parts += usize::from(matches!(message, Message::Part { .. }));
-                    let is_late = self.is_slow && id.index() + 1 == self.replicas.len();
-                    let queue = if is_late { &mut self.late } else { &mut self.network };
-                    queue.push_back((id, to, message));
-                }
-                Op::Arm(timer @ Timer::Machine(..)) => self.armed.push(timer),
-                Op::Output(Output::Leader(_)) | Op::Sync | Op::Arm(_) | Op::Disarm(_) => {}
-                Op::Output(output) => self.outputs.push((id.get() as u8, output)),
-            }
+    fn take(&mut self, id: usize, event: Event<Replicated<Store>>) {
+        let earlier = self.replicas.in_flight.len();
+        self.replicas.step(id, event, |op| match op {
+            Op::Write(write) => self.disks[id].apply(&write),
+            Op::Arm(timer @ Timer::Machine(..)) => self.armed.push(timer),
+            Op::Output(Output::Leader(_)) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => {}
+            Op::Output(output) => self.outputs.push((id as u8, output)),
+        });
+        let sent = self.replicas.in_flight.range(earlier..);
+        self.parts += sent.filter(|(_, _, message)| matches!(message, Message::Part { .. })).count();
+        if self.is_slow && id + 1 == self.replicas.size() {
+            self.late.extend(self.replicas.in_flight.drain(earlier..));
         }
         if self.compares_often {
-            self.compare_disk(id.index());
+            self.compare_disk(id);
         }
     }
 
@@ -109,7 +94,7 @@ impl Cluster {
 
     /// Makes a replica the leader: the others have not heard from one for a while.
     pub(crate) fn lead(&mut self, id: u8) {
-        for other in 0..self.replicas.len() as u8 {
+        for other in 0..self.replicas.size() as u8 {
             self.expire(other, raft::Timer::Lease);
         }
         self.expire(id, raft::Timer::Election);
@@ -124,15 +109,11 @@ impl Cluster {
 
     /// Starts another server.
     pub(crate) fn add(&mut self, config: Config<Store>) {
-        let replica = Replicated::restart(config.clone(), Disk::default(), &mut Outbox::new());
-        self.replicas.push(replica);
+        self.replicas.add(config);
         self.disks.push(Disk::default());
-        self.configs.push(config);
     }
 
     pub(crate) fn restart(&mut self, id: u8) {
-        let at = usize::from(id);
-        self.replicas[at] =
-            Replicated::restart(self.configs[at].clone(), self.disks[at].clone(), &mut Outbox::new());
+        self.replicas.restart(id.into(), self.disks[usize::from(id)].clone());
     }
 }

@@ -5,7 +5,8 @@ use althing::replicated::{Config, Input, Limits, Output, Refusal};
 use althing::{Event, Machine, NodeSet};
 use althing_test_size::is_large;
 
-use crate::replicas::{Cluster, node};
+use crate::cluster::node;
+use crate::replicas::Cluster;
 use crate::store::Ask;
 use crate::told;
 

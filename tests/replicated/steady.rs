@@ -1,22 +1,18 @@
 //! In the steady state, a replica allocates nothing of its own.
 
-use std::collections::VecDeque;
-
 use allocation_counter::measure;
 use althing::raft::{self, Membership};
 use althing::replicated::{Config, Input, Inputs, Limits, Output, Replicated, Timer};
-use althing::{Event, Machine, NodeSet, Op, Outbox};
+use althing::{Event, NodeSet};
 
-use crate::replicas::node;
+use crate::cluster::{self, on_output};
 use crate::store::{Ask, Store};
 
 const REPLICAS: u8 = 3;
 
-/// Replicas whose host reuses its outbox and its queue. The first one leads.
+/// The first replica leads.
 struct Cluster {
-    replicas: Vec<Replicated<Store>>,
-    out: Outbox<Replicated<Store>>,
-    in_flight: VecDeque<(u8, u8, <Replicated<Store> as Machine>::Message)>,
+    replicas: cluster::Cluster<Replicated<Store>>,
     answers: usize,
     /// What the leader has allocated.
     allocations: u64,
@@ -26,12 +22,9 @@ impl Cluster {
     fn new() -> Self {
         let members = Membership::new(NodeSet::first(REPLICAS), NodeSet::EMPTY).expect("some voters");
         let limits = Limits { log: 100, ..Limits::default() };
-        let config = |id| Config::new(raft::Config::new(node(id), members), ()).with_limits(limits);
-        let mut out = Outbox::new();
-        let start = |id| Replicated::restart(config(id), Default::default(), &mut out);
-        let replicas = (0..REPLICAS).map(start).collect();
-        out.drain().for_each(drop);
-        let mut cluster = Self { replicas, out, in_flight: VecDeque::new(), answers: 0, allocations: 0 };
+        let config = |id| Config::new(raft::Config::new(id, members), ()).with_limits(limits);
+        let mut cluster =
+            Self { replicas: cluster::Cluster::new(REPLICAS, config), answers: 0, allocations: 0 };
         cluster.run(Event::Timer(Timer::Raft(raft::Timer::Election)));
         cluster
     }
@@ -39,22 +32,15 @@ impl Cluster {
     /// Hands an event to the leader, and delivers messages until there are none.
     fn run(&mut self, event: Event<Replicated<Store>>) {
         self.step(0, event);
-        while let Some((from, to, message)) = self.in_flight.pop_front() {
-            self.step(to, Event::Message { from: node(from), message });
+        while let Some((to, event)) = self.replicas.next_message() {
+            self.step(to, event);
         }
     }
 
-    fn step(&mut self, id: u8, event: Event<Replicated<Store>>) {
-        let replica = &mut self.replicas[usize::from(id)];
-        let cost = measure(|| replica.step(event, &mut self.out)).count_total;
+    fn step(&mut self, id: usize, event: Event<Replicated<Store>>) {
+        let host = on_output(|output| self.answers += usize::from(matches!(output, Output::Machine(_))));
+        let cost = measure(|| self.replicas.step(id, event, host)).count_total;
         self.allocations += if id == 0 { cost } else { 0 };
-        for op in self.out.drain() {
-            match op {
-                Op::Send { to, message } => self.in_flight.push_back((id, to.get() as u8, message)),
-                Op::Output(Output::Machine(_)) => self.answers += 1,
-                Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {}
-            }
-        }
     }
 
     /// What the leader allocates for each of these requests, once the buffers have grown.

@@ -3,15 +3,9 @@
 use std::fmt::Debug;
 
 use althing::machine::WriteOf;
-use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
+use althing::{Durable, Event, Machine, Op, Outbox};
 
-pub(crate) fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("node numbers in tests are below 128")
-}
-
-pub(crate) fn nodes(numbers: &[u8]) -> NodeSet {
-    numbers.iter().map(|&number| node(number)).collect()
-}
+pub(crate) use crate::cluster::{node, nodes};
 
 /// Checks that run after every step of a machine, in every test.
 pub(crate) trait Checked: Machine {

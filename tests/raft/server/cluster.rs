@@ -1,16 +1,14 @@
 //! A cluster whose network loses no messages, except to and from servers that are cut off.
 
-use std::collections::VecDeque;
+use althing::raft::{Config, Disk, Input, Output, Timer, Write};
+use althing::{Event, Machine, NodeId, NodeSet, Op};
 
-use althing::raft::{Config, Disk, Input, Message, Output, Timer, Write};
-use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
-
-use super::subject::{Server, index, node};
+use super::subject::{Server, index};
+use crate::cluster;
 
 pub(crate) struct Cluster {
-    servers: Vec<Server>,
+    servers: cluster::Cluster<Server>,
     disks: Vec<Disk<u8>>,
-    network: VecDeque<(NodeId, NodeId, Message<u8>)>,
     /// Servers that are cut off from the others.
     pub(crate) cut: NodeSet,
     pub(crate) told: Vec<(u8, Output)>,
@@ -19,12 +17,9 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Starts servers `0..size` with the configurations that `config` returns.
     pub(crate) fn new(size: u8, config: impl Fn(NodeId) -> Config) -> Self {
-        let mut out = Outbox::new();
-        let start = |number| Server::restart(config(node(number)), Disk::default(), &mut out);
         Self {
-            servers: (0..size).map(start).collect(),
+            servers: cluster::Cluster::new(size, config),
             disks: vec![Disk::default(); size.into()],
-            network: VecDeque::new(),
             cut: NodeSet::EMPTY,
             told: Vec::new(),
         }
@@ -35,12 +30,12 @@ impl Cluster {
     }
 
     pub(crate) fn expire(&mut self, number: u8, timer: Timer) {
-        self.step(node(number), Event::Timer(timer));
+        self.step(number.into(), Event::Timer(timer));
         self.run();
     }
 
     pub(crate) fn ask(&mut self, number: u8, input: Input<u8>) {
-        self.step(node(number), Event::Input(input));
+        self.step(number.into(), Event::Input(input));
         self.run();
     }
 
@@ -60,26 +55,20 @@ impl Cluster {
     }
 
     pub(crate) fn crash(&mut self, number: u8) {
-        let (config, disk) = (*self.server(number).config(), self.disks[usize::from(number)].clone());
-        self.servers[usize::from(number)] = Server::restart(config, disk, &mut Outbox::new());
+        self.servers.restart(number.into(), self.disks[usize::from(number)].clone());
     }
 
-    fn step(&mut self, id: NodeId, event: Event<Server>) {
-        let mut out = Outbox::new();
-        self.servers[id.index()].step(event, &mut out);
+    fn step(&mut self, id: usize, event: Event<Server>) {
         let mut persisted = None;
-        for op in out.drain() {
-            match op {
-                Op::Write(write) => {
-                    self.disks[id.index()].replay(&write).expect("every write fits the disk");
-                    persisted = Write::last(&write).or(persisted);
-                }
-                Op::Send { to, message } => self.network.push_back((id, to, message)),
-                Op::Output(output) => self.told.push((id.get() as u8, output)),
-                Op::Sync | Op::Arm(_) | Op::Disarm(_) => {}
+        self.servers.step(id, event, |op| match op {
+            Op::Write(write) => {
+                self.disks[id].replay(&write).expect("every write fits the disk");
+                persisted = Write::last(&write).or(persisted);
             }
-        }
-        assert_eq!(self.servers[id.index()].durable(), self.disks[id.index()]);
+            Op::Output(output) => self.told.push((id as u8, output)),
+            Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => {}
+        });
+        assert_eq!(self.servers[id].durable(), self.disks[id]);
         if let Some(position) = persisted {
             self.step(id, Event::Input(Input::Persisted(position)));
         }
@@ -87,9 +76,9 @@ impl Cluster {
 
     fn run(&mut self) {
         let mut messages = 0;
-        while let Some((from, to, message)) = self.network.pop_front() {
+        while let Some((from, to, message)) = self.servers.in_flight.pop_front() {
             if !(self.cut.contains(from) || self.cut.contains(to)) {
-                self.step(to, Event::Message { from, message });
+                self.step(to.index(), Event::Message { from, message });
             }
             messages += 1;
             assert!(messages < 10_000, "messages are still in flight after 10,000 deliveries");

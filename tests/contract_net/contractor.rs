@@ -29,7 +29,7 @@ fn the_host_decides_what_to_bid() {
 fn a_host_may_pass() {
     let mut worker = Worker::new(1);
     worker.hear(BOSS, announce(1));
-    worker.asks(Input::Pass { task: TASK, round: Round::new(1) });
+    worker.ask(Input::Pass { task: TASK, round: Round::new(1) });
     assert_eq!(worker.sent(), [(BOSS, refuse(1))]);
     worker.bid(1, bid(1, 40));
     assert_eq!(worker.refused(), Some(Refusal::NotAsked { task: TASK, round: Round::new(1) }));
@@ -97,7 +97,7 @@ fn an_award_beyond_the_capacity_is_declined() {
     let (other, round) = (TaskId::new(8), Round::new(1));
     let mut worker = Worker::bidder(1);
     worker.hear(BOSS, Message::Announce { task: other, round, offer: offer(RESERVE) });
-    worker.asks(Input::Bid { task: other, round, bid: bid(1, 30) });
+    worker.ask(Input::Bid { task: other, round, bid: bid(1, 30) });
     worker.hear(BOSS, award(1, 1, bid(1, 40)));
     let (epoch, bid) = (Epoch::new(1), bid(1, 30));
     worker.hear(BOSS, Message::Award { task: other, epoch, round, bid: bid.id, price: bid.cost });
@@ -189,7 +189,7 @@ fn a_failure_is_reported_once_the_host_has_stopped() {
         [(BOSS, Message::Refuse { task, round, busy: true })],
         "the slot is not free yet"
     );
-    worker.asks(Input::Failed { task: TASK, epoch: Epoch::new(1) });
+    worker.ask(Input::Failed { task: TASK, epoch: Epoch::new(1) });
     assert_eq!((worker.sent(), worker.works()), (vec![(BOSS, failed(1))], 0));
     assert!(worker.writes_first());
 }
@@ -219,7 +219,7 @@ fn a_host_may_fail_at_any_time_but_finish_only_while_it_works() {
     let mut worker = Worker::held();
     worker.finish(1);
     assert_eq!(worker.refused(), Some(Refusal::NotAtWork { task: TASK, epoch: Epoch::new(1) }));
-    worker.asks(Input::Failed { task: TASK, epoch: Epoch::new(1) });
+    worker.ask(Input::Failed { task: TASK, epoch: Epoch::new(1) });
     assert_eq!(worker.sent(), [(BOSS, failed(1))]);
     let mut stopped = Worker::executing();
     stopped.expire(lease(1));
@@ -238,7 +238,7 @@ fn a_later_award_ends_the_work_on_an_earlier_one() {
         "the host must stop first"
     );
     assert_eq!((worker.fence(), worker.works()), (2, 1));
-    worker.asks(Input::Failed { task: TASK, epoch: Epoch::new(1) });
+    worker.ask(Input::Failed { task: TASK, epoch: Epoch::new(1) });
     assert!(worker.ops.is_empty() && worker.works() == 0, "there is nothing left to report");
     let mut held = Worker::held();
     held.hear(BOSS, award(2, 1, bid(1, 40)));
@@ -288,7 +288,7 @@ fn work_stops_when_the_award_is_over() {
         let (task, epoch) = (TASK, Epoch::new(1));
         assert_eq!(worker.told(), [stop(1), Output::Settled { task, epoch, ack: Ack::Stale }]);
         assert!(worker.works() == 1 && worker.wrote() && worker.sent().is_empty());
-        worker.asks(Input::Failed { task, epoch });
+        worker.ask(Input::Failed { task, epoch });
         assert!(worker.works() == 0 && worker.ops.is_empty(), "there is nothing left to report");
         assert!(worker.crash().ops.is_empty(), "not even after a crash");
     }
@@ -304,7 +304,7 @@ fn a_slot_is_free_only_after_the_host_has_stopped() {
     let announcement = Message::Announce { task, round, offer: offer(RESERVE) };
     worker.hear(BOSS, announcement);
     assert_eq!(worker.sent(), [(BOSS, Message::Refuse { task, round, busy: true })]);
-    worker.asks(Input::Failed { task: TASK, epoch: Epoch::new(1) });
+    worker.ask(Input::Failed { task: TASK, epoch: Epoch::new(1) });
     worker.hear(BOSS, announcement);
     assert_eq!(worker.told(), [Output::Asked { task, round, offer: offer(RESERVE) }]);
 }
@@ -314,7 +314,7 @@ fn a_slot_is_free_only_after_the_host_has_stopped() {
 fn a_result_that_was_not_reported_cannot_be_accepted() {
     let refusal = Refusal::NotDone { task: TASK, epoch: Epoch::new(1) };
     let mut failing = Worker::executing();
-    failing.asks(Input::Failed { task: TASK, epoch: Epoch::new(1) });
+    failing.ask(Input::Failed { task: TASK, epoch: Epoch::new(1) });
     for mut worker in [Worker::held(), Worker::executing(), failing] {
         worker.hear(BOSS, ack(1, Ack::Accepted));
         assert_eq!((worker.refused(), worker.wrote()), (Some(refusal), false));

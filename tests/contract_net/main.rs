@@ -11,6 +11,8 @@ mod encoding;
 mod foreign;
 mod jobs;
 mod ledger;
+#[path = "../support/subject.rs"]
+mod machine;
 mod manager;
 mod many;
 mod mechanism;

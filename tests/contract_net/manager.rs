@@ -130,7 +130,7 @@ fn a_task_that_nobody_takes_is_given_up_with_a_reason() {
     );
     assert_eq!(dear.sent(), [(1, reject(ROUNDS))]);
     let mut alone = Boss::new();
-    [1, 2].into_iter().for_each(|number| alone.asks(Input::Leave(node(number))));
+    [1, 2].into_iter().for_each(|number| alone.ask(Input::Leave(node(number))));
     alone.create(TASK, terms());
     last_round(&mut alone);
     alone.expire(Timer::Bids(TASK));
@@ -326,18 +326,18 @@ fn an_award_that_is_not_claimed_is_sent_again() {
 #[test]
 fn a_task_can_be_cancelled_until_it_ends() {
     let mut boss = Boss::awarded();
-    boss.asks(Input::Cancel(TASK));
+    boss.ask(Input::Cancel(TASK));
     assert_eq!((boss.phase(), boss.sent()), (Phase::Cancelled, vec![(1, cancel(1))]));
     boss.hear(1, done(1));
     assert_eq!((boss.phase(), boss.earned(1)), (Phase::Cancelled, 0), "a late report");
     assert_eq!(boss.sent(), [(1, ack(1, Ack::Stale))]);
     let mut open = Boss::bidding();
     open.hear(2, bids(1, bid(1, 3)));
-    open.asks(Input::Cancel(TASK));
+    open.ask(Input::Cancel(TASK));
     assert_eq!((open.phase(), open.sent()), (Phase::Cancelled, vec![(2, reject(1))]));
     assert!(open.disarmed(Timer::Bids(TASK)));
     let mut over = Boss::finished();
-    over.asks(Input::Cancel(TASK));
+    over.ask(Input::Cancel(TASK));
     let refused = CommandError::WrongPhase { task: TASK, phase: Phase::Done };
     assert_eq!(over.refused_by_ledger(), Some(refused));
 }
@@ -360,7 +360,7 @@ fn a_task_is_given_up_with_its_dependency() {
     let third = TaskId::new(9);
     boss.create(OTHER, terms().after([TASK]));
     boss.create(third, terms().after([TASK, OTHER]));
-    boss.asks(Input::Cancel(TASK));
+    boss.ask(Input::Cancel(TASK));
     let reason = UnallocatedReason::Dependency(TASK);
     let fallen = [OTHER, third].map(|task| Entry::Unallocated { task, reason });
     assert_eq!(boss.entries()[1..], fallen);
@@ -386,10 +386,10 @@ fn a_new_contractor_is_asked_about_open_tasks() {
 fn a_bidder_that_left_is_not_awarded() {
     let mut boss = Boss::bidding();
     boss.hear(1, bids(1, bid(1, 1)));
-    boss.asks(Input::Leave(node(1)));
+    boss.ask(Input::Leave(node(1)));
     boss.hear(2, bids(1, bid(1, 40)));
     assert_eq!(boss.sent(), [(2, award(1, 1, bid(1, 40)))]);
-    boss.asks(Input::Leave(node(2)));
+    boss.ask(Input::Leave(node(2)));
     boss.hear(2, done(1));
     assert_eq!((boss.phase(), boss.earned(2)), (Phase::Done, 40));
 }

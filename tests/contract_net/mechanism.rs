@@ -38,9 +38,9 @@ fn a_choice_that_matches_no_bid_is_not_awarded() {
             Subject::restart(manager::Config::new(node(BOSS)).with_award(award), Ledger::default());
         for number in [1, 2] {
             let (node, capabilities) = (node(number), Capabilities::from_bits(0b10));
-            boss.asks(Input::Join { node, capabilities, capacity: count(1) });
+            boss.ask(Input::Join { node, capabilities, capacity: count(1) });
         }
-        boss.asks(Input::Create { task: TASK, terms: terms() });
+        boss.ask(Input::Create { task: TASK, terms: terms() });
         boss.hear(1, bids(1, bid(1, 40)));
         for round in 1..=ROUNDS {
             boss.hear(1, bids(round, bid(1, 40)));

@@ -2,13 +2,16 @@
 
 use std::num::NonZeroU32;
 
-use althing::contract_net::award::Pricing;
+use althing::contract_net::award::{AwardRule, Pricing};
 use althing::contract_net::ledger::{CommandError, Event as Entry};
 use althing::contract_net::{
     Ack, Bid, BidId, Claim, Contractor, Digest, Epoch, Ledger, Manager, Message, Money, Offer, Outcome,
     Phase, Promises, Ratio, Refusal, Round, TaskId, Terms, contractor, manager,
 };
-use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+use althing::{Capabilities, Machine, Op};
+
+use crate::machine::Checked;
+pub(crate) use crate::machine::{Subject, node};
 
 /// The manager's node. Contractors have the numbers after it.
 pub(crate) const BOSS: u8 = 0;
@@ -18,10 +21,6 @@ pub(crate) const TASK: TaskId = TaskId::new(7);
 pub(crate) const RESERVE: u64 = 50;
 /// Its number of rounds.
 pub(crate) const ROUNDS: u32 = 3;
-
-pub(crate) fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("below 128")
-}
 
 pub(crate) fn count(number: u32) -> NonZeroU32 {
     NonZeroU32::new(number).expect("not 0")
@@ -96,73 +95,13 @@ pub(crate) fn cancel(epoch: u64) -> Message {
     Message::Cancel { task: TASK, epoch: Epoch::new(epoch) }
 }
 
-/// A manager or a contractor under test.
-pub(crate) struct Subject<M: Machine> {
-    pub(crate) machine: M,
-    config: M::Config,
-    /// The operations that the last event caused, in order.
-    pub(crate) ops: Vec<Op<M>>,
-}
-
 pub(crate) type Boss = Subject<Manager>;
 pub(crate) type Worker = Subject<Contractor>;
 
-impl<M: Machine<Message = Message>> Subject<M> {
-    pub(crate) fn restart(config: M::Config, disk: M::Durable) -> Self {
-        let mut out = Outbox::new();
-        let machine = M::restart(config.clone(), disk, &mut out);
-        Self { machine, config, ops: out.drain().collect() }
-    }
+impl<A: AwardRule> Checked for Manager<A> {}
+impl Checked for Contractor {}
 
-    /// Restarts the machine with nothing but its disk.
-    pub(crate) fn crash(self) -> Self {
-        Self::restart(self.config, self.machine.durable())
-    }
-
-    pub(crate) fn step(&mut self, event: Event<M>) {
-        let mut out = Outbox::new();
-        self.machine.step(event, &mut out);
-        self.ops = out.drain().collect();
-    }
-
-    pub(crate) fn hear(&mut self, from: u8, message: Message) {
-        self.step(Event::Message { from: node(from), message });
-    }
-
-    pub(crate) fn expire(&mut self, timer: M::Timer) {
-        self.step(Event::Timer(timer));
-    }
-
-    pub(crate) fn asks(&mut self, input: M::Input) {
-        self.step(Event::Input(input));
-    }
-
-    /// The messages that the last event caused, with their receivers.
-    pub(crate) fn sent(&self) -> Vec<(u8, Message)> {
-        let sent = |op: &Op<M>| match op {
-            Op::Send { to, message } => Some((to.get() as u8, *message)),
-            Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => None,
-        };
-        self.ops.iter().filter_map(sent).collect()
-    }
-
-    /// The notifications that the last event caused.
-    pub(crate) fn told(&self) -> Vec<M::Output> {
-        let told = |op: &Op<M>| match op {
-            Op::Output(output) => Some(output.clone()),
-            Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => None,
-        };
-        self.ops.iter().filter_map(told).collect()
-    }
-
-    pub(crate) fn armed(&self, timer: M::Timer) -> bool {
-        self.ops.contains(&Op::Arm(timer))
-    }
-
-    pub(crate) fn disarmed(&self, timer: M::Timer) -> bool {
-        self.ops.contains(&Op::Disarm(timer))
-    }
-
+impl<M: Machine> Subject<M> {
     pub(crate) fn wrote(&self) -> bool {
         self.ops.iter().any(|op| matches!(op, Op::Write(_)))
     }
@@ -188,11 +127,11 @@ impl Boss {
 
     pub(crate) fn join(&mut self, number: u8, capabilities: u64) {
         let capabilities = Capabilities::from_bits(capabilities);
-        self.asks(manager::Input::Join { node: node(number), capabilities, capacity: count(1) });
+        self.ask(manager::Input::Join { node: node(number), capabilities, capacity: count(1) });
     }
 
     pub(crate) fn create(&mut self, task: TaskId, terms: Terms) {
-        self.asks(manager::Input::Create { task, terms });
+        self.ask(manager::Input::Create { task, terms });
     }
 
     /// The task is open for bids.
@@ -288,7 +227,7 @@ impl Worker {
     }
 
     pub(crate) fn bid(&mut self, round: u32, bid: Bid) {
-        self.asks(contractor::Input::Bid { task: TASK, round: Round::new(round), bid });
+        self.ask(contractor::Input::Bid { task: TASK, round: Round::new(round), bid });
     }
 
     /// The contractor holds the award of epoch 1.
@@ -316,7 +255,7 @@ impl Worker {
 
     pub(crate) fn finish(&mut self, epoch: u64) {
         let (epoch, result) = (Epoch::new(epoch), Digest::new(9));
-        self.asks(contractor::Input::Finished { task: TASK, epoch, result });
+        self.ask(contractor::Input::Finished { task: TASK, epoch, result });
     }
 
     pub(crate) fn works(&self) -> usize {

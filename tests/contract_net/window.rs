@@ -23,10 +23,10 @@ fn window<A: AwardRule>(award: A, room: u32) -> Subject<Manager<A>> {
     let mut boss = Subject::restart(config, Ledger::default());
     for number in [1, 2] {
         let capabilities = terms().needs;
-        boss.asks(Input::Join { node: node(number), capabilities, capacity: count(room) });
+        boss.ask(Input::Join { node: node(number), capabilities, capacity: count(room) });
     }
     for number in [1, 2] {
-        boss.asks(Input::Create { task: task(number), terms: terms() });
+        boss.ask(Input::Create { task: task(number), terms: terms() });
     }
     boss
 }
@@ -58,7 +58,7 @@ fn tasks_cost_less_together_than_one_by_one() {
     let mut boss = window(LowestCost, 1);
     asks(&mut boss);
     assert_eq!(awarded(&boss), [None, None], "a window stays open although all have answered");
-    boss.asks(all());
+    boss.ask(all());
     assert_eq!(awarded(&boss), [Some((2, 12)), Some((1, 11))]);
 
     let mut boss = window(LowestCost, 1);
@@ -74,7 +74,7 @@ fn a_task_without_a_winner_is_announced_again() {
     let mut boss = window(LowestCost, 1);
     says(&mut boss, 1, [10, 11]);
     says(&mut boss, 2, [51, 99]);
-    boss.asks(all());
+    boss.ask(all());
     assert_eq!(awarded(&boss), [Some((1, 10)), None]);
     let second = boss.machine.ledger().task(task(2)).expect("it was created");
     assert_eq!((second.phase, second.round), (Phase::Bidding, Round::new(2)));
@@ -89,7 +89,7 @@ fn an_agent_takes_no_more_than_it_has_room_for() {
         let mut boss = window(LowestCost, room);
         says(&mut boss, 1, [10, 11]);
         says(&mut boss, 2, [40, 30]);
-        boss.asks(all());
+        boss.ask(all());
         assert_eq!(awarded(&boss), expected);
     }
 }
@@ -97,13 +97,13 @@ fn an_agent_takes_no_more_than_it_has_room_for() {
 #[test]
 fn a_window_without_open_tasks_does_nothing() {
     let mut boss = window(LowestCost, 2);
-    boss.asks(Input::Clear([].into()));
+    boss.ask(Input::Clear([].into()));
     assert!(boss.ops.is_empty());
-    boss.asks(Input::Clear([task(9)].into()));
+    boss.ask(Input::Clear([task(9)].into()));
     assert!(boss.ops.is_empty());
     says(&mut boss, 1, [10, 11]);
-    boss.asks(all());
-    boss.asks(all());
+    boss.ask(all());
+    boss.ask(all());
     assert!(boss.ops.is_empty(), "both are already awarded");
 }
 
@@ -114,14 +114,14 @@ fn second_prices_in_a_window_are_those_of_vickrey_clarke_and_groves() {
     let mut boss = window(SecondPrice, 1);
     says(&mut boss, 1, [10, 11]);
     says(&mut boss, 2, [12, 40]);
-    boss.asks(all());
+    boss.ask(all());
     // Each agent is paid the total cost without it, minus the costs of the others. Agent 2: 10 + 50 - 11 =
     // 49. Agent 1: 12 + 50 - 12 = 50.
     assert_eq!(awarded(&boss), [Some((2, 49)), Some((1, 50))]);
     let mut boss = window(SecondPrice, 1);
     says(&mut boss, 1, [10, 11]);
     says(&mut boss, 2, [12, 40]);
-    boss.asks(Input::Clear([task(1)].into()));
+    boss.ask(Input::Clear([task(1)].into()));
     assert_eq!(awarded(&boss)[0], Some((1, 12)));
 }
 
@@ -130,14 +130,14 @@ fn a_window_that_is_refused_changes_nothing() {
     let mut boss = window(SecondScore(Scale { per_match: 1, per_time: 1 }), 1);
     says(&mut boss, 1, [10, 11]);
     let before = boss.machine.clone();
-    boss.asks(all());
+    boss.ask(all());
     assert_eq!(boss.told(), [manager::Output::Refused(Refusal::Window(ClearError::Scored))]);
     assert_eq!(boss.machine, before);
 
     let mut boss = window(LowestCost, 1);
-    boss.asks(Input::Create { task: task(3), terms: Terms::new(Money::new(u64::MAX)) });
+    boss.ask(Input::Create { task: task(3), terms: Terms::new(Money::new(u64::MAX)) });
     boss.hear(1, Message::Bid { task: task(3), round: Round::new(1), bid: bid(1, 5) });
-    boss.asks(all());
+    boss.ask(all());
     let refused = ClearError::TooFarApart { task: task(3), spread: Money::new(u64::MAX - 5) };
     assert_eq!(boss.told(), [manager::Output::Refused(Refusal::Window(refused))]);
     boss.expire(Timer::Bids(task(3)));

@@ -9,11 +9,9 @@ use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
 use althing_test_size::sized;
 use proptest::prelude::*;
 
-type Server = Raft<u8>;
+use crate::cluster::node;
 
-fn node(number: u8) -> NodeId {
-    NodeId::new(number).expect("node numbers in tests are below 128")
-}
+type Server = Raft<u8>;
 
 /// Mostly small numbers, as in a short run, and now and then extreme ones.
 fn number() -> impl Strategy<Value = u64> {

@@ -1,4 +1,5 @@
 //! A machine under test, its disk, and the operations that it last asked its host to perform.
+#![allow(dead_code, unused_imports, reason = "each test that includes this file uses a part of it")]
 
 use std::fmt::Debug;
 
@@ -31,7 +32,9 @@ impl<M: Checked> Subject<M> {
     pub(crate) fn restart(config: M::Config, disk: M::Durable) -> Self {
         let mut out = Outbox::new();
         let machine = M::restart(config.clone(), disk.clone(), &mut out);
-        Self { machine, config, disk, ops: out.drain().collect() }
+        let mut subject = Self { machine, config, disk, ops: out.drain().collect() };
+        subject.written().iter().for_each(|write| M::write(&mut subject.disk, write));
+        subject
     }
 
     /// Crashes the machine and restarts it from its disk.

@@ -5,11 +5,12 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use althing_test_process::Process;
 use anyhow::{Context, Result, ensure};
 use fastrand::Rng;
 use tokio::time::timeout;
@@ -34,10 +35,10 @@ pub struct Cluster {
     random: Mutex<Rng>,
     /// A bug: the disks say too early that something is durable.
     is_hasty: bool,
+    processes: Vec<Mutex<Option<Process>>>,
     /// Where clients connect, and where servers do.
     ports: Vec<(u16, u16)>,
     _port_locks: Vec<UdpSocket>,
-    processes: Vec<Mutex<Option<Child>>>,
     /// The connections between the servers.
     pub links: Links,
     has_real_disks: AtomicBool,
@@ -146,7 +147,7 @@ impl Cluster {
             .args(drawn);
         // The process ends when this pipe does, so none is left behind.
         let child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).spawn();
-        *self.process(server) = Some(child.context("cannot start a server")?);
+        *self.process(server) = Some(Process(child.context("cannot start a server")?));
         Ok(())
     }
 
@@ -155,18 +156,17 @@ impl Cluster {
         let mut killed = Vec::new();
         for server in servers {
             if let Some(mut process) = self.process(server).take() {
-                process.kill()?;
+                process.0.kill()?;
                 killed.push(process);
             }
         }
-        killed.iter_mut().try_for_each(|process| Ok(process.wait().map(drop)?))
+        killed.iter_mut().try_for_each(|process| Ok(process.0.wait().map(drop)?))
     }
 
     /// Lets the process stand still, or go on.
     pub fn pause(&self, server: usize, pause: bool) -> Result<()> {
         if let Some(process) = &*self.process(server) {
-            let signal = if pause { "-STOP" } else { "-CONT" };
-            Command::new("kill").args([signal, &process.id().to_string()]).status()?;
+            process.try_signal(if pause { "-STOP" } else { "-CONT" })?;
         }
         Ok(())
     }
@@ -175,7 +175,7 @@ impl Cluster {
     pub fn stopped(&self) -> Result<Option<usize>> {
         for server in self.servers() {
             if let Some(process) = &mut *self.process(server)
-                && process.try_wait()?.is_some()
+                && process.0.try_wait()?.is_some()
             {
                 return Ok(Some(server));
             }
@@ -194,18 +194,8 @@ impl Cluster {
         leader.map(|(_, server)| server)
     }
 
-    fn process(&self, server: usize) -> MutexGuard<'_, Option<Child>> {
+    fn process(&self, server: usize) -> MutexGuard<'_, Option<Process>> {
         self.processes[server].lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        for server in self.servers() {
-            if let Some(process) = &mut *self.process(server) {
-                let _ = (process.kill(), process.wait());
-            }
-        }
     }
 }
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::net::UdpSocket;
-use std::process::{Child, Command, ExitStatus};
+use std::process::{Command, ExitStatus};
 use std::time::{Duration, Instant};
 
+use althing_test_process::Process;
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 
@@ -17,13 +18,13 @@ const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The processes, which are killed when this is dropped. The methods fail if a process or a file cannot be used.
 pub struct Example {
+    processes: BTreeMap<usize, Process>,
     /// The connections between the processes.
     pub links: Links,
     program: &'static str,
     folder: TempDir,
     ports: Vec<u16>,
     _reservations: Vec<UdpSocket>,
-    processes: BTreeMap<usize, Child>,
 }
 
 /// A line such as `agent 1 with token 7: text`, which a process prints while it holds a lease.
@@ -56,7 +57,8 @@ impl Example {
         let file = |name| File::options().create(true).append(true).open(self.folder.path().join(name));
         let mut command = Command::new(self.program);
         command.arg(process.to_string()).args(arguments).current_dir(&self.folder);
-        self.processes.insert(process, command.stdout(file("stdout")?).stderr(file("stderr")?).spawn()?);
+        let child = command.stdout(file("stdout")?).stderr(file("stderr")?).spawn()?;
+        self.processes.insert(process, Process(child));
         Ok(())
     }
 
@@ -64,7 +66,6 @@ impl Example {
     pub fn kill(&mut self, process: usize) -> Result<()> {
         if let Some(mut child) = self.processes.remove(&process) {
             child.kill()?;
-            child.wait()?;
         }
         Ok(())
     }
@@ -72,11 +73,11 @@ impl Example {
     /// Sends SIGTERM to a process, and waits until it has exited.
     pub async fn terminate(&mut self, process: usize) -> Result<ExitStatus> {
         let child = self.processes.get_mut(&process).context("the process is not running")?;
-        Command::new("kill").args(["-TERM", &child.id().to_string()]).status()?;
+        child.try_signal("-TERM")?;
         let start = Instant::now();
         // A blocking wait would stop the links, which carry its last messages.
         loop {
-            if let Some(status) = child.try_wait()? {
+            if let Some(status) = child.0.try_wait()? {
                 self.processes.remove(&process);
                 return Ok(status);
             }
@@ -87,10 +88,10 @@ impl Example {
 
     /// Pauses a process for this long.
     pub async fn pause(&self, process: usize, time: Duration) -> Result<()> {
-        let id = self.processes.get(&process).context("the process is not running")?.id().to_string();
-        Command::new("kill").args(["-STOP", &id]).status()?;
+        let child = self.processes.get(&process).context("the process is not running")?;
+        child.try_signal("-STOP")?;
         tokio::time::sleep(time).await;
-        Command::new("kill").args(["-CONT", &id]).status()?;
+        child.try_signal("-CONT")?;
         Ok(())
     }
 
@@ -115,12 +116,6 @@ impl Example {
             );
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-    }
-}
-
-impl Drop for Example {
-    fn drop(&mut self) {
-        (0..self.ports.len()).for_each(|process| drop(self.kill(process)));
     }
 }
 

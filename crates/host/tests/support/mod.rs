@@ -1,10 +1,9 @@
 //! Makes tests on real sockets independent of the machine's speed, and of each other.
 
-use std::net::SocketAddr;
 use std::thread;
 use std::time::Duration;
 
-use tokio::net::TcpSocket;
+pub(crate) use althing_test_process::Port;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio::time::{advance, pause};
@@ -29,22 +28,4 @@ pub(crate) fn ignore_stalls() {
             advance(TICK).await;
         }
     });
-}
-
-/// A port on loopback that stays free while nobody listens on it.
-pub(crate) struct Port {
-    pub(crate) address: SocketAddr,
-    /// Linux gives the port of a bound socket to nobody else, but lets a listener that names it share it. Other systems
-    /// would refuse the listener, so there the port is only likely to stay free.
-    _reservation: Option<TcpSocket>,
-}
-
-impl Port {
-    pub(crate) fn reserve() -> Self {
-        let socket = TcpSocket::new_v4().expect("there is a socket");
-        socket.set_reuseaddr(true).expect("the option exists");
-        socket.bind(([127, 0, 0, 1], 0).into()).expect("a port is free");
-        let address = socket.local_addr().expect("it is bound");
-        Self { address, _reservation: cfg!(target_os = "linux").then_some(socket) }
-    }
 }

@@ -1,10 +1,10 @@
 //! The real server as a process, and a client that speaks only as much HTTP as it has to.
 
-use std::io::BufRead;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use althing_test_process::Process;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -19,7 +19,7 @@ pub(crate) fn task(number: usize) -> Value {
 }
 
 pub(crate) struct Server {
-    process: Child,
+    process: Process,
     address: String,
 }
 
@@ -32,9 +32,8 @@ impl Server {
     /// The same with other flags, and a command that runs [`PROGRAM`].
     pub(crate) async fn start_with(mut command: Command, folder: &Path, flags: &[&str]) -> Result<Self> {
         command.args(["serve", "--listen", "127.0.0.1:0", "--data"]).arg(folder).args(flags);
-        let mut process = command.stdout(Stdio::piped()).spawn()?;
-        let output = std::io::BufReader::new(process.stdout.take().context("the output is not piped")?);
-        let line = output.lines().next().context("the server has not started")??;
+        let mut process = Process(command.stdout(Stdio::piped()).spawn()?);
+        let line = process.first_line().context("the server has not started")?;
         let server = Self { process, address: line.rsplit('/').next().unwrap_or_default().into() };
         server.connect().await?.call("GET /v1/tasks?limit=1", "").await?;
         Ok(server)
@@ -42,7 +41,7 @@ impl Server {
 
     /// A figure from the status of the process, in KiB.
     pub(crate) fn memory(&self, name: &str) -> Result<u64> {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.process.id()))?;
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.process.0.id()))?;
         let memory = status.split_whitespace().skip_while(|word| *word != name).nth(1);
         Ok(memory.context("the system doesn't tell the memory")?.parse()?)
     }
@@ -59,13 +58,6 @@ impl Server {
             client.call("POST /v1/tasks", &Value::from_iter(tasks.by_ref().take(1_000)).to_string()).await?;
         }
         Ok(())
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.process.kill(); // It may have ended.
-        let _ = self.process.wait();
     }
 }
 

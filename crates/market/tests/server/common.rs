@@ -1,15 +1,16 @@
 //! Servers as processes, and a client that can also do what it should not.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::sync::Mutex;
-use std::thread::{self, sleep};
+use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use althing_test_process::Process;
+pub(crate) use althing_test_process::{Port, spawn_logged};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tokio::net::TcpSocket;
 
 /// How long anything may take. It only ends tests that would hang.
 pub(crate) const LIMIT: Duration = Duration::from_secs(120);
@@ -21,41 +22,11 @@ const PATIENT_ELECTIONS: [&str; 2] = ["--election-timeout", "1s"];
 
 /// A server, and the folder of its data.
 pub(crate) struct Server {
+    process: Mutex<Process>,
     pub(crate) folder: TempDir,
     arguments: Mutex<Vec<String>>,
-    process: Mutex<Child>,
     pub(crate) address: SocketAddr,
     _ports: Vec<Port>,
-}
-
-/// A loopback port that the system gives to nobody else, even while its server is down.
-pub(crate) struct Port {
-    pub(crate) address: SocketAddr,
-    /// Bound, but not listening. Only Linux lets a server bind the same address, so other systems have no reservation.
-    _socket: Option<TcpSocket>,
-}
-
-impl Port {
-    pub(crate) fn reserve() -> Self {
-        let socket = TcpSocket::new_v4().expect("there are sockets");
-        socket.set_reuseaddr(true).expect("it is a socket");
-        socket.bind(([127, 0, 0, 1], 0).into()).expect("a port is free");
-        let address = socket.local_addr().expect("it is bound");
-        Self { address, _socket: cfg!(target_os = "linux").then_some(socket) }
-    }
-}
-
-/// Starts a process whose log is shown only if the test fails.
-pub(crate) fn spawn_logged(command: &mut Command) -> Child {
-    let mut child = command.stderr(Stdio::piped()).spawn().expect("it starts");
-    let (id, log) = (child.id(), BufReader::new(child.stderr.take().expect("it is piped")));
-    // The harness captures what the threads of a test print, but not what its processes print.
-    thread::spawn(move || {
-        for line in log.split(b'\n').map_while(Result::ok) {
-            eprintln!("[{id}] {}", String::from_utf8_lossy(&line));
-        }
-    });
-    child
 }
 
 pub(crate) fn program() -> Command {
@@ -110,7 +81,6 @@ impl Server {
     pub(crate) fn restart(&self) {
         let mut process = self.process.lock().expect("nobody has panicked");
         process.kill().expect("it is running");
-        process.wait().expect("it has ended");
         let arguments = self.arguments.lock().expect("nobody has panicked");
         *process = spawn(program(), &self.folder, self.address, &arguments);
     }
@@ -125,10 +95,7 @@ impl Server {
 
     /// Sends a signal, such as `-STOP`.
     pub(crate) fn signal(&self, signal: &str) {
-        let id = self.process.lock().expect("nobody has panicked").id().to_string();
-        assert!(
-            Command::new("kill").args([signal, &id]).status().expect("there is such a program").success()
-        );
+        self.process.lock().expect("nobody has panicked").signal(signal);
     }
 
     /// Waits until the server has read the requests that were sent so far. Its threads take turns with connections.
@@ -140,7 +107,7 @@ impl Server {
     pub(crate) fn stop(&mut self) -> (bool, Duration) {
         let start = Instant::now();
         self.signal("-TERM");
-        let status = self.process.get_mut().expect("nobody has panicked").wait();
+        let status = self.process.get_mut().expect("nobody has panicked").0.wait();
         (status.expect("it has ended").success(), start.elapsed())
     }
 
@@ -213,21 +180,11 @@ impl Server {
     }
 }
 
-impl Drop for Server {
-    fn drop(&mut self) {
-        if let Ok(process) = self.process.get_mut() {
-            let _ = process.kill(); // It may have ended.
-            let _ = process.wait();
-        }
-    }
-}
-
-fn spawn(mut command: Command, folder: &TempDir, address: SocketAddr, arguments: &[String]) -> Child {
+fn spawn(mut command: Command, folder: &TempDir, address: SocketAddr, arguments: &[String]) -> Process {
     command.args(["serve", "--data"]).arg(folder.path().join("data"));
     command.args(["--listen", &address.to_string()]).args(arguments);
-    let mut process = spawn_logged(command.stdout(Stdio::piped()));
-    let output = BufReader::new(process.stdout.take().expect("it is piped"));
-    let line = output.lines().next().expect("it says where it listens").expect("it is text");
+    let mut process = Process(spawn_logged(command.stdout(Stdio::piped())));
+    let line = process.first_line().expect("it says where it listens");
     assert!(line.ends_with(&format!("://{address}")), "{line}");
     process
 }

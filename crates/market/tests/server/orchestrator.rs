@@ -1,11 +1,11 @@
 //! An orchestrator's process is killed or paused at each point of a split, and another one finishes its goal.
 
-use std::io::{BufRead, BufReader, Write};
-use std::process::{Child, Command, Stdio};
+use std::io::Write;
+use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::sync::mpsc::{Receiver, channel};
-use std::thread;
 
+use althing_test_process::{Process, for_each_line};
 use serde_json::{Value, json};
 
 use crate::common::{LIMIT, Server, spawn_logged, until};
@@ -63,7 +63,7 @@ fn a_late_result_is_refused_while_the_successor_holds_the_goal() {
 
 fn kill_at(point: &str, splitter: &str) {
     let (server, _coder) = start();
-    let old = Process::orchestrator(&server, "old", point);
+    let old = Agent::orchestrator(&server, "old", point);
     assert_eq!(old.line(), "halted");
     drop(old);
     finish(&server, splitter);
@@ -72,14 +72,14 @@ fn kill_at(point: &str, splitter: &str) {
 /// Pauses the old orchestrator until its successor has halted, too. Returns the status of its late request.
 fn pause_at(point: &str, successor_point: &str, splitter: &str) -> String {
     let (server, _coder) = start();
-    let mut old = Process::orchestrator(&server, "old", point);
+    let mut old = Agent::orchestrator(&server, "old", point);
     assert_eq!(old.line(), "halted");
-    old.signal("-STOP");
-    let successor = Process::orchestrator(&server, "successor", successor_point);
+    old.process.signal("-STOP");
+    let successor = Agent::orchestrator(&server, "successor", successor_point);
     assert_eq!(successor.line(), "halted");
 
-    old.signal("-CONT");
-    writeln!(old.child.stdin.as_mut().expect("it is piped")).expect("it reads");
+    old.process.signal("-CONT");
+    writeln!(old.process.0.stdin.as_mut().expect("it is piped")).expect("it reads");
     let status = old.line();
     drop(successor);
     finish(&server, splitter);
@@ -87,16 +87,16 @@ fn pause_at(point: &str, successor_point: &str, splitter: &str) -> String {
 }
 
 /// A server with a goal, and an agent for its subtasks. A lease that is lost on a busy machine only costs an attempt.
-fn start() -> (Server, Process) {
+fn start() -> (Server, Agent) {
     let server = Server::start(&["--lease", "1s", "--retry-delay", "0s"]);
     server.must("/v1/tasks", &json!({ "title": "goal", "needs": ["lead"], "attempts": 100 }));
     let coder = server.command(&["work", "--can", "code", "--", "echo", "done"]);
-    (server, Process::start(coder))
+    (server, Agent::start(coder))
 }
 
 /// Lets a new orchestrator finish the goal, and checks that everything happened once.
 fn finish(server: &Server, splitter: &str) {
-    assert_eq!(Process::orchestrator(server, "new", "nowhere").line(), "200");
+    assert_eq!(Agent::orchestrator(server, "new", "nowhere").line(), "200");
     until("all tasks end", || server.get("/v1/tasks").1["unfinished"] == 0);
     let list = server.get("/v1/tasks").1;
     let titles: Vec<_> = list["tasks"].as_array().into_iter().flatten().map(|task| &task["title"]).collect();
@@ -114,13 +114,13 @@ fn finish(server: &Server, splitter: &str) {
     assert_eq!(server.get("/v1/tasks/1").1["result"], result);
 }
 
-/// A process that gets SIGKILL when this is dropped.
-struct Process {
-    child: Child,
-    lines: Receiver<String>,
+/// An orchestrator or a coder, and the lines that it prints.
+struct Agent {
+    process: Process,
+    lines: Receiver<Vec<u8>>,
 }
 
-impl Process {
+impl Agent {
     fn orchestrator(server: &Server, name: &str, point: &str) -> Self {
         let mut command = Command::new(&*PYTHON);
         command.args(["-I", "-S"]); // It needs no installed packages, and starts faster without them.
@@ -131,25 +131,12 @@ impl Process {
 
     fn start(mut command: Command) -> Self {
         let mut child = spawn_logged(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
-        let (output, (sender, lines)) =
-            (BufReader::new(child.stdout.take().expect("it is piped")), channel());
-        thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
-        Self { child, lines }
+        let (sender, lines) = channel();
+        for_each_line(child.stdout.take(), move |line| _ = sender.send(line));
+        Self { process: Process(child), lines }
     }
 
     fn line(&self) -> String {
-        self.lines.recv_timeout(LIMIT).expect("it prints a line")
-    }
-
-    fn signal(&self, signal: &str) {
-        let status = Command::new("kill").args([signal, &self.child.id().to_string()]).status();
-        assert!(status.expect("there is such a program").success());
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.child.kill(); // It may have ended.
-        let _ = self.child.wait();
+        String::from_utf8(self.lines.recv_timeout(LIMIT).expect("it prints a line")).expect("it is text")
     }
 }

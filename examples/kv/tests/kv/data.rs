@@ -22,7 +22,7 @@ impl Server {
     /// Starts a cluster of one, and waits until it serves. It never loses its place as the leader.
     fn start(data: &Path) -> Self {
         let port = Port::reserve();
-        let logs = Folder::new();
+        let logs = Folder::create();
         let mut command = kv();
         command.args(["--listen", &port.address.to_string()]).arg("--data").arg(data);
         let server = Self { _process: Process::start(&mut command, &logs.log(0)), port, _logs: logs };

@@ -76,7 +76,7 @@ fn servers_come_and_go_under_load() {
 fn interrupt_an_addition(cluster: &mut Cluster, leader: usize, asked: usize) {
     change(cluster, asked, "ADD 3", START_IT);
     start_for(cluster, leader, 3);
-    cluster.signal(3, "STOP");
+    cluster.signal(3, "-STOP");
     change(cluster, asked, "ADD 3", BEHIND);
     cluster.kill(3);
     change(cluster, asked, "ADD 3", NO_VOTE);

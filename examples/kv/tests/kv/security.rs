@@ -82,7 +82,7 @@ async fn only_those_with_certificates_and_the_password_get_in() {
 
 #[test]
 fn other_machines_need_certificates_and_a_password() {
-    let folder = Folder::new();
+    let folder = Folder::create();
     let [data, nowhere] = ["data", "nowhere"].map(|name| folder.path(name));
     let refused = |arguments: &[&str]| stderr(&kv(&[&["--data", &data], arguments].concat()));
     for missing in [&["--listen", "0.0.0.0:0"][..], &["--listen", "0.0.0.0:0", "--certificates", &nowhere]] {
@@ -96,7 +96,7 @@ fn other_machines_need_certificates_and_a_password() {
 /// Others need its place.
 #[tokio::test(start_paused = true)]
 async fn a_client_that_never_gives_the_password_has_to_leave() {
-    let folder = Folder::new();
+    let folder = Folder::create();
     let password = folder.path("password");
     fs::write(&password, "secret").expect("there is room");
     let security = Security { certificates: None, password_file: Some(password.into()) };

@@ -42,7 +42,7 @@ impl Cluster {
         Self {
             servers: (0..room).map(|_| None).collect(),
             ports: (0..room).map(ports).collect(),
-            folder: Folder::new(),
+            folder: Folder::create(),
             election_timeout: "300ms",
         }
     }
@@ -70,7 +70,7 @@ impl Cluster {
     /// Starts a server that must end with an error. Returns its last line.
     pub fn fail_to_start(&mut self, id: usize) -> String {
         self.spawn(id, &[]);
-        assert!(!self.take(id).wait());
+        assert!(!self.wait(id));
         let log = fs::read_to_string(self.folder.log(id)).expect("it is text");
         log.lines().last().unwrap_or_default().to_string()
     }
@@ -97,12 +97,18 @@ impl Cluster {
 
     /// Tells a server to stop, and waits until it has.
     pub fn terminate(&mut self, id: usize) {
-        self.signal(id, "TERM");
-        assert!(self.take(id).wait());
+        self.signal(id, "-TERM");
+        assert!(self.wait(id));
     }
 
     pub fn signal(&self, id: usize, signal: &str) {
         self.servers[id].as_ref().expect("the server is running").signal(signal);
+    }
+
+    /// Waits until a server has ended by itself. Returns whether it has succeeded.
+    fn wait(&mut self, id: usize) -> bool {
+        let mut server = self.take(id);
+        eventually(|| server.0.try_wait().expect("it is ours").ok_or("the server goes on".into())).success()
     }
 
     fn take(&mut self, id: usize) -> Process {

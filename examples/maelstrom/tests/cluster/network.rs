@@ -1,14 +1,12 @@
 //! Does what Maelstrom does: starts nodes, and carries messages between them and to their clients.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Write};
-use std::path::PathBuf;
-use std::process::{self, Child, Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::io::Write;
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
 
+use althing_test_process::{Folder, Process, for_each_line};
 use althing_test_size::is_large;
 use serde_json::{Value, json};
 
@@ -21,8 +19,8 @@ pub const LIMIT: Duration = Duration::from_secs(60);
 pub const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
 pub struct Network {
-    folder: PathBuf,
-    nodes: BTreeMap<&'static str, Child>,
+    nodes: BTreeMap<&'static str, Process>,
+    folder: Folder,
     /// What the nodes have written.
     written: (Sender<Value>, Receiver<Value>),
     /// Messages between nodes, by the time at which they arrive.
@@ -36,15 +34,11 @@ pub struct Network {
 impl Network {
     /// In a quick run, this also fixes the random choices of the test. Those of the nodes differ from run to run.
     pub fn new() -> Self {
-        static NETWORKS: AtomicU32 = AtomicU32::new(0);
         if !is_large() {
             fastrand::seed(1);
         }
-        let name = format!("lin-kv-test-{}-{}", process::id(), NETWORKS.fetch_add(1, Ordering::Relaxed));
-        let folder = env::temp_dir().join(name);
-        let _ = fs::remove_dir_all(&folder); // A run that was killed may have left it behind.
         Self {
-            folder,
+            folder: Folder::create(),
             nodes: BTreeMap::new(),
             written: channel(),
             under_way: BTreeMap::new(),
@@ -56,7 +50,7 @@ impl Network {
 
     /// Starts all nodes. Those that are running are killed first, all at once.
     pub fn start(&mut self) {
-        self.kill_all();
+        self.nodes.values_mut().for_each(kill);
         NODES.into_iter().for_each(|node| self.restart(node, &NODES));
     }
 
@@ -64,19 +58,16 @@ impl Network {
     pub fn restart(&mut self, node: &'static str, all: &[&str]) {
         self.nodes.get_mut(node).into_iter().for_each(kill);
         let mut command = Command::new(env!("CARGO_BIN_EXE_lin-kv"));
-        let command =
-            command.arg(&self.folder).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut process = command.spawn().expect("the program can be started");
-        let (output, written) = (process.stdout.take().expect("it is a pipe"), self.written.0.clone());
-        thread::spawn(move || {
-            for line in BufReader::new(output).lines().map_while(Result::ok) {
-                let _ = written.send(serde_json::from_str(&line).expect("a node writes only JSON"));
-            }
+        command.arg(self.folder.path("data"));
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().expect("the program can be started");
+        let written = self.written.0.clone();
+        for_each_line(child.stdout.take(), move |line| {
+            let _ = written.send(serde_json::from_slice(&line).expect("a node writes only JSON"));
         });
         // The harness captures this, and shows it if the test fails.
-        let log = BufReader::new(process.stderr.take().expect("it is a pipe"));
-        thread::spawn(move || log.lines().map_while(Result::ok).for_each(|line| eprintln!("{node}: {line}")));
-        self.nodes.insert(node, process);
+        for_each_line(child.stderr.take(), move |log| eprintln!("{node}: {}", String::from_utf8_lossy(&log)));
+        self.nodes.insert(node, Process(child));
         assert_eq!(self.ask(node, json!({ "type": "read", "key": 1 }))["code"], 11); // It knows nobody yet.
         let init = json!({ "type": "init", "node_id": node, "node_ids": all });
         assert_eq!(self.ask(node, init)["type"], "init_ok");
@@ -103,7 +94,7 @@ impl Network {
     /// Writes a line to a node.
     pub fn write(&mut self, node: &str, line: &[u8]) {
         let node = self.nodes.get_mut(node).expect("there is such a node");
-        if let Some(input) = &mut node.stdin {
+        if let Some(input) = &mut node.0.stdin {
             let _ = input.write_all(&[line, b"\n"].concat()); // If the node was killed, the message is lost.
         }
     }
@@ -143,19 +134,8 @@ impl Network {
             self.write(node, message.to_string().as_bytes());
         }
     }
-
-    fn kill_all(&mut self) {
-        self.nodes.values_mut().for_each(kill);
-    }
 }
 
-impl Drop for Network {
-    fn drop(&mut self) {
-        self.kill_all();
-        let _ = fs::remove_dir_all(&self.folder); // If this fails, the files just stay there.
-    }
-}
-
-fn kill(node: &mut Child) {
-    node.kill().and_then(|()| node.wait()).expect("it can be killed");
+fn kill(node: &mut Process) {
+    node.kill().expect("it can be killed");
 }

@@ -5,12 +5,12 @@ use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use althing_host::operator::tls;
+use althing_test_process::{Folder, Process};
 use althing_test_size::sized;
 use serde_json::Value;
-use tempfile::TempDir;
 use tokio_rustls::rustls::{ClientConnection, StreamOwned};
 
 use crate::common::{Port, program, until};
@@ -19,12 +19,12 @@ use crate::common::{Port, program, until};
 const ROOM: u8 = 5;
 
 pub(super) struct Cluster {
-    folder: TempDir,
+    servers: BTreeMap<u8, Process>,
+    folder: Folder,
     /// The first three bytes of each server's loopback address. No other test uses them.
     network: String,
     /// Its number names the network, and no other process has it.
     _port: Port,
-    servers: BTreeMap<u8, Child>,
     /// The flags that all servers share.
     pub(super) flags: Vec<String>,
     manager: String,
@@ -71,7 +71,7 @@ impl Cluster {
         // Heartbeats are most of the work of an idle cluster, and several clusters run at once.
         let elections = ["--election-timeout", sized("600ms", "300ms")];
         let mut cluster = Self {
-            folder: TempDir::new().expect("there is room"),
+            folder: Folder::create(),
             network: format!("127.{high}.{low}"),
             _port: port,
             servers: BTreeMap::new(),
@@ -98,7 +98,7 @@ impl Cluster {
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.folder.path(name).into()
     }
 
     fn address(&self, id: u8) -> String {
@@ -123,7 +123,7 @@ impl Cluster {
     pub(super) fn command(&self, arguments: &[&str]) -> Command {
         let urls: Vec<_> = (0..ROOM).map(|id| self.url(id)).collect();
         let mut command = program();
-        command.args(arguments).current_dir(self.folder.path()).env("ALTHING_URL", urls.join(","));
+        command.args(arguments).current_dir(self.path("")).env("ALTHING_URL", urls.join(","));
         command.env("ALTHING_TOKEN", &self.manager).env("ALTHING_CA", "certificates/ca.pem");
         command
     }
@@ -202,48 +202,31 @@ impl Cluster {
     }
 
     pub(super) fn spawn(&mut self, id: u8, mut command: Command) {
-        let log = File::create(self.path(&format!("log-{id}"))).expect("there is room");
-        let server = command.stdout(Stdio::null()).stderr(log).spawn().expect("it starts");
+        let log = File::create(self.folder.log(id.into())).expect("there is room");
+        let server = Process(command.stdout(Stdio::null()).stderr(log).spawn().expect("it starts"));
         assert!(self.servers.insert(id, server).is_none(), "server {id} was running");
     }
 
     pub(super) fn kill(&mut self, id: u8) {
-        let mut server = self.servers.remove(&id).expect("it is running");
-        server.kill().expect("it can be killed");
-        server.wait().expect("it has ended");
+        self.servers.remove(&id).expect("it is running").kill().expect("it can be killed");
     }
 
     /// Sends `SIGTERM`, and waits for a clean end.
     pub(super) fn stop(&mut self, id: u8) {
-        Printed::of(Command::new("kill").arg(self.servers[&id].id().to_string())).expect(0, "");
+        self.servers[&id].signal("-TERM");
         self.ended(id).expect(0, "");
     }
 
     /// Waits until a server ends by itself. Returns its exit code and its last line.
     pub(super) fn ended(&mut self, id: u8) -> Printed {
         let server = self.servers.get_mut(&id).expect("it was started");
-        until("the server ends", || server.try_wait().expect("it is ours").is_some());
-        let code = self.servers.remove(&id).and_then(|mut server| server.wait().ok()?.code());
-        let log = fs::read_to_string(self.path(&format!("log-{id}"))).expect("it was created");
+        until("the server ends", || server.0.try_wait().expect("it is ours").is_some());
+        let code = self.servers.remove(&id).and_then(|mut server| server.0.wait().ok()?.code());
+        let log = fs::read_to_string(self.folder.log(id.into())).expect("it was created");
         Printed { code, text: log.lines().last().unwrap_or_default().to_string() }
     }
 
     pub(super) fn wipe(&self, id: u8) {
         fs::remove_dir_all(self.path(&format!("data-{id}"))).expect("it exists");
-    }
-}
-
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        for server in self.servers.values_mut() {
-            let _ = server.kill(); // It may have ended.
-            let _ = server.wait();
-        }
-        for id in (0..ROOM).filter(|_| std::thread::panicking()) {
-            eprintln!(
-                "server {id}:\n{}",
-                fs::read_to_string(self.path(&format!("log-{id}"))).unwrap_or_default()
-            );
-        }
     }
 }

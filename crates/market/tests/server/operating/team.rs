@@ -1,13 +1,14 @@
 //! Agents and a poster that keep a cluster busy.
 
 use std::collections::BTreeMap;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::thread::{JoinHandle, spawn};
 use std::time::Duration;
 
 use althing_market::client::Client;
+use althing_test_process::Process;
 use althing_test_size::{is_large, sized};
 use axum::http::Method;
 use clap::Parser;
@@ -20,7 +21,7 @@ use crate::common::{program, spawn_logged, until};
 pub(super) type Posted = BTreeMap<u64, String>;
 
 pub(super) struct Team {
-    agents: Vec<Child>,
+    _agents: [Process; 2],
     posted: Arc<Mutex<Posted>>,
     /// A message makes the poster skip its pause. It stops when the sender is dropped.
     poster: Option<(mpsc::SyncSender<()>, JoinHandle<()>)>,
@@ -33,7 +34,7 @@ impl Team {
             let script = r#"grep -o '"title":"[^"]*"' | cut -d '"' -f 4 | tr -d '\n'"#;
             let mut work = cluster.command(&["work", "--", "sh", "-c", script]);
             work.env("ALTHING_TOKEN", cluster.token(&[name])).stdout(Stdio::null());
-            spawn_logged(&mut work)
+            Process(spawn_logged(&mut work))
         };
         let (posted, (stop, stopped)) = (Arc::new(Mutex::new(Posted::new())), mpsc::sync_channel(0));
         let (acknowledged, template) = (posted.clone(), cluster.command(&[]));
@@ -47,7 +48,7 @@ impl Team {
                 }
             }
         });
-        let team = Self { agents: ["ada", "bob"].map(agent).into(), posted, poster: Some((stop, poster)) };
+        let team = Self { _agents: ["ada", "bob"].map(agent), posted, poster: Some((stop, poster)) };
         team.progresses(cluster);
         team
     }
@@ -95,15 +96,6 @@ impl Team {
             let (path, result) = (format!("/v1/tasks/{number}"), format!("\"result\":\"{title}\""));
             let has_result = |id| cluster.get_as(&token, id, &path).contains(&result);
             until(&format!("task {number} has its result"), || (0..5).any(has_result));
-        }
-    }
-}
-
-impl Drop for Team {
-    fn drop(&mut self) {
-        for agent in &mut self.agents {
-            let _ = agent.kill(); // It may have ended.
-            let _ = agent.wait();
         }
     }
 }

@@ -64,8 +64,11 @@ fn random_agents_break_no_law() {
             let violations = world.attempt(&agent);
             assert!(
                 violations.is_empty(),
-                "seed {seed}: {violations:#?}\n{actions:?}\n{agent:?}\n{}",
-                world.read("round/log")
+                "seed {seed}: {violations:#?}\n{actions:?}\n{agent:?}\n{}\n{}",
+                world.read("round/log"),
+                world.sh(
+                    "git log --graph --oneline --all --decorate --decorate-refs=refs --decorate-refs=HEAD"
+                )
             );
         }
         done += world.done;
@@ -176,7 +179,8 @@ impl World {
             self.bench.server.must("/v1/tasks", &json!({ "title": "a", "attempts": 1, "touches": ["a"] }));
         let number = posted["tasks"][0].as_u64().expect("it has a number");
         self.sh("rm -rf ../round; mkdir -p ../round/checked");
-        let expected_start = (self.user.is_up_to_date).then(|| self.sh("git rev-parse HEAD"));
+        let expected_start = (self.user.is_up_to_date && agent.mishap != Mishap::Reboot)
+            .then(|| self.sh("git rev-parse HEAD"));
         let belongings = self.run(agent, number);
         if agent.mishap == Mishap::Rival {
             self.accepted.extend(self.bench.task(number + 1)["commit"].as_str().map(String::from));

@@ -53,6 +53,17 @@ fn the_branch_takes_the_users_commits_only_with_accepted_work() {
 }
 
 #[test]
+fn tasks_that_changed_nothing_dont_hold_a_removed_commit() {
+    let repository = Repository::start(&[]);
+    repository.commit("mistake", "");
+    repository.attempt(&[], ":");
+    repository.sh("git reset --hard HEAD~; git reflog expire --expire=now --all");
+    assert_contains(&repository.attempt(&[], ":").1, "once had, and lacks now");
+    repository.attempt(&[], WRITE);
+    assert_eq!(repository.subjects(), "Task 3: a, .gitignore");
+}
+
+#[test]
 fn work_stops_if_accepted_work_builds_on_a_removed_commit_and_its_advice_works() {
     let repository = Repository::start(&[]);
     repository.commit("mistake", "");

@@ -78,22 +78,23 @@ impl Repository {
             return Ok(true);
         }
         former.retain(|it| Some(it.as_str()) != fork);
-        if former.is_empty() && fork == Some(users) {
+        let mut is_replaced = self.is_replaced(commit, users).await?;
+        if former.is_empty() && fork == Some(users) && !is_replaced {
             return Ok(false);
         }
         let ahead = self.ahead(users, commit).await?;
-        let removed = ahead.users_commits(&former);
-        if ahead.accepted.is_empty() && former.iter().any(|it| it == commit) {
+        if ahead.accepted.is_empty() && (is_replaced || former.iter().any(|it| it == commit)) {
             self.replace(commit, users).await?;
-            if self.rewind(tip, fork.unwrap_or(users)).await? {
-                return Ok(true);
+            if !self.rewind(tip, fork.unwrap_or(users)).await? {
+                self.warn_removed(&ahead.users_commits(&[commit.into()])).await?;
             }
+            return Ok(true);
         }
-        let mut is_replaced = self.is_replaced(commit, users).await?;
         if !is_replaced && let Some(squash) = self.find_changes(commit, users).await? {
             self.replace(commit, &squash).await?;
             is_replaced = true;
         }
+        let removed = ahead.users_commits(&former);
         if !is_replaced {
             self.refuse_removed(&removed, users).await?;
         }

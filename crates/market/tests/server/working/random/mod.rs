@@ -67,7 +67,7 @@ fn random_agents_break_no_law() {
                 "seed {seed}: {violations:#?}\n{actions:?}\n{agent:?}\n{}\n{}",
                 world.read("round/log"),
                 world.sh(
-                    "git log --graph --oneline --all --decorate --decorate-refs=refs --decorate-refs=HEAD"
+                    "git log --graph --oneline --all --decorate '--decorate-refs=refs/*' --decorate-refs=HEAD"
                 )
             );
         }
@@ -237,7 +237,9 @@ impl World {
         }
         if let Mishap::User(action) = agent.mishap {
             // The first check runs next to the attempt, and `git gc --prune=now` may take any object that is being written.
-            until("the first check has ended", || self.sh("ls .git/althing/queue").is_empty());
+            until("the first check has ended", || {
+                agent.is_remote || self.sh("ls .git/althing/queue | grep -v new").is_empty()
+            });
             // A worker that has started on a detached `HEAD` follows only that commit.
             if self.holds("git symbolic-ref HEAD") && !self.holds("git symbolic-ref HEAD | grep althing") {
                 self.act(action);

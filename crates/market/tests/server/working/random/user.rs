@@ -97,7 +97,9 @@ impl World {
             "no surprises: a merge would overwrite an ignored file",
         );
         let log = self.read("round/log");
-        let incoming = self.sh("git rev-list HEAD..althing --");
+        // With a squash, the user has chosen to take those changes again.
+        let incoming =
+            self.sh(&format!("git rev-list althing --not HEAD {} --", self.user.squashed.join(" ")));
         for (commit, is_built_on) in self.user.commits.iter().filter(|it| incoming.contains(&it.0)) {
             let is_excused = *is_built_on || self.was_checked_out;
             require(is_excused, "no surprises: a removed commit stays, although no work builds on it");

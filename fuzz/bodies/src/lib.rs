@@ -2,45 +2,49 @@
 //! ordinary tests can run the corpus without the fuzzer and its toolchain.
 //!
 //! Each function panics with an explanation if it finds a defect.
-#![cfg(feature = "bodies")]
+#![cfg(feature = "walks")]
 #![forbid(unsafe_code)]
 
 pub mod walks;
 
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod contract_net;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod election;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod frames;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod journal;
 // The server's files have unit tests, which run with the server.
-#[cfg(all(feature = "inputs", not(test)))]
+#[cfg(all(feature = "bodies", not(test)))]
 mod kv;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod near;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod raft;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
+mod released;
+#[cfg(feature = "bodies")]
 mod table;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 mod told;
 
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 pub use contract_net::contract_net_decode;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 pub use election::election_decode;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 pub use frames::frames_read;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 pub use journal::journal_open;
-#[cfg(all(feature = "inputs", not(test)))]
+#[cfg(all(feature = "bodies", not(test)))]
 pub use kv::resp_read;
 // The server's files look for each other here.
-#[cfg(all(feature = "inputs", not(test)))]
+#[cfg(all(feature = "bodies", not(test)))]
 use kv::server::{command, memory, resp, text};
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
 pub use raft::raft_decode;
-#[cfg(feature = "inputs")]
+#[cfg(feature = "bodies")]
+pub use released::*;
+#[cfg(feature = "bodies")]
 pub use table::table_read;

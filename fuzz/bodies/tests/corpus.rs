@@ -79,6 +79,14 @@ fn walks_violate_nothing() {
 }
 
 #[test]
+fn walks_keep_their_released_names() {
+    use althing_fuzz_bodies as it;
+    let first: [Body; 3] = [it::election_walk, it::raft_walk, it::contract_net_walk];
+    let later: [Body; 4] = [it::paxos_walk, it::replicated_walk, it::task_server_walk, it::task_plan_walk];
+    first.into_iter().chain(later).for_each(|walk| walk(&input(0)));
+}
+
+#[test]
 fn walks_tell_the_story_of_a_mutant() {
     for (models, mutant) in WALKS {
         let walks = Walks::new(models(), Some(mutant)).expect("the mutant exists");

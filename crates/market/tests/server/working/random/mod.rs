@@ -204,6 +204,9 @@ impl World {
         }
         let violations =
             Vec::from_iter((!self.may_refuse()).then(|| "work has stopped without a reason".into()));
+        // `merge` leaves the task with its agent, and a cancelled task would keep its files locked.
+        let give_back = json!({ "agent": "ada", "token": 1, "failed": true });
+        self.bench.server.post(&format!("/v1/tasks/{number}/give-back"), &give_back);
         self.bench.server.run(&["cancel", &number.to_string(), &(number + 1).to_string()]);
         self.sh("git reset --hard; git merge --no-edit -X ours althing || git merge --abort");
         self.user.heads.push(self.sh("git rev-parse HEAD"));

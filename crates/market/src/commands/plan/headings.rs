@@ -1,6 +1,6 @@
 //! Reads a plan whose tasks are sections, with headings such as `Task 1: Store the hours`.
 
-use althing_table::text::{quoted, words};
+use althing_table::text::{is_among, quoted, words};
 use anyhow::{Result, bail};
 
 use super::markdown::{Fate, OUTSIDE, Piece};
@@ -58,8 +58,12 @@ pub(super) fn pieces<'a>(lines: &[&str], blocks: &'a [Block<'a>]) -> Result<Opti
             |at: &usize| is_task(*at) || blocks[*at].heading().is_some_and(|it| it.level <= heading.level);
         let next = (index + 1..blocks.len()).find(is_next).unwrap_or(blocks.len());
         let end = blocks.get(next).map_or(lines.len(), |block| block.lines.start);
-        let boxes: Vec<_> = outline::checkboxes(&lines[start + 1..end]).collect();
-        let is_checked = !boxes.is_empty() && boxes.iter().all(|it| *it == Checkbox::Checked);
+        // Prerequisites that are met say nothing about the task itself.
+        let own = (start + 1..end).find(|line| lines[*line].to_lowercase().contains("prerequisite"));
+        let boxes: Vec<_> = outline::checkboxes(&lines[start + 1..own.unwrap_or(end)]).collect();
+        let has_open_boxes = outline::checkboxes(&lines[start + 1..end]).any(|it| it != Checkbox::Checked);
+        let is_checked =
+            !boxes.is_empty() && !has_open_boxes || lines[start + 1..end].iter().any(|line| says_done(line));
         let is_open = marks::checkbox(&heading.text).0 == Some(Checkbox::Open);
         let fate = if sections[index].purpose == Purpose::Excluded {
             Fate::under(sections[index])
@@ -78,6 +82,11 @@ pub(super) fn pieces<'a>(lines: &[&str], blocks: &'a [Block<'a>]) -> Result<Opti
         index = next;
     }
     Ok(Some(pieces))
+}
+
+/// Recognises a line such as `**Status:** Complete`.
+fn says_done(line: &str) -> bool {
+    matches!(&words(line)[..], [label, state] if label == "status" && is_among(state, "done complete completed finished"))
 }
 
 fn wanted_unit(blocks: &[Block<'_>]) -> Option<Unit> {

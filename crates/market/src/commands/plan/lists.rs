@@ -53,6 +53,7 @@ pub(super) fn pieces<'a>(lines: &[&'a str], blocks: &'a [Block<'a>]) -> Result<V
         let is_essay = described.iter().filter(|it| it.purpose == Purpose::Unknown).count() > 1;
         let is_task = blocks.iter().filter_map(Block::heading).any(|it| headings::unit(&it.text).is_some());
         check_plain(&lists, is_essay, is_task)?;
+        check_steps(lines, blocks, &sections)?;
     }
     for list in &lists {
         for entry in &list.entries {
@@ -144,6 +145,26 @@ fn check_plain(lists: &[List<'_>], is_essay: bool, is_task: bool) -> Result<()> 
                  `## Task 1: Title`",
                 entry.lines.start + 1,
                 quoted(entry.item.text)
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Refuses a numbered section of the work that has only prose. The sections are then the tasks, and the lists their details.
+fn check_steps(lines: &[&str], blocks: &[Block<'_>], sections: &[Section<'_>]) -> Result<()> {
+    for (index, (block, section)) in blocks.iter().zip(sections).enumerate() {
+        let Some(heading) = block.heading().filter(|it| sections::is_numbered(&it.text)) else { continue };
+        let is_leaf = blocks
+            .get(index + 1)
+            .is_none_or(|next| next.heading().is_some_and(|it| it.level <= heading.level));
+        let has_prose = lines[block.lines.clone()].iter().skip(1).any(|line| is_prose(line));
+        if is_leaf && has_prose && matches!(section.purpose, Purpose::Tasks | Purpose::Group) {
+            bail!(
+                "line {}: {} may be a task, but it has no list. Give each task a heading such as `## Task 1: Title`, or \
+                 begin it with `- [ ]`",
+                block.lines.start + 1,
+                quoted(&heading.text)
             );
         }
     }

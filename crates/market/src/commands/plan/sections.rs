@@ -9,8 +9,8 @@ use super::outline::{Block, Heading, Start};
 const PHRASES: [(Purpose, &str); 4] = [
     (
         Purpose::Excluded,
-        "out-of-scope not-in-scope non-goals nongoals not-doing won-t-do won-t-fix not-planned done completed finished \
-         deferred future acceptance criteria definition-of-done legend how-to-read",
+        "out-of-scope not-in-scope non-goals nongoals not-doing won-t-do won-t-fix not-planned definition-of-done \
+         done completed finished deferred future acceptance criteria legend how-to-read rollback manual-testing",
     ),
     (
         Purpose::Notes,
@@ -87,10 +87,19 @@ impl<'a> Section<'a> {
     }
 }
 
+/// Whether a heading is one of a sequence, as in `2. Add tests` or `Phase 2`.
+pub(super) fn is_numbered(name: &str) -> bool {
+    name.starts_with(char::is_numeric) || is_stage(&words(name))
+}
+
+fn is_stage(words: &[String]) -> bool {
+    matches!(words, [stage, number, ..] if is_among(stage, STAGES) && number.len() <= 2)
+}
+
 fn purpose(name: &str) -> Purpose {
     let name = name.split('(').next().unwrap_or_default().replace('/', " ");
     let mut words = words(&name);
-    if matches!(&words[..], [stage, number, ..] if is_among(stage, STAGES) && number.len() <= 2) {
+    if is_stage(&words) {
         return Purpose::Group;
     }
     words.retain(|word| !word.chars().all(char::is_numeric));

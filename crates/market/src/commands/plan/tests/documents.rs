@@ -30,6 +30,8 @@ fn a_heading_that_names_a_task_has_its_section_as_input() {
     ];
     assert_eq!(tasks(text), expected);
     assert!(notes(text).contains("lines 20 to 22 (checked off)"), "{}", notes(text));
+    let text = "## Task 1\nPrerequisites:\n- [x] n\n## Task 2\n**Status:** Complete";
+    assert_eq!(tasks(text), ["Task 1|Prerequisites:\n- [x] n"]);
     for title in ["Step 1: a", "TASK-001 a", "T1. a", "1. Task A: port to C#"] {
         assert_eq!(tasks(&format!("# Plan\n### {title}\n- x")), [format!("{title}|- x")]);
     }
@@ -49,6 +51,7 @@ fn lists_that_can_only_be_tasks_need_no_boxes() {
         "## Step 1: Store\n- [ ] a\n## Step 2: Show\n- [ ] b",
         "## Context\n- n\n## Phase 1: Store\n- a\n## Phase 2: Show\n- b",
         "- [ ] a\n- b",
+        "- [ ] a\n- [ ] b\n## Definition of Done\n- [ ] n\n## Manual testing checklist\n- [ ] n",
     ] {
         assert_eq!(tasks(text), ["a|", "b|"], "{text}");
     }
@@ -73,6 +76,8 @@ fn a_list_that_may_be_tasks_or_notes_is_refused() {
             "line 3: `[ ] b` may be a task, but other tasks are headings",
         ),
         ("## Tasks\n- a\n\nThese are involved.\n\n- a.py\n- b.py", "line 6: `a.py` may be"),
+        ("## Steps\n### 1. Limit\n- burst\n### 2. Log\nWords.", "line 4: `2. Log` may be a task"),
+        ("## Phase 1: Copy\nWords.\n## Rollback\n1. Drop it", "line 1: `Phase 1: Copy` may be a task"),
         ("- [ ] a\n- [~] b", "in line 2: its checkbox is unclear"),
     ] {
         let error = format!("{:#}", parse(text).err().unwrap_or_else(|| panic!("{text}")));

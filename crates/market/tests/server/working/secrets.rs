@@ -38,6 +38,31 @@ fn a_copy_of_a_file_that_nothing_ignores_is_not_merged_either() {
 }
 
 #[test]
+fn a_copy_is_recognised_under_another_name() {
+    let repository = with_secret();
+    for (setup, script) in [
+        (SETUP[1], "mv .env moved"),
+        (SETUP[1], "cp .env copy; git add copy; git commit -m oops; git rm copy; touch new"),
+        (r#"cp "$ALTHING_CHECKOUT/.env" settings"#, "echo more >>settings"),
+    ] {
+        assert_contains(&repository.attempt(&["--setup", setup], script).0["note"], "may hold secrets");
+    }
+    repository.commit("example", "swordfish\n");
+    assert_eq!(repository.attempt(&SETUP, "git mv example template").0["outcome"], "done");
+}
+
+#[test]
+fn the_user_hears_of_an_ignored_file_that_is_newer_than_the_branchs() {
+    let repository = Repository::start(&[]);
+    repository.attempt(&[], "touch ignored; git add -f ignored");
+    repository.sh("echo mine >ignored");
+    assert_contains(
+        &repository.attempt(&[], ":").1,
+        "would overwrite files that you ignore, without asking: ignored",
+    );
+}
+
+#[test]
 fn no_merge_overwrites_a_file_that_the_user_ignores() {
     let repository = with_secret();
     repository.sh("touch sub/ignored");

@@ -66,6 +66,8 @@ fn tasks_that_changed_nothing_dont_hold_a_removed_commit() {
 #[test]
 fn work_stops_if_accepted_work_builds_on_a_removed_commit_and_its_advice_works() {
     let repository = Repository::start(&[]);
+    repository.do_one_task();
+    repository.sh("git merge althing");
     repository.commit("mistake", "");
     repository.do_one_task();
     let mistake = repository.git(&["rev-parse", "--short=12", "HEAD"]);
@@ -78,11 +80,41 @@ fn work_stops_if_accepted_work_builds_on_a_removed_commit_and_its_advice_works()
         assert_contains(&log, &format!("once had, and lacks now: {:.7} mistake", mistake));
     }
     repository.sh("git branch -D kept");
-    let advice = format!("git cherry-pick --no-merges {mistake}..althing");
-    assert_fails(&mut repository.command(&[], WRITE), &advice);
-    assert_eq!(repository.sh(&format!("{advice} >&2; git ls-files")), ".gitignore\nfile-1");
+    let advice = "git cherry-pick -m 1 --keep-redundant-commits \
+        $(git rev-list --reverse --topo-order --merges --grep=Althing-Task: HEAD..althing)";
+    assert_fails(&mut repository.command(&[], WRITE), advice);
+    repository.sh("git reset --hard HEAD~");
+    assert_eq!(repository.sh(&format!("{advice} >&2; git ls-files")), ".gitignore\nfile-1\nfile-2");
     let (attempt, _) = repository.attempt(&["--branch", "second"], "test -e file-1 && test ! -e mistake");
     assert_eq!(attempt["outcome"], "done");
+}
+
+#[test]
+fn the_user_hears_of_a_removed_commit_on_a_branch_of_their_own() {
+    let repository = Repository::start(&[]);
+    repository.commit("moved", "");
+    repository.sh("git branch own; git reset --hard HEAD~");
+    assert_contains(&repository.attempt(&["--branch", "own"], "test -e moved").1, "once had, and lacks now");
+}
+
+#[test]
+fn the_current_branch_takes_the_place_of_one_that_is_deleted() {
+    let repository = Repository::start(&[]);
+    repository.git(&["switch", "-c", "experiment"]);
+    repository.commit("mistake", "");
+    repository.interrupt("git switch main; git branch -D experiment");
+    assert_eq!(repository.subjects(), "Task 1: a, .gitignore");
+}
+
+#[test]
+fn a_squash_that_the_user_undoes_stays_on_the_branch() {
+    let repository = Repository::start(&[]);
+    repository.do_one_task();
+    repository.sh("git merge --squash althing; git commit -m squash");
+    repository.attempt(&[], ":");
+    repository.sh("git reset --hard HEAD~");
+    assert_fails(&mut repository.command(&[], WRITE), "would bring them back");
+    assert_eq!(repository.files(), ".gitignore file-1");
 }
 
 #[test]

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
 
-use super::branch::Tip;
+use super::branch::{Replacement, Tip};
+use super::checkout::Head;
 use super::{Repository, listed};
 use crate::commands::work::link::Link;
 
@@ -26,6 +27,8 @@ struct Ahead {
     /// Each commit, and its parents.
     parents: BTreeMap<String, Vec<String>>,
     accepted: BTreeSet<String>,
+    /// Whether there is an accepted merge, or a squash of such merges.
+    has_work: bool,
 }
 
 impl Repository {
@@ -37,16 +40,19 @@ impl Repository {
     /// A commit with all accepted work. Fails if more work would bring back changes that the user has removed.
     pub(crate) async fn base(&self, tip: &Tip) -> Result<Base> {
         let commit = self.combine(tip).await?;
-        let is_on_branch = self.checkout.head == Some(self.branch_ref());
-        let Some(users) = self.users_commit().await?.filter(|_| !is_on_branch) else {
+        let Some(head) = self.users_head().await?.filter(|head| head.name != self.branch_ref()) else {
             return Ok(Base { commit, is_users: false });
         };
+        let users = head.commit.clone();
         let fork = self.git.merge_base(&users, &commit).await?;
-        if self.owns_branch().await? && self.can_follow(tip, &commit, &users, fork.as_deref()).await? {
+        if self.can_follow(tip, &commit, &head, fork.as_deref()).await? {
             if self.announced.replace(users.clone()) != users && users != commit {
                 tracing::info!("follows your HEAD to {users:.12}");
             }
             return Ok(Base { commit: users, is_users: true });
+        }
+        if let Some(fork) = &fork {
+            self.warn_of_overwriting(fork, &commit).await?;
         }
         if fork.as_ref() != Some(&users) {
             let branch = &self.branch;
@@ -72,40 +78,46 @@ impl Repository {
     }
 
     /// Whether the user's commit can take the place of the branch's.
-    async fn can_follow(&self, tip: &Tip, commit: &str, users: &str, fork: Option<&str>) -> Result<bool> {
-        let mut former = self.former_commits(commit, fork).await?;
+    async fn can_follow(&self, tip: &Tip, commit: &str, head: &Head, fork: Option<&str>) -> Result<bool> {
+        let users = head.commit.as_str();
+        let is_ours = self.owns_branch().await?;
+        let mut former = self.former_commits(commit, head, fork).await?;
         if fork == Some(commit) {
-            return Ok(true);
+            return Ok(is_ours);
         }
         former.retain(|it| Some(it.as_str()) != fork);
-        let mut is_replaced = self.is_replaced(commit, users).await?;
+        let mut is_replaced = is_ours && self.is_replaced(commit, users).await?;
         if former.is_empty() && fork == Some(users) && !is_replaced {
             return Ok(false);
         }
         let ahead = self.ahead(users, commit).await?;
-        if ahead.accepted.is_empty() && (is_replaced || former.iter().any(|it| it == commit)) {
-            self.replace(commit, users).await?;
+        if is_ours && !ahead.has_work && (is_replaced || former.iter().any(|it| it == commit)) {
+            self.replace(commit, users, Replacement::Reset).await?;
             if !self.rewind(tip, fork.unwrap_or(users)).await? {
-                self.warn_removed(&ahead.users_commits(&[commit.into()])).await?;
+                self.warn_removed(&ahead.users_commits(&[commit.into()]), true).await?;
             }
             return Ok(true);
         }
-        if !is_replaced && let Some(squash) = self.find_changes(commit, users).await? {
-            self.replace(commit, &squash).await?;
+        if is_ours
+            && !is_replaced
+            && let Some(squash) = self.find_changes(commit, users).await?
+        {
+            self.replace(commit, &squash, Replacement::Squash).await?;
             is_replaced = true;
         }
         let removed = ahead.users_commits(&former);
-        if !is_replaced {
+        // The user may have created a branch in order to move commits there.
+        if is_ours && !is_replaced {
             self.refuse_removed(&removed, users).await?;
         }
         // If the user has only undone a merge of the branch, the warning names that.
         former.retain(|it| !is_replaced && ahead.parents.contains_key(it));
-        self.warn_removed(if removed.is_empty() { &former } else { &removed }).await?;
+        self.warn_removed(if removed.is_empty() { &former } else { &removed }, is_replaced).await?;
         Ok(is_replaced)
     }
 
     /// The latest ancestors of `commit` that the user is known to have had.
-    async fn former_commits(&self, commit: &str, fork: Option<&str>) -> Result<Vec<String>> {
+    async fn former_commits(&self, commit: &str, head: &Head, fork: Option<&str>) -> Result<Vec<String>> {
         let mut taken = match self.git.resolve(&self.followed_ref()).await? {
             Some(followed) => self.git.merge_base(&followed, commit).await?,
             None => None,
@@ -116,16 +128,15 @@ impl Repository {
         {
             self.keep(&self.followed_ref(), taken.insert(fork.into())).await?;
         }
-        let mut former: Vec<_> = self.fork_point(commit).await?.into_iter().chain(taken).collect();
+        let mut former: Vec<_> = self.fork_point(head, commit).await.into_iter().chain(taken).collect();
         former.dedup();
         Ok(former)
     }
 
     /// The latest ancestor of `commit` in the reflog of the user's branch.
-    pub(super) async fn fork_point(&self, commit: &str) -> Result<Option<String>> {
-        let Some(head) = &self.checkout.head else { return Ok(None) };
-        // This also fails for a detached or deleted head.
-        Ok(self.git.run(&["merge-base", "--fork-point", head, commit]).await.ok())
+    pub(super) async fn fork_point(&self, head: &Head, commit: &str) -> Option<String> {
+        // This also fails for a detached head.
+        self.git.run(&["merge-base", "--fork-point", &head.name, commit]).await.ok()
     }
 
     /// Whether a commit is on none of the user's branches.
@@ -145,10 +156,10 @@ impl Repository {
             let mut commits = line.split(' ').map(String::from);
             Some((commits.next()?, commits.collect()))
         };
-        Ok(Ahead {
-            parents: graph.lines().filter_map(node).collect(),
-            accepted: accepted.lines().map(String::from).collect(),
-        })
+        let parents: BTreeMap<_, _> = graph.lines().filter_map(node).collect();
+        let has_work =
+            !accepted.is_empty() || self.squashes().await?.iter().any(|it| parents.contains_key(it));
+        Ok(Ahead { parents, accepted: accepted.lines().map(String::from).collect(), has_work })
     }
 
     /// Commits that are on another branch, or that were only reworded or rebased, are no reason to stop.
@@ -158,17 +169,19 @@ impl Repository {
         ensure!(
             !self.is_abandoned(latest).await? || self.find_changes(latest, users).await?.is_some(),
             "accepted work builds on commits that you have removed from your branch, so `git merge {branch}` would bring \
-             them back: {}. To take only the work, run `git cherry-pick --no-merges {latest:.12}..{branch}`, and go on with \
-             a new --branch. Or merge `{branch}`, and revert them",
+             them back: {}. Either merge `{branch}` and revert them, or go on with a new --branch. To take the merged \
+             tasks without these commits, run `git cherry-pick -m 1 --keep-redundant-commits $(git rev-list --reverse \
+             --topo-order --merges --grep=Althing-Task: HEAD..{branch})`",
             self.describe(removed).await?
         );
         Ok(())
     }
 
-    async fn warn_removed(&self, removed: &[String]) -> Result<()> {
+    async fn warn_removed(&self, removed: &[String], is_replaced: bool) -> Result<()> {
         if !removed.is_empty() {
             let text = format!(
-                "`git merge {}` would bring commits that your HEAD once had, and lacks now: {}",
+                "{}`git merge {}` would bring commits that your HEAD once had, and lacks now: {}",
+                if is_replaced { "until a task merges a change, " } else { "" },
                 self.branch,
                 self.describe(removed).await?
             );
@@ -183,7 +196,7 @@ impl Repository {
         Ok(listed(String::from_utf8_lossy(&lines).lines()))
     }
 
-    pub(super) fn followed_ref(&self) -> String {
+    fn followed_ref(&self) -> String {
         format!("refs/althing/followed/{}", self.branch)
     }
 }

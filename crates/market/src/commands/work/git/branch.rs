@@ -25,6 +25,14 @@ pub(crate) struct Tip {
     heads: Vec<String>,
 }
 
+/// Why a commit of the user makes one of the branch needless.
+pub(super) enum Replacement {
+    /// The user has removed commits on which no accepted work builds.
+    Reset,
+    /// The user has taken the changes.
+    Squash,
+}
+
 #[derive(Deserialize)]
 struct Recorded {
     head: Option<String>,
@@ -80,8 +88,19 @@ impl Repository {
     }
 
     /// Records that whoever has the user's commit `new` doesn't need `old`. The ref keeps `old` reachable.
-    pub(super) async fn replace(&self, old: &str, new: &str) -> Result<()> {
-        self.keep(&format!("{}{new}-{old:.12}", self.replaced_refs()), old).await
+    pub(super) async fn replace(&self, old: &str, new: &str, why: Replacement) -> Result<()> {
+        let why = match why {
+            Replacement::Reset => "reset",
+            Replacement::Squash => "squash",
+        };
+        self.keep(&format!("{}{new}-{why}-{old:.12}", self.replaced_refs()), old).await
+    }
+
+    /// The user's commits that have replaced accepted work.
+    pub(super) async fn squashes(&self) -> Result<Vec<String>> {
+        let names =
+            self.git.run(&["for-each-ref", "--format=%(refname:lstrip=-1)", &self.replaced_refs()]).await?;
+        Ok(names.lines().filter_map(|name| Some(name.split_once("-squash-")?.0.into())).collect())
     }
 
     /// Whether `commit` contains a replacement of `old`.

@@ -17,6 +17,11 @@ pub(super) struct Checkout {
     pub(super) head: Option<String>,
 }
 
+pub(super) struct Head {
+    pub(super) name: String,
+    pub(super) commit: String,
+}
+
 impl Checkout {
     pub(super) async fn here() -> Result<Self> {
         let git = Git::here();
@@ -58,9 +63,21 @@ impl Repository {
         }
     }
 
+    /// The user's branch or commit that agents follow. If that branch is deleted or renamed, the current one takes its place.
+    pub(super) async fn users_head(&self) -> Result<Option<Head>> {
+        let Some(name) = self.checkout.head.clone() else { return Ok(None) };
+        if let Some(commit) = self.git.resolve(&name).await? {
+            return Ok(Some(Head { name, commit }));
+        }
+        let Some(top) = self.checkout().filter(|top| top.join(".git").exists()) else { return Ok(None) };
+        let git = self.git.at(top.join(".git"), top);
+        let name = git.query(&["symbolic-ref", "--quiet", "HEAD"]).await?;
+        let commit = git.resolve("HEAD").await?;
+        Ok(commit.map(|commit| Head { name: name.unwrap_or_else(|| commit.clone()), commit }))
+    }
+
     /// The latest commit of the user's branch.
     pub(super) async fn users_commit(&self) -> Result<Option<String>> {
-        let Some(head) = &self.checkout.head else { return Ok(None) };
-        self.git.resolve(head).await
+        Ok(self.users_head().await?.map(|head| head.commit))
     }
 }

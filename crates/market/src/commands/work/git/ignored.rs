@@ -3,32 +3,109 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 
-use super::command::{Git, items, terminated};
-use super::index::SUBMODULE_MODE;
+use super::command::{Git, items, terminated, text};
+use super::index::{Entry, SUBMODULE_MODE};
 use super::{Change, Repository, Worktree, listed};
 use crate::commands::work::attempt::Failed;
 
 /// Lists the files of the setup that no commit may have. A record would be too large with all of `node_modules`.
 const LOCAL_FILES: &str = "althing-local-files";
 const IGNORED: [&str; 5] = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard"];
+/// The sizes at which a copy is recognised by its content. Smaller files are often equal by chance.
+const SECRET_BYTES: RangeInclusive<u64> = 8..=1 << 20;
 /// Keeps a command line short enough for every system.
 const MAX_PATHS_PER_COMMAND: usize = 100;
 
 impl Repository {
-    /// Remembers the setup's ignored files. Those of its `others` that are copies of the user's files count, too.
-    pub(super) async fn remember_local_files(&self, worktree: &Worktree, others: &[PathBuf]) -> Result<()> {
-        let content = |top: &Path, file: &Path| fs::read(top.join(file)).ok().filter(|it| !it.is_empty());
+    /// Remembers the setup's ignored files, and those of its `others` that are copies of the user's files.
+    pub(super) async fn remember_local_files(
+        &self,
+        worktree: &mut Worktree,
+        others: &[PathBuf],
+    ) -> Result<()> {
+        let mut local = worktree.git.list(&IGNORED).await?;
+        let originals = self.loose_files().await?;
+        let sizes: BTreeSet<_> = originals.iter().map(|content| content.len() as u64).collect();
+        let top = &worktree.record.path;
         let is_copy = |file: &&PathBuf| {
-            let original = self.checkout().and_then(|top| content(top, file));
-            original.is_some() && original == content(&worktree.record.path, file)
+            let path = top.join(file);
+            path.symlink_metadata().is_ok_and(|it| it.is_file() && sizes.contains(&it.len()))
+                && fs::read(path).is_ok_and(|content| originals.contains(&content))
         };
-        let ignored = worktree.git.list(&IGNORED).await?;
-        let files = terminated(ignored.iter().chain(others.iter().filter(is_copy)));
-        Ok(fs::write(worktree.git.directory.join(LOCAL_FILES), files)?)
+        let copies: Vec<_> = local.iter().chain(others).filter(is_copy).cloned().collect();
+        if !copies.is_empty() {
+            // A `.env` that equals the tracked `.env.example` is no secret.
+            let tracked: BTreeSet<_> =
+                worktree.git.entries().await?.into_iter().map(|it| it.object).collect();
+            for file in &copies {
+                let object =
+                    worktree.git.pipe(&["hash-object", "--stdin"], &fs::read(top.join(file))?).await?;
+                let copy = (text(&object), file.display().to_string());
+                worktree.record.copies.extend((!tracked.contains(&copy.0)).then_some(copy));
+            }
+        }
+        let content = |top: &Path, file: &Path| fs::read(top.join(file)).ok().filter(|it| !it.is_empty());
+        let is_in_same_place = |file: &&PathBuf| {
+            let original = self.checkout().and_then(|top| content(top, file));
+            original.is_some() && original == content(top, file)
+        };
+        local.extend(others.iter().filter(is_in_same_place).cloned().chain(copies));
+        Ok(fs::write(worktree.git.directory.join(LOCAL_FILES), terminated(local.iter()))?)
+    }
+
+    /// The contents of the user's untracked and ignored files, except within folders that are untracked or ignored.
+    async fn loose_files(&self) -> Result<BTreeSet<Vec<u8>>> {
+        let Some(top) = self.checkout().filter(|top| top.join(".git").exists()) else {
+            return Ok(BTreeSet::new());
+        };
+        let status = [
+            "status",
+            "--porcelain",
+            "-z",
+            "--no-renames",
+            "-unormal",
+            "--ignored=matching",
+            "--ignore-submodules",
+        ];
+        let entries = self.git.at(top.join(".git"), top).list(&status).await?;
+        let read = |entry: &PathBuf| {
+            let entry = entry.to_str()?;
+            let path = top.join(entry.strip_prefix("!! ").or_else(|| entry.strip_prefix("?? "))?);
+            path.metadata().ok().filter(|it| it.is_file() && SECRET_BYTES.contains(&it.len()))?;
+            fs::read(path).ok()
+        };
+        Ok(entries.iter().filter_map(read).collect())
+    }
+
+    /// Refuses the commits in this range if they have one of the setup's copies under another name.
+    pub(super) async fn refuse_copies(&self, worktree: &Worktree, range: &[&str]) -> Result<()> {
+        let copies = &worktree.record.copies;
+        if !copies.is_empty() {
+            let objects = self.git.run(&[&["rev-list", "--objects"], range].concat()).await?;
+            let exposed = listed(objects.lines().filter_map(|line| copies.get(line.split(' ').next()?)));
+            ensure!(exposed.is_empty(), Failed(exposure(&exposed)));
+        }
+        Ok(())
+    }
+
+    /// The user may have created an ignored file after the branch got one of that name.
+    pub(super) async fn warn_of_overwriting(&self, fork: &str, commit: &str) -> Result<()> {
+        let added = self.git.changes(&["diff-tree", "--diff-filter=A", fork, commit]).await?;
+        let added = added.into_iter().filter(|it| it.mode != SUBMODULE_MODE).map(|it| it.path).collect();
+        let files = listed(self.ignored_in_the_way(&added).await?);
+        if !files.is_empty() {
+            let text = format!(
+                "`git merge {}` would overwrite files that you ignore, without asking: {files}",
+                self.branch
+            );
+            self.warn_once("overwriting", text);
+        }
+        Ok(())
     }
 
     /// Refuses these new commits if they have a local file of the setup, or would overwrite a file that the user ignores.
@@ -86,8 +163,10 @@ impl Worktree {
         if local.is_empty() {
             return Ok(None);
         }
-        let mut exposed = staged.list(&["ls-files", "-z"]).await?;
-        exposed.retain(|file| local.contains(file));
+        let is_local =
+            |entry: &Entry| local.contains(&entry.path) || self.record.copies.contains_key(&entry.object);
+        let exposed: Vec<_> =
+            staged.entries().await?.into_iter().filter(is_local).map(|it| it.path).collect();
         staged.for_files(&["update-index", "--force-remove"], exposed.iter()).await?;
         Ok((!exposed.is_empty()).then(|| exposure(&listed(exposed))))
     }

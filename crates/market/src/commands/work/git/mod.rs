@@ -16,7 +16,7 @@
 //! | `refs/althing/heads/BRANCH` | that head, even while the branch is checked out or deleted |
 //! | `refs/althing/accepted/BRANCH/` | earlier heads that a new or restored list did not build on |
 //! | `refs/althing/followed/BRANCH` | the latest commit that the branch has taken from the user |
-//! | `refs/althing/replaced/BRANCH/NEW-OLD` | a commit of the branch that is needless for whoever has the user's commit `NEW` |
+//! | `refs/althing/replaced/BRANCH/NEW-WHY-OLD` | a commit of the branch that is needless for whoever has the user's commit `NEW` |
 //! | `refs/althing/starts/` | the commit of each worktree |
 //! | `refs/althing/merges/` | work that waits for its merge, and merges that may have been delivered |
 //! | `refs/althing/unmerged/`, `refs/althing/split/` | snapshots that are not merged |

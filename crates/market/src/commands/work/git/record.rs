@@ -37,6 +37,8 @@ pub(super) struct Record {
     pub(super) checked_out: Option<SystemTime>,
     /// The files that `--setup` has created, and that git would not ignore.
     pub(super) prepared: BTreeMap<PathBuf, Stamp>,
+    /// The objects of the files that `--setup` has copied from the untracked ones of the user, and their names.
+    pub(super) copies: BTreeMap<String, String>,
     /// The files in submodules that `--setup` has created, changed or deleted.
     pub(super) prepared_in_submodules: BTreeMap<PathBuf, Option<Stamp>>,
     /// The refs and folders with its saved work. Its worker may die before it has named them.

@@ -102,7 +102,10 @@ fn find_faults<'a>(faults: &[(&'a str, &'a str)], is_recent: bool) -> Vec<(&'a s
         world.has_setup &= is_recent;
         for _ in 0..ATTEMPTS_PER_SEED {
             let actions = if is_recent { world.let_user_act(&mut random) } else { Vec::new() };
-            let agent = Agent::draw(&mut random);
+            let mut agent = Agent::draw(&mut random);
+            if !is_recent && matches!(agent.mishap, Mishap::User(_)) {
+                agent.mishap = Mishap::None;
+            }
             let violations = world.attempt(&agent);
             let story = format!("{actions:?} {agent:?}");
             let is_found = |it: &mut (&str, &str)| story.contains(it.0) && violations.concat().contains(it.1);

@@ -91,7 +91,7 @@ fn says_done(line: &str) -> bool {
 
 fn wanted_unit(blocks: &[Block<'_>]) -> Option<Unit> {
     let has_items = blocks.iter().any(|block| block.item().is_some());
-    // A file with the title `Task 12` lists the parts of that task.
+    // If the file's title is `Task 12`, its list items are the tasks, and the title is not one.
     let title = sections::title(blocks).filter(|_| has_items);
     let headings = blocks.iter().enumerate().filter(|(index, _)| Some(*index) != title);
     let units: Vec<_> = headings.filter_map(|(_, block)| unit(&block.heading()?.text)).collect();

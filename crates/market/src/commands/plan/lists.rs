@@ -40,7 +40,7 @@ pub(super) fn pieces<'a>(lines: &[&'a str], blocks: &'a [Block<'a>]) -> Result<V
     let texts =
         blocks.iter().zip(&sections).filter(|(block, _)| block.heading().is_some() && has_prose(block));
     let described: Vec<_> = texts.map(|(_, section)| section).filter(|it| !it.is_top).collect();
-    // The only content of a file is its plan, even if that is called `Goals`.
+    // If a file has only one list, that is the plan, even under a heading such as `Goals`.
     if let [list] = &mut lists[..]
         && list.section.purpose == Purpose::Notes
         && described.iter().all(|it| it.name == list.section.name)
@@ -112,7 +112,7 @@ fn gather<'a>(
     (lists, outside)
 }
 
-/// Refuses a plan without open boxes if one of its lists may be something else than tasks. The plan `is_essay` if several
+/// Refuses a plan without open boxes if one of its lists may not be a list of tasks. The plan `is_essay` if several
 /// sections have their own prose, and `is_task` if it describes a single task.
 fn check_plain(lists: &[List<'_>], is_essay: bool, is_task: bool) -> Result<()> {
     let has = |purpose| lists.iter().any(|list| list.section.purpose == purpose);

@@ -28,7 +28,7 @@ pub(super) struct Heading {
     pub(super) text: String,
 }
 
-/// Lines that belong together: an item or a heading with the text below it, or other text.
+/// A list item or a heading with the text below it, or text that belongs to neither.
 pub(super) struct Block<'a> {
     pub(super) start: Start<'a>,
     pub(super) lines: Range<usize>,

@@ -60,7 +60,7 @@ pub(super) fn of<'a>(blocks: &'a [Block<'_>]) -> Vec<Section<'a>> {
             open.retain(|(outer, _)| outer < level);
             let outer = open.last().map_or(top, |(_, outer)| *outer);
             let section = Section { is_top: text.is_empty() || Some(index) == title, ..outer.below(text) };
-            // A file may be called `Notes` or `To do`, whatever its sections have.
+            // A title such as `Notes` or `To do` says nothing about the sections below it.
             open.push((*level, if section.is_top && *level == 1 { top } else { section }));
         }
         sections.push(open.last().map_or(top, |(_, section)| *section));

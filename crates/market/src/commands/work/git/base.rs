@@ -1,6 +1,6 @@
-//! Chooses the commit that new work builds on: the integration branch, or the user's commit if that is as good.
+//! Chooses the commit that new work builds on: the integration branch, or the user's commit if that has all accepted work.
 //!
-//! Whatever the branch contains, the user's next merge brings along. So the branch takes the user's commits only together
+//! The user's next merge brings in every commit of the branch. So the branch takes the user's commits only together
 //! with accepted work, and a ref remembers the latest one. If the user later removes such a commit, the branch starts again
 //! without it, unless accepted work builds on it.
 
@@ -27,7 +27,7 @@ struct Ahead {
     /// Each commit, and its parents.
     parents: BTreeMap<String, Vec<String>>,
     accepted: BTreeSet<String>,
-    /// Whether there is an accepted merge, or a squash of such merges.
+    /// Whether these commits include accepted work, merged or squashed.
     has_work: bool,
 }
 

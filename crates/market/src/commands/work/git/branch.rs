@@ -87,7 +87,7 @@ impl Repository {
         Ok(reflog.lines().next_back() == Some(REFLOG_MESSAGE))
     }
 
-    /// Records that whoever has the user's commit `new` doesn't need `old`. The ref keeps `old` reachable.
+    /// Records that the user's commit `new` replaces `old`. The ref keeps `old` reachable.
     pub(super) async fn replace(&self, old: &str, new: &str, why: Replacement) -> Result<()> {
         let why = match why {
             Replacement::Reset => "reset",
@@ -128,7 +128,7 @@ impl Repository {
         Ok(self.git.resolve(&self.branch_ref()).await?.as_deref() == Some(commit))
     }
 
-    /// Those commits that no other one contains or replaces: one with the first commit if there is one, and the rest.
+    /// The commits that no other one contains or replaces. The one that contains `commits[0]`, or else the last, comes first.
     async fn independent(&self, commits: &[&str]) -> Result<(String, Vec<String>)> {
         if let [only] = *commits {
             return Ok((only.into(), Vec::new()));

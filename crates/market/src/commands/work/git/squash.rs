@@ -16,7 +16,7 @@ impl Repository {
             return Ok(None);
         };
         let ours = self.git.changes(&["diff-tree", &fork, commit]).await?;
-        // The commit that has brought the last change is among those that have changed its files.
+        // A squash must change the files of the last merge, so the history of one such file gives the candidates.
         let last = self.git.changes(&["diff-tree", "--no-commit-id", "-m", "--root", commit]).await?;
         let file = last.iter().find(|last| ours.iter().any(|it| it.path == last.path)).or(ours.first());
         let mut earlier = String::new();

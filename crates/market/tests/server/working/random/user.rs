@@ -62,7 +62,7 @@ impl World {
             }
             Action::CollectGarbage => "git reflog expire --expire=now --all; git gc --prune=now".into(),
         };
-        // On the integration branch itself, these would be the edits that `worktrees.rs` covers.
+        // The user leaves the integration branch first. `worktrees.rs` tests commits on that branch.
         if self.sh("git branch --show-current") == "althing" && action != Action::CollectGarbage {
             self.sh("git switch --detach");
             return;

@@ -1,6 +1,6 @@
 //! Long random runs, for clusters that are too large to explore.
 //!
-//! [`Walk::wander`] goes through phases of calm and storm, which follow from a seed. Invariants are checked
+//! [`Walk::wander`] goes through phases with different faults, which follow from a seed. Invariants are checked
 //! after every step. At the end the faults stop, and a fair run must reach the liveness goals.
 //!
 //! ```
@@ -114,7 +114,7 @@ impl<'a> Walk<'a> {
         self.space.settings.transitions.iter().copied().zip(self.run.transitions().iter().copied())
     }
 
-    /// Walks through phases of calm and storm, which the seed draws, until the walk has this many steps. It
+    /// Walks through phases with different faults, which the seed draws, until the walk has this many steps. It
     /// ends earlier if nothing changes any more, or if `stop` returns true.
     ///
     /// Unless it was stopped, it then checks the [liveness goals](crate::Cluster::eventually): the faults end, here or after the

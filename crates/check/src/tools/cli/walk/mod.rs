@@ -22,9 +22,9 @@ use seeds::{Seeds, Shard};
 
 pub(crate) const HELP: &str = "\
 A walk takes one random step after another and checks every invariant after each. Its seed draws the bounds, if
-the model has any, and phases of calm and storm. In a storm the faults that the cluster allows are frequent: nodes
-crash, timers expire late, and the network loses, repeats and delays messages or is cut in two. A walk ends early
-if nothing can change any more.
+the model has any, and divides the walk into phases. Each phase leaves out some of the faults that the cluster
+allows, and makes others frequent: nodes crash, timers expire late, and the network loses, repeats and delays
+messages or is cut in two. A walk ends early if nothing can change any more.
 
 Then the faults end, and one fair run must reach the liveness goals, if the cluster has any. A run that can go on
 for ever without a goal is a violation. One that is given up before any state repeats only gets a note.

@@ -33,6 +33,7 @@ import subprocess
 import sys
 import threading
 import time
+import zlib
 from collections import defaultdict
 from pathlib import Path
 
@@ -62,6 +63,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", metavar="NAME", nargs="+", help="check only these bugs")
     parser.add_argument("--model", metavar="NAME", nargs="+", help="check only the bugs for these models")
+    parser.add_argument("--sample", metavar="N", type=int, default=1, help="check about one bug in N, always the same ones")
     parser.add_argument("--list", action="store_true", help="only list the bugs, and see that each still fits the code")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--generated", action="store_true", help="check the mutants of cargo-mutants instead")
@@ -70,6 +72,8 @@ def main():
     parser.add_argument("--time-limit", type=float, default=60, help="seconds for each bug [default: 60]")
     parser.add_argument("--folder", type=Path, default=ROOT / "target" / "bugs", help="where to put the copy")
     args = parser.parse_args()
+    if args.sample < 1:
+        parser.error("--sample must be at least 1")
     if args.generated:
         try:
             return hunt_generated(args)
@@ -109,14 +113,16 @@ def main():
 
 
 def choose(bugs, args):
-    """The bugs that `--only` and `--model` select."""
+    """The bugs that `--only`, `--model` and `--sample` select."""
     if unknown := set(args.only or []) - {bug["name"] for bug in bugs}:
         stop(f"no bug is named {min(unknown)}")
     if unknown := set(args.model or []) - {model for bug in bugs for model in bug["check"].split()}:
         stop(f"no bug is checked with the model {min(unknown)}")
     named = [bug for bug in bugs if not args.only or bug["name"] in args.only]
     chosen = [bug for bug in named if not args.model or set(args.model) & set(bug["check"].split())]
-    return chosen or stop("no bug matches both --only and --model")
+    # A hash of the name keeps the sample the same when other bugs are added or removed.
+    sample = [bug for bug in chosen if zlib.crc32(bug["name"].encode()) % args.sample == 0]
+    return sample or stop("no bug matches all of --only, --model and --sample")
 
 
 def build_and_compare(folder, chosen):

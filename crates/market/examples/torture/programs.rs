@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use crate::api::{Api, Shared};
-use crate::beats::{self, Attempts, BEGIN, Harm, SHORT_OR_LONG, Work};
+use crate::beats::{self, Attempts, BEGIN, SHORT_OR_LONG, Work};
 use crate::judge::{List, all_tasks_end, cancellations_match};
 use crate::run::Round;
 use crate::{Bug, canceller};
@@ -81,7 +81,7 @@ impl Round<'_> {
 
 /// Runs an agent, and harms it until the faults end. Returns it alive.
 fn torment(mut command: Command, shared: &Shared, mut random: Rng) -> Result<Work> {
-    let harm: Harm = if shared.bug == Some(Bug::NoGuards) { beats::remove_guard } else { beats::harm };
+    let harm = if shared.bug == Some(Bug::NoGuards) { beats::remove_guard } else { beats::harm };
     // About half of the agents are harmed rarely, so that their programs live to see servers fail.
     let peace = if random.bool() { 2 } else { 8 };
     let mut work = Work(command.spawn()?);

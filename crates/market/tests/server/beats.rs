@@ -67,10 +67,8 @@ impl Drop for Work {
     }
 }
 
-/// Harms an agent. Returns whether the caller should kill and replace it.
-pub(crate) type Harm = fn(&Work, &mut Rng) -> bool;
-
-/// Kills or pauses an agent or its guard, but never both at the same time.
+/// Kills or pauses an agent or its guard, but never both at the same time. Returns whether the caller should kill and replace
+/// the agent.
 pub(crate) fn harm(work: &Work, random: &mut Rng) -> bool {
     let pause = Duration::from_millis(random.u64(..4_000));
     inflict(random.u8(..HARMS), work, pause)

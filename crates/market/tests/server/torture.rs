@@ -8,7 +8,7 @@ use althing_test_size::{is_large, sized};
 use fastrand::Rng;
 use serde_json::json;
 
-use crate::beats::{Attempts, HARMS, Harm, SHORT_OR_LONG, Work, harm, inflict, read, remove_guard, shared};
+use crate::beats::{Attempts, HARMS, SHORT_OR_LONG, Work, harm, inflict, read, remove_guard, shared};
 use crate::common::until;
 use crate::watched::Watched;
 
@@ -20,14 +20,10 @@ fn only_one_living_program_works_on_a_task() {
     assert_eq!(shared(&attempts), [].into(), "{attempts:?}");
 }
 
-/// The torture can fail.
+/// The judge can fail. `.ci/torture` shows the same with random harms.
 #[test]
 fn programs_without_a_guard_are_noticed() {
     let watched = Watched::start(&["--lease", "1s"]);
-    if is_large() {
-        let attempts = torture(&watched, 8, 8, Duration::from_secs(2), remove_guard);
-        return assert_ne!(shared(&attempts), [].into(), "{attempts:?}");
-    }
     post(&watched, 1);
     let mut work = watched.work(&[], "beats");
     let mut harmed = 0;
@@ -67,7 +63,7 @@ fn each_harm_once() -> Attempts {
 fn random_harms() -> Attempts {
     let watched = Watched::start(&["--lease", "2s"]);
     scope(|scope| {
-        let attempts = scope.spawn(|| torture(&watched, 20, 60, Duration::from_secs(14), harm));
+        let attempts = scope.spawn(|| torture(&watched, 20, 60, Duration::from_secs(14)));
         until("a program runs", || !read(&watched.notes()).is_empty());
         sleep(Duration::from_secs(4));
         watched.server.restart();
@@ -85,7 +81,7 @@ fn partition(watched: &Watched, time: Duration) {
 }
 
 /// Posts tasks, and harms the agents that work on them for this time. Returns when which program has worked.
-fn torture(watched: &Watched, agents: u64, tasks: usize, time: Duration, harm: Harm) -> Attempts {
+fn torture(watched: &Watched, agents: u64, tasks: usize, time: Duration) -> Attempts {
     post(watched, tasks);
     let seed = fastrand::u64(..);
     let agent = |number| {

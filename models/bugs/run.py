@@ -167,12 +167,14 @@ def copy_with_mutants(folder):
     """Writes a copy with the generated mutants that compile, and returns those."""
     mutants = generated.generate(ROOT)
     total = len(mutants)
-    # The compiler reports some errors only once the earlier ones are gone.
+    # The compiler reports some errors only once the earlier ones are gone. These rounds have their own copy, or every run
+    # would build the checker again.
     while True:
-        texts = generated.with_mutants(ROOT, mutants, IS_ON)
-        copy(folder / "buggy", with_bugs([]) | texts)
-        broken = generated.unviable(folder / "buggy", folder / "buggy-target")
+        texts = with_bugs([]) | generated.with_mutants(ROOT, mutants, IS_ON)
+        copy(folder / "trial", texts)
+        broken = generated.unviable(folder / "trial", folder / "trial-target")
         if not broken:
+            copy(folder / "buggy", texts)
             print(f"{total - len(mutants)} of {total} mutants do not compile", file=sys.stderr)
             return mutants
         mutants = [mutant for mutant in mutants if mutant.number not in broken]

@@ -9,7 +9,7 @@ use althing_check::time::Window;
 use althing_check::trace::Happening;
 use althing_check::walk::{Kind, Walk, Weights, choices};
 use althing_check::{Action, Cluster, Faults, Network, Space};
-use althing_test_size::{is_large, sized};
+use althing_test_size::sized;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
@@ -36,20 +36,17 @@ fn an_input_does_the_same_in_a_used_space_and_in_a_new_one() {
         || adders().ordered_links(3).crashes(2).into_space(),
     ];
     for (index, space) in spaces.into_iter().enumerate() {
-        let (kept, mut failures) = (space(), 0);
-        let mut inputs = 0;
-        for seed in 0..40 {
-            inputs += 1;
+        let (kept, mut failures, mut passes) = (space(), 0_u64, 0);
+        // The story comes from a new space anyway, so only a mix of results shows that the runs are the same.
+        while failures + passes < sized(4, 40) || failures.min(passes) < sized(1, 5) {
+            let seed = failures + passes;
+            assert!(seed < sized(40, 400), "cluster {index}: {failures} of {seed} inputs fail");
             let input = bytes(seed, 64);
             let result = kept.try_fuzz(&input);
             assert_eq!(result, space().try_fuzz(&input), "cluster {index}, seed {seed}");
-            failures += usize::from(result.is_err());
-            if !is_large() && inputs >= 4 && (1..inputs).contains(&failures) {
-                break;
-            }
+            failures += u64::from(result.is_err());
+            passes += u64::from(result.is_ok());
         }
-        // The story comes from a new space anyway, so only a mix of results shows that the runs are the same.
-        assert!(sized(1..inputs, 4..36).contains(&failures), "cluster {index}: {failures} inputs fail");
     }
 }
 

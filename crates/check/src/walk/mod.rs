@@ -114,7 +114,7 @@ impl<'a> Walk<'a> {
         self.space.settings.transitions.iter().copied().zip(self.run.transitions().iter().copied())
     }
 
-    /// Walks through phases with different faults, which the seed draws, until the walk has this many steps. It
+    /// Takes random steps until the walk has this many. The seed chooses the faults of each phase. The walk
     /// ends earlier if nothing changes any more, or if `stop` returns true.
     ///
     /// Unless it was stopped, it then checks the [liveness goals](crate::Cluster::eventually): the faults end, here or after the

@@ -112,7 +112,7 @@ fn gather<'a>(
     (lists, outside)
 }
 
-/// Refuses a plan without open boxes if one of its lists may not be a list of tasks. The plan `is_essay` if several
+/// Refuses a plan without open boxes if one of its lists might not hold tasks. The plan `is_essay` if several
 /// sections have their own prose, and `is_task` if it describes a single task.
 fn check_plain(lists: &[List<'_>], is_essay: bool, is_task: bool) -> Result<()> {
     let has = |purpose| lists.iter().any(|list| list.section.purpose == purpose);

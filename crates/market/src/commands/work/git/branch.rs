@@ -128,7 +128,8 @@ impl Repository {
         Ok(self.git.resolve(&self.branch_ref()).await?.as_deref() == Some(commit))
     }
 
-    /// The commits that no other one contains or replaces. The one that contains `commits[0]`, or else the last, comes first.
+    /// Drops the commits that another one contains or replaces. Returns the one that contains `commits[0]`, or else the last
+    /// one, and then the rest.
     async fn independent(&self, commits: &[&str]) -> Result<(String, Vec<String>)> {
         if let [only] = *commits {
             return Ok((only.into(), Vec::new()));

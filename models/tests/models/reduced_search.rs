@@ -1,7 +1,10 @@
 //! The reduced search agrees with the full one on the shipped models.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use althing_check::trace::read_header;
-use althing_check::{Findings, Limits, Model, Status};
+use althing_check::{Cut, Findings, Limits, Model, Progress, Status};
 use althing_models::election;
 use althing_test_size::{is_large, sized};
 
@@ -13,25 +16,49 @@ fn verdicts(findings: &Findings) -> (Vec<(&'static str, Status)>, Option<usize>)
     (findings.properties.iter().map(|it| (it.name, it.status)).collect(), findings.combinations())
 }
 
+/// The full search of some quick profiles does not fit into memory, so it stops after about this many states.
+const MAX_STATES: usize = 1_000_000;
+
+fn stop_after(max_states: usize) -> Limits {
+    let interrupt = Arc::new(AtomicBool::new(false));
+    let flag = Arc::clone(&interrupt);
+    let watch = move |progress: &Progress| flag.store(progress.unique_states > max_states, Ordering::Relaxed);
+    Limits { interrupt: Some(interrupt), watch: Some(Arc::new(watch)), ..Limits::default() }
+}
+
 /// The reduced search only reaches states that the full one does. So if it finds as many combinations, they are the same.
-fn compare(model: &Model, bounds: &str) {
-    let space = || model.space(bounds).expect("the bounds of a profile agree");
-    let [reduced, full] = [space().verify(&quiet()), space().verify_in_full(&quiet())];
-    assert_eq!(verdicts(&reduced), verdicts(&full), "{} {bounds}", model.name);
+fn compare(model: &Model, bounds: &str, full: &Findings) {
+    let reduced = model.space(bounds).expect("the bounds of a profile agree").verify(&quiet());
+    assert_eq!(verdicts(&reduced), verdicts(full), "{} {bounds}", model.name);
+}
+
+fn full_search(model: &Model, bounds: &str, limits: &Limits) -> Findings {
+    model.space(bounds).expect("the bounds of a profile agree").verify_in_full(limits)
 }
 
 #[test]
 fn small_profiles_have_the_same_verdicts_and_combinations() {
     // The steps of the task models are slow without optimisation.
     let chosen = small_profiles().filter(|(model, _)| is_large() || !model.name.starts_with("task-"));
-    chosen.for_each(|(model, bounds)| compare(&model, &bounds));
+    chosen.for_each(|(model, bounds)| compare(&model, &bounds, &full_search(&model, &bounds, &quiet())));
 }
 
 #[test]
 #[ignore = "takes minutes; .ci/checker runs it"]
-fn all_quick_profiles_have_the_same_verdicts_and_combinations() {
+fn quick_profiles_that_are_small_enough_have_the_same_verdicts_and_combinations() {
     for model in althing_models::all() {
-        model.quick.iter().for_each(|(_, bounds)| compare(&model, bounds));
+        let mut too_large = Vec::new();
+        for (name, bounds) in &model.quick {
+            let full = full_search(&model, bounds, &stop_after(MAX_STATES));
+            if full.cut == Some(Cut::Interrupt) {
+                too_large.push(*name);
+            } else {
+                compare(&model, bounds, &full);
+            }
+        }
+        let compared = model.quick.len() - too_large.len();
+        println!("{}: {compared} profiles agree; too large: {too_large:?}", model.name);
+        assert!(compared > 0, "no quick profile of {} is small enough to compare", model.name);
     }
 }
 

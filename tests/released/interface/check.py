@@ -10,6 +10,7 @@ from pathlib import Path
 import probes
 import probes_0_2
 import probes_0_3
+import probes_0_4
 from facts import Facts, breaks
 
 HERE = Path(__file__).resolve().parent
@@ -19,6 +20,7 @@ RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
     "39e2e1b": {"althing": probes.althing, "althing-market": probes.market, "kv": probes.kv},
     "18decb2": {"althing": probes_0_2.althing, "althing-market": probes_0_2.market, "kv": probes_0_2.kv},
     "34789a7": {"althing": probes_0_3.althing, "althing-market": probes_0_3.market, "kv": probes_0_3.kv},
+    "6d8db089": {"althing": probes_0_4.althing, "althing-market": probes_0_4.market, "kv": probes_0_4.kv},
 }
 
 

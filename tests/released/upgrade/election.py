@@ -1,8 +1,8 @@
 """Upgrades three voters one at a time, and rolls them back: once with the leader first, and once with the leader last.
 
 In each mixed state, a leader of each version is killed, gets SIGTERM, and is cut off. Each time, the other two voters
-must elect a successor. election_judge.py checks their output. `.ci/upgrade --election` builds both programs and runs
-this.
+must elect a successor. Since 0.4.0, each version also replaces a lost folder. election_judge.py checks the output.
+`.ci/upgrade --election` builds both programs and runs this.
 """
 
 import argparse
@@ -27,7 +27,8 @@ MAX_ELECTIONS = 50
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("old", type=Path, help="the example `orchestrator` of a release")
+    parser.add_argument("release", choices=["0.3.0", "0.4.0"], help="the release to upgrade from")
+    parser.add_argument("old", type=Path, help="the example `orchestrator` of that release")
     parser.add_argument("new", type=Path, help="the same example of this commit")
     options = parser.parse_args()
     programs = {"old": options.old.resolve(), "new": options.new.resolve()}
@@ -35,11 +36,14 @@ def main() -> None:
     folder = Path(tempfile.mkdtemp(prefix="althing-election-upgrade-"))
     try:
         for order in ("first", "last"):
-            with contextlib.closing(Voters(folder / f"leader-{order}", programs)) as voters:
+            with contextlib.closing(Voters(folder / f"leader-{order}", programs, options.release)) as voters:
                 for voter in VOTERS:
                     voters.start(voter, "old")
                 roll(voters, "old", "new", order)
                 roll(voters, "new", "old", order)
+        if options.release != "0.3.0":
+            with contextlib.closing(Voters(folder / "replacements", programs, options.release)) as voters:
+                replace_folders(voters)
     except (Wrong, OSError, subprocess.TimeoutExpired) as error:
         sys.exit(f"{error}\nThe transcripts and the voters' folders are in {folder}")
     shutil.rmtree(folder)
@@ -56,6 +60,20 @@ def roll(voters: Voters, source: str, target: str, order: str) -> None:
         with voters.stopped(voter, "terminate", target):
             print(f"  voter {voter} becomes {target}", flush=True)
         try_faults(voters)
+
+
+def replace_folders(voters: Voters) -> None:
+    """Each version replaces a folder beside voters of both versions. Then all folders pass to the other version."""
+    for voter, version in zip(VOTERS, ["old", "new", "old"], strict=True):
+        voters.start(voter, version)
+    voters.leader(actions=3)
+    for generation, (version, other) in enumerate([("old", "new"), ("new", "old")], 1):
+        print(f"the {version} program replaces a folder, and the {other} one takes it over", flush=True)
+        voters.replace(2, version, generation)
+        for voter in VOTERS:
+            with voters.stopped(voter, "terminate", "new" if voters.versions[voter] == "old" else "old"):
+                # Without voter 0 or 1, a majority needs the new folder.
+                voters.leader(actions=3)
 
 
 def try_faults(voters: Voters) -> None:

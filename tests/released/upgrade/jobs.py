@@ -20,6 +20,7 @@ TEXTS = 24
 TIMEOUT = 60
 RESULT = re.compile(r"^(text-\d+): (\d+) words, counted by contractor (\d+)$", re.MULTILINE)
 ACTION = re.compile(r"^contractor \d+ with token (\d+): (text-\d+) ", re.MULTILINE)
+FIRST_WORD = re.compile(r"^contractor (\d+) with token \d+: text-\d+ word 1$", re.MULTILINE)
 
 
 class Net(contextlib.ExitStack):
@@ -56,6 +57,11 @@ class Net(contextlib.ExitStack):
         wanted = len(self.results()) + 3
         self.until(goal, lambda: len(self.results()) >= wanted)
 
+    def await_work(self, goal: str, contractors: set[int]) -> None:
+        """Waits until each contractor begins another text."""
+        begin = len(self.read("out"))
+        self.until(goal, lambda: contractors <= set(map(int, FIRST_WORD.findall(self.read("out"), begin))))
+
     def expect_refusal(self, program: Path, number: int, reason: str) -> None:
         process = self.start(program, number)
         self.until(f"the error says {reason!r}", lambda: bool(process.poll()) and reason in self.read("log"))
@@ -66,7 +72,8 @@ def kill(process: subprocess.Popen[bytes]) -> None:
     process.wait()
 
 
-def upgrade(net: Net, old: Path, new: Path) -> None:
+def upgrade_to_sessions(net: Net, old: Path, new: Path) -> None:
+    """From release 0.3.0, which has no sessions. The first one closes the way back."""
     manager = net.start(old, 0)
     contractors = [net.start(old, number) for number in (1, 2)]
     for program, goal in [(new, "the old manager"), (old, "the new manager"), (new, "the old manager again")]:
@@ -81,6 +88,33 @@ def upgrade(net: Net, old: Path, new: Path) -> None:
         kill(contractor)
     net.until("all texts have their results", lambda: manager.poll() == 0)
     net.expect_refusal(old, 0, "version 2")
+
+
+def upgrade_with_sessions(net: Net, old: Path, new: Path) -> None:
+    """From release 0.4.0 or later. Each manager takes over the other's sessions, and serves both versions."""
+    manager = net.start(old, 0)
+    contractors = [net.start(old, number) for number in (1, 2)]
+    net.await_results("old contractors work for the old manager")
+    kill(manager)
+    manager = net.start(new, 0)
+    net.await_results("old contractors work for the new manager")
+    kill(contractors[1])
+    net.start(new, 3)
+    net.await_work("both versions work for the new manager", {1, 3})
+    kill(manager)
+    manager = net.start(old, 0)
+    net.await_work("both versions work for the old manager", {1, 3})
+    kill(manager)
+    manager = net.start(new, 0)
+    net.await_work("the old contractor returns to the new manager", {1})
+    contractors[0].terminate()
+    net.until("it finishes its text and leaves", lambda: contractors[0].poll() == 0)
+    net.until("all texts have their results", lambda: manager.poll() == 0)
+    manager = net.start(old, 0)
+    net.until("the old manager reads all results", lambda: manager.poll() == 0)
+
+
+def judge(net: Net) -> None:
     expected = [(f"text-{number}", str(20 + number % 5)) for number in range(TEXTS)]
     if sorted(result[:2] for result in net.results()) != sorted(expected):
         raise Wrong(f"a result is missing, wrong or has changed: {sorted(net.results())}")
@@ -93,12 +127,15 @@ def upgrade(net: Net, old: Path, new: Path) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("old", type=Path, help="the example `word-count` of a release")
+    parser.add_argument("release", choices=["0.3.0", "0.4.0"], help="the release to upgrade from")
+    parser.add_argument("old", type=Path, help="the example `word-count` of that release")
     parser.add_argument("new", type=Path, help="the same example of this commit")
     options = parser.parse_args()
+    upgrade = upgrade_to_sessions if options.release == "0.3.0" else upgrade_with_sessions
     try:
         with Net() as net:
             upgrade(net, options.old.resolve(), options.new.resolve())
+            judge(net)
     except (Wrong, OSError) as error:
         sys.exit(str(error))
     print("Each text has one result, and no two contractors have worked on a text at once.")

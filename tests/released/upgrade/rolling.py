@@ -251,7 +251,7 @@ class FromVersion1(Rolling):
 
 
 class WithinVersion2(Rolling):
-    """From release 0.2.0 or 0.3.0. The data is in version 2 all along, so every lease keeps its length."""
+    """From release 0.2.0 or later. The data is in version 2 all along, so every lease keeps its length."""
 
     def run(self) -> None:
         release = threading.Event()

@@ -18,7 +18,7 @@ from worktrees import keep_merges
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", choices=["0.1.0", "0.2.0", "0.3.0"], help="the release to upgrade from")
+    parser.add_argument("release", choices=["0.1.0", "0.2.0", "0.3.0", "0.4.0"], help="the release to upgrade from")
     parser.add_argument("old", type=Path, help="the althing-market of that release")
     parser.add_argument("new", type=Path, help="the althing-market to test")
     args = parser.parse_args()
@@ -39,7 +39,7 @@ def main() -> None:
         if args.release == "0.2.0":
             with closing(Cluster(folder / "forgetting")) as cluster:
                 forget_when_all_can_read_it(cluster, old, new)
-        if args.release == "0.3.0":
+        if args.release not in ("0.1.0", "0.2.0"):
             with closing(Cluster(folder / "merges")) as cluster:
                 keep_merges(cluster, old, new)
             with closing(Cluster(folder / "forgetting")) as cluster:
@@ -143,7 +143,7 @@ def forget_when_all_can_read_it(cluster: Cluster, old: Path, new: Path) -> None:
 
 
 def forget_and_go_back(cluster: Cluster, old: Path, new: Path) -> None:
-    """Release 0.3.0 reads the write that forgets a whole plan, so it neither delays that write nor refuses a folder."""
+    """Releases since 0.3.0 read the write that forgets a whole plan, so they neither delay it nor refuse a folder."""
     print("a plan that lists dependents first, for one tidy interval", flush=True)
     *upgraded, last = cluster.servers
     for server in cluster.servers:

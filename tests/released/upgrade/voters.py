@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import os
+import shutil
 import socket
 import subprocess
 import threading
@@ -49,10 +50,11 @@ class Link:
 
 
 class Voters:
-    def __init__(self, folder: Path, programs: dict[str, Path]) -> None:
+    def __init__(self, folder: Path, programs: dict[str, Path], release: str) -> None:
         folder.mkdir()
         self.folder = folder
         self.programs = programs
+        self.release = release
         self.transcript = folder / "transcript.log"
         self.output = self.transcript.open("ab", buffering=0)
         self.ports = free_ports(3)
@@ -66,13 +68,13 @@ class Voters:
             process.wait()
         self.output.close()
 
-    def start(self, voter: int, version: str) -> None:
+    def start(self, voter: int, version: str, *flags: str) -> None:
         """Starts a voter on its folder, and waits for its connections to and from all running voters."""
         self.note(f"start {voter} ({version})")
         begin = len(self.lines())
         ports = [self.ports[to] if to == voter else self.links[voter, to].port for to in VOTERS]
         peers = ",".join(f"127.0.0.1:{port}" for port in ports)
-        command = [str(self.programs[version]), str(voter), "--lease", LEASE, "--peers", peers]
+        command = [str(self.programs[version]), str(voter), "--lease", LEASE, "--peers", peers, *flags]
         self.processes[voter] = subprocess.Popen(
             command, cwd=self.folder, stdout=self.output, stderr=self.output, env={**os.environ, "NO_COLOR": "1"}
         )
@@ -83,17 +85,32 @@ class Voters:
             lambda: wanted <= {(int(it[1]), int(it[2])) for it in map(CONNECTED.search, self.lines()[begin:]) if it},
         )
 
-    @contextlib.contextmanager
-    def stopped(self, voter: int, how: str, next_version: str) -> Iterator[None]:
+    def stop(self, voter: int, how: str) -> None:
         self.note(f"{how} {voter}")
         process = self.processes[voter]
         process.kill() if how == "kill" else process.terminate()
         code = process.wait(TIMEOUT)
         del self.processes[voter]
         # The example of 0.3.0 does not handle SIGTERM.
-        expect(code == 0 or how == "kill" or self.versions[voter] == "old", f"voter {voter} has exited with {code}")
+        may_fail = how == "kill" or (self.versions[voter] == "old" and self.release == "0.3.0")
+        expect(code == 0 or may_fail, f"voter {voter} has exited with {code}")
+
+    @contextlib.contextmanager
+    def stopped(self, voter: int, how: str, next_version: str) -> Iterator[None]:
+        self.stop(voter, how)
         yield
         self.start(voter, next_version)
+
+    def replace(self, voter: int, version: str, generation: int) -> None:
+        """Deletes a voter's folder, and waits until the others have admitted an empty one."""
+        self.stop(voter, "kill")
+        shutil.rmtree(self.folder / "orchestrator-data" / str(voter))
+        begin = len(self.lines())
+        self.start(voter, version, "--generation", str(generation))
+        until(
+            f"voter {voter} is replaced",
+            lambda: any("the replacement is complete" in line for line in self.lines()[begin:]),
+        )
 
     @contextlib.contextmanager
     def isolated(self, voter: int) -> Iterator[None]:

@@ -3,6 +3,7 @@
 pub mod bounds;
 pub(crate) mod claim;
 pub(crate) mod dice;
+pub(crate) mod erased;
 pub(crate) mod graph;
 pub mod history;
 pub(crate) mod intern;

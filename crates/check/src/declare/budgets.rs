@@ -5,18 +5,11 @@ use althing::node::NodeId;
 use althing::observe::History;
 
 use crate::declare::cluster::Cluster;
-use crate::faults::budget::{Budgets, MOST_BUDGETS};
-
-pub(crate) struct NamedBudget<M: Machine> {
-    pub(crate) name: &'static str,
-    size: u8,
-    is_spent_by: Box<dyn Fn(&Event<M>) -> bool + Send + Sync>,
-}
 
 /// Budgets keep a search finite.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Limits how often certain timers and inputs may happen in a run, counted over all nodes. Each call adds a budget, and an
-    /// event spends the first one that accepts it. An event whose budget is empty cannot happen. [`Budgets::ENDLESS`] never
+    /// event spends the first one that accepts it. An event whose budget is empty cannot happen. [`Budgets::ENDLESS`](crate::Budgets::ENDLESS) never
     /// runs out.
     ///
     /// An event uses up its budget even if it changes nothing. Forbid such events in the
@@ -33,8 +26,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         size: u8,
         is_spent_by: impl Fn(&Event<M>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.named_budgets.push(NamedBudget { name, size, is_spent_by: Box::new(is_spent_by) });
-        self.all_budgets();
+        self.options.named_budgets.push((name, size));
+        self.options.all_budgets();
+        self.typed.spends_named.push(Box::new(is_spent_by));
         self
     }
 
@@ -49,10 +43,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         budgets: impl IntoIterator<Item = u8>,
         spends: impl Fn(&Event<M>) -> Option<usize> + Send + Sync + 'static,
     ) -> Self {
-        let budgets: Vec<_> = budgets.into_iter().take(MOST_BUDGETS + 1).collect();
-        self.budget_count = budgets.len();
-        self.budgets = Budgets::new(budgets);
-        self.spends = Some(Box::new(spends));
+        self.options.set_budgets(&mut budgets.into_iter());
+        self.typed.spends = Some(Box::new(spends));
         self.called("budgets")
     }
 
@@ -60,18 +52,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// the limit on all [crashes](Self::crashes) too. Use this if nodes have different roles.
     #[must_use]
     pub fn crashes_spend(mut self, crash_spends: fn(NodeId) -> Option<usize>) -> Self {
-        self.crash_spends = crash_spends;
+        self.options.crash_spends = Some(crash_spends);
         self.called("crashes_spend")
-    }
-
-    pub(crate) fn all_budgets(&self) -> Budgets {
-        let numbered = (0..self.budget_count).map(|budget| self.budgets.left(budget));
-        Budgets::new(numbered.chain(self.named_budgets.iter().map(|budget| budget.size)))
-    }
-
-    /// The index of the budget that an event spends.
-    pub(crate) fn spent_by(&self, event: &Event<M>) -> Option<usize> {
-        let named = || self.named_budgets.iter().position(|budget| (budget.is_spent_by)(event));
-        self.spends.as_ref().and_then(|spends| spends(event)).or_else(|| Some(self.budget_count + named()?))
     }
 }

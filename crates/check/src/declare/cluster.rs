@@ -1,43 +1,22 @@
 //! Declares a cluster: its nodes, what can go wrong, and what must hold.
 
 use std::any::TypeId;
-use std::sync::Arc;
 
 use althing::machine::{Event, Machine, WriteOf};
 use althing::node::{NodeId, NodeSet};
 use althing::observe::{History, Step};
 use althing::relabel::Relabel;
 
-use crate::base::claim::{COMES_TO_REST, NO_DEADLOCK};
-use crate::base::graph::MAX_PROPERTIES;
-use crate::declare::budgets::NamedBudget;
-use crate::declare::calls::Calls;
-use crate::declare::constraint::Constraint;
-use crate::declare::goal::{Goal, Liveness};
-use crate::declare::linearizable::{Outcomes, Sequential};
-use crate::declare::property::{Condition, Property, Scene, View};
+use crate::base::claim::NO_DEADLOCK;
+use crate::declare::erased::{AnyStimulus, Renamer};
+use crate::declare::goal::Liveness;
+use crate::declare::options::Options;
+use crate::declare::property::{Condition, Scene, View};
 use crate::declare::recover::Recovery;
-use crate::faults::budget::Budgets;
-use crate::faults::cell::{Cell, Codecs, Renamer, Symmetric, Tamper, Traceable};
-use crate::faults::host::Host;
-use crate::faults::network::{Faults, MAX_NODES, MOST_ALIKE};
+use crate::declare::typed::Typed;
+use crate::faults::cell::{Cell, Codecs, Symmetric, Tamper, Traceable};
+use crate::faults::network::{Faults, Network};
 use crate::faults::time::Window;
-use crate::space::digests::Digests;
-use crate::space::settings::Settings;
-
-use crate::faults::network::Network;
-
-/// A step's transition is one bit of a word.
-const MAX_TRANSITIONS: usize = u64::BITS as usize;
-
-/// The default of [`Cluster::symmetry_tests`]. A million tests take a few seconds.
-const SYMMETRY_TESTS: u64 = 1_000_000;
-
-/// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
-const SHORTEST_WITHIN: usize = 10_000_000;
-
-/// The default of [`Cluster::copies`] for foreign nodes without a digest, whose runs end anyway.
-const COPIES_WITH_PASTS: u8 = 8;
 
 /// A cluster to check: its nodes, what may happen to them, and what must hold. All nodes run the same machine; for
 /// several types of node, combine them with [`roles`](althing::roles).
@@ -85,60 +64,10 @@ const COPIES_WITH_PASTS: u8 = 8;
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
 /// of your own and use `Cluster::<YourMachine, YourHistory>::new`. The default remembers nothing.
 pub struct Cluster<M: Machine, H: History<M> = ()> {
-    pub(crate) configs: Vec<M::Config>,
-    network: Network,
-    faults: Faults,
-    copies: Option<u8>,
-    /// `None` unless links are ordered.
-    pub(crate) link_capacity: Option<u8>,
-    /// How often a connection may break, and the input that tells a node so.
-    pub(crate) breaks: Option<(u8, fn(&M::Config, NodeId) -> M::Input)>,
-    pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
-    pub(crate) choices: Option<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
-    repeats_prologue: bool,
-    symmetry_tests: u64,
-    calls: Calls,
-    pub(crate) inputs: Vec<M::Input>,
-    /// Inputs that are given before anything else can happen.
-    pub(crate) first: Vec<(NodeId, M::Input)>,
-    /// What happens before the initial state.
-    pub(crate) prologue: Vec<(NodeId, Event<M>)>,
-    pub(super) budgets: Budgets,
-    pub(super) budget_count: usize,
-    pub(super) named_budgets: Vec<NamedBudget<M>>,
-    /// Which budget an event spends. `None` if the cluster has no budgets.
-    pub(crate) spends: Option<Box<Spends<M>>>,
-    /// Which budget a crash of a node spends.
-    pub(super) crash_spends: fn(NodeId) -> Option<usize>,
-    pub(crate) environment: Box<dyn Fn(&M, &Event<M>) -> bool + Send + Sync>,
-    pub(crate) dead: Option<Box<Dead<M>>>,
-    pub(crate) is_note: fn(&M::Output) -> bool,
-    pub(crate) transitions: Vec<&'static str>,
-    pub(crate) label: Box<dyn Fn(&Step<'_, M>) -> &'static str + Send + Sync>,
-    pub(crate) describe: Box<dyn Fn(&M) -> String + Send + Sync>,
-    pub(crate) host: Host<M>,
-    pub(crate) properties: Vec<Property<M, H>>,
-    pub(crate) liveness: Option<Liveness<M>>,
-    /// The goals that were declared one by one. They join `liveness` when the cluster is explored.
-    pub(crate) goals: Vec<Goal<M>>,
-    pub(crate) specification: Option<Box<dyn Sequential<M>>>,
-    pub(crate) outcomes: Outcomes<M>,
-    pub(crate) constraints: Vec<Constraint<M>>,
-    /// Whether the machines are stateright's actors.
-    pub(crate) has_actors: bool,
-    /// How to rename nodes everywhere. `None` if the cluster is not symmetric.
-    pub(crate) renamer: Option<Renamer<M, H>>,
-    pub(crate) codecs: Codecs<M>,
-    /// `None` unless the machines are digests of [foreign](crate::foreign) nodes.
-    pub(crate) digests: Option<Arc<dyn Digests>>,
-    /// The configuration of a foreign node that is identified by its past. `None` for other machines.
-    pub(crate) without_digest: Option<fn(&M::Config) -> M::Config>,
+    // Each method moves the cluster, and moving two pointers compiles much faster than moving all the fields.
+    pub(crate) options: Box<Options>,
+    pub(crate) typed: Box<Typed<M, H>>,
 }
-
-type Spends<M> = dyn Fn(&Event<M>) -> Option<usize> + Send + Sync;
-
-/// Whether a message from this sender can no longer change a receiver in this state.
-type Dead<M> = dyn Fn(&<M as Machine>::Message, NodeId, &M) -> bool + Send + Sync;
 
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A cluster with one node for each configuration, in order: the first is node 0.
@@ -154,14 +83,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A random run repeats only a sample of its steps.
     ///
     /// # Panics
-    /// If there is no configuration, or more than [`MAX_NODES`].
+    /// If there is no configuration, or more than [`MAX_NODES`](crate::MAX_NODES).
     pub fn new(configs: impl IntoIterator<Item = M::Config>) -> Self {
         let configs: Vec<_> = configs.into_iter().collect();
-        assert!(
-            (1..=MAX_NODES).contains(&configs.len()),
-            "a cluster has 1 to {MAX_NODES} nodes, not {}",
-            configs.len()
-        );
+        Options::assert_node_count(configs.len());
         Self::with(configs)
     }
 
@@ -171,67 +96,24 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     fn with(configs: Vec<M::Config>) -> Self {
-        let cluster = Self {
-            configs,
-            network: Network::default(),
-            faults: Faults::default(),
-            copies: None,
-            link_capacity: None,
-            breaks: None,
-            can_crash: None,
-            choices: None,
-            repeats_prologue: false,
-            symmetry_tests: SYMMETRY_TESTS,
-            calls: Calls::default(),
-            inputs: Vec::new(),
-            first: Vec::new(),
-            prologue: Vec::new(),
-            budgets: Budgets::default(),
-            budget_count: 0,
-            spends: None,
-            crash_spends: |_| None,
-            environment: Box::new(|_, _| true),
-            dead: None,
-            is_note: |_| false,
-            transitions: Vec::new(),
-            label: Box::new(|_| ""),
-            describe: Box::new(|machine| format!("{machine:?}")),
-            host: Host::default(),
-            properties: Vec::new(),
-            liveness: None,
-            goals: Vec::new(),
-            specification: None,
-            outcomes: Outcomes::default(),
-            constraints: Vec::new(),
-            has_actors: false,
-            renamer: None,
-            codecs: Codecs::words(),
-            digests: None,
-            without_digest: None,
-            named_budgets: Vec::new(),
-        };
-        cluster.property("Contract", Condition::Contract)
+        let options =
+            Options::new(configs.len(), TypeId::of::<H>() != TypeId::of::<()>(), size_of::<H>() > 0);
+        Self { options, typed: Typed::new(configs) }.property("Contract", Condition::Contract)
     }
 
     /// How the network treats messages. The default is [`Network::Monotone`].
     #[must_use]
     pub fn network(mut self, network: Network) -> Self {
-        if network != self.network || !self.calls.has("network") {
-            self.calls.add("network");
-        }
-        Self { network, ..self }
+        self.options.set_network(network);
+        self
     }
 
     /// How often each fault may happen in a run. The default is never. A 0 keeps what an earlier call of this method or of
     /// [`crashes`](Self::crashes) has allowed.
     #[must_use]
-    pub fn faults(mut self, mut faults: Faults) -> Self {
-        for ((name, old), (_, new)) in self.faults.named().into_iter().zip(faults.named()) {
-            if *new > 0 {
-                self.calls.set("faults", name, old, *new);
-            }
-        }
-        self.host.is_late = self.faults.late_timers > 0;
+    pub fn faults(mut self, faults: Faults) -> Self {
+        self.options.add_faults(faults);
+        self.typed.host.is_late = self.options.faults.late_timers > 0;
         self
     }
 
@@ -241,7 +123,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// met this limit. With the default network, every message can arrive any number of times anyway.
     #[must_use]
     pub fn copies(mut self, copies: u8) -> Self {
-        self.calls.set("copies", "copies", self.copies.get_or_insert(1), copies.max(1));
+        self.options.set_copies(copies);
         self
     }
 
@@ -261,7 +143,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// write count; beyond about that many of the others, a caveat says that some were left out.
     #[must_use]
     pub fn crashes(mut self, crashes: u8) -> Self {
-        self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);
+        self.options.set_crashes(crashes);
         self
     }
 
@@ -270,8 +152,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// about the one that a start returns. A broadcast after which a node can no longer crash is not
     /// [symmetric](Self::symmetric), because no crash can follow its last message.
     #[must_use]
-    pub fn can_crash(self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
-        Self { can_crash: Some(Box::new(can_crash)), ..self.called("can_crash") }
+    pub fn can_crash(mut self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
+        self.typed.can_crash = Some(Box::new(can_crash));
+        self.called("can_crash")
     }
 
     /// Random choices. A machine has no randomness, so it waits for its host to draw one of several inputs. `choices`
@@ -281,15 +164,21 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// For safety, other events may come before the draw. For [liveness](Self::eventually), the host draws at once, and goals
     /// must be reached with probability 1: a run that misses a goal only through endless bad luck does not count.
     #[must_use]
-    pub fn choices(self, choices: impl Fn(&M) -> Vec<M::Input> + Send + Sync + 'static) -> Self {
-        Self { choices: Some(Box::new(choices)), ..self.called("choices") }
+    pub fn choices(mut self, choices: impl Fn(&M) -> Vec<M::Input> + Send + Sync + 'static) -> Self {
+        self.typed.choices = Some(Box::new(choices));
+        self.called("choices")
     }
 
     /// The inputs that the application may give: any of them, to any node, at any time.
     /// [`environment`](Self::environment) can forbid some.
     #[must_use]
-    pub fn inputs(self, inputs: impl IntoIterator<Item = M::Input>) -> Self {
-        Self { inputs: inputs.into_iter().collect(), ..self.called("inputs") }
+    pub fn inputs(mut self, inputs: impl IntoIterator<Item = M::Input>) -> Self {
+        self.typed.inputs.clear();
+        for input in inputs {
+            self.typed.inputs.push(Event::Input(input));
+        }
+        self.options.inputs = self.typed.inputs.len();
+        self.called("inputs")
     }
 
     /// Inputs that nodes receive before anything else can happen, one after another. Messages that they
@@ -299,8 +188,12 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A [crash](Self::crashes) can come between them, or interrupt one. That input is given again only if it has not
     /// written, sent or output anything yet. For inputs without faults, use a [`prologue`](Self::prologue).
     #[must_use]
-    pub fn first(self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
-        Self { first: inputs.into_iter().collect(), ..self.called("first") }
+    pub fn first(mut self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
+        self.options.first.clear();
+        for (node, input) in inputs {
+            self.options.first.push(AnyStimulus::new::<M>(node, Event::Input(input)));
+        }
+        self.called("first")
     }
 
     /// What has happened before the initial state: these timers and inputs, one after another, without any fault. All
@@ -311,14 +204,19 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The messages arrive in one fixed order, each of them once; see [`repeat_prologue`](Self::repeat_prologue). Its steps
     /// are judged, but invariants of states apply only from its end. A check fails if the messages never end.
     #[must_use]
-    pub fn prologue(self, events: impl IntoIterator<Item = (NodeId, Event<M>)>) -> Self {
-        Self { prologue: events.into_iter().collect(), ..self.called("prologue") }
+    pub fn prologue(mut self, events: impl IntoIterator<Item = (NodeId, Event<M>)>) -> Self {
+        self.options.prologue.clear();
+        for (node, event) in events {
+            self.options.prologue.push(AnyStimulus::new(node, event));
+        }
+        self.called("prologue")
     }
 
     /// Leaves a copy of each message of the [prologue](Self::prologue) in the network, so that it can arrive again.
     #[must_use]
-    pub fn repeat_prologue(self) -> Self {
-        Self { repeats_prologue: true, ..self }
+    pub fn repeat_prologue(mut self) -> Self {
+        self.options.repeats_prologue = true;
+        self
     }
 
     /// Lets the host acknowledge *writes behind*, which no sync follows in their step: those made with
@@ -342,7 +240,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         mut self,
         by: impl Fn(&WriteOf<M>) -> Option<M::Input> + Send + Sync + 'static,
     ) -> Self {
-        self.host.acknowledges = Box::new(by);
+        self.typed.host.acknowledges = Box::new(by);
         self.called("acknowledges")
     }
 
@@ -353,8 +251,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Up to that term, every behaviour is still explored. A limit on the depth of the search would
     /// lose some.
     #[must_use]
-    pub fn environment(self, allows: impl Fn(&M, &Event<M>) -> bool + Send + Sync + 'static) -> Self {
-        Self { environment: Box::new(allows), ..self.called("environment") }
+    pub fn environment(mut self, allows: impl Fn(&M, &Event<M>) -> bool + Send + Sync + 'static) -> Self {
+        self.typed.environment = Some(Box::new(allows));
+        self.called("environment")
     }
 
     /// Which messages can be dropped from the network, to have fewer states. The arguments are the
@@ -364,15 +263,16 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [caveat](crate::Findings::caveats) if a dropped message seems to matter again.
     #[must_use]
     pub fn dead(mut self, dead: impl Fn(&M::Message, NodeId, &M) -> bool + Send + Sync + 'static) -> Self {
-        self.dead = Some(Box::new(dead));
+        self.typed.dead = Some(Box::new(dead));
         self.called("dead").property("DeadIsDead", Condition::DeadIsDead)
     }
 
     /// Which outputs are only notes for the host's log, such as `Refused`. A step that changes nothing
     /// and only emits notes is skipped. A [`History`] may not see it, so it must not depend on notes.
     #[must_use]
-    pub fn notes(self, is_note: fn(&M::Output) -> bool) -> Self {
-        Self { is_note, ..self.called("notes") }
+    pub fn notes(mut self, is_note: fn(&M::Output) -> bool) -> Self {
+        self.typed.is_note = is_note;
+        self.called("notes")
     }
 
     /// The names of the machine's transitions, and a function that says which of them a step is. The
@@ -382,35 +282,33 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// If there are more than 64 names.
     #[must_use]
     pub fn transitions(
-        self,
+        mut self,
         names: Vec<&'static str>,
         label: impl Fn(&Step<'_, M>) -> &'static str + Send + Sync + 'static,
     ) -> Self {
-        assert!(
-            names.len() <= MAX_TRANSITIONS,
-            "a cluster has at most {MAX_TRANSITIONS} transitions, not {}",
-            names.len()
-        );
-        Self { transitions: names, label: Box::new(label), ..self.called("transitions") }
+        self.options.set_transitions(names);
+        self.typed.label = Some(Box::new(label));
+        self.called("transitions")
     }
 
     /// How to print a machine in a report. The default is its `Debug` output.
     #[must_use]
-    pub fn describe(self, describe: impl Fn(&M) -> String + Send + Sync + 'static) -> Self {
-        Self { describe: Box::new(describe), ..self }
+    pub fn describe(mut self, describe: impl Fn(&M) -> String + Send + Sync + 'static) -> Self {
+        self.typed.describe = Some(Box::new(describe));
+        self
     }
 
     /// Runs the machines on a faulty host, to test that the properties notice.
     #[must_use]
     pub fn tamper(mut self, tamper: Tamper<M>) -> Self {
-        self.host.tamper = tamper;
+        self.typed.host.tamper = tamper;
         self.called("tamper")
     }
 
     /// An invariant: it must be true in every reachable state.
     ///
     /// # Panics
-    /// If there are more than [`MAX_PROPERTIES`]. This applies to all methods that add a property.
+    /// If there are more than [`MAX_PROPERTIES`](crate::search::MAX_PROPERTIES). This applies to all methods that add a property.
     #[must_use]
     pub fn always(
         self,
@@ -474,27 +372,30 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// Adds the witness of `NoDeadlock`, after all other properties.
-    pub(crate) fn with_witness_of_rest(self) -> Self {
-        let needs_it = self.properties.iter().any(|it| matches!(it.condition, Condition::DoneAtRest(_)));
-        if needs_it && self.properties.len() < MAX_PROPERTIES {
-            self.property(COMES_TO_REST, Condition::AtRest)
-        } else {
-            self
+    pub(crate) fn with_witness_of_rest(mut self) -> Self {
+        if self.options.add_witness_of_rest() {
+            self.typed.conditions.push(Condition::AtRest);
         }
+        self
     }
 
     /// Liveness as an invariant: from every reachable state, the cluster must recover soon after faults
     /// end.
     #[must_use]
     pub fn recoverable(self, name: &'static str, recovery: Recovery<M>) -> Self {
-        self.property(name, Condition::Recoverable(recovery))
+        self.property(name, Condition::Recoverable(Box::new(recovery)))
     }
 
     /// Goals that every fair run must reach once faults have ended. [`verify`](Self::verify) only says that it
     /// has not checked them; use [`Space::verify_liveness`](crate::Space::verify_liveness).
     #[must_use]
-    pub fn live(self, liveness: Liveness<M>) -> Self {
-        Self { liveness: Some(liveness), ..self.called("live") }
+    pub fn live(mut self, liveness: Liveness<M>) -> Self {
+        self.options.live_goals.clear();
+        for goal in &liveness.goals {
+            self.options.live_goals.push((goal.name, goal.how));
+        }
+        self.typed.liveness = Some(liveness);
+        self.called("live")
     }
 
     /// Treats states that differ only in the names of the nodes as one, so there are far fewer. This is
@@ -508,31 +409,33 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// If there are more than six nodes, which have too many permutations. Exploring the cluster panics
     /// unless it has [`Network::Monotone`] and no cuts.
     #[must_use]
-    pub fn symmetric(self) -> Self
+    pub fn symmetric(mut self) -> Self
     where
         M: Symmetric,
         H: Relabel,
     {
-        assert!(self.configs.len() <= MOST_ALIKE, "a symmetric cluster has at most {MOST_ALIKE} nodes");
-        Self { renamer: Some(Renamer::new()), ..self }
+        self.options.set_renamer(Renamer::new::<M, H>());
+        self
     }
 
     /// Limits the tests of [symmetry](Self::symmetric). The limit applies separately to steps, the environment, the history
     /// and the properties. Each item needs one test per renaming, which is 119 with five nodes. Above the limit, the check
     /// tests an evenly spaced sample and adds a caveat. The default is a million; `u64::MAX` tests everything.
     #[must_use]
-    pub fn symmetry_tests(self, limit: u64) -> Self {
-        Self { symmetry_tests: limit, ..self }
+    pub fn symmetry_tests(mut self, limit: u64) -> Self {
+        self.options.symmetry_tests = limit;
+        self
     }
 
     /// Writes the values in trace files as JSON, so that traces can be replayed. Without this they are
     /// only for people to read.
     #[must_use]
-    pub fn traceable(self) -> Self
+    pub fn traceable(mut self) -> Self
     where
         M: Traceable,
     {
-        Self { codecs: Codecs::json(), ..self }
+        self.typed.codecs = Codecs::JSON;
+        self
     }
 
     /// Lets time pass in ticks, and says when the timers of each node expire: see
@@ -545,97 +448,23 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [Liveness goals](Self::eventually) are checked with the same windows.
     #[must_use]
     pub fn timed(mut self, window: impl Fn(NodeId, &M::Timer) -> Window + Send + Sync + 'static) -> Self {
-        self.host.windows = Some(Box::new(window));
+        self.typed.host.windows = Some(Box::new(window));
         self.called("timed")
     }
 
     /// The names of the nodes.
     pub fn nodes(&self) -> NodeSet {
-        NodeSet::first(self.configs.len() as u8)
-    }
-
-    /// The declaration as plain data, without the types of the machine.
-    pub(crate) fn settings(&self) -> Settings {
-        let network = if self.link_capacity.is_some() { Network::InFlight } else { self.network };
-        let is_even = network == Network::Monotone && self.faults.cuts == 0;
-        assert!(self.renamer.is_none() || is_even, "a symmetric cluster needs Network::Monotone and no cuts");
-        let is_dead = |property: &Property<M, H>| matches!(property.condition, Condition::DeadIsDead);
-        let goals = self.liveness.iter().flat_map(|liveness| &liveness.goals);
-        let is_by_past = self.without_digest.is_some() && self.digests.is_none();
-        Settings {
-            nodes: self.configs.len(),
-            network,
-            faults: Faults {
-                losses: self.breaks.map_or(self.faults.losses, |(breaks, _)| breaks),
-                ..self.faults
-            },
-            copies: match network {
-                Network::InFlight if is_by_past && self.link_capacity.is_none() => {
-                    self.copies.unwrap_or(COPIES_WITH_PASTS)
-                }
-                Network::InFlight => self.copies.unwrap_or(1),
-                Network::Monotone => 1,
-            },
-            link_capacity: self.link_capacity,
-            has_breaks: self.breaks.is_some(),
-            has_actors: self.has_actors,
-            bounds: self.constraints.iter().map(|constraint| constraint.name).collect(),
-            has_expires: self.calls.has("live"),
-            conflict: self.conflict(),
-            spares_nodes: self.can_crash.is_some(),
-            has_choices: self.choices.is_some(),
-            has_history: TypeId::of::<H>() != TypeId::of::<()>() || self.specification.is_some(),
-            of_rest: self.properties.iter().enumerate().fold(0, |bits, (index, property)| {
-                bits | u64::from(matches!(property.condition, Condition::DoneAtRest(_))) << index
-            }),
-            inputs: self.inputs.len(),
-            first: self.first.iter().map(|(node, _)| *node).collect(),
-            prologue: self.prologue.iter().map(|(node, _)| *node).collect(),
-            repeats_prologue: self.repeats_prologue,
-            has_environment: self.calls.has("environment"),
-            has_notes: self.calls.has("notes"),
-            budgets: self.all_budgets(),
-            budget_count: self.budget_count + self.named_budgets.len(),
-            budget_names: self.named_budgets.iter().map(|budget| budget.name).collect(),
-            has_budgets: self.spends.is_some() || !self.named_budgets.is_empty(),
-            crash_spends: self.crash_spends,
-            dead_is_dead: self.properties.iter().position(is_dead),
-            is_timed: self.host.windows.is_some(),
-            is_symmetric: self.renamer.is_some(),
-            symmetry_tests: self.symmetry_tests,
-            shortest_within: SHORTEST_WITHIN,
-            only: None,
-            digests: self.digests.clone(),
-            is_by_past,
-            replaced: self.calls.replaced().to_vec(),
-            transitions: self.transitions.clone(),
-            claims: self.properties.iter().map(Property::claim).collect(),
-            goals: goals.map(|goal| (goal.name, goal.how)).collect(),
-        }
-    }
-
-    /// Two calls that contradict each other.
-    fn conflict(&self) -> Option<&'static str> {
-        let is_unordered =
-            self.copies > Some(1) || self.calls.has("network") && self.network == Network::Monotone;
-        if self.link_capacity.is_some() && is_unordered {
-            return Some("ordered_links() cannot be combined with copies() or Network::Monotone");
-        }
-        if self.specification.is_none() && self.outcomes.is_declared() {
-            return Some("unknown_outcome(), failed_outcome() and resumes_call() need linearizable()");
-        }
-        let loses = self.breaks.is_some() && self.faults.losses > 0;
-        loses.then_some("breaks() cannot be combined with Faults::losses: only a break loses messages")
+        NodeSet::first(self.options.nodes as u8)
     }
 
     pub(crate) fn called(mut self, method: &'static str) -> Self {
-        self.calls.add(method);
+        self.options.calls.add(method);
         self
     }
 
     pub(crate) fn property(mut self, name: &'static str, condition: Condition<M, H>) -> Self {
-        assert!(self.properties.len() < MAX_PROPERTIES, "a cluster has at most {MAX_PROPERTIES} properties");
-        self.properties.push(Property { name, condition });
+        self.options.add_property(name, condition.kind());
+        self.typed.conditions.push(condition);
         self
     }
 }

@@ -6,12 +6,6 @@ use althing::outbox::Op;
 
 use crate::declare::cluster::Cluster;
 
-pub(crate) struct Constraint<M: Machine> {
-    pub(crate) name: &'static str,
-    /// Whether a step that leaves this machine and performs these operations is within the bound.
-    pub(crate) allows: Box<dyn Fn(&M, &[Op<M>]) -> bool + Send + Sync>,
-}
-
 /// Bounds that keep a search finite, without a limit in the code that ships.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Ends a run when a node is no longer within this bound. Use it for a counter that messages drive, such as a fencing
@@ -26,7 +20,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         name: &'static str,
         is_within: impl Fn(&M) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.constraints.push(Constraint { name, allows: Box::new(move |machine, _| is_within(machine)) });
+        self.options.bounds.push(name);
+        self.typed.constraints.push(Box::new(move |machine, _| is_within(machine)));
         self
     }
 
@@ -38,7 +33,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         is_within: impl Fn(&M::Message) -> bool + Send + Sync + 'static,
     ) -> Self {
         let exceeds = move |op: &Op<M>| matches!(op, Op::Send { message, .. } if !is_within(message));
-        self.constraints.push(Constraint { name, allows: Box::new(move |_, ops| !ops.iter().any(&exceeds)) });
+        self.options.bounds.push(name);
+        self.typed.constraints.push(Box::new(move |_, ops| !ops.iter().any(&exceeds)));
         self
     }
 }

@@ -16,29 +16,16 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// [`live`](Self::live) changes both, so a protocol that breaks ties with random timeouts needs `live`.
     #[must_use]
     pub fn eventually(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
-        self.goals.push(Goal { name, how: How::Eventually, reached });
+        self.options.goals.push((name, How::Eventually));
+        self.typed.goals.push(reached);
         self
     }
 
     /// Like [`eventually`](Self::eventually), but from some moment on, `reached` must stay true for ever.
     #[must_use]
     pub fn eventually_always(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
-        self.goals.push(Goal { name, how: How::AtLast, reached });
-        self
-    }
-
-    /// Moves all goals into `liveness`.
-    pub(crate) fn with_goals_gathered(mut self) -> Self {
-        if !self.goals.is_empty() {
-            let plain = || Liveness {
-                expires: |_, _| 1,
-                may_be_first: |_, _| true,
-                may_be_down: |_| false,
-                within: Box::new(|_| true),
-                goals: Vec::new(),
-            };
-            self.liveness.get_or_insert_with(plain).goals.append(&mut self.goals);
-        }
+        self.options.goals.push((name, How::AtLast));
+        self.typed.goals.push(reached);
         self
     }
 }

@@ -16,6 +16,7 @@ use crate::base::history::Specification;
 use crate::base::intern::Interner;
 use crate::declare::cluster::Cluster;
 use crate::declare::property::Condition;
+use crate::declare::typed::Typed;
 
 /// The [`Specification`] of a register with this value. A request `Some(value)` writes, and `None` reads. The answer is
 /// the value afterwards.
@@ -68,7 +69,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         let (states, requests, answers) = (Interner::new(), Interner::new(), Interner::new());
         states.intern(specification);
         let numbered = Numbered::<M, S> { request, answer, states, requests, answers };
-        if self.specification.replace(Box::new(numbered)).is_none() {
+        if self.typed.specification.replace(Box::new(numbered)).is_none() {
             self = self.property("Linearizable", Condition::Linearizable);
             self = self.property("a call is answered", Condition::Answered);
         }
@@ -80,7 +81,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// output does not count as an answer.
     #[must_use]
     pub fn unknown_outcome(mut self, is_unknown: fn(&M::Output) -> bool) -> Self {
-        self.outcomes.is_unknown = Some(is_unknown);
+        self.typed.outcomes.is_unknown = Some(is_unknown);
         self.called("unknown_outcome")
     }
 
@@ -89,7 +90,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// an answer nor as an unknown outcome.
     #[must_use]
     pub fn failed_outcome(mut self, is_failed: fn(&M::Output) -> bool) -> Self {
-        self.outcomes.is_failed = Some(is_failed);
+        self.typed.outcomes.is_failed = Some(is_failed);
         self.called("failed_outcome")
     }
 
@@ -100,10 +101,12 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// the first outcome is judged, because the application has had it already.
     #[must_use]
     pub fn resumes_call(mut self, has_call: fn(&M::Durable) -> bool) -> Self {
-        self.outcomes.has_call = Some(has_call);
+        self.typed.outcomes.has_call = Some(has_call);
         self.called("resumes_call")
     }
+}
 
+impl<M: Machine, H: History<M>> Typed<M, H> {
     /// How this output ends a call, if it does.
     pub(crate) fn ending(&self, output: &M::Output) -> Option<Ending> {
         let specification = self.specification.as_ref()?;
@@ -127,12 +130,6 @@ pub(crate) struct Outcomes<M: Machine> {
 impl<M: Machine> Default for Outcomes<M> {
     fn default() -> Self {
         Self { is_unknown: None, is_failed: None, has_call: None }
-    }
-}
-
-impl<M: Machine> Outcomes<M> {
-    pub(crate) fn is_declared(&self) -> bool {
-        self.is_unknown.is_some() || self.is_failed.is_some() || self.has_call.is_some()
     }
 }
 
@@ -244,7 +241,7 @@ impl Monitor {
 
     pub(crate) fn observe<M: Machine, H: History<M>>(
         &mut self,
-        cluster: &Cluster<M, H>,
+        cluster: &Typed<M, H>,
         step: &Step<'_, M>,
         note: &dyn Fn(&str),
     ) {

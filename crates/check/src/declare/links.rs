@@ -28,7 +28,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// oldest of those to it, or all of them. Without `breaks`, nobody is told, and messages that are sent later arrive.
     #[must_use]
     pub fn ordered_links(mut self, capacity: u8) -> Self {
-        self.link_capacity = Some(capacity);
+        self.options.link_capacity = Some(capacity);
         self.called("ordered_links")
     }
 
@@ -47,7 +47,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The breaks that are left appear in that field.
     #[must_use]
     pub fn breaks(mut self, breaks: u8, reset: fn(config: &M::Config, peer: NodeId) -> M::Input) -> Self {
-        self.breaks = Some((breaks, reset));
+        self.options.breaks = Some(breaks);
+        self.typed.reset = Some(reset);
         self.called("breaks")
     }
 }

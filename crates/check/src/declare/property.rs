@@ -7,18 +7,13 @@ use althing::machine::{Event, Machine};
 use althing::node::NodeId;
 use althing::observe::{History, Step};
 
-use crate::base::claim::{About, Claim};
-use crate::declare::recover::Recovery;
+use crate::base::claim::About;
+use crate::declare::recover::Recovers;
 use crate::declare::values::Values;
 use crate::faults::cell::{Cell, Stimulus};
 use crate::space::live::Transit;
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
-
-pub(crate) struct Property<M: Machine, H: History<M>> {
-    pub(crate) name: &'static str,
-    pub(crate) condition: Condition<M, H>,
-}
 
 pub(crate) enum Condition<M: Machine, H: History<M>> {
     /// Always checked: see [`Cluster::new`](crate::Cluster::new).
@@ -35,48 +30,80 @@ pub(crate) enum Condition<M: Machine, H: History<M>> {
     Linearizable,
     /// The witness of `Linearizable`.
     Answered,
-    Recoverable(Recovery<M>),
+    Recoverable(Box<dyn Recovers<M>>),
     Sometimes(Box<dyn Fn(&Scene<'_, M, H>) -> bool + Send + Sync>),
 }
 
-impl<M: Machine, H: History<M>> Property<M, H> {
-    pub(crate) fn claim(&self) -> Claim {
-        let about = match self.condition {
-            Condition::Contract | Condition::DeadIsDead => About::Steps,
-            Condition::Step(_) | Condition::Node(_) => About::Steps,
-            Condition::Always(_) | Condition::DoneAtRest(_) | Condition::Linearizable => About::States,
-            Condition::Recoverable(_) => About::Recovery,
-            Condition::Sometimes(_) | Condition::AtRest | Condition::Answered => About::Witness,
-        };
-        Claim { name: self.name, about }
+/// A [`Condition`] without the user's function.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PropertyKind {
+    Contract,
+    DeadIsDead,
+    Step,
+    Node,
+    Always,
+    DoneAtRest,
+    AtRest,
+    Linearizable,
+    Answered,
+    Recoverable,
+    Sometimes,
+}
+
+impl<M: Machine, H: History<M>> Condition<M, H> {
+    pub(crate) fn kind(&self) -> PropertyKind {
+        match self {
+            Self::Contract => PropertyKind::Contract,
+            Self::DeadIsDead => PropertyKind::DeadIsDead,
+            Self::Step(_) => PropertyKind::Step,
+            Self::Node(_) => PropertyKind::Node,
+            Self::Always(_) => PropertyKind::Always,
+            Self::DoneAtRest(_) => PropertyKind::DoneAtRest,
+            Self::AtRest => PropertyKind::AtRest,
+            Self::Linearizable => PropertyKind::Linearizable,
+            Self::Answered => PropertyKind::Answered,
+            Self::Recoverable(_) => PropertyKind::Recoverable,
+            Self::Sometimes(_) => PropertyKind::Sometimes,
+        }
+    }
+}
+
+impl PropertyKind {
+    pub(crate) fn about(self) -> About {
+        match self {
+            Self::Contract | Self::DeadIsDead | Self::Step | Self::Node => About::Steps,
+            Self::Always | Self::DoneAtRest | Self::Linearizable => About::States,
+            Self::Recoverable => About::Recovery,
+            Self::Sometimes | Self::AtRest | Self::Answered => About::Witness,
+        }
     }
 }
 
 /// What an invariant can look at: the nodes, and the history.
 pub struct View<'a, M: Machine, H: History<M>> {
-    cells: Cells<'a, M, H>,
+    cells: Cells<'a, M>,
     history: &'a H,
     /// Set when someone looks at the nodes.
     has_looked: Option<&'a AtomicBool>,
 }
 
 /// Where the nodes are.
-enum Cells<'a, M: Machine, H: History<M>> {
+enum Cells<'a, M: Machine> {
     /// Among all values that were found in an exploration.
-    Explored(&'a Values<M, H>, Nodes),
+    Explored(&'a Values, Nodes),
     /// In an audit, or in a live run.
     Running(&'a [Cell<M>]),
 }
 
-impl<M: Machine, H: History<M>> Clone for Cells<'_, M, H> {
+impl<M: Machine> Clone for Cells<'_, M> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<M: Machine, H: History<M>> Copy for Cells<'_, M, H> {}
+impl<M: Machine> Copy for Cells<'_, M> {}
 
-impl<'a, M: Machine, H: History<M>> Cells<'a, M, H> {
+impl<'a, M: Machine> Cells<'a, M> {
     fn count(self) -> usize {
         match self {
             Self::Explored(values, _) => values.nodes(),
@@ -86,17 +113,17 @@ impl<'a, M: Machine, H: History<M>> Cells<'a, M, H> {
 
     fn get(self, place: usize) -> &'a Cell<M> {
         match self {
-            Self::Explored(values, nodes) => values.cells.get(nodes.cells[place]),
+            Self::Explored(values, nodes) => values.cells.get(nodes.cells[place]).typed(),
             Self::Running(cells) => &cells[place],
         }
     }
 }
 
 impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
-    pub(crate) fn new(values: &'a Values<M, H>, nodes: Nodes) -> Self {
+    pub(crate) fn new(values: &'a Values, nodes: Nodes) -> Self {
         Self {
             cells: Cells::Explored(values, nodes),
-            history: &values.histories.get(nodes.history).0,
+            history: values.histories.get(nodes.history).history.get(),
             has_looked: None,
         }
     }
@@ -141,7 +168,7 @@ impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
 /// send them, or a [`History`].
 pub struct Scene<'a, M: Machine, H: History<M>> {
     view: View<'a, M, H>,
-    values: &'a Values<M, H>,
+    values: &'a Values,
     network: InTransit<'a>,
     /// Set when someone looks at the network.
     has_looked: Option<&'a AtomicBool>,
@@ -167,7 +194,7 @@ impl<'a> InTransit<'a> {
 }
 
 impl<'a, M: Machine, H: History<M>> Scene<'a, M, H> {
-    pub(crate) fn new(view: View<'a, M, H>, values: &'a Values<M, H>, network: InTransit<'a>) -> Self {
+    pub(crate) fn new(view: View<'a, M, H>, values: &'a Values, network: InTransit<'a>) -> Self {
         Self { view, values, network, has_looked: None }
     }
 
@@ -180,7 +207,7 @@ impl<'a, M: Machine, H: History<M>> Scene<'a, M, H> {
     pub fn network(&self) -> impl Iterator<Item = &'a Stimulus<M>> + use<'a, M, H> {
         raise(self.has_looked);
         let values = self.values;
-        self.network.iter().map(|message| values.stimuli.get(message))
+        self.network.iter().map(|message| values.stimuli.get(message).typed())
     }
 
     /// The messages in the network, without their senders and receivers.

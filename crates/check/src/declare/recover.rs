@@ -33,10 +33,21 @@ pub struct Recovery<M: Machine> {
     pub goal: fn(&[&M]) -> bool,
 }
 
-impl<M: Machine> Recovery<M> {
-    /// Whether these nodes reach the goal.
-    pub(crate) fn succeeds(&self, cells: Vec<Cell<M>>, host: &Host<M>) -> bool {
+/// A [`Recovery`] as a trait object, so that its run is compiled only for the clusters that declare one.
+pub(crate) trait Recovers<M: Machine>: Send + Sync {
+    /// Whether the nodes reach the goal from these cells.
+    fn succeeds(&self, cells: &mut dyn Iterator<Item = &Cell<M>>, host: &Host<M>) -> bool;
+    fn is_at_goal(&self, machines: &[&M]) -> bool;
+}
+
+impl<M: Machine> Recovers<M> for Recovery<M> {
+    fn succeeds(&self, cells: &mut dyn Iterator<Item = &Cell<M>>, host: &Host<M>) -> bool {
+        let cells = cells.cloned().collect();
         Run { cells, host, answers: self.answers, flight: VecDeque::new() }.reaches(self)
+    }
+
+    fn is_at_goal(&self, machines: &[&M]) -> bool {
+        (self.goal)(machines)
     }
 }
 

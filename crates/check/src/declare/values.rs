@@ -4,29 +4,42 @@ use std::array::from_fn;
 use std::hash::BuildHasher;
 use std::sync::OnceLock;
 
-use althing::machine::Machine;
-use althing::observe::{Cause, History, Step};
-use althing::outbox::Op;
 use foldhash::quality::FixedState;
 
+use crate::base::erased::Erased;
 use crate::base::intern::Interner;
+use crate::declare::erased::{AnyCell, AnyStep, AnyStimulus, OpList};
 use crate::declare::linearizable::Monitor;
-use crate::faults::cell::{Cell, Stimulus};
 use crate::faults::crash_point::CrashPoints;
 use crate::faults::network::MAX_NODES;
 use crate::space::behaviour::Life;
 use crate::space::messages::BITS;
 
 /// Every distinct value so far. Equal values have equal numbers.
-pub(crate) struct Values<M: Machine, H> {
-    pub(crate) cells: Cells<M>,
-    pub(crate) stimuli: Stimuli<M>,
-    pub(crate) histories: Interner<(H, Monitor)>,
-    deeds: boxcar::Vec<Deed<M>>,
+pub(crate) struct Values {
+    pub(crate) cells: Cells,
+    pub(crate) stimuli: Stimuli,
+    pub(crate) histories: Interner<Observers>,
+    deeds: boxcar::Vec<Deed>,
+}
+
+/// Everything that remembers the past.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Observers {
+    /// The cluster's [`History`](althing::observe::History).
+    pub(crate) history: Erased,
+    pub(crate) monitor: Monitor,
+}
+
+impl Observers {
+    /// A hash of the observers, together with these hashes of the cells.
+    pub(crate) fn fingerprint(&self, cells: &[u64]) -> u64 {
+        FixedState::default().hash_one((cells, self))
+    }
 }
 
 /// What a node did in one step.
-pub(crate) struct Deed<M: Machine> {
+pub(crate) struct Deed {
     /// The node's cell before.
     pub(crate) before: u32,
     /// What happened to it. `None` is a start if the node was not running, and otherwise the moment between two steps.
@@ -35,24 +48,32 @@ pub(crate) struct Deed<M: Machine> {
     pub(crate) after: u32,
     /// The operations that were performed: all that the step asked for, or only the first ones if the
     /// node crashed.
-    pub(crate) performed: Vec<Op<M>>,
+    pub(crate) performed: OpList,
     /// The operations as an observer sees them, if that differs: each write appears when it reaches the
     /// disk.
-    pub(crate) seen: Option<Vec<Op<M>>>,
-    /// If the node crashed, the machine that was lost, and the operations of the restart.
-    pub(crate) crashed: Option<Box<(M, Vec<Op<M>>)>>,
+    pub(crate) seen: Option<Box<OpList>>,
+    /// `None` unless the node crashed.
+    pub(crate) crashed: Option<Box<Crash>>,
     /// Where a crash can interrupt it.
     pub(crate) points: OnceLock<CrashPoints>,
 }
 
-impl<M: Machine> Deed<M> {
+/// The end of a deed in which the node crashed.
+pub(crate) struct Crash {
+    /// A cell with the machine that was lost.
+    pub(crate) memory: u32,
+    /// The operations of the restart.
+    pub(crate) restart: OpList,
+}
+
+impl Deed {
     /// A deed without any effect.
     pub(crate) fn empty(before: u32, stimulus: Option<u32>) -> Self {
         Self {
             before,
             stimulus,
             after: before,
-            performed: Vec::new(),
+            performed: OpList::default(),
             seen: None,
             crashed: None,
             points: OnceLock::new(),
@@ -60,7 +81,7 @@ impl<M: Machine> Deed<M> {
     }
 }
 
-impl<M: Machine, H: History<M>> Values<M, H> {
+impl Values {
     pub(crate) fn new(nodes: usize) -> Self {
         Self {
             cells: Cells(Interner::new()),
@@ -92,61 +113,43 @@ impl<M: Machine, H: History<M>> Values<M, H> {
         self.deeds.count()
     }
 
-    pub(crate) fn deed(&self, number: u32) -> &Deed<M> {
+    pub(crate) fn deed(&self, number: u32) -> &Deed {
         &self.deeds[number as usize]
     }
 
     /// Stores a deed and returns its number.
-    pub(crate) fn add(&self, deed: Deed<M>) -> u32 {
+    pub(crate) fn add(&self, deed: Deed) -> u32 {
         u32::try_from(self.deeds.push(deed)).expect("fewer than 2^32 deeds")
     }
 
     /// A deed up to its crash, as an observer sees it.
-    pub(crate) fn step<'a>(&'a self, deed: &'a Deed<M>) -> Step<'a, M> {
+    pub(crate) fn step<'a>(&'a self, deed: &'a Deed) -> AnyStep<'a> {
         let before = self.cells.get(deed.before);
-        Step {
+        AnyStep {
             node: before.node,
-            cause: deed.stimulus.map_or(Cause::Restart, |it| Cause::Event(&self.stimuli.get(it).event)),
-            before: &before.machine,
-            disk: &before.disk,
-            performed: deed.seen.as_ref().unwrap_or(&deed.performed),
-            after: deed.crashed.as_deref().map_or(&self.cells.get(deed.after).machine, |(memory, _)| memory),
+            cause: deed.stimulus.map(|stimulus| self.stimuli.get(stimulus)),
+            before,
+            disk: None,
+            performed: deed.seen.as_deref().unwrap_or(&deed.performed).all(),
+            after: self.cells.get(deed.crashed.as_deref().map_or(deed.after, |crash| crash.memory)),
             crashed: deed.crashed.is_some(),
-        }
-    }
-
-    /// Shows the restart that ends a deed, if there is one.
-    pub(crate) fn show_restart(&self, deed: &Deed<M>, see: &mut dyn FnMut(&Step<'_, M>)) {
-        let Some((memory, performed)) = deed.crashed.as_deref() else { return };
-        if self.cells.life(deed.after).is_running() {
-            let Cell { node, machine: after, .. } = self.cells.get(deed.after);
-            let disk = &self.step(deed).disk_after();
-            see(&Step {
-                node: *node,
-                cause: Cause::Restart,
-                before: memory,
-                disk,
-                performed,
-                after,
-                crashed: false,
-            });
         }
     }
 }
 
-/// The states of nodes, by number. [`Cell`] is released and cannot gain a field, so its [`Life`] is kept next to it.
-pub(crate) struct Cells<M: Machine>(Interner<(Cell<M>, Life)>);
+/// The states of nodes, by number. [`Cell`](crate::Cell) is released and cannot gain a field, so its [`Life`] is kept next to it.
+pub(crate) struct Cells(Interner<(AnyCell, Life)>);
 
-impl<M: Machine> Cells<M> {
-    pub(crate) fn intern(&self, cell: Cell<M>, life: Life) -> u32 {
+impl Cells {
+    pub(crate) fn intern(&self, cell: AnyCell, life: Life) -> u32 {
         self.0.intern((cell, life))
     }
 
-    pub(crate) fn get(&self, number: u32) -> &Cell<M> {
+    pub(crate) fn get(&self, number: u32) -> &AnyCell {
         &self.0.get(number).0
     }
 
-    pub(crate) fn try_get(&self, number: u32) -> Option<&Cell<M>> {
+    pub(crate) fn try_get(&self, number: u32) -> Option<&AnyCell> {
         self.0.try_get(number).map(|(cell, _)| cell)
     }
 
@@ -161,12 +164,12 @@ impl<M: Machine> Cells<M> {
 
 /// Everything that can happen to a node, by number. The nodes take turns, 64 numbers each, so that a
 /// word of bits only has messages to one node.
-pub(crate) struct Stimuli<M: Machine> {
+pub(crate) struct Stimuli {
     /// For each node, what can happen to it, and which [copy](crate::space::copies) of a message that is.
-    of_node: Vec<Interner<(Stimulus<M>, u16)>>,
+    of_node: Vec<Interner<(AnyStimulus, u16)>>,
 }
 
-impl<M: Machine> Stimuli<M> {
+impl Stimuli {
     fn new(nodes: usize) -> Self {
         Self { of_node: (0..nodes).map(|_| Interner::new()).collect() }
     }
@@ -175,24 +178,24 @@ impl<M: Machine> Stimuli<M> {
     ///
     /// # Panics
     /// If its node does not exist.
-    pub(crate) fn intern(&self, stimulus: Stimulus<M>) -> u32 {
+    pub(crate) fn intern(&self, stimulus: AnyStimulus) -> u32 {
         self.intern_copy(stimulus, 0)
     }
 
     /// The number of a copy of a message. Copy 0 is the message itself.
-    pub(crate) fn intern_copy(&self, stimulus: Stimulus<M>, nth: u16) -> u32 {
+    pub(crate) fn intern_copy(&self, stimulus: AnyStimulus, nth: u16) -> u32 {
         let (node, nodes) = (stimulus.node.get(), self.of_node.len() as u32);
         let local = self.of_node[stimulus.node.index()].intern((stimulus, nth));
         (local / BITS * nodes + node) * BITS + local % BITS
     }
 
     /// The stimulus with this number.
-    pub(crate) fn get(&self, number: u32) -> &Stimulus<M> {
+    pub(crate) fn get(&self, number: u32) -> &AnyStimulus {
         &self.get_copy(number).0
     }
 
     /// The stimulus with this number, and which copy it is.
-    pub(crate) fn get_copy(&self, number: u32) -> &(Stimulus<M>, u16) {
+    pub(crate) fn get_copy(&self, number: u32) -> &(AnyStimulus, u16) {
         let (word, nodes) = (number / BITS, self.of_node.len() as u32);
         self.of_node[(word % nodes) as usize].get(word / nodes * BITS + number % BITS)
     }

@@ -180,19 +180,6 @@ impl<M: Symmetric> Relabel for Stimulus<M> {
     }
 }
 
-/// How to rename nodes in everything that belongs to a cluster.
-pub(crate) struct Renamer<M: Machine, H> {
-    pub(crate) cell: fn(&Cell<M>, &Renaming) -> Cell<M>,
-    pub(crate) stimulus: fn(&Stimulus<M>, &Renaming) -> Stimulus<M>,
-    pub(crate) history: fn(&H, &Renaming) -> H,
-}
-
-impl<M: Symmetric, H: Relabel> Renamer<M, H> {
-    pub(crate) fn new() -> Self {
-        Self { cell: Cell::relabel, stimulus: Stimulus::relabel, history: H::relabel }
-    }
-}
-
 /// A value that can be written as JSON and read back.
 pub trait Written: Serialize + DeserializeOwned {}
 
@@ -227,68 +214,65 @@ pub(crate) struct Codecs<M: Machine> {
 
 impl<M: Machine> Codecs<M> {
     /// As text that cannot be read back.
-    pub(crate) fn words() -> Self {
-        Self {
-            message: Codec::WORDS,
-            timer: Codec::WORDS,
-            input: Codec::WORDS,
-            write: Codec::WORDS,
-            output: Codec::WORDS,
-        }
-    }
+    pub(crate) const WORDS: Self = Self {
+        message: Codec::WORDS,
+        timer: Codec::WORDS,
+        input: Codec::WORDS,
+        write: Codec::WORDS,
+        output: Codec::WORDS,
+    };
 
     pub(crate) fn event(&self, event: &Event<M>) -> trace::Event {
         match event {
             Event::Message { from, message } => {
-                trace::Event::Message { from: *from, message: (self.message.write)(message) }
+                trace::Event::Message { from: *from, message: self.message.write(message) }
             }
-            Event::Timer(timer) => trace::Event::Timer((self.timer.write)(timer)),
-            Event::Input(input) => trace::Event::Input((self.input.write)(input)),
+            Event::Timer(timer) => trace::Event::Timer(self.timer.write(timer)),
+            Event::Input(input) => trace::Event::Input(self.input.write(input)),
         }
     }
 
     pub(crate) fn read_event(&self, event: &trace::Event) -> Result<Event<M>, String> {
         Ok(match event {
             trace::Event::Message { from, message } => {
-                Event::Message { from: *from, message: (self.message.read)(message)? }
+                Event::Message { from: *from, message: self.message.read(message)? }
             }
-            trace::Event::Timer(timer) => Event::Timer((self.timer.read)(timer)?),
-            trace::Event::Input(input) => Event::Input((self.input.read)(input)?),
+            trace::Event::Timer(timer) => Event::Timer(self.timer.read(timer)?),
+            trace::Event::Input(input) => Event::Input(self.input.read(input)?),
         })
     }
 
     pub(crate) fn effect(&self, op: &Op<M>) -> Effect {
         match op {
-            Op::Write(write) => Effect::Write((self.write.write)(write)),
+            Op::Write(write) => Effect::Write(self.write.write(write)),
             Op::Sync => Effect::Sync,
-            Op::Send { to, message } => Effect::Send { to: *to, message: (self.message.write)(message) },
-            Op::Arm(timer) => Effect::Arm((self.timer.write)(timer)),
-            Op::Disarm(timer) => Effect::Disarm((self.timer.write)(timer)),
-            Op::Output(output) => Effect::Output((self.output.write)(output)),
+            Op::Send { to, message } => Effect::Send { to: *to, message: self.message.write(message) },
+            Op::Arm(timer) => Effect::Arm(self.timer.write(timer)),
+            Op::Disarm(timer) => Effect::Disarm(self.timer.write(timer)),
+            Op::Output(output) => Effect::Output(self.output.write(output)),
         }
     }
 
-    pub(crate) fn read_effect(&self, effect: &Effect) -> Result<Op<M>, String> {
+    /// Reads an effect, and writes it as this machine would.
+    pub(crate) fn rewrite_effect(&self, effect: &Effect) -> Result<Effect, String> {
         Ok(match effect {
-            Effect::Write(write) => Op::Write((self.write.read)(write)?),
-            Effect::Sync => Op::Sync,
-            Effect::Send { to, message } => Op::Send { to: *to, message: (self.message.read)(message)? },
-            Effect::Arm(timer) => Op::Arm((self.timer.read)(timer)?),
-            Effect::Disarm(timer) => Op::Disarm((self.timer.read)(timer)?),
-            Effect::Output(output) => Op::Output((self.output.read)(output)?),
+            Effect::Write(write) => Effect::Write(self.write.rewrite(write)?),
+            Effect::Sync => Effect::Sync,
+            Effect::Send { to, message } => Effect::Send { to: *to, message: self.message.rewrite(message)? },
+            Effect::Arm(timer) => Effect::Arm(self.timer.rewrite(timer)?),
+            Effect::Disarm(timer) => Effect::Disarm(self.timer.rewrite(timer)?),
+            Effect::Output(output) => Effect::Output(self.output.rewrite(output)?),
         })
     }
 }
 
 impl<M: Traceable> Codecs<M> {
     /// As JSON.
-    pub(crate) fn json() -> Self {
-        Self {
-            message: Codec::JSON,
-            timer: Codec::JSON,
-            input: Codec::JSON,
-            write: Codec::JSON,
-            output: Codec::JSON,
-        }
-    }
+    pub(crate) const JSON: Self = Self {
+        message: Codec::JSON,
+        timer: Codec::JSON,
+        input: Codec::JSON,
+        write: Codec::JSON,
+        output: Codec::JSON,
+    };
 }

@@ -74,7 +74,7 @@ impl<M: Machine> Host<M> {
     ) -> Vec<Op<M>> {
         ops.clear();
         if let Event::Timer(timer) = &event {
-            if self.late(cell).any(|late| late == *timer) {
+            if self.is_late_expiry(cell, timer) {
                 cell.stopped.retain(|stopped| stopped != timer);
             } else {
                 cell.disarm(timer);
@@ -200,33 +200,14 @@ impl<M: Machine> Host<M> {
         self.window(node, timer).map(Window::clock)
     }
 
-    /// The timers of a cell that may expire now, and whether each has a deadline.
-    pub(crate) fn open<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = (M::Timer, bool)> + 'a {
-        cell.timers.iter().enumerate().filter_map(|(place, timer)| {
-            let Some(window) = self.window(cell.node, timer) else { return Some((*timer, false)) };
-            window.is_open(cell.clocks[place]).then_some((*timer, window.has_deadline()))
-        })
-    }
-
-    /// The timers whose next expiry would be an old one. If the running timer may expire too, the machine cannot tell the
+    /// Whether the next expiry of this timer would be an old one. If the running timer may expire too, the machine cannot tell the
     /// two apart. Then the running one goes first, which loses no run, because the old expiry can follow at any time.
-    pub(crate) fn late<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = M::Timer> + 'a {
-        cell.stopped.iter().copied().filter(|timer| self.open(cell).all(|(open, _)| open != *timer))
-    }
-
-    /// The timers of a cell that may expire now, but could not before the last tick.
-    pub(crate) fn just_open<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = M::Timer> + 'a {
-        cell.timers.iter().zip(&cell.clocks).filter_map(|(timer, clock)| {
-            self.window(cell.node, timer)?.has_just_opened(*clock).then_some(*timer)
-        })
-    }
-
-    /// The timers of a cell that must expire now.
-    pub(crate) fn overdue<'a>(&'a self, cell: &'a Cell<M>) -> impl Iterator<Item = M::Timer> + 'a {
-        cell.timers.iter().zip(&cell.clocks).filter_map(|(timer, clock)| {
-            let window = self.window(cell.node, timer)?;
-            window.is_due(*clock).then_some(*timer)
-        })
+    pub(crate) fn is_late_expiry(&self, cell: &Cell<M>, timer: &M::Timer) -> bool {
+        if cell.stopped.binary_search(timer).is_err() {
+            return false;
+        }
+        let Ok(place) = cell.timers.binary_search(timer) else { return true };
+        matches!(self.window(cell.node, timer), Some(window) if !window.is_open(cell.clocks[place]))
     }
 }
 

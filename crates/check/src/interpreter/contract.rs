@@ -1,16 +1,14 @@
 //! The property `Contract`: see [`Cluster::new`](crate::Cluster::new).
 
+use std::fmt::Debug;
 use std::sync::atomic::Ordering;
 
-use althing::machine::Machine;
-use althing::node::NodeId;
-use althing::observe::History;
-use althing::outbox::Op;
+use althing::node::{NodeId, NodeSet};
 
 use crate::base::panics::catch;
 use crate::base::unflushed;
-use crate::faults::cell::Cell;
 use crate::interpreter::Interpreter;
+use crate::interpreter::machines::Ran;
 use crate::trace::describe_effects;
 
 /// A step with two equally likely outcomes passes this many runs once in 5·10¹¹ checks.
@@ -19,15 +17,12 @@ const MAX_RUNS: usize = 40;
 /// The `n`th distinct step of a search runs `RUN_BUDGET / n` times, but at least twice.
 const RUN_BUDGET: usize = 4096;
 
-/// A node after a step or a start, and the operations that it asks for.
-pub(super) type Ran<M> = (Cell<M>, Vec<Op<M>>);
-
-impl<M: Machine, H: History<M>> Interpreter<M, H> {
+impl Interpreter {
     /// Runs a step or a start several times. Its outcome is reused, so it must always be the same.
     ///
     /// # Errors
     /// The panic, or two outcomes that differ.
-    pub(super) fn repeated(&self, run: &dyn Fn() -> Ran<M>) -> Result<Ran<M>, String> {
+    pub(super) fn repeated(&self, run: &dyn Fn() -> Ran) -> Result<Ran, String> {
         let runs = match self.is_thorough.load(Ordering::Relaxed) {
             true => (RUN_BUDGET / (self.values.deeds() + 1)).clamp(2, MAX_RUNS),
             false => 2,
@@ -37,7 +32,7 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
         self.note_unflushed();
         for _ in 1..runs {
             let again = catch(run)?;
-            if again != once {
+            if again.0 != once.0 || !self.machines.are_equal(again.1.all(), once.1.all()) {
                 return Err(self.difference(&once, &again));
             }
         }
@@ -55,10 +50,14 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
     }
 
     #[cold]
-    fn difference(&self, once: &Ran<M>, again: &Ran<M>) -> String {
-        let told = |(cell, ops): &Ran<M>| {
-            let effects: Vec<_> = ops.iter().map(|op| self.cluster.codecs.effect(op)).collect();
-            format!("does: {}; now: {:?}", describe_effects(&effects, true), cell.machine)
+    fn difference(&self, once: &Ran, again: &Ran) -> String {
+        let told = |(cell, ops): &Ran| {
+            let effects = self.machines.write_effects(ops.all());
+            format!(
+                "does: {}; now: {:?}",
+                describe_effects(&effects, true),
+                self.machines.parts(cell).machine
+            )
         };
         let mut both = [told(once), told(again)];
         both.sort();
@@ -68,32 +67,26 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
              one run {one}\nanother {other}"
         )
     }
+}
 
-    /// What is wrong with these operations, or with the node after them.
-    pub(super) fn broken_contract(&self, after: &Cell<M>, ops: &[Op<M>]) -> Option<String> {
-        let node = after.node;
-        self.misdirected(node, ops).or_else(|| {
-            match catch(|| (after.machine.durable(), after.disk_at_last())) {
-                Ok((durable, disk)) => (durable != disk).then(|| {
-                    format!(
-                        "durable() of {node} returns {durable:?}, but its writes leave {disk:?} on the disk; \
-                     change durable state only with Persistent::record"
-                    )
-                }),
-                Err(panic) => Some(format!("durable() or Durable::apply {panic}")),
-            }
-        })
+/// Describes a message that a node sends to itself, or to a node that does not exist.
+pub(super) fn misdirected(node: NodeId, message: &dyn Debug, to: NodeId, nodes: usize) -> String {
+    if to == node {
+        return format!("{node} sends {message:?} to itself");
     }
+    let all = NodeSet::first(nodes as u8);
+    format!("{node} sends {message:?} to {to}, which does not exist: the nodes are {all:?}")
+}
 
-    /// The first message that this node sends to itself, or to a node that does not exist.
-    pub(super) fn misdirected(&self, node: NodeId, ops: &[Op<M>]) -> Option<String> {
-        ops.iter().find_map(|op| match op {
-            Op::Send { to, message } if *to == node => Some(format!("{node} sends {message:?} to itself")),
-            Op::Send { to, message } if to.index() >= self.settings.nodes => {
-                let all = self.cluster.nodes();
-                Some(format!("{node} sends {message:?} to {to}, which does not exist: the nodes are {all:?}"))
-            }
-            Op::Send { .. } | Op::Write(_) | Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => None,
-        })
-    }
+/// Describes a machine whose durable state differs from its disk.
+pub(super) fn unrecorded(node: NodeId, durable: &dyn Debug, disk: &dyn Debug) -> String {
+    format!(
+        "durable() of {node} returns {durable:?}, but its writes leave {disk:?} on the disk; \
+         change durable state only with Persistent::record"
+    )
+}
+
+/// Runs a comparison of a machine's durable state with its disk. A panic in it breaks the contract too.
+pub(super) fn guard_durable(compare: &dyn Fn() -> Option<String>) -> Option<String> {
+    catch(compare).unwrap_or_else(|panic| Some(format!("durable() or Durable::apply {panic}")))
 }

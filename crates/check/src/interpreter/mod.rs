@@ -1,43 +1,44 @@
 //! Runs the machines of a cluster for a [`Space`](crate::Space), which knows them only by number.
 //!
-//! Only this module, [`values`](crate::values) and what they call are compiled separately for each type
-//! of machine. A space asks each question only once, so only what a [live run](live) calls needs to be fast.
+//! The interpreter has no type parameters, so it is compiled once. It holds the machines as [erased](crate::declare::erased)
+//! values, and calls them through the trait [`Machines`]. Only [`typed`] is compiled for each type of machine.
 
 mod contract;
 mod crashes;
 pub mod foreign;
-mod live;
+mod machines;
 mod observe;
-mod offers;
 mod start;
 mod states;
 mod step;
 mod timers;
+mod typed;
 pub(crate) mod world;
 
 use std::collections::BTreeSet;
-use std::mem::discriminant;
+use std::fmt::Debug;
 use std::sync::atomic::{self, AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
-use althing::machine::{Event, Machine};
 use althing::node::{NodeId, NodeSet};
-use althing::observe::History;
-use althing::outbox::Op;
 use althing::relabel::{Relabel, Renaming};
 use parking_lot::Mutex;
 
+use crate::base::erased::Erased;
 use crate::base::intern::{Memo, Places};
 use crate::base::panics::catch;
 use crate::base::signature::Signature;
-use crate::declare::cluster::Cluster;
+use crate::declare::erased::{AnyCell, AnyStimulus, EventKind, Ops, Renamer};
 use crate::declare::linearizable::Monitor;
-use crate::declare::values::Values;
-use crate::faults::cell::{Cell, Renamer, Stimulus};
+use crate::declare::options::Options;
+use crate::declare::property::PropertyKind;
+use crate::declare::values::{Observers, Values};
 use crate::faults::crash_point::CrashPoints;
 use crate::faults::network::MAX_NODES;
 use crate::faults::time::Window;
-use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Restart, Sends, Started};
+use crate::interpreter::machines::{CellParts, Machines, Question, Sink};
+use crate::space::Space;
+use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Restart, Sends, Source, Started};
 use crate::space::live::LiveNodes;
 use crate::space::messages::Messages;
 use crate::space::settings::Settings;
@@ -45,12 +46,16 @@ use crate::space::state::Nodes;
 use crate::trace;
 use crate::trace::{Effect, Line};
 
-pub(crate) struct Interpreter<M: Machine, H: History<M>> {
-    pub(crate) cluster: Arc<Cluster<M, H>>,
+pub(crate) struct Interpreter {
+    machines: Arc<dyn Machines>,
+    options: Arc<Options>,
     settings: Settings,
-    pub(crate) values: Values<M, H>,
-    /// The inputs that the application may give, as the environment sees them.
-    inputs: Vec<Event<M>>,
+    values: Values,
+    /// The properties of steps, and those of single nodes, as bits.
+    of_steps: u64,
+    of_nodes: u64,
+    /// Whether the cluster says anything about liveness.
+    has_liveness: bool,
     /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
     /// For each history, the invariants that are true of it without a look at the nodes, as bits.
@@ -63,92 +68,98 @@ pub(crate) struct Interpreter<M: Machine, H: History<M>> {
     ignores_digests: bool,
     caveats: Mutex<BTreeSet<String>>,
     /// Something that can happen in this cluster, to find out how properties treat a first start.
-    any_event: OnceLock<Event<M>>,
-    /// The machines after their first starts, to find out whether the history looks at them.
-    first_machines: OnceLock<Vec<M>>,
+    any_event: OnceLock<AnyStimulus>,
+    /// The cells after their first starts, to find out whether the history looks at their machines.
+    first_cells: OnceLock<Vec<AnyCell>>,
 }
 
-impl<M: Machine, H: History<M>> Interpreter<M, H> {
-    pub(crate) fn new(cluster: Arc<Cluster<M, H>>) -> Self {
-        let settings = cluster.settings();
-        let (values, is_thorough) = (Values::new(settings.nodes), AtomicBool::new(false));
-        let has_looked = settings.claims.iter().map(|_| AtomicBool::new(false)).collect();
-        Self {
-            values,
-            inputs: cluster.inputs.iter().cloned().map(Event::Input).collect(),
-            cluster,
-            settings,
-            recovers: Memo::new(),
-            true_of_history: Places::default(),
-            has_looked,
-            is_thorough,
-            ignores_digests: false,
-            caveats: Mutex::default(),
-            any_event: OnceLock::new(),
-            first_machines: OnceLock::new(),
-        }
+impl Interpreter {
+    fn of(options: Box<Options>, machines: Arc<dyn Machines>) -> Arc<Self> {
+        Self::new(options.into(), machines, false)
     }
 
-    pub(crate) fn settings(&self) -> &Settings {
-        &self.settings
+    fn new(options: Arc<Options>, machines: Arc<dyn Machines>, ignores_digests: bool) -> Arc<Self> {
+        let settings = options.settings();
+        Arc::new(Self {
+            machines,
+            values: Values::new(settings.nodes),
+            of_steps: options.bits_of(PropertyKind::Step),
+            of_nodes: options.bits_of(PropertyKind::Node),
+            has_liveness: options.has_liveness(),
+            recovers: Memo::new(),
+            true_of_history: Places::default(),
+            has_looked: settings.claims.iter().map(|_| AtomicBool::new(false)).collect(),
+            is_thorough: AtomicBool::new(false),
+            ignores_digests,
+            caveats: Mutex::default(),
+            any_event: OnceLock::new(),
+            first_cells: OnceLock::new(),
+            options,
+            settings,
+        })
+    }
+
+    fn space(self: Arc<Self>) -> Space {
+        Space::new(self.settings.clone(), self)
     }
 
     /// The numbers of these values. Places of nodes that do not exist are 0.
-    pub(crate) fn intern(&self, cells: Vec<Cell<M>>, history: (H, Monitor)) -> Nodes {
+    fn intern(&self, cells: Vec<AnyCell>, history: Erased) -> Nodes {
         let mut numbers = [0; MAX_NODES];
         for (number, cell) in numbers.iter_mut().zip(cells) {
-            *number = self.intern_running(cell, &[]);
+            *number = self.intern_running(cell, Ops::default());
         }
-        Nodes { cells: numbers, history: self.values.histories.intern(history), opening: 0 }
+        let observers = Observers { history, monitor: Monitor::default() };
+        Nodes { cells: numbers, history: self.values.histories.intern(observers), opening: 0 }
     }
 
-    fn running(&self, cells: &[u32], up: NodeSet) -> Vec<&M> {
-        up.iter().map(|node| &self.values.cells.get(cells[node.index()]).machine).collect()
+    /// The numbers of the stimuli that `produce` passes to its sink.
+    fn numbered(&self, produce: &dyn Fn(Sink<'_>)) -> Vec<u32> {
+        let mut numbers = Vec::new();
+        self.add_numbered(&mut numbers, produce);
+        numbers
     }
 
-    fn timers(&self, node: NodeId, timers: impl Iterator<Item = M::Timer>) -> Vec<u32> {
-        let stimulus = |timer| Stimulus { node, event: Event::Timer(timer) };
-        timers.map(|timer| self.values.stimuli.intern(stimulus(timer))).collect()
+    fn add_numbered(&self, numbers: &mut Vec<u32>, produce: &dyn Fn(Sink<'_>)) {
+        produce(&mut |stimulus| numbers.push(self.values.stimuli.intern(stimulus)));
     }
 
-    fn choices(&self, cell: &Cell<M>) -> Vec<M::Input> {
-        self.cluster.choices.as_ref().map_or_else(Vec::new, |choices| choices(&cell.machine))
+    fn nodes(&self) -> NodeSet {
+        NodeSet::first(self.settings.nodes as u8)
     }
 
-    fn is_declared_dead(&self, event: &Event<M>, receiver: &M) -> bool {
-        match (event, &self.cluster.dead) {
-            // A message of a foreign node is dead only for the digest.
-            (Event::Message { from, message }, Some(dead)) if !self.ignores_digests => {
-                dead(message, *from, receiver)
-            }
-            (Event::Message { .. } | Event::Timer(_) | Event::Input(_), _) => false,
-        }
+    fn empty_observers(&self) -> Observers {
+        Observers { history: self.machines.empty_history(), monitor: Monitor::default() }
     }
 
-    fn renamer(&self) -> &Renamer<M, H> {
-        self.cluster.renamer.as_ref().expect("only symmetric clusters are renamed")
+    fn renamer(&self) -> Renamer {
+        self.options.renamer.expect("only symmetric clusters are renamed")
     }
 
     fn note(&self, caveat: &str) {
         self.caveats.lock().insert(caveat.to_owned());
     }
 
-    fn describe_machine(&self, machine: &M) -> String {
-        catch(|| (self.cluster.describe)(machine)).unwrap_or_else(|panic| format!("(describe {panic})"))
+    fn describe_machine(&self, cell: &AnyCell) -> String {
+        catch(|| self.machines.describe(cell)).unwrap_or_else(|panic| format!("(describe {panic})"))
     }
 }
 
-impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
+fn debug(value: &dyn Debug) -> String {
+    format!("{value:?}")
+}
+
+impl Behaviour for Interpreter {
     fn anew(&self) -> Arc<dyn Behaviour> {
-        Arc::new(Self { ignores_digests: self.ignores_digests, ..Self::new(self.cluster.clone()) })
+        Self::new(self.options.clone(), self.machines.clone(), self.ignores_digests)
     }
 
     fn without_digests(&self) -> Arc<dyn Behaviour> {
-        Arc::new(Self { ignores_digests: true, ..Self::new(self.cluster.clone()) })
+        Self::new(self.options.clone(), self.machines.clone(), true)
     }
 
     fn live(self: Arc<Self>, nodes: &Nodes) -> Box<dyn LiveNodes> {
-        Box::new(live::Live::new(self, nodes))
+        self.machines.clone().live(self, nodes)
     }
 
     fn census(&self) -> u64 {
@@ -172,16 +183,11 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn prologue(&self) -> Vec<u32> {
-        let prologue = self.cluster.prologue.iter();
-        let stimulus = |(node, event): &(NodeId, Event<M>)| Stimulus { node: *node, event: event.clone() };
-        prologue.map(|event| self.values.stimuli.intern(stimulus(event))).collect()
+        self.numbered(&|add| self.options.prologue.iter().cloned().for_each(add))
     }
 
     fn first(&self) -> Vec<u32> {
-        let first = self.cluster.first.iter();
-        let stimulus =
-            |(node, input): &(NodeId, M::Input)| Stimulus { node: *node, event: Event::Input(input.clone()) };
-        first.map(|first| self.values.stimuli.intern(stimulus(first))).collect()
+        self.numbered(&|add| self.options.first.iter().cloned().for_each(add))
     }
 
     fn unstarted(&self, cell: u32) -> u32 {
@@ -189,7 +195,8 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn inputs(&self) -> Vec<trace::Event> {
-        self.inputs.iter().map(|input| self.cluster.codecs.event(input)).collect()
+        let inputs = (0..self.settings.inputs).map(|index| self.machines.input(index, NodeId::default()));
+        inputs.map(|input| self.machines.write_event(&input)).collect()
     }
 
     fn step(&self, cell: u32, stimulus: Option<u32>) -> Outcome {
@@ -213,29 +220,40 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn timers_of(&self, cell: u32) -> Vec<u32> {
-        let cell = self.values.cells.get(cell);
-        self.timers(cell.node, cell.timers.iter().copied())
+        self.numbered(&|add| self.machines.armed(self.values.cells.get(cell), add))
     }
 
     fn has_writes_behind(&self, cell: u32) -> bool {
-        self.values.cells.get(cell).unsynced() > 0
+        self.machines.parts(self.values.cells.get(cell)).unsynced() > 0
     }
 
     fn has_instant_timer(&self, cell: u32) -> bool {
-        let (cell, host) = (self.values.cells.get(cell), &self.cluster.host);
-        host.overdue(cell).any(|timer| host.clock(cell.node, &timer) == Some(0))
+        let mut is_found = false;
+        self.machines.offer(self.values.cells.get(cell), Source::Overdue, &mut |timer| {
+            is_found |= self.machines.window(&timer).map(Window::clock) == Some(0);
+        });
+        is_found
     }
 
     fn offers(&self, cell: u32) -> Offers {
         if self.life(cell) == Life::Offline {
             return Offers::default();
         }
-        self.all_offers(self.values.cells.get(cell))
+        let from =
+            |source| self.numbered(&|add| self.machines.offer(self.values.cells.get(cell), source, add));
+        // Searches on disk rely on the order in which stimuli get their numbers.
+        Offers {
+            events: [from(Source::Timer), from(Source::Input)].concat(),
+            late: from(Source::Late),
+            choices: from(Source::Choice),
+            due: from(Source::Due).pop(),
+            overdue: from(Source::Overdue),
+        }
     }
 
     fn tick(&self, cell: u32) -> u32 {
         let mut ticked = self.values.cells.get(cell).clone();
-        ticked.tick();
+        self.machines.tick(&mut ticked);
         self.values.cells.intern(ticked, self.life(cell))
     }
 
@@ -271,43 +289,45 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
         let deed = self.values.deed(deed);
         let sent = |ops| self.sent_by(self.values.cells.get(deed.before).node, ops);
         Sends {
-            before_crash: sent(&deed.performed),
-            at_restart: deed.crashed.as_deref().map(|(_, ops)| sent(ops)),
+            before_crash: sent(deed.performed.all()),
+            at_restart: deed.crashed.as_deref().map(|crash| sent(crash.restart.all())),
         }
     }
 
     fn sender(&self, stimulus: u32) -> Option<NodeId> {
-        match &self.values.stimuli.get(stimulus).event {
-            Event::Message { from, .. } => Some(*from),
-            Event::Timer(_) | Event::Input(_) => None,
+        match self.values.stimuli.get(stimulus).kind {
+            EventKind::Message { from } => Some(from),
+            EventKind::Timer | EventKind::Input => None,
         }
     }
 
     fn is_timer(&self, stimulus: u32) -> bool {
-        matches!(self.values.stimuli.get(stimulus).event, Event::Timer(_))
+        self.values.stimuli.get(stimulus).kind == EventKind::Timer
     }
 
     fn has_deadline(&self, stimulus: u32) -> bool {
-        let Stimulus { node, event: Event::Timer(timer) } = self.values.stimuli.get(stimulus) else {
-            return false;
-        };
-        self.cluster.host.window(*node, timer).is_some_and(Window::has_deadline)
+        self.is_with_deadline(self.values.stimuli.get(stimulus))
     }
 
     fn signature(&self, stimulus: u32) -> Signature {
-        Signature::of(&self.values.stimuli.get(stimulus).event)
+        self.machines.signature(self.values.stimuli.get(stimulus))
     }
 
     fn spends(&self, stimulus: u32) -> Option<usize> {
-        match &self.values.stimuli.get(stimulus).event {
-            Event::Message { .. } => None,
-            event @ (Event::Timer(_) | Event::Input(_)) => self.cluster.spent_by(event),
+        let stimulus = self.values.stimuli.get(stimulus);
+        match stimulus.kind {
+            EventKind::Message { .. } => None,
+            EventKind::Timer | EventKind::Input => {
+                self.machines.spends(stimulus, self.options.numbered_budgets.len())
+            }
         }
     }
 
     fn is_dead(&self, message: u32, cell: u32) -> bool {
-        let event = &self.values.stimuli.get(message).event;
-        self.life(cell) == Life::Up && self.is_declared_dead(event, &self.values.cells.get(cell).machine)
+        // A message of a foreign node is dead only for the digest.
+        !self.ignores_digests
+            && self.life(cell) == Life::Up
+            && self.machines.is_dead(self.values.stimuli.get(message), self.values.cells.get(cell))
     }
 
     fn is_true(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
@@ -338,8 +358,9 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn rename_history(&self, history: u32, renaming: &Renaming) -> u32 {
         let histories = &self.values.histories;
-        let (history, monitor) = histories.get(history);
-        histories.intern(((self.renamer().history)(history, renaming), monitor.relabel(renaming)))
+        let Observers { history, monitor } = histories.get(history);
+        let history = (self.renamer().history)(history, renaming);
+        histories.intern(Observers { history, monitor: monitor.relabel(renaming) })
     }
 
     fn calm(&self, cell: u32) -> CalmCell {
@@ -348,66 +369,57 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
 
     fn armed(&self, deed: u32) -> Vec<u32> {
         let deed = self.values.deed(deed);
-        let armed = deed.performed.iter().filter_map(|op| match op {
-            Op::Arm(timer) => Some(*timer),
-            Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Disarm(_) | Op::Output(_) => None,
-        });
-        self.timers(self.values.cells.get(deed.before).node, armed)
+        let node = self.values.cells.get(deed.before).node;
+        self.numbered(&|add| self.machines.timers_in(node, deed.performed.all(), false, add))
     }
 
     fn may_be_down(&self, node: NodeId) -> bool {
-        self.cluster.liveness.as_ref().is_some_and(|liveness| (liveness.may_be_down)(node))
+        self.machines.may_be_down(node)
     }
 
     fn may_be_first(&self, cells: &[u32], up: NodeSet, node: NodeId) -> bool {
-        let liveness = self.cluster.liveness.as_ref();
-        liveness.is_some_and(|liveness| (liveness.may_be_first)(&self.running(cells, up), node))
+        self.has_liveness && self.machines.ask(self, cells, up, Question::MayBeFirst(node))
     }
 
     fn has_reached(&self, goal: usize, cells: &[u32], up: NodeSet) -> bool {
-        let liveness = self.cluster.liveness.as_ref();
-        liveness.is_some_and(|liveness| (liveness.goals[goal].reached)(&self.running(cells, up)))
+        self.has_liveness && self.machines.ask(self, cells, up, Question::HasReached(goal))
     }
 
     fn recurs(&self, earlier: u32, later: u32) -> bool {
-        let mut cell = self.values.cells.get(later).clone();
-        let before = self.values.cells.get(earlier);
-        cell.stopped.retain(|timer| before.stopped.contains(timer));
-        cell == *before && self.life(earlier) == self.life(later)
+        let cells = &self.values.cells;
+        self.machines.recurs(cells.get(earlier), cells.get(later).clone())
+            && self.life(earlier) == self.life(later)
     }
 
     fn is_alike(&self, a: u32, b: u32, if_input: bool) -> bool {
-        let (a, b) = (self.values.stimuli.get(a), self.values.stimuli.get(b));
-        let events = match (&a.event, &b.event) {
-            (Event::Message { from: a, message: m }, Event::Message { from: b, message: n }) => {
-                a == b && discriminant(m) == discriminant(n)
-            }
-            (Event::Input(m), Event::Input(n)) => if_input && discriminant(m) == discriminant(n),
-            (Event::Message { .. } | Event::Timer(_) | Event::Input(_), _) => false,
-        };
-        a.node == b.node && events
+        let [a, b] = [a, b].map(|stimulus| self.values.stimuli.get(stimulus));
+        a.node == b.node
+            && a.kind == b.kind
+            && (if_input || a.kind != EventKind::Input)
+            && self.machines.have_same_variant(a, b)
     }
 
     fn describe(&self, cell: u32) -> String {
         match self.life(cell) {
             Life::Unstarted => trace::NOT_STARTED.into(),
             Life::Down | Life::Offline => trace::DOWN.into(),
-            Life::Up | Life::Beyond(_) => self.describe_machine(&self.values.cells.get(cell).machine),
+            Life::Up | Life::Beyond(_) => self.describe_machine(self.values.cells.get(cell)),
         }
     }
 
     fn describe_fully(&self, cell: u32) -> String {
         let cell = self.values.cells.get(cell);
-        let mut words = format!("{}: {}", cell.node, self.describe_machine(&cell.machine));
-        let armed: Vec<_> = cell.timers.iter().map(|timer| format!("{timer:?}")).collect();
+        let CellParts { disk, behind, behind_count, synced, clocks, .. } = self.machines.parts(cell);
+        let mut armed = Vec::new();
+        self.machines.armed(cell, &mut |timer| armed.push(debug(self.machines.contents(&timer))));
         let armed = if armed.is_empty() { "none".into() } else { armed.join(", ") };
-        words += &format!(" [disk {:?}; timers {armed}]", cell.disk);
-        if !cell.clocks.is_empty() {
-            words += &format!("\n  clocks, in ticks: {:?}", cell.clocks);
+        let mut words =
+            format!("{}: {} [disk {disk:?}; timers {armed}]", cell.node, self.describe_machine(cell));
+        if !clocks.is_empty() {
+            words += &format!("\n  clocks, in ticks: {clocks:?}");
         }
-        if !cell.behind.is_empty() {
-            words +=
-                &format!("\n  writes behind: {:?}, the first {} are on the disk", cell.behind, cell.synced);
+        if behind_count > 0 {
+            words += &format!("\n  writes behind: {behind:?}, the first {synced} are on the disk");
         }
         words
     }
@@ -417,23 +429,24 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn describe_history(&self, history: u32) -> String {
-        match (self.values.histories.get(history), &self.cluster.specification) {
-            ((history, _), None) => format!("{history:?}"),
-            ((history, monitor), Some(_)) => format!("{history:?} and, for linearizable(), {monitor:?}"),
+        let Observers { history, monitor } = self.values.histories.get(history);
+        match self.options.has_specification() {
+            true => format!("{history:?} and, for linearizable(), {monitor:?}"),
+            false => debug(history),
         }
     }
 
     fn event(&self, stimulus: u32) -> trace::Event {
-        self.cluster.codecs.event(&self.values.stimuli.get(stimulus).event)
+        self.machines.write_event(self.values.stimuli.get(stimulus))
     }
 
     fn effects(&self, deed: u32) -> Vec<Effect> {
-        self.values.deed(deed).performed.iter().map(|op| self.cluster.codecs.effect(op)).collect()
+        self.machines.write_effects(self.values.deed(deed).performed.all())
     }
 
     fn restart_effects(&self, deed: u32) -> Vec<Effect> {
-        let ops = self.values.deed(deed).crashed.as_ref().map_or(&[][..], |crashed| &crashed.1);
-        ops.iter().map(|op| self.cluster.codecs.effect(op)).collect()
+        let crash = self.values.deed(deed).crashed.as_deref();
+        crash.map(|crash| self.machines.write_effects(crash.restart.all())).unwrap_or_default()
     }
 
     fn windows(&self, deed: u32) -> Vec<(String, Window)> {
@@ -441,14 +454,13 @@ impl<M: Machine, H: History<M>> Behaviour for Interpreter<M, H> {
     }
 
     fn stimulus(&self, node: NodeId, event: &trace::Event) -> Option<u32> {
-        let event = self.cluster.codecs.read_event(event).ok()?;
-        let exists = node.index() < self.settings.nodes;
-        exists.then(|| self.values.stimuli.intern(Stimulus { node, event }))
+        let stimulus = self.machines.read_event(node, event).ok()?;
+        (node.index() < self.settings.nodes).then(|| self.values.stimuli.intern(stimulus))
     }
 
     fn read(&self, line: Line) -> Result<Line, String> {
-        let codecs = &self.cluster.codecs;
-        let event = |event: trace::Event| Ok(codecs.event(&codecs.read_event(&event)?));
-        line.try_map(&event, &|effect| Ok(codecs.effect(&codecs.read_effect(effect)?)))
+        let machines = &*self.machines;
+        let event = |event| Ok(machines.write_event(&machines.read_event(NodeId::default(), &event)?));
+        line.try_map(&event, &|effect| machines.rewrite_effect(effect))
     }
 }

@@ -1,90 +1,115 @@
 //! Evaluates the properties of states.
 
 use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
 
-use althing::machine::Machine;
-use althing::observe::History;
-
+use crate::base::erased::Erased;
 use crate::base::panics::catch;
 use crate::declare::linearizable::Monitor;
-use crate::declare::property::{Condition, InTransit, Scene, View};
-use crate::faults::cell::Cell;
+use crate::declare::property::{InTransit, PropertyKind};
+use crate::declare::values::Observers;
 use crate::interpreter::Interpreter;
-use crate::space::messages::Messages;
+use crate::interpreter::machines::Question;
+use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
 
-impl<M: Machine, H: History<M>> Interpreter<M, H> {
+/// A tester of consistency can take so long that it should see each history only once. But for most invariants, comparing two
+/// histories takes longer than judging one. So a live run times them now and then, which changes no result.
+const TIMED_EVERY: usize = 128;
+const SLOW_INVARIANTS: Duration = Duration::from_micros(20);
+
+/// Judges the invariants of states in a live run, and skips the slow ones while the history stays the same.
+#[derive(Default)]
+pub(super) struct StateJudge {
+    /// The history when the invariants were last judged, if some that read only the history are slow.
+    judged: Option<Erased>,
+    judgements: usize,
+}
+
+impl StateJudge {
+    /// Whether `holds` is true of all these invariants, which are bits.
+    pub(super) fn all_hold(
+        &mut self,
+        interpreter: &Interpreter,
+        invariants: u64,
+        history: &Erased,
+        holds: &dyn Fn(usize) -> bool,
+    ) -> bool {
+        let hold = |bits| numbers(0, bits).all(|property| holds(property as usize));
+        self.judgements += 1;
+        if self.judged.is_none() && self.judgements % TIMED_EVERY != TIMED_EVERY / 8 {
+            return hold(invariants);
+        }
+        let of_history = invariants & interpreter.of_history();
+        let mut has_held = true;
+        if self.judged.as_ref() != Some(history) {
+            let start = Instant::now();
+            has_held = hold(of_history);
+            self.judged = (start.elapsed() > SLOW_INVARIANTS).then(|| history.clone());
+        }
+        has_held && hold(invariants & !of_history)
+    }
+}
+
+impl Interpreter {
     pub(super) fn evaluate(&self, property: usize, nodes: &Nodes, network: &Messages) -> bool {
-        let view = View::new(&self.values, *nodes);
-        let judge = |view| self.judge_state(property, view, self.monitor(nodes), InTransit::Set(network));
-        match &self.cluster.properties[property].condition {
+        let judge = || self.machines.holds_of_state(self, property, nodes, network);
+        match self.kind(property) {
             // A tester of consistency is slow, and many combinations share each history.
-            Condition::Always(_) if self.reads_only_history(property) => {
+            PropertyKind::Always if self.reads_only_history(property) => {
                 let known = self.true_of_history.at(nodes.history as usize);
                 if known.load(Ordering::Relaxed) >> property & 1 == 1 {
                     return true;
                 }
-                let is_true = judge(view);
+                let is_true = judge();
                 if is_true && self.reads_only_history(property) {
                     known.fetch_or(1 << property, Ordering::Relaxed);
                 }
                 is_true
             }
-            Condition::Recoverable(_) => self.recovers.answer((property, nodes.cells), || judge(view)),
-            _ => judge(view),
+            PropertyKind::Recoverable => self.recovers.answer((property, nodes.cells), judge),
+            _ => judge(),
         }
     }
 
-    /// Whether a property of states is true. It remembers no answer.
-    pub(super) fn judge_state<'a>(
-        &'a self,
-        property: usize,
-        view: View<'a, M, H>,
-        monitor: &Monitor,
-        network: InTransit<'a>,
-    ) -> bool {
-        let has_looked = &self.has_looked[property];
-        match &self.cluster.properties[property].condition {
-            // These are checked when a step is computed.
-            Condition::Contract | Condition::DeadIsDead => true,
-            Condition::Step(_) | Condition::Node(_) => true,
-            Condition::Always(holds) if self.reads_only_history(property) => holds(&view.watched(has_looked)),
-            Condition::Always(holds) => holds(&view),
-            Condition::DoneAtRest(is_done) => !self.is_at_rest(&view, network) || is_done(&view),
-            Condition::AtRest => self.is_at_rest(&view, network),
-            Condition::Linearizable => monitor.violation().is_none(),
-            Condition::Answered => monitor.has_answered(),
-            Condition::Sometimes(happens) => {
-                happens(&Scene::new(view, &self.values, network).watched(has_looked))
-            }
-            Condition::Recoverable(recovery) => {
-                recovery.succeeds(view.cells().cloned().collect(), &self.cluster.host)
-            }
+    /// Those of these properties that `is_true` accepts, once a copy of the observers has seen these deeds too.
+    pub(super) fn true_after(
+        &self,
+        observers: &Observers,
+        deeds: &[u32],
+        properties: u64,
+        is_true: &dyn Fn(usize, &Observers) -> bool,
+    ) -> u64 {
+        let mut later = None;
+        for deed in deeds {
+            self.show_to(self.values.deed(*deed), later.get_or_insert_with(|| observers.clone()));
         }
+        let observers = later.as_ref().unwrap_or(observers);
+        let indices = numbers(0, properties).filter(|index| is_true(*index as usize, observers));
+        indices.fold(0, |bits, index| bits | 1 << index)
     }
 
     /// The invariants that have [read only the history](Self::reads_only_history) so far, as bits.
-    pub(super) fn of_history(&self) -> u64 {
-        let properties = self.cluster.properties.iter().enumerate();
-        let invariants = properties.filter(|(_, it)| matches!(it.condition, Condition::Always(_)));
-        invariants.fold(0, |bits, (index, _)| bits | u64::from(self.reads_only_history(index)) << index)
+    fn of_history(&self) -> u64 {
+        let invariants = numbers(0, self.options.bits_of(PropertyKind::Always));
+        invariants.fold(0, |bits, index| bits | u64::from(self.reads_only_history(index as usize)) << index)
     }
 
     /// Whether this invariant of [`always`](crate::Cluster::always) has never looked at the nodes.
     pub(super) fn reads_only_history(&self, property: usize) -> bool {
-        size_of::<H>() > 0 && !self.has_looked[property].load(Ordering::Relaxed)
+        self.options.remembers && !self.has_looked[property].load(Ordering::Relaxed)
     }
 
     pub(super) fn explain(&self, property: usize, nodes: &Nodes) -> Option<&str> {
-        Some(match &self.cluster.properties[property].condition {
-            Condition::Linearizable => self.monitor(nodes).violation()?,
-            Condition::DoneAtRest(_) if self.settings.keeps_messages() => {
+        Some(match self.kind(property) {
+            PropertyKind::Linearizable => self.monitor(nodes).violation()?,
+            PropertyKind::DoneAtRest if self.settings.keeps_messages() => {
                 "no message is in flight and no timer is armed, but the nodes are not done"
             }
-            Condition::DoneAtRest(_) => {
+            PropertyKind::DoneAtRest => {
                 "the nodes are not done, no timer is armed, and this network may lose every message in flight"
             }
-            Condition::Recoverable(_) => {
+            PropertyKind::Recoverable => {
                 "faults end here and all messages are lost, but the recovery does not reach its goal in its rounds"
             }
             _ => return None,
@@ -93,27 +118,29 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
 
     /// See [`Behaviour::triviality`](crate::space::behaviour::Behaviour::triviality).
     pub(super) fn find_triviality(&self, property: usize, nodes: &Nodes) -> Option<&'static str> {
-        match &self.cluster.properties[property].condition {
-            Condition::Linearizable if !self.monitor(nodes).has_overlap() => {
+        match self.kind(property) {
+            PropertyKind::Linearizable if !self.monitor(nodes).has_overlap() => {
                 Some("no two calls were ever open at once")
             }
-            Condition::Recoverable(recovery) => {
-                let machines = self.running(&nodes.cells, self.cluster.nodes());
-                (catch(|| (recovery.goal)(&machines)) == Ok(true)).then_some("its goal is never false")
+            PropertyKind::Recoverable => {
+                let has_recovered =
+                    || self.machines.ask(self, &nodes.cells, self.nodes(), Question::HasRecovered(property));
+                (catch(has_recovered) == Ok(true)).then_some("its goal is never false")
             }
             _ => None,
         }
     }
 
-    /// Whether nothing will happen without an input or a fault.
-    fn is_at_rest(&self, view: &View<'_, M, H>, network: InTransit<'_>) -> bool {
-        let rests = |cell: &Cell<M>| {
-            cell.timers.is_empty() && self.cluster.host.due(cell).is_none() && self.choices(cell).is_empty()
-        };
-        (!self.settings.keeps_messages() || network.iter().next().is_none()) && view.cells().all(rests)
+    /// Whether no message is sure to arrive.
+    pub(super) fn is_silent(&self, network: InTransit<'_>) -> bool {
+        !self.settings.keeps_messages() || network.iter().next().is_none()
     }
 
-    fn monitor(&self, nodes: &Nodes) -> &Monitor {
-        &self.values.histories.get(nodes.history).1
+    pub(super) fn monitor(&self, nodes: &Nodes) -> &Monitor {
+        &self.values.histories.get(nodes.history).monitor
+    }
+
+    fn kind(&self, property: usize) -> PropertyKind {
+        self.options.properties[property].1
     }
 }

@@ -1,26 +1,25 @@
 //! How timers behave once faults have ended, and how stories describe them.
 
-use althing::machine::{Event, Machine};
-use althing::observe::History;
-use althing::outbox::Op;
-
+use crate::declare::erased::{AnyStimulus, OpList};
 use crate::declare::values::Deed;
 use crate::faults::time::Window;
-use crate::interpreter::Interpreter;
+use crate::interpreter::{Interpreter, debug};
 use crate::space::behaviour::{CalmCell, CalmTimer};
 
-impl<M: Machine, H: History<M>> Interpreter<M, H> {
+impl Interpreter {
     pub(super) fn compute_calm(&self, cell: u32) -> CalmCell {
         let cell = self.values.cells.get(cell);
-        let Some(liveness) = &self.cluster.liveness else {
+        if !self.has_liveness {
             return CalmCell { timers: Vec::new(), is_within: true };
-        };
+        }
         let mut timers = Vec::new();
-        for (place, stimulus) in self.timers(cell.node, cell.timers.iter().copied()).into_iter().enumerate() {
-            let ticks = [true, false].map(|is_first| (liveness.expires)(cell.timers[place], is_first));
+        for (place, stimulus) in self.numbered(&|add| self.machines.armed(cell, add)).into_iter().enumerate()
+        {
+            let armed = self.values.stimuli.get(stimulus);
+            let ticks = [true, false].map(|is_first| self.machines.expires(armed, is_first));
             let mut timer = CalmTimer { stimulus, ticks, is_open: true, is_punctual: true };
-            if let Some(window) = self.cluster.host.window(cell.node, &cell.timers[place]) {
-                timer.is_open = window.is_open(cell.clocks[place]);
+            if let Some(window) = self.machines.window(armed) {
+                timer.is_open = window.is_open(self.machines.parts(cell).clocks[place]);
                 // `expires` only adds what a window leaves open: a limit for a timer without a deadline, and luck.
                 timer.is_punctual =
                     self.settings.has_expires && (!window.has_deadline() || ticks[0] != ticks[1]);
@@ -36,24 +35,29 @@ impl<M: Machine, H: History<M>> Interpreter<M, H> {
             }
             timers.push(timer);
         }
-        CalmCell { timers, is_within: (liveness.within)(&cell.machine) }
+        CalmCell { timers, is_within: self.machines.is_within(cell) }
     }
 
     /// The name and the window of each timer that expires in a deed, or that it starts or stops.
-    pub(super) fn windows_in(&self, deed: &Deed<M>) -> Vec<(String, Window)> {
+    pub(super) fn windows_in(&self, deed: &Deed) -> Vec<(String, Window)> {
         let node = self.values.cells.get(deed.before).node;
         let mut windows = Vec::new();
-        let mut add = |timer| {
-            windows.extend(self.cluster.host.window(node, timer).map(|it| (format!("{timer:?}"), it)))
+        let mut add = |timer: &AnyStimulus| {
+            windows.extend(
+                self.machines.window(timer).map(|window| (debug(self.machines.contents(timer)), window)),
+            );
         };
-        if let Some(Event::Timer(timer)) = deed.stimulus.map(|it| &self.values.stimuli.get(it).event) {
-            add(timer);
+        if let Some(stimulus) = deed.stimulus {
+            add(self.values.stimuli.get(stimulus));
         }
-        for op in deed.performed.iter().chain(deed.crashed.iter().flat_map(|crashed| &crashed.1)) {
-            if let Op::Arm(timer) | Op::Disarm(timer) = op {
-                add(timer);
-            }
+        let restart = deed.crashed.as_deref().map(|crash| &crash.restart);
+        for ops in [&deed.performed].into_iter().chain(restart).map(OpList::all) {
+            self.machines.timers_in(node, ops, true, &mut |timer| add(&timer));
         }
         windows
+    }
+
+    pub(super) fn is_with_deadline(&self, stimulus: &AnyStimulus) -> bool {
+        self.machines.window(stimulus).is_some_and(Window::has_deadline)
     }
 }

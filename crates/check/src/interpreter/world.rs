@@ -1,14 +1,16 @@
 //! Explores a declared cluster, with access to its machines.
 
+use std::marker::PhantomData;
 use std::ops::Deref;
 use std::sync::Arc;
 
 use althing::machine::{Event, Machine};
 use althing::observe::History;
 
+use crate::base::erased::Erased;
 use crate::base::limits::Limits;
 use crate::declare::cluster::Cluster;
-use crate::declare::linearizable::Monitor;
+use crate::declare::erased::{AnyCell, AnyStimulus};
 use crate::declare::property::{InTransit, Scene, View};
 use crate::faults::cell::{Cell, Stimulus};
 use crate::interpreter::Interpreter;
@@ -21,22 +23,28 @@ use crate::walk::Hunt;
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The states of the cluster, ready to explore. A [`Space`] is the same type for every machine.
     pub fn into_space(self) -> Space {
-        self.world().into_space()
+        self.interpreter().space()
     }
 
     /// The states of the cluster, ready to explore step by step, with access to the machines in them.
     pub fn world(self) -> World<M, H> {
-        World::new(self)
+        let interpreter = self.interpreter();
+        World { space: interpreter.clone().space(), interpreter, types: PhantomData }
     }
 
     /// Looks for a counterexample within a time limit, without bounds to guess: see [`Space::hunt`].
     pub fn hunt(self, limits: &Limits) -> Hunt {
-        self.world().hunt(limits)
+        self.into_space().hunt(limits)
     }
 
     /// Reports which properties hold in every reachable state: see [`Space::verify`].
     pub fn verify(self, limits: &Limits) -> Findings {
-        self.world().verify(limits)
+        self.into_space().verify(limits)
+    }
+
+    fn interpreter(self) -> Arc<Interpreter> {
+        let Self { options, typed } = self.with_witness_of_rest();
+        Interpreter::of(options, Arc::new(*typed))
     }
 }
 
@@ -45,18 +53,12 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 /// A [`Space`] knows machines only by number; a `World` shows you the values behind the numbers. It
 /// dereferences to its space, where you find the other methods.
 pub struct World<M: Machine, H: History<M> = ()> {
-    interpreter: Arc<Interpreter<M, H>>,
+    interpreter: Arc<Interpreter>,
     space: Space,
+    types: PhantomData<fn() -> (M, H)>,
 }
 
 impl<M: Machine, H: History<M>> World<M, H> {
-    pub(crate) fn new(cluster: Cluster<M, H>) -> Self {
-        let interpreter =
-            Arc::new(Interpreter::new(Arc::new(cluster.with_goals_gathered().with_witness_of_rest())));
-        let space = Space::new(interpreter.settings().clone(), interpreter.clone());
-        Self { interpreter, space }
-    }
-
     /// The space alone, which does not depend on the type of the machine.
     pub fn into_space(self) -> Space {
         self.space
@@ -71,11 +73,15 @@ impl<M: Machine, H: History<M>> World<M, H> {
 
     /// Builds a state from its parts. Its faults and budgets are those of the initial state.
     pub fn state(&self, cells: &[Cell<M>], network: Vec<Stimulus<M>>, history: H) -> State {
-        let nodes = self.interpreter.intern(cells.to_vec(), (history, Monitor::default()));
+        let nodes =
+            self.interpreter.intern(cells.iter().cloned().map(AnyCell::new).collect(), Erased::new(history));
         let stimuli = &self.interpreter.values.stimuli;
         State {
             nodes: self.space.tables.nodes.intern(nodes),
-            network: network.into_iter().map(|message| stimuli.intern(message)).collect(),
+            network: network
+                .into_iter()
+                .map(|Stimulus { node, event }| stimuli.intern(AnyStimulus::new(node, event)))
+                .collect(),
             violated: 0,
             cut: 0,
             ..self.space.initial()
@@ -85,7 +91,7 @@ impl<M: Machine, H: History<M>> World<M, H> {
     /// The message, timer or input of this action, and the node that it is for. A lost message counts
     /// too.
     pub fn stimulus(&self, action: Action) -> Option<&Stimulus<M>> {
-        action.stimulus().map(|stimulus| self.interpreter.values.stimuli.get(stimulus))
+        action.stimulus().map(|stimulus| self.interpreter.values.stimuli.get(stimulus).typed())
     }
 
     /// The message, timer or input of this action.

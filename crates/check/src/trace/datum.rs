@@ -19,7 +19,10 @@ impl Datum {
         self.json.get()
     }
 
-    fn new(words: String, json: serde_json::Result<Box<RawValue>>) -> Self {
+    /// Without `json`, the value's text is written as a JSON string.
+    fn new(value: &dyn Debug, json: Option<serde_json::Result<Box<RawValue>>>) -> Self {
+        let words = format!("{value:?}");
+        let json = json.unwrap_or_else(|| to_raw_value(&words));
         // Plain data can always be written as JSON.
         let json = json.unwrap_or_else(|_| RawValue::NULL.to_owned());
         Self { words, json }
@@ -59,31 +62,44 @@ impl<'de> Deserialize<'de> for Datum {
     }
 }
 
-/// How values of a type are written and read.
-pub(crate) struct Codec<T> {
-    pub(crate) write: fn(&T) -> Datum,
-    pub(crate) read: fn(&Datum) -> Result<T, String>,
+/// How values of a type are written and read. `None` writes text for people, which cannot be read back.
+pub(crate) struct Codec<T>(Option<Json<T>>);
+
+struct Json<T> {
+    write: fn(&T) -> serde_json::Result<Box<RawValue>>,
+    read: fn(&str) -> serde_json::Result<T>,
 }
 
 impl<T: Debug> Codec<T> {
-    /// As text for people. It cannot be read back.
-    pub(crate) const WORDS: Self = Self {
-        write: |value| {
-            let words = format!("{value:?}");
-            let json = to_raw_value(&words);
-            Datum::new(words, json)
-        },
-        read: |_| {
-            Err("traces of this cluster cannot be replayed: it was declared without `Cluster::traceable`"
-                .into())
-        },
-    };
+    pub(crate) const WORDS: Self = Self(None);
+
+    pub(crate) fn write(&self, value: &T) -> Datum {
+        match &self.0 {
+            Some(json) => Datum::new(value, Some((json.write)(value))),
+            None => Datum::new(value, None),
+        }
+    }
+
+    pub(crate) fn read(&self, datum: &Datum) -> Result<T, String> {
+        let Some(json) = &self.0 else {
+            return Err(
+                "traces of this cluster cannot be replayed: it was declared without `Cluster::traceable`"
+                    .into(),
+            );
+        };
+        (json.read)(datum.json()).map_err(describe)
+    }
+
+    pub(crate) fn rewrite(&self, datum: &Datum) -> Result<Datum, String> {
+        Ok(self.write(&self.read(datum)?))
+    }
 }
 
-impl<T: Debug + Serialize + DeserializeOwned> Codec<T> {
-    /// As JSON, which can be read back.
-    pub(crate) const JSON: Self = Self {
-        write: |value| Datum::new(format!("{value:?}"), to_raw_value(value)),
-        read: |datum| serde_json::from_str(datum.json()).map_err(|error| error.to_string()),
-    };
+impl<T: Serialize + DeserializeOwned> Codec<T> {
+    pub(crate) const JSON: Self =
+        Self(Some(Json { write: to_raw_value, read: |json| serde_json::from_str(json) }));
+}
+
+fn describe(error: serde_json::Error) -> String {
+    error.to_string()
 }

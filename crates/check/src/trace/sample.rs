@@ -14,7 +14,7 @@ enum Word {
 }
 
 fn datum(word: Word) -> Datum {
-    (Codec::WORDS.write)(&word)
+    Codec::WORDS.write(&word)
 }
 
 /// n0 pings n1 twice, and restarts in between. A message is lost, and the network is cut.

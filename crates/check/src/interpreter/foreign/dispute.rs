@@ -120,7 +120,7 @@ impl<F: Foreign> Book<F> {
         match self.cause(step) {
             Cause::Start { disk, .. } if *disk == F::Disk::default() => "start with an empty disk".into(),
             Cause::Start { disk, .. } => format!("start with the disk {disk:?}"),
-            Cause::Event { event, .. } => describe_event(&Codecs::words().event(event)),
+            Cause::Event { event, .. } => describe_event(&Codecs::WORDS.event(event)),
         }
     }
 }
@@ -128,7 +128,7 @@ impl<F: Foreign> Book<F> {
 fn told<F: Foreign>(ran: &Ran<F>) -> String {
     match ran {
         Ok((local, ops)) => {
-            let effects: Vec<_> = ops.iter().map(|op| Codecs::words().effect(op)).collect();
+            let effects: Vec<_> = ops.iter().map(|op| Codecs::WORDS.effect(op)).collect();
             format!("does: {}; now: {local:?}", describe_effects(&effects, true))
         }
         Err(panic) => panic.clone(),

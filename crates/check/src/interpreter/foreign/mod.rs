@@ -208,8 +208,9 @@ impl<F: Foreign, H: History<Replayed<F>>> Cluster<Replayed<F>, H> {
     pub fn foreign(configs: impl IntoIterator<Item = F>) -> Self {
         let book = F::MERGES_BY_DIGEST.then(|| Arc::new(Book::new()));
         let mut cluster = Self::new(configs.into_iter().map(|config| Setup::new(config, book.clone())));
-        cluster.digests = book.map(|book| book as _);
-        cluster.without_digest = Some(Setup::without_digest);
+        cluster.options.is_foreign = true;
+        cluster.options.digests = book.map(|book| book as _);
+        cluster.typed.without_digest = Some(Setup::without_digest);
         cluster
     }
 }

@@ -95,7 +95,7 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
     }
 
     fn start(&mut self, start: StartOf<M>) -> Result<Vec<Op<M>>, Wrong> {
-        if self.cluster.specification.is_some() {
+        if self.cluster.options.has_specification() {
             let why =
                 "an audit cannot judge linearizable(), because recordings share no clock; use history::judge";
             return Err(Wrong::Violates("Declaration", why.into()));
@@ -198,12 +198,10 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
             Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => true,
             Condition::Linearizable | Condition::Answered | Condition::AtRest => true,
         };
-        let broken = |condition| !catch_unwind(AssertUnwindSafe(|| holds(condition))).unwrap_or(false);
-        self.cluster
-            .properties
-            .iter()
-            .find(|property| broken(&property.condition))
-            .map(|property| property.name)
+        let broken = |condition: &Condition<M, H>| {
+            !catch_unwind(AssertUnwindSafe(|| holds(condition))).unwrap_or(false)
+        };
+        first_broken(self.cluster, broken)
     }
 }
 
@@ -220,7 +218,15 @@ fn see<M: Machine, H: History<M>>(
         Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => false,
         Condition::Linearizable | Condition::Answered | Condition::AtRest => false,
     };
-    cluster.properties.iter().find(|property| broken(&property.condition)).map(|property| property.name)
+    first_broken(cluster, broken)
+}
+
+/// The name of the first property whose condition is broken.
+fn first_broken<M: Machine, H: History<M>>(
+    cluster: &Cluster<M, H>,
+    is_broken: impl Fn(&Condition<M, H>) -> bool,
+) -> Option<&'static str> {
+    cluster.typed.conditions.iter().position(is_broken).map(|index| cluster.options.properties[index].0)
 }
 
 fn panicked(event: &dyn Debug) -> Wrong {

@@ -92,10 +92,12 @@ fn builders<M: Machine, H: History<M>>(
 /// only be replayed without these limits.
 fn with_free_timers<M: Machine, H: History<M>>(mut cluster: Cluster<M, H>) -> Cluster<M, H> {
     let is_timer = |event: &Event<M>| matches!(event, Event::Timer(_));
-    let allows = cluster.environment;
-    cluster.environment = Box::new(move |node, event| is_timer(event) || allows(node, event));
-    if let Some(spends) = cluster.spends.take() {
-        cluster.spends = Some(Box::new(move |event| spends(event).filter(|_| !is_timer(event))));
+    let typed = &mut cluster.typed;
+    if let Some(allows) = typed.environment.take() {
+        typed.environment = Some(Box::new(move |node, event| is_timer(event) || allows(node, event)));
+    }
+    if let Some(spends) = typed.spends.take() {
+        typed.spends = Some(Box::new(move |event| spends(event).filter(|_| !is_timer(event))));
     }
     cluster
 }

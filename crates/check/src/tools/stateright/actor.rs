@@ -178,7 +178,7 @@ impl<A: Checkable, H: History<Running<A>>> Cluster<Running<A>, H> {
     pub fn actors(actors: impl IntoIterator<Item = A>, delivery: Delivery) -> Self {
         let setup = |(id, actor)| Setup { id: Id::from(id), delivery, actor: Arc::new(actor) };
         let mut cluster = Self::new(actors.into_iter().enumerate().map(setup)).choices(Running::choices);
-        cluster.has_actors = true;
+        cluster.options.has_actors = true;
         match delivery {
             Delivery::Duplicating => cluster.network(Network::Monotone),
             Delivery::NonDuplicating(copies) => cluster.network(Network::InFlight).copies(copies),

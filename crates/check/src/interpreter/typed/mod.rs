@@ -1,0 +1,160 @@
+//! The only part of the interpreter that is compiled for each type of machine.
+//!
+//! Every user's test pays for this code at each edit, and `althing-models` pays dozens of times. So it has plain loops instead
+//! of chains of iterators, which instantiate several functions each, and it leaves formatting to code without type parameters.
+//!
+//! The methods in this file have two callers: `erased.rs` for searches, and `live.rs` for random runs.
+
+mod erased;
+mod live;
+mod offers;
+
+use althing::machine::{Event, Machine};
+use althing::node::NodeId;
+use althing::observe::{History, Step};
+use althing::outbox::Op;
+
+use crate::declare::erased::AnyStimulus;
+use crate::declare::linearizable::Monitor;
+use crate::declare::property::{Condition, InTransit, Scene, View};
+use crate::declare::typed::Typed;
+use crate::faults::cell::Cell;
+use crate::interpreter::machines::Sink;
+use crate::interpreter::{Interpreter, contract};
+use crate::space::behaviour::Life;
+
+impl<M: Machine, H: History<M>> Typed<M, H> {
+    /// Makes the writes behind durable that this event acknowledges, and returns them.
+    fn make_durable(&self, cell: &mut Cell<M>, event: &Event<M>) -> Vec<Op<M>> {
+        let mut durable = Vec::new();
+        if !cell.behind.is_empty() {
+            for write in self.host.acknowledge(cell, event) {
+                durable.push(Op::Write(write));
+            }
+        }
+        durable
+    }
+
+    /// See [`Machines::perform`](super::machines::Machines::perform).
+    fn perform_after(&self, cell: &mut Cell<M>, durable: &[Op<M>], ops: &[Op<M>]) -> Option<Vec<Op<M>>> {
+        let seen = self.host.perform(cell, ops);
+        if durable.is_empty() {
+            return seen;
+        }
+        Some(concat(durable, seen.as_deref().unwrap_or(ops)))
+    }
+
+    fn life(&self, cell: &Cell<M>, ops: &[Op<M>]) -> Life {
+        for bound in 0..self.constraints.len() {
+            if !self.constraints[bound](&cell.machine, ops) {
+                return Life::Beyond(bound as u32);
+            }
+        }
+        Life::Up
+    }
+
+    fn has_only_notes(&self, ops: &[Op<M>]) -> bool {
+        for op in ops {
+            if !matches!(op, Op::Output(output) if (self.is_note)(output) && self.ending(output).is_none()) {
+                return false;
+            }
+        }
+        true
+    }
+
+    fn add_messages(&self, from: NodeId, ops: &[Op<M>], add: Sink<'_>) {
+        for op in ops {
+            if let Op::Send { to, message } = op
+                && to.index() < self.configs.len()
+            {
+                add(AnyStimulus::new::<M>(*to, Event::Message { from, message: message.clone() }));
+            }
+        }
+    }
+
+    fn find_misdirected(&self, node: NodeId, ops: &[Op<M>]) -> Option<String> {
+        for op in ops {
+            if let Op::Send { to, message } = op
+                && (*to == node || to.index() >= self.configs.len())
+            {
+                return Some(contract::misdirected(node, message, *to, self.configs.len()));
+            }
+        }
+        None
+    }
+
+    fn find_breach(&self, after: &Cell<M>, ops: &[Op<M>]) -> Option<String> {
+        if let Some(breach) = self.find_misdirected(after.node, ops) {
+            return Some(breach);
+        }
+        contract::guard_durable(&|| {
+            let durable = after.machine.durable();
+            let disk = after.disk_at_last();
+            if durable == disk { None } else { Some(contract::unrecorded(after.node, &durable, &disk)) }
+        })
+    }
+
+    fn is_declared_dead(&self, event: &Event<M>, receiver: &M) -> bool {
+        match (event, &self.dead) {
+            (Event::Message { from, message }, Some(dead)) => dead(message, *from, receiver),
+            (Event::Message { .. } | Event::Timer(_) | Event::Input(_), _) => false,
+        }
+    }
+
+    fn label_of(&self, step: &Step<'_, M>) -> &'static str {
+        match &self.label {
+            Some(label) => label(step),
+            None => "",
+        }
+    }
+
+    /// Whether a property of states is true. It remembers no answer.
+    fn judge_state<'a>(
+        &self,
+        interpreter: &'a Interpreter,
+        property: usize,
+        view: View<'a, M, H>,
+        monitor: &Monitor,
+        network: InTransit<'a>,
+    ) -> bool {
+        let has_looked = &interpreter.has_looked[property];
+        let is_at_rest = |view| interpreter.is_silent(network) && self.all_rest(view);
+        match &self.conditions[property] {
+            // These are checked when a step is computed.
+            Condition::Contract | Condition::DeadIsDead => true,
+            Condition::Step(_) | Condition::Node(_) => true,
+            Condition::Always(holds) if interpreter.reads_only_history(property) => {
+                holds(&view.watched(has_looked))
+            }
+            Condition::Always(holds) => holds(&view),
+            Condition::DoneAtRest(is_done) => !is_at_rest(&view) || is_done(&view),
+            Condition::AtRest => is_at_rest(&view),
+            Condition::Linearizable => monitor.violation().is_none(),
+            Condition::Answered => monitor.has_answered(),
+            Condition::Sometimes(happens) => {
+                happens(&Scene::new(view, &interpreter.values, network).watched(has_looked))
+            }
+            Condition::Recoverable(recovery) => recovery.succeeds(&mut view.cells(), &self.host),
+        }
+    }
+
+    /// Whether no node will do anything without an input, a message or a fault.
+    fn all_rest(&self, view: &View<'_, M, H>) -> bool {
+        for cell in view.cells() {
+            if !cell.timers.is_empty() || self.host.due(cell).is_some() || !self.choices_of(cell).is_empty() {
+                return false;
+            }
+        }
+        true
+    }
+}
+
+fn concat<M: Machine>(first: &[Op<M>], second: &[Op<M>]) -> Vec<Op<M>> {
+    let mut all = Vec::with_capacity(first.len() + second.len());
+    for ops in [first, second] {
+        for op in ops {
+            all.push(op.clone());
+        }
+    }
+    all
+}

@@ -12,6 +12,7 @@ mod history;
 mod late_timers;
 mod lease;
 mod liveness;
+mod named_bounds;
 mod prologue;
 mod published;
 mod testing;

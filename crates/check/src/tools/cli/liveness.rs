@@ -238,19 +238,17 @@ fn describe(goal: &GoalReport) -> String {
 mod tests {
     use std::time::Duration;
 
-    use althing::raft::election::{Config, Election};
-    use althing::{NodeId, NodeSet};
+    use althing::raft::election::Election;
 
     use super::*;
     use crate::base::limits::{Cut, Progress};
-    use crate::declare::cluster::Cluster;
+    use crate::tools::cli::tests::{Unused, empty_model, unexplorable};
+    use crate::tools::model::Mutation;
 
-    /// Its mutants are never explored.
     fn model() -> Model {
-        let node = NodeId::default();
-        let cluster = move || Cluster::<Election>::new(Config::new(node, NodeSet::only(node)));
-        let model = Model::of("one", cluster).with_mutant("first", "LeaderEmerges", cluster);
-        model.with_mutant("second", "LeaderStays", cluster)
+        let missing = |name, goal| Mutation::<_, _, Election>::of_rules(name, "", Unused, goal, Unused);
+        let mutants = [missing("first", "LeaderEmerges"), missing("second", "LeaderStays")];
+        empty_model().mutants(|bounds, _, _| unexplorable(bounds), &mutants, &[])
     }
 
     fn verdict_on(mutant: Option<&Mutant>, status: Status, cut: Option<Cut>) -> Verdict {

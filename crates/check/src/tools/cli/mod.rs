@@ -44,6 +44,8 @@ mod selection;
 mod session;
 mod symmetry;
 mod table;
+#[cfg(test)]
+mod tests;
 mod verdict;
 mod walk;
 

@@ -176,15 +176,10 @@ pub(crate) fn titled(name: &str, model: &Model, bounds: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use althing::NodeSet;
-    use althing::raft::election::{Config, Election};
-
     use super::*;
     use crate::base::bounds::Key;
-    use crate::base::limits::Limits;
     use crate::bounds;
-    use crate::declare::cluster::Cluster;
-    use crate::space::Space;
+    use crate::tools::cli::tests::unexplorable;
 
     bounds! {
         struct Terms {
@@ -199,20 +194,13 @@ mod tests {
         }
     }
 
-    fn election(nodes: u8, terms: u64) -> Result<Space, BoundsError> {
-        let nodes = NodeSet::first(nodes);
-        let configs = nodes.iter().map(|node| Config::new(node, nodes).expect("a member"));
-        let cluster = Cluster::<Election>::new(configs).environment(move |node, _| node.term().get() < terms);
-        Ok(cluster.into_space())
-    }
-
     fn trio() -> Model {
-        let model = Model::new("trio", "three servers", |bounds: &Terms| election(3, bounds.terms));
+        let model = Model::new("trio", "three servers", unexplorable::<Terms>);
         model.profiles(&[("one", Terms { terms: 1 }), ("two", Terms { terms: 2 })], &[])
     }
 
     fn pair() -> Model {
-        let model = Model::new("pair", "two servers", |bounds: &Bounds| election(2, bounds.terms));
+        let model = Model::new("pair", "two servers", unexplorable::<Bounds>);
         model.profiles(&[("low", Bounds { height: 1, ..Bounds::DEFAULT })], &[])
     }
 
@@ -247,15 +235,6 @@ mod tests {
             let error = selected(are_named, text).expect_err(text);
             assert!(error.contains(names), "{error}");
         }
-    }
-
-    #[test]
-    fn a_small_model_can_be_explored() {
-        let pair = pair();
-        let bounds = pair.bounds("terms=2").expect("the model has a bound `terms`");
-        let report = pair.space(&bounds).expect("valid bounds").verify(&Limits::default());
-        assert!(report.is_ok(), "{report}");
-        assert_eq!(pair.advice(&bounds, 1.0), "No smaller bounds would fit");
     }
 
     #[test]

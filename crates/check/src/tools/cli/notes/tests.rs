@@ -1,12 +1,10 @@
 use std::collections::BTreeSet;
 
-use althing::NodeSet;
-use althing::raft::election::{Config, Election};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
-use crate::declare::cluster::Cluster;
+use crate::tools::cli::tests::empty_model;
 use crate::verify::coverage::{Coverage, MISSED_TIMERS};
 
 /// Some of these begin with another, and some differ only in a number.
@@ -14,9 +12,7 @@ const TIMERS: [&str; 6] =
     ["timer Bid", "timer Bids", "timer Bid_2", "timer Lease(1)", "timer Lease(12)", "timer Tidy"];
 
 fn model(quotes: &[&'static str]) -> Model {
-    let model =
-        Model::of("one", || Cluster::<Election>::new(Config::new(Default::default(), NodeSet::first(1))));
-    quotes.iter().fold(model, |model, quote| model.omits(quote, "it is slow"))
+    quotes.iter().fold(empty_model(), |model, quote| model.omits(quote, "it is slow"))
 }
 
 fn timers(missed: &[&str], covered: &[&str]) -> [Coverage; 1] {

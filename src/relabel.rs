@@ -116,13 +116,18 @@ impl<T: Relabel, const N: usize> Relabel for [T; N] {
 
 impl<K: Relabel + Ord, V: Relabel> Relabel for BTreeMap<K, V> {
     fn relabel(&self, renaming: &Renaming) -> Self {
-        self.iter().map(|(key, value)| (key.relabel(renaming), value.relabel(renaming))).collect()
+        // `collect` would compile a sorting algorithm for each type of map.
+        let mut renamed = Self::new();
+        renamed.extend(self.iter().map(|(key, value)| (key.relabel(renaming), value.relabel(renaming))));
+        renamed
     }
 }
 
 impl<T: Relabel + Ord> Relabel for BTreeSet<T> {
     fn relabel(&self, renaming: &Renaming) -> Self {
-        self.iter().map(|value| value.relabel(renaming)).collect()
+        let mut renamed = Self::new();
+        renamed.extend(self.iter().map(|value| value.relabel(renaming)));
+        renamed
     }
 }
 

@@ -86,7 +86,7 @@ pub fn clear(
     room: impl Fn(AgentId) -> u32,
     pricing: Pricing,
 ) -> Result<Vec<Option<Choice>>, ClearError> {
-    let window = Window::of(lots, room)?;
+    let window = Window::of(lots, &room)?;
     // Every task has a reserve, so only the size can be at fault.
     let too_large = |_: capacity::Unsolved| ClearError::TooLarge;
     match pricing {
@@ -112,7 +112,7 @@ struct Window {
 }
 
 impl Window {
-    fn of(lots: &[Lot], room: impl Fn(AgentId) -> u32) -> Result<Self, ClearError> {
+    fn of(lots: &[Lot], room: &dyn Fn(AgentId) -> u32) -> Result<Self, ClearError> {
         let bidders = lots.iter().flat_map(|lot| &lot.bids).map(|(agent, _)| (*agent, 0));
         let mut numbers: BTreeMap<AgentId, u32> = bidders.collect();
         numbers.values_mut().zip(0..).for_each(|(number, place)| *number = place);

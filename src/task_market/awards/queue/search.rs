@@ -161,7 +161,8 @@ impl Queue {
         search: &mut Search,
     ) -> ControlFlow<()> {
         let cursor = |start: Start| (start.first, (self.lanes.tasks(&start.lane).skip(1), start));
-        let mut cursors: BTreeMap<_, _> = lanes.map(cursor).collect();
+        let mut cursors = BTreeMap::new();
+        cursors.extend(lanes.map(cursor));
         while let Some((rank, (mut rest, start))) = cursors.pop_first() {
             if self.visit(&start, rank, context, is_wanted, search)? {
                 cursors.extend(rest.next().map(|next| (next, (rest, start))));

@@ -29,61 +29,44 @@ const NEXT_STEPS: [(&str, &str); 3] = [
     ("--help", "list all commands"),
 ];
 
-/// The quick profiles that are left to `althing check`, by model. Add each that takes about a second or more on one core.
-const SLOW: &[(&str, &[&str])] = &[
+/// The quick profiles of the first screen, by model. `althing check` runs the others too.
+///
+/// The highlights get several profiles, which together have crashes and the largest clusters of their quick profiles. The other
+/// models get one or two of their smallest. All this must take seconds, even without `--release`.
+const PROFILES: &[(&str, &[&str])] = &[
     (
-        "raft",
-        &["two-servers", "three-terms", "crash", "check-quorum", "transfer-check-quorum", "five-servers"],
-    ),
-    (
-        "raft-membership",
+        "raft-election",
         &[
-            "two-to-three",
-            "three-to-two",
-            "three-to-one",
-            "voter-to-learner",
-            "replace-one-of-three",
-            "grow-together",
+            "one-server",
+            "two-servers",
+            "four-servers",
+            "five-servers",
+            "three-terms",
+            "counted-faults",
+            "faults",
+            "faults-check-quorum",
+            "outdated",
+            "outdated-pre-vote",
         ],
     ),
-    ("replicated", &["two-replicas"]),
-    ("contract-net-timed", &["crash-resume"]),
     (
-        "jobs",
-        &[
-            "backlog",
-            "backlog-crash",
-            "backlog-replaced",
-            "backlog-removed",
-            "both-removed",
-            "other-capacity",
-            "slow-bidders",
-            "market-crash",
-            "market-prices",
-            "market-slow-bidders",
-            "prefetch-three",
-            "prefetch-limit",
-        ],
+        "contract-net",
+        &["one-contractor", "three-contractors", "three-at-once", "equal-bids", "late-bids", "manager-crash"],
     ),
-    // `takeover` and `two-agents` are slow too, but the guarantee says little without them.
-    ("task-market", &["one-replica"]),
-    ("task-list", &["cheapest"]),
-    ("task-plan", &["lapses", "split-twice"]),
-    (
-        "task-server",
-        &[
-            "lost-answers",
-            "other-options",
-            "cancel",
-            "cancel-and-restart",
-            "cancel-and-tidy",
-            "attempt-limits",
-            "upgrade-two-replicas",
-            "restore-twice",
-            "full-by-bytes",
-        ],
-    ),
-    ("task-bids", &["two-kinds", "crash"]),
+    ("leadership", &["small-takeover", "crash"]),
+    ("voter-replacement", &["lost-vote", "crash"]),
+    ("raft", &["counted-faults", "commands-write-behind"]),
+    ("raft-membership", &["two-to-three-crash"]),
+    ("replicated", &["two-writes-crash"]),
+    ("contract-net-timed", &["drift"]),
+    ("jobs", &["two-contractors"]),
+    ("task-market", &["heartbeats"]),
+    ("task-list", &["second-price"]),
+    ("task-plan", &["promised-merges"]),
+    ("task-server", &["late-lease"]),
+    ("task-bids", &["tidy"]),
+    ("paxos", &["two-participants"]),
+    ("register", &["two-changes-crash"]),
 ];
 
 pub fn run(program: &Program) -> ExitCode {
@@ -91,7 +74,7 @@ pub fn run(program: &Program) -> ExitCode {
 }
 
 fn is_slow(model: &str, profile: &str) -> bool {
-    SLOW.iter().any(|(name, profiles)| *name == model && profiles.contains(&profile))
+    !PROFILES.iter().any(|(name, profiles)| *name == model && profiles.contains(&profile))
 }
 
 #[cfg(test)]
@@ -99,15 +82,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_profiles_exist_and_leave_their_model_some_others() {
+    fn each_model_has_some_of_its_quick_profiles_on_the_first_screen() {
         let models = althing_models::all();
-        for (name, slow) in SLOW {
-            let model = models.iter().find(|model| model.name == *name).expect(name);
-            for profile in *slow {
-                assert!(model.quick.iter().any(|(quick, _)| quick == profile), "{name} has no {profile}");
+        assert_eq!(PROFILES.len(), models.len());
+        for model in models {
+            let (_, profiles) = PROFILES.iter().find(|(name, _)| *name == model.name).expect(model.name);
+            assert!(!profiles.is_empty(), "{} would not be checked", model.name);
+            for profile in *profiles {
+                assert!(
+                    model.quick.iter().any(|(quick, _)| quick == profile),
+                    "{} has no {profile}",
+                    model.name
+                );
             }
-            assert!(slow.len() < model.quick.len(), "{name} would not be checked");
-            assert!(HIGHLIGHTS.iter().all(|it| it.model != *name), "{name} must be checked in full");
         }
     }
 }

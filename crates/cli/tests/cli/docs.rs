@@ -86,8 +86,9 @@ fn every_command_of_althing_is_valid() {
     let (folder, mut run) = (folder("docs"), BTreeSet::new());
     for (name, page) in pages() {
         for command in commands(&page) {
-            let arguments =
-                command.strip_prefix("althing").or(command.strip_prefix("cargo run --release --"));
+            let arguments = ["althing", "cargo run --release --", "cargo run --"]
+                .iter()
+                .find_map(|start| command.strip_prefix(start));
             let Some(arguments) = arguments.filter(|it| it.is_empty() || it.starts_with(' ')) else {
                 continue;
             };
@@ -259,7 +260,7 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
         let arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();
         printed(&althing(&arguments, Path::new(ROOT)));
     }
-    // The whole run needs an optimised build.
+    // The whole run takes too long for a quick test.
     if is_large() {
         let without_seconds = |screen: &str| {
             let (before, after) = screen.split_once(" passed in ").expect("a total");

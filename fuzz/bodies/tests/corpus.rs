@@ -88,7 +88,8 @@ fn walks_keep_their_released_names() {
 
 #[test]
 fn walks_tell_the_story_of_a_mutant() {
-    for (models, mutant) in WALKS {
+    // All targets tell it in the same way, and the mutants of the last ones take long to find.
+    for (models, mutant) in WALKS.into_iter().take(sized(2, WALKS.len())) {
         let walks = Walks::new(models(), Some(mutant)).expect("the mutant exists");
         let panic =
             (0..2_000).find_map(|seed| catch_unwind(AssertUnwindSafe(|| walks.run(&input(seed)))).err());

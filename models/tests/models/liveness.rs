@@ -1,5 +1,7 @@
 //! The published rules reach the liveness goals, and mutants miss them.
 
+use std::collections::BTreeSet;
+
 use althing_check::liveness::LivenessReport;
 use althing_check::model::Mutant;
 use althing_check::trace::{Replay, read_header};
@@ -142,7 +144,11 @@ fn random_runs_accuse_no_profile() {
 
 #[test]
 fn the_published_rules_reach_the_goals_within_the_bounds_of_the_mutants() {
+    let mut checked = BTreeSet::new();
     each_mutant(|model, mutant| {
+        if !checked.insert((model.name, mutant.bounds.clone())) {
+            return;
+        }
         let report = check(&model.space(&mutant.bounds).expect("the bounds agree"), 0);
         assert_eq!(report.cut, None, "{}", mutant.name);
         assert!(report.goals.iter().all(|goal| goal.status == Status::Holds), "{}", mutant.name);
@@ -158,7 +164,12 @@ fn a_liveness_report_does_not_depend_on_threads() {
             report.goals.iter().map(|goal| (goal.name, goal.status, goal.missing, goal.trace.clone()));
         (explored.unique_states, *ends, *states, *steps, goals.collect::<Vec<_>>())
     };
-    each_mutant(|_, mutant| {
+    let mut models = BTreeSet::new();
+    each_mutant(|model, mutant| {
+        // All models share the search, so a quick run takes one mutant of each.
+        if !models.insert(model.name) && !is_large() {
+            return;
+        }
         let by = |threads| figures(&check(&mutant.space().expect("the bounds agree"), threads));
         let alone = by(1);
         for &threads in sized(&[3][..], &[1, 2, 2, 3]) {

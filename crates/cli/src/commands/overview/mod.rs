@@ -60,7 +60,8 @@ const PROFILES: &[(&str, &[&str])] = &[
     ("replicated", &["two-writes-crash"]),
     ("contract-net-timed", &["drift"]),
     ("jobs", &["two-contractors"]),
-    ("task-market", &["heartbeats"]),
+    // Its smaller profiles have no failover.
+    ("task-market", &["takeover"]),
     ("task-list", &["second-price"]),
     ("task-plan", &["promised-merges"]),
     ("task-server", &["late-lease"]),

@@ -153,8 +153,8 @@ impl Results<'_> {
         let name = &program.name;
         writeln!(
             stdout(),
-            "{passed} of {planned} searches passed in {seconds:.0} s.\n\
-             `{name} check` adds {slow} more, with larger bounds and more faults; `{name} liveness` checks liveness.\n"
+            "{passed} of {planned} searches passed in {seconds:.0} s. `{name} liveness` checks liveness.\n\
+             `{name} check` adds {slow} slower searches, with larger bounds and more kinds of fault.\n"
         )
     }
 }

@@ -123,7 +123,7 @@ pub(crate) type AnyDisk = dyn Any;
 #[derive(Clone, Copy)]
 pub(crate) struct AnyStep<'a> {
     pub(crate) node: NodeId,
-    /// The event of this stimulus is the cause, whichever node it is for. `None` is a restart.
+    /// The event, or `None` for a restart. The stimulus's own `node` is ignored.
     pub(crate) cause: Option<&'a AnyStimulus>,
     /// The cell before the step.
     pub(crate) before: &'a AnyCell,
@@ -136,7 +136,7 @@ pub(crate) struct AnyStep<'a> {
 }
 
 impl<'a> AnyStep<'a> {
-    /// A restart without a crash in it.
+    /// A restart that no crash interrupts.
     pub(crate) fn restart(before: &'a AnyCell, performed: Ops<'a>, after: &'a AnyCell) -> Self {
         Self { node: before.node, cause: None, before, disk: None, performed, after, crashed: false }
     }

@@ -26,7 +26,7 @@ const SHORTEST_WITHIN: usize = 10_000_000;
 /// The default of [`Cluster::copies`](crate::Cluster::copies) for foreign nodes without a digest, whose runs end anyway.
 const COPIES_WITH_PASTS: u8 = 8;
 
-/// What the methods of a [`Cluster`](crate::Cluster) have declared. Their functions are in [`Typed`](super::typed::Typed).
+/// What the methods of a [`Cluster`](crate::Cluster) have declared. The user's closures are in [`Typed`](super::typed::Typed).
 #[derive(Default)]
 pub(crate) struct Options {
     pub(crate) nodes: usize,
@@ -40,7 +40,7 @@ pub(crate) struct Options {
     pub(super) breaks: Option<u8>,
     pub(super) repeats_prologue: bool,
     pub(super) symmetry_tests: u64,
-    /// How many inputs the application may give.
+    /// The number of inputs that were declared.
     pub(super) inputs: usize,
     /// Inputs that are given before anything else can happen.
     pub(crate) first: Vec<AnyStimulus>,
@@ -108,7 +108,7 @@ impl Options {
     /// If there are too many budgets.
     pub(super) fn set_budgets(&mut self, sizes: &mut dyn Iterator<Item = u8>) {
         self.numbered_budgets = sizes.take(MOST_BUDGETS + 1).collect();
-        self.all_budgets();
+        Budgets::new(self.numbered_budgets.iter().copied());
     }
 
     pub(super) fn set_transitions(&mut self, names: Vec<&'static str>) {

@@ -16,7 +16,7 @@ use crate::faults::host::Host;
 pub(crate) struct Typed<M: Machine, H: History<M>> {
     pub(crate) configs: Vec<M::Config>,
     pub(crate) host: Host<M>,
-    /// The inputs that the application may give, as the environment sees them.
+    /// The inputs that the application may give, each as an `Event::Input`.
     pub(crate) inputs: Vec<Event<M>>,
     /// The input that tells a node of a broken connection.
     pub(crate) reset: Option<fn(&M::Config, NodeId) -> M::Input>,
@@ -39,7 +39,7 @@ pub(crate) struct Typed<M: Machine, H: History<M>> {
     pub(crate) specification: Option<Box<dyn Sequential<M>>>,
     pub(crate) outcomes: Outcomes<M>,
     pub(crate) codecs: Codecs<M>,
-    /// The configuration of a foreign node that is identified by its past. `None` for other machines.
+    /// Changes a foreign node's configuration, so that the node is identified by its past. `None` for other machines.
     pub(crate) without_digest: Option<fn(&M::Config) -> M::Config>,
 }
 

@@ -86,7 +86,7 @@ pub(super) fn unrecorded(node: NodeId, durable: &dyn Debug, disk: &dyn Debug) ->
     )
 }
 
-/// Runs a comparison of a machine's durable state with its disk. A panic in it breaks the contract too.
-pub(super) fn guard_durable(compare: &dyn Fn() -> Option<String>) -> Option<String> {
-    catch(compare).unwrap_or_else(|panic| Some(format!("durable() or Durable::apply {panic}")))
+/// Describes a panic in the comparison of a machine's durable state with its disk.
+pub(super) fn unreadable(panic: &str) -> String {
+    format!("durable() or Durable::apply {panic}")
 }

@@ -18,7 +18,7 @@ use crate::space::messages::Messages;
 use crate::space::state::Nodes;
 use crate::trace::{Effect, Event};
 
-/// A node after a step or a start, and the operations that it asks for.
+/// A node after a step or a start, and the operations of that step or start.
 pub(crate) type Ran = (AnyCell, OpList);
 
 /// Receives stimuli one by one. They have no numbers yet.
@@ -28,24 +28,25 @@ pub(crate) type Sink<'a> = &'a mut dyn FnMut(AnyStimulus);
 ///
 /// [`typed`](super::typed) implements this once for each type of machine, so decisions belong in the interpreter.
 pub(crate) trait Machines: Send + Sync {
-    /// Starts a node with an empty disk, and performs the operations.
+    /// Starts a node with an empty disk, as [`Host::start`](crate::host::Host::start) does. With `ignores_digests`, a
+    /// [foreign](crate::foreign) node is identified by its past.
     fn first_start(&self, node: NodeId, ignores_digests: bool) -> Ran;
-    /// Starts a node from this cell's disk, and performs the operations.
+    /// Starts a node from this cell's disk, as [`Host::start`](crate::host::Host::start) does.
     fn restart(&self, cell: &AnyCell) -> Ran;
-    /// Starts a node from this cell's disk, without performing the operations.
+    /// Starts a node from this cell's disk, and returns the operations that it asks for, without performing them.
     fn boot(&self, cell: &AnyCell) -> Ran;
     /// A cell without timers. It has the machine of `memory`, and the disk of `disk` or else an empty one.
     fn stopped(&self, memory: &AnyCell, disk: Option<&AnyCell>) -> AnyCell;
-    /// Makes the writes behind durable that this event acknowledges, and returns them.
+    /// If this event acknowledges some writes behind, moves them to the disk and returns them.
     fn acknowledge(&self, cell: &mut AnyCell, event: &AnyStimulus) -> OpList;
     /// Whether a faulty host hides this event from the machine.
     fn hides(&self, cell: &AnyCell, event: &AnyStimulus) -> bool;
     /// Lets the machine handle an event, without performing the operations.
     fn step(&self, cell: &mut AnyCell, event: &AnyStimulus) -> OpList;
-    /// Performs a step's operations, after its event has made some writes durable. Returns all that as an observer sees it,
-    /// if that differs from `ops`.
+    /// Performs a step's operations. `durable` are the writes that its event has acknowledged. Returns the writes and the
+    /// operations as an observer sees them, if that differs from `ops`.
     fn perform(&self, cell: &mut AnyCell, durable: Ops<'_>, ops: Ops<'_>) -> Option<OpList>;
-    /// Performs the operations before a crash, which `kept` of the writes behind survive. Returns what an observer has seen.
+    /// Like `perform`, but then a crash moves the next `kept` writes behind to the disk. Returns what an observer has seen.
     fn perform_until_crash(&self, cell: &mut AnyCell, durable: Ops<'_>, ops: Ops<'_>, kept: usize) -> OpList;
     fn tick(&self, cell: &mut AnyCell);
     /// Copies of these nodes for a live run.
@@ -55,7 +56,7 @@ pub(crate) trait Machines: Send + Sync {
     /// Whether two cells are equal, except that more timers may expire late in the second.
     fn recurs(&self, earlier: &AnyCell, later: AnyCell) -> bool;
     fn can_crash(&self, cell: &AnyCell) -> bool;
-    /// Whether a cell that has just performed these operations is within the bounds.
+    /// [`Life::Up`], or the first bound that a cell has exceeded with these operations.
     fn life_after(&self, cell: &AnyCell, ops: Ops<'_>) -> Life;
     /// The armed timers of a cell, in order.
     fn armed(&self, cell: &AnyCell, add: Sink<'_>);
@@ -153,7 +154,7 @@ impl CellParts<'_> {
 /// A question about all machines that run.
 #[derive(Clone, Copy)]
 pub(crate) enum Question {
-    /// Whether this node may be first, once faults have ended.
+    /// See [`Liveness::may_be_first`](crate::Liveness::may_be_first).
     MayBeFirst(NodeId),
     /// Whether they have reached the liveness goal with this index.
     HasReached(usize),

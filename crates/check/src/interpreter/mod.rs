@@ -1,7 +1,7 @@
 //! Runs the machines of a cluster for a [`Space`](crate::Space), which knows them only by number.
 //!
 //! The interpreter has no type parameters, so it is compiled once. It holds the machines as [erased](crate::declare::erased)
-//! values, and calls them through the trait [`Machines`]. Only [`typed`] is compiled for each type of machine.
+//! values, and calls them through the trait [`Machines`]. [`typed`] implements that trait for each type of machine.
 
 mod contract;
 mod crashes;

@@ -55,7 +55,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 pub struct World<M: Machine, H: History<M> = ()> {
     interpreter: Arc<Interpreter>,
     space: Space,
-    types: PhantomData<fn() -> (M, H)>,
+    /// Invariant, because a subtype could not be downcast from the same erased values.
+    types: PhantomData<fn(M, H) -> (M, H)>,
 }
 
 impl<M: Machine, H: History<M>> World<M, H> {

@@ -1,4 +1,4 @@
-//! Implements [`Machines`]: each method restores the types of its arguments, and passes the call on.
+//! Implements [`Machines`]: each method restores the types of its arguments, and then calls the host or the user's code.
 
 use std::fmt::Debug;
 use std::mem::discriminant;

@@ -1,4 +1,4 @@
-//! The only part of the interpreter that is compiled for each type of machine.
+//! The typed layer of the interpreter, which is compiled for each type of machine.
 //!
 //! Every user's test pays for this code at each edit, and `althing-models` pays dozens of times. So it has plain loops instead
 //! of chains of iterators, which instantiate several functions each, and it leaves formatting to code without type parameters.
@@ -14,6 +14,7 @@ use althing::node::NodeId;
 use althing::observe::{History, Step};
 use althing::outbox::Op;
 
+use crate::base::panics::catch;
 use crate::declare::erased::AnyStimulus;
 use crate::declare::linearizable::Monitor;
 use crate::declare::property::{Condition, InTransit, Scene, View};
@@ -24,7 +25,7 @@ use crate::interpreter::{Interpreter, contract};
 use crate::space::behaviour::Life;
 
 impl<M: Machine, H: History<M>> Typed<M, H> {
-    /// Makes the writes behind durable that this event acknowledges, and returns them.
+    /// See [`Machines::acknowledge`](super::machines::Machines::acknowledge).
     fn make_durable(&self, cell: &mut Cell<M>, event: &Event<M>) -> Vec<Op<M>> {
         let mut durable = Vec::new();
         if !cell.behind.is_empty() {
@@ -87,11 +88,11 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         if let Some(breach) = self.find_misdirected(after.node, ops) {
             return Some(breach);
         }
-        contract::guard_durable(&|| {
-            let durable = after.machine.durable();
-            let disk = after.disk_at_last();
-            if durable == disk { None } else { Some(contract::unrecorded(after.node, &durable, &disk)) }
-        })
+        match catch(|| (after.machine.durable(), after.disk_at_last())) {
+            Ok((durable, disk)) if durable == disk => None,
+            Ok((durable, disk)) => Some(contract::unrecorded(after.node, &durable, &disk)),
+            Err(panic) => Some(contract::unreadable(&panic)),
+        }
     }
 
     fn is_declared_dead(&self, event: &Event<M>, receiver: &M) -> bool {

@@ -54,7 +54,7 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         }
     }
 
-    /// Whether this source offers the armed timer at this place.
+    /// Whether this source offers the timer with this index in `cell.timers`.
     pub(super) fn offers_timer(&self, cell: &Cell<M>, place: usize, source: Source) -> bool {
         let timer = cell.timers[place];
         let Some(window) = self.host.window(cell.node, &timer) else {

@@ -155,6 +155,7 @@ impl NodeSet {
     }
 
     /// Whether the node is a member.
+    #[inline]
     pub const fn contains(self, node: NodeId) -> bool {
         self.0 & node.bit() != 0
     }

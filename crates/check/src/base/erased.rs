@@ -39,6 +39,7 @@ impl Erased {
 
 /// # Panics
 /// If the value has another type.
+#[inline]
 pub(crate) fn downcast<T: Any>(value: &dyn Any) -> &T {
     let Some(value) = value.downcast_ref() else { wrong_type() };
     value
@@ -49,7 +50,7 @@ fn wrong_type() -> ! {
     panic!("the checker has mixed up the types of two erased values")
 }
 
-/// The hash of a value. Every other hasher would compile the `Hash` of a machine once more.
+/// The hash of a value. All callers share one type of hasher, because each further type compiles a machine's `Hash` again.
 pub(crate) fn hash_of<T: Hash>(value: &T) -> u64 {
     // With the seed 0, leading zeros would not change the hash.
     let mut hasher = FxHasher::with_seed(1);

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The releases, for .ci/semver and .ci/upgrade. Source it after .ci/common.sh.
+# The releases, for .ci/semver, .ci/upgrade and .ci/build-times. Source it after .ci/common.sh.
 
 releases=(0.1.0 0.2.0 0.3.0 0.4.0)
 declare -A commits=([0.1.0]=39e2e1b [0.2.0]=18decb2 [0.3.0]=34789a7 [0.4.0]=6d8db089)

@@ -242,11 +242,19 @@ mod tests {
 
     use super::*;
     use crate::base::limits::{Cut, Progress};
-    use crate::tools::cli::tests::{Unused, empty_model, unexplorable};
-    use crate::tools::model::Mutation;
+    use crate::tools::cli::tests::{empty_model, unexplorable};
+    use crate::tools::model::plain::NoBounds;
+    use crate::tools::model::{Missing, Mutation};
+
+    #[derive(Clone, Copy)]
+    struct NoRule;
+
+    impl Missing for NoRule {
+        const NOTHING: Self = Self;
+    }
 
     fn model() -> Model {
-        let missing = |name, goal| Mutation::<_, _, Election>::of_rules(name, "", Unused, goal, Unused);
+        let missing = |name, goal| Mutation::<_, _, Election>::of_rules(name, "", NoRule, goal, NoBounds);
         let mutants = [missing("first", "LeaderEmerges"), missing("second", "LeaderStays")];
         empty_model().mutants(|bounds, _, _| unexplorable(bounds), &mutants, &[])
     }

@@ -3,7 +3,7 @@
 //! from [bounds](mod@crate::bounds).
 
 pub(crate) mod omission;
-mod plain;
+pub(crate) mod plain;
 
 use std::io::BufRead;
 use std::sync::Arc;

@@ -103,7 +103,7 @@ fn with_free_timers<M: Machine, H: History<M>>(mut cluster: Cluster<M, H>) -> Cl
 }
 
 #[derive(Clone, Copy, Default)]
-struct NoBounds;
+pub(crate) struct NoBounds;
 
 impl NamedBounds for NoBounds {
     fn keys() -> &'static [Key] {

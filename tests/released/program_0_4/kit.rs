@@ -1,4 +1,4 @@
-//! The checking kit and the models: goals in random runs, and acknowledged notes.
+//! Uses the API that 0.4.0 added to the kit and the models: liveness goals in random runs, and `Model::omits`.
 
 use althing_check::Model;
 use althing_check::trace::Trace;

@@ -127,7 +127,7 @@ pub(crate) struct AnyStep<'a> {
     pub(crate) cause: Option<&'a AnyStimulus>,
     /// The cell before the step.
     pub(crate) before: &'a AnyCell,
-    /// The disk before the step. `None` stands for the disk of `before`.
+    /// The disk before the step. If this is `None`, the step uses the disk in `before`.
     pub(crate) disk: Option<&'a AnyDisk>,
     pub(crate) performed: Ops<'a>,
     /// The cell after the step. Only its machine is shown.

@@ -60,7 +60,7 @@ pub(crate) struct Options {
     pub(super) goals: Vec<(&'static str, How)>,
     /// Whether the type of the history is not `()`.
     pub(super) has_history: bool,
-    /// Whether that type has a size, so that it can remember something.
+    /// False if the history is a zero-sized type, which cannot store anything.
     pub(crate) remembers: bool,
     /// Whether the machines are stateright's actors.
     pub(crate) has_actors: bool,
@@ -127,7 +127,8 @@ impl Options {
         self.properties.push((name, kind));
     }
 
-    /// Adds the witness of `NoDeadlock` after all other properties, if it is needed and fits. Returns whether it did.
+    /// Appends the witness for `NoDeadlock`, if the cluster has that invariant and room for another property. Returns whether
+    /// the witness was added.
     pub(super) fn add_witness_of_rest(&mut self) -> bool {
         let is_added = self.bits_of(PropertyKind::DoneAtRest) != 0 && self.properties.len() < MAX_PROPERTIES;
         if is_added {

@@ -18,7 +18,7 @@ pub(crate) struct Typed<M: Machine, H: History<M>> {
     pub(crate) host: Host<M>,
     /// The inputs that the application may give, each as an `Event::Input`.
     pub(crate) inputs: Vec<Event<M>>,
-    /// The input that tells a node of a broken connection.
+    /// Returns the input that a node gets when its connection to a peer breaks.
     pub(crate) reset: Option<fn(&M::Config, NodeId) -> M::Input>,
     pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
     pub(crate) choices: Option<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,

@@ -32,7 +32,7 @@ pub(crate) struct Observers {
 }
 
 impl Observers {
-    /// A hash of the observers, together with these hashes of the cells.
+    /// Combines the cells' hashes with the history and the monitor into one fingerprint.
     pub(crate) fn fingerprint(&self, cells: &[u64]) -> u64 {
         FixedState::default().hash_one((cells, self))
     }

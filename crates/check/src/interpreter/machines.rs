@@ -1,4 +1,4 @@
-//! What the interpreter asks of a cluster's machines, with their types erased.
+//! The type-erased interface between the interpreter and a cluster's machines.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::trace::{Effect, Event};
 /// A node after a step or a start, and the operations of that step or start.
 pub(crate) type Ran = (AnyCell, OpList);
 
-/// Receives stimuli one by one. They have no numbers yet.
+/// A callback that receives stimuli before they are interned.
 pub(crate) type Sink<'a> = &'a mut dyn FnMut(AnyStimulus);
 
 /// The calls into the machines, their [host](crate::host::Host) and the user's functions. Any of them panics if the user's code does.
@@ -49,7 +49,7 @@ pub(crate) trait Machines: Send + Sync {
     /// Like `perform`, but then a crash moves the next `kept` writes behind to the disk. Returns what an observer has seen.
     fn perform_until_crash(&self, cell: &mut AnyCell, durable: Ops<'_>, ops: Ops<'_>, kept: usize) -> OpList;
     fn tick(&self, cell: &mut AnyCell);
-    /// Copies of these nodes for a live run.
+    /// Clones these nodes for a live run.
     fn live(self: Arc<Self>, interpreter: Arc<Interpreter>, nodes: &Nodes) -> Box<dyn LiveNodes>;
 
     fn parts<'a>(&self, cell: &'a AnyCell) -> CellParts<'a>;
@@ -79,7 +79,7 @@ pub(crate) trait Machines: Send + Sync {
 
     /// The declared input with this index, for this node.
     fn input(&self, index: usize, node: NodeId) -> AnyStimulus;
-    /// The input that tells a node of a broken connection. `None` if the cluster has no such inputs.
+    /// The input that `node` gets when its connection to `peer` breaks. `None` unless the cluster declares `breaks`.
     fn reset(&self, node: NodeId, peer: NodeId) -> Option<AnyStimulus>;
     /// The message, timer or input itself.
     fn contents<'a>(&self, event: &'a AnyStimulus) -> &'a dyn Debug;
@@ -90,7 +90,7 @@ pub(crate) trait Machines: Send + Sync {
     fn spends(&self, event: &AnyStimulus, numbered: usize) -> Option<usize>;
     /// Whether this is a message that the cluster declares dead.
     fn is_dead(&self, message: &AnyStimulus, receiver: &AnyCell) -> bool;
-    /// Whether both are messages, or both are inputs, of the same variant.
+    /// Whether two messages, or two inputs, have the same enum variant. False for any other pair.
     fn have_same_variant(&self, a: &AnyStimulus, b: &AnyStimulus) -> bool;
 
     fn empty_history(&self) -> Erased;
@@ -158,6 +158,6 @@ pub(crate) enum Question {
     MayBeFirst(NodeId),
     /// Whether they have reached the liveness goal with this index.
     HasReached(usize),
-    /// Whether they are at the goal of the property of recovery with this index.
+    /// Whether they have reached the goal of the `recoverable` property with this index.
     HasRecovered(usize),
 }

@@ -54,7 +54,7 @@ pub(crate) struct Interpreter {
     /// The properties of steps, and those of single nodes, as bits.
     of_steps: u64,
     of_nodes: u64,
-    /// Whether the cluster says anything about liveness.
+    /// Whether the cluster has called `live` or declared a goal.
     has_liveness: bool,
     /// Results of recovery checks, by property and cells. They are slow, and don't depend on the history.
     recovers: Memo<(usize, [u32; MAX_NODES]), bool>,
@@ -113,7 +113,7 @@ impl Interpreter {
         Nodes { cells: numbers, history: self.values.histories.intern(observers), opening: 0 }
     }
 
-    /// The numbers of the stimuli that `produce` passes to its sink.
+    /// Interns each stimulus that `produce` emits, and returns their numbers in order.
     fn numbered(&self, produce: &dyn Fn(Sink<'_>)) -> Vec<u32> {
         let mut numbers = Vec::new();
         self.add_numbered(&mut numbers, produce);

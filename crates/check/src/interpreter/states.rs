@@ -27,7 +27,7 @@ pub(super) struct StateJudge {
 }
 
 impl StateJudge {
-    /// Whether `holds` is true of all these invariants, which are bits.
+    /// Whether `holds` is true of each invariant in this bit mask.
     pub(super) fn all_hold(
         &mut self,
         interpreter: &Interpreter,
@@ -72,7 +72,7 @@ impl Interpreter {
         }
     }
 
-    /// Those of these properties that `is_true` accepts, once a copy of the observers has seen these deeds too.
+    /// Shows these deeds to a copy of the observers, and returns the properties that are then true, as a bit mask.
     pub(super) fn true_after(
         &self,
         observers: &Observers,
@@ -131,7 +131,7 @@ impl Interpreter {
         }
     }
 
-    /// Whether no message is sure to arrive.
+    /// Whether the network is empty, or may lose all its messages.
     pub(super) fn is_silent(&self, network: InTransit<'_>) -> bool {
         !self.settings.keeps_messages() || network.iter().next().is_none()
     }

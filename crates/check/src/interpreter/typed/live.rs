@@ -1,5 +1,5 @@
-//! The machines of a [live run](crate::space::live). They have the host and the judges of all other steps, but nothing is
-//! remembered, so nothing needs a hash.
+//! The machines of a [live run](crate::space::live). A live run uses the same host and properties as a search. It steps
+//! its machines in place and does not cache the steps, so it need not hash them.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! The typed layer of the interpreter, which is compiled for each type of machine.
 //!
-//! Every user's test pays for this code at each edit, and `althing-models` pays dozens of times. So it has plain loops instead
-//! of chains of iterators, which instantiate several functions each, and it leaves formatting to code without type parameters.
+//! This code is monomorphised in every user's test and for every model, so its size matters for compile times. It uses plain
+//! loops, because each iterator adapter instantiates several functions. Non-generic functions format its messages.
 //!
 //! The methods in this file have two callers: `erased.rs` for searches, and `live.rs` for random runs.
 
@@ -109,7 +109,7 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         }
     }
 
-    /// Whether a property of states is true. It remembers no answer.
+    /// Whether a property of states is true. The result is not cached.
     fn judge_state<'a>(
         &self,
         interpreter: &'a Interpreter,
@@ -139,7 +139,7 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         }
     }
 
-    /// Whether no node will do anything without an input, a message or a fault.
+    /// Whether all nodes are idle: none has an armed timer, a pending acknowledgement or a pending choice.
     fn all_rest(&self, view: &View<'_, M, H>) -> bool {
         for cell in view.cells() {
             if !cell.timers.is_empty() || self.host.due(cell).is_some() || !self.choices_of(cell).is_empty() {

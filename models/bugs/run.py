@@ -49,7 +49,7 @@ static BUG: bug_std::sync::LazyLock<usize> =
     bug_std::sync::LazyLock::new(|| bug_std::env::var("BUG").map_or(0, |bug| bug.parse().expect("a number")));
 """
 IS_ON = "(*crate::BUG == {})"
-TESTS = ["--test=raft", "--test=replicated", "--test=contract_net"]
+TESTS = [f"--test={name}" for name in ("election", "raft", "replicated", "contract_net", "jobs", "task_server")]
 # The reasons for an incomplete report that say nothing about the protocol.
 LIMITS = ("time limit", "memory limit", "interrupted")
 # The command looks at its limits between steps. If it overruns them this far, a step never ends.

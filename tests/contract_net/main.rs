@@ -9,7 +9,6 @@ mod counts;
 mod declines;
 mod encoding;
 mod foreign;
-mod jobs;
 mod ledger;
 #[path = "../support/subject.rs"]
 mod machine;
@@ -21,7 +20,6 @@ mod random;
 mod runs;
 mod steady;
 mod subject;
-mod task_market;
 mod timed;
 mod window;
 mod world;

@@ -1,23 +1,20 @@
-//! Tests of Raft: one for each statement in the papers, scripted scenarios, simulations, random events,
+//! Tests of Raft's log: one for each statement in the papers, scripted scenarios, simulations, random events,
 //! and comparisons with naive implementations.
 //!
 //! | module | the question it answers |
 //! |---|---|
-//! | [`election`], [`server`] | does a server do what the papers say? One test for each statement |
+//! | [`server`] | does a server do what the papers say? One test for each statement |
 //! | [`scenarios`] | are the papers' figures and published bugs handled correctly? Text files |
 //! | [`simulation`] | do clusters stay safe under all faults, and recover? In virtual time |
-//! | [`inductive`] | does every step preserve the inductive invariant? |
 //! | [`random`], [`bad_input`] | can unexpected messages or inputs do harm? |
 //! | [`applied`] | is each command applied exactly once? |
 //! | [`log`], [`sessions`] | do `Log` and `Sessions` behave like naive implementations? |
-//! | [`steady_state`], [`steady_replication`] | how much memory does a step allocate? |
+//! | [`steady_replication`] | how much memory does a step allocate? |
 
 mod applied;
 mod bad_input;
 #[path = "../support/cluster.rs"]
 mod cluster;
-mod election;
-mod inductive;
 mod log;
 mod payload;
 mod random;
@@ -27,6 +24,5 @@ mod server;
 mod sessions;
 mod simulation;
 mod steady_replication;
-mod steady_state;
 #[path = "../support/subject.rs"]
 mod subject;

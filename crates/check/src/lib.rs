@@ -115,7 +115,7 @@
 //! | search something other than a cluster | [`search`] |
 #![forbid(unsafe_code)]
 
-// Each part uses only those above it. `tests/common/layers.rs` holds that.
+// Each part uses only those above it. `tests/tidy/layers.rs` holds that.
 mod base;
 
 pub mod trace;

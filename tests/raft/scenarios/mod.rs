@@ -54,7 +54,7 @@ fn play(story: &str) -> Result<usize, (usize, String)> {
 
 #[test]
 fn every_scenario_passes() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("raft/scenarios");
     let files = fs::read_dir(folder).expect("the folder can be read");
     let mut paths: Vec<_> = files.map(|file| file.expect("the entry can be read").path()).collect();
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "txt"));

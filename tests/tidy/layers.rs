@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::tidy::sources;
+use crate::style::sources;
 
 const KIT: &str = "crates/check/src";
 /// Each part may use those before it.

@@ -11,7 +11,7 @@ use althing::task_market::server::{self, Basis, Experience, Options, Report, Sta
 use althing::task_market::{Answer, Ask, Holding, Posting, Request, TaskServer};
 use althing::{Event, Machine, Op, Outbox};
 
-use crate::task_market::server::{Server, options};
+use crate::server::{Server, options};
 
 /// The time at the start, in milliseconds.
 pub(super) const START: u64 = 1_000_000;

@@ -7,7 +7,7 @@ use althing::task_market::Posting;
 use althing::task_market::server::{Action, Limits, MAX_KINDS, Reason, Request, State};
 
 use super::bench::{Bench, bid, learnt, lowest_bid};
-use crate::task_market::encoding::{assert_reversible, assert_storable};
+use crate::encoding::{assert_reversible, assert_storable};
 
 #[test]
 fn experience_survives_encoding_parts_and_a_restore() {

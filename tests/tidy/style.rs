@@ -282,7 +282,7 @@ fn rules_that_cite(folder: &str, known: &[&str]) -> usize {
 #[test]
 fn every_cited_section_exists() {
     let mut cited = 0;
-    let tests = [sources("tests/raft/election"), sources("tests/raft/server")].concat();
+    let tests = [sources("tests/election/paper"), sources("tests/raft/server")].concat();
     for source in sources("src/raft").iter().chain(&tests) {
         for (number, comment) in source.comments() {
             for section in sections(comment) {
@@ -302,7 +302,7 @@ fn every_cited_section_exists() {
 #[test]
 fn every_test_of_a_statement_cites_its_source() {
     let mut tests = 0;
-    for source in [sources("tests/raft/election"), sources("tests/raft/server")].concat() {
+    for source in [sources("tests/election/paper"), sources("tests/raft/server")].concat() {
         let lines: Vec<_> = source.text.lines().collect();
         for (number, _) in lines.iter().enumerate().filter(|(_, line)| line.trim() == "#[test]") {
             let doc: Vec<_> = lines[..number]

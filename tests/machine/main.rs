@@ -1,0 +1,4 @@
+//! Tests of what all machines share: the outbox, and the serialized forms of events, operations and disks.
+
+mod outbox;
+mod serde;

@@ -11,10 +11,6 @@
 //!
 //! Each measurement starts with 1,000 completed tasks and completes 1,000 more.
 
-#[path = "../tests/support/cluster.rs"]
-mod cluster;
-#[path = "../tests/support/contract_net.rs"]
-mod contract_net;
 mod ledgers;
 
 use std::collections::VecDeque;
@@ -27,10 +23,10 @@ use althing::contract_net::{
     Bid, BidId, Claim, Digest, Epoch, Message, Money, Outcome, Round, TaskId, Terms,
 };
 use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+use althing_test_support::cluster::consume;
+use althing_test_support::contract_net::{Net, manager};
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 
-use cluster::consume;
-use contract_net::{Net, manager};
 use ledgers::{award_and_release, ledger};
 
 const TASKS: u64 = 1_000;

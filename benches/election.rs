@@ -5,17 +5,13 @@
 //! same state, and emptying the outbox, which every host has to do. The outbox is reused, as in a host,
 //! so nothing is allocated.
 
-#[path = "../tests/support/cluster.rs"]
-mod cluster;
-
 use std::hint::black_box;
 use std::time::Duration;
 
 use althing::raft::election::{Ballot, Config, Election, Message, Role, Term, Timer};
 use althing::{Event, Machine, NodeSet, Outbox};
+use althing_test_support::cluster::{Cluster, consume, node, nodes};
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
-
-use cluster::{Cluster, consume, node, nodes};
 
 type Server = Election<u64>;
 type Happens = Event<Server>;

@@ -10,8 +10,6 @@
 //! finds the beginning of a part more slowly the larger the map is.
 
 mod clock;
-#[path = "../tests/support/cluster.rs"]
-mod cluster;
 
 use std::collections::VecDeque;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -21,12 +19,12 @@ use std::time::Duration;
 use althing::raft::{self, Command, Index, Membership};
 use althing::replicated::{Config, Input, Inputs, Limits, Message, Replicated, Timer};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
+use althing_test_support::cluster::{Cluster, on_output};
 use imbl::OrdMap;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use clock::thread_time;
-use cluster::{Cluster, on_output};
 
 const VALUES: u64 = 1_000_000;
 const BYTES: usize = 1_000;

@@ -2,8 +2,7 @@
 
 use althing::raft::{Commands, Config, Index, Input, Membership, Raft, Timer};
 use althing::{Event, NodeSet};
-
-use crate::cluster::{Cluster, consume, on_output};
+use althing_test_support::cluster::{Cluster, consume, on_output};
 
 const SERVERS: u8 = 3;
 /// The logs are compacted each time this many entries are committed; shorter logs, after a quarter of

@@ -4,17 +4,15 @@
 //! down both. Prints the median processor time of a command, and how many messages it takes.
 
 mod clock;
-#[path = "../tests/support/cluster.rs"]
-mod cluster;
 
 use std::hint::black_box;
 
 use althing::paxos::{self, Change, Register};
 use althing::raft::{self, Index, Input, Membership, Output, Raft};
 use althing::{Event, NodeSet};
+use althing_test_support::cluster::{Cluster, on_output};
 
 use clock::thread_time;
-use cluster::{Cluster, on_output};
 
 const SIZE: u8 = 3;
 /// Turns of each.

@@ -10,17 +10,15 @@
 //! each, and the median of how many times as long `Replicated` takes.
 
 mod clock;
-#[path = "../tests/support/cluster.rs"]
-mod cluster;
 
 use std::hint::black_box;
 
 use althing::raft::{self, Applied, Commands, Index, Membership, Raft};
 use althing::replicated::{Config, Input, Inputs, Limits, Output, Replicated, Timer};
 use althing::{Durable, Event, Machine, NodeSet, Op, Outbox, Persistent};
+use althing_test_support::cluster::{Cluster, consume, on_output};
 
 use clock::thread_time;
-use cluster::{Cluster, consume, on_output};
 
 const SERVERS: u8 = 3;
 /// Turns of each.

@@ -4,8 +4,6 @@
 //! Messages are moved, not encoded, and there is no disk besides the log in memory. Regular compaction
 //! keeps the logs at their initial length, and its time is included.
 
-#[path = "../tests/support/cluster.rs"]
-mod cluster;
 mod logs;
 
 use std::sync::Arc;

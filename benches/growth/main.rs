@@ -6,8 +6,6 @@
 
 mod chart;
 mod checker;
-#[path = "../../tests/support/cluster.rs"]
-mod cluster;
 #[path = "../assignment/instances.rs"]
 mod instances;
 #[path = "../ledgers.rs"]

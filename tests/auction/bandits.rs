@@ -2,7 +2,7 @@
 
 use althing::auction::cost_model::thompson::draw;
 use althing::auction::cost_model::{Finite, InvalidInput, Normal, Ucb1};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::random::{Mean, Random};
 

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 
 use althing::auction::cost_model::conformal::NotBetween;
 use althing::auction::cost_model::{Coverage, Times};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::random::{Mean, Random};

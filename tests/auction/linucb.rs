@@ -2,7 +2,7 @@
 //! Szepesvári 2011).
 
 use althing::auction::cost_model::{Finite, InvalidInput, LinUcb};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::random::{Mean, Random};

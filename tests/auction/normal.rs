@@ -2,7 +2,7 @@
 
 use althing::auction::cost_model::winners_curse::cheapest;
 use althing::auction::cost_model::{Dynamics, Finite, InvalidInput, Normal};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::random::{Mean, Random};

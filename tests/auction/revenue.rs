@@ -2,7 +2,7 @@
 //! (Vickrey 1961).
 
 use althing::auction::{first_price, second_price};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::random::{Mean, Random};
 

@@ -15,7 +15,7 @@ use althing_check::walk::{Walk, choices};
 use althing_check::{
     Action, Cluster, Faults, Goal, How, Limits, Liveness, Network, Recovery, State, Status, World,
 };
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde::{Deserialize, Serialize};
 
 use crate::{check_by_both, quiet};

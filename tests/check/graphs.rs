@@ -8,7 +8,7 @@ use althing_check::Limits;
 use althing_check::limits::{Cut, Progress};
 use althing_check::search::{Exploration, MAX_PROPERTIES};
 use althing_check::stateright::{Engine, Unsupported};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use stateright::{Model, Property};
 

@@ -1,7 +1,7 @@
 //! Histories of clients, judged by [`judge`] and by a naive search.
 
 use althing_check::history::{Call, Specification, Verdict, judge, judge_by_key};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

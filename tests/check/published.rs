@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use althing_check::Limits;
 use althing_check::search::Exploration;
 use althing_check::stateright::Engine;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use stateright::{Checker, Model, Property};
 
 use crate::{NEVER, follow, levels, quiet};

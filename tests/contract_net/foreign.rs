@@ -11,7 +11,7 @@ use althing::contract_net::{
     Ack, BidId, Claim, Digest, Epoch, Money, Ratio, Round, TaskId, Terms, contractor, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, Op, Outbox};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::random::Random;
 use crate::subject::node;

@@ -11,7 +11,7 @@ use althing::contract_net::{
     AgentId, BidId, Digest, Epoch, Ledger, Money, Ratio, Round, TaskId, Tenure, Terms,
 };
 use althing::{Capabilities, Durable};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 fn count(number: u32) -> NonZeroU32 {

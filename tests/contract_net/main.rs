@@ -1,17 +1,11 @@
 //! Tests of the contract net: one for each row of its state table, and long random runs.
 
-#[path = "../support/cluster.rs"]
-mod cluster;
-#[path = "../support/contract_net.rs"]
-mod contract_net;
 mod contractor;
 mod counts;
 mod declines;
 mod encoding;
 mod foreign;
 mod ledger;
-#[path = "../support/subject.rs"]
-mod machine;
 mod manager;
 mod many;
 mod mechanism;

@@ -4,7 +4,7 @@
 use althing::contract_net::ids::{Claim, Epoch, Round, Tenure};
 use althing::contract_net::rules::BidTerms;
 use althing::contract_net::{Money, Phase, Published, Rules};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::world::{Host, Plan, World};
 

@@ -3,7 +3,7 @@
 
 use std::cell::Cell;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 

@@ -7,9 +7,8 @@ use std::ops::Range;
 use allocation_counter::measure;
 use althing::Event;
 use althing::contract_net::{Bid, BidId, Message, Money, TaskId, Terms, manager};
-use althing_test_size::sized;
-
-use crate::contract_net::Net;
+use althing_test_support::contract_net::Net;
+use althing_test_support::sized;
 
 const KINDS: usize = 11;
 

@@ -2,16 +2,16 @@
 
 use std::num::NonZeroU32;
 
-use althing::contract_net::award::{AwardRule, Pricing};
+use althing::contract_net::award::Pricing;
 use althing::contract_net::ledger::{CommandError, Event as Entry};
 use althing::contract_net::{
     Ack, Bid, BidId, Claim, Contractor, Digest, Epoch, Ledger, Manager, Message, Money, Offer, Outcome,
     Phase, Promises, Ratio, Refusal, Round, TaskId, Terms, contractor, manager,
 };
 use althing::{Capabilities, Machine, Op};
-
-use crate::machine::Checked;
-pub(crate) use crate::machine::{Subject, node};
+pub(crate) use althing_test_support::cluster::node;
+pub(crate) use althing_test_support::subject::Subject;
+use easy_ext::ext;
 
 /// The manager's node. Contractors have the numbers after it.
 pub(crate) const BOSS: u8 = 0;
@@ -98,16 +98,14 @@ pub(crate) fn cancel(epoch: u64) -> Message {
 pub(crate) type Boss = Subject<Manager>;
 pub(crate) type Worker = Subject<Contractor>;
 
-impl<A: AwardRule> Checked for Manager<A> {}
-impl Checked for Contractor {}
-
-impl<M: Machine> Subject<M> {
-    pub(crate) fn wrote(&self) -> bool {
+#[ext(SubjectExt)]
+pub(crate) impl<M: Machine> Subject<M> {
+    fn wrote(&self) -> bool {
         self.ops.iter().any(|op| matches!(op, Op::Write(_)))
     }
 
     /// Whether everything was written and synced before the first message was sent.
-    pub(crate) fn writes_first(&self) -> bool {
+    fn writes_first(&self) -> bool {
         let sync = self.ops.iter().position(|op| matches!(op, Op::Sync));
         let send = self.ops.iter().position(|op| matches!(op, Op::Send { .. }));
         let write = self.ops.iter().rposition(|op| matches!(op, Op::Write(_)));
@@ -115,9 +113,10 @@ impl<M: Machine> Subject<M> {
     }
 }
 
-impl Boss {
+#[ext(BossExt)]
+pub(crate) impl Boss {
     /// A manager whose contractors 1 and 2 can do the task. Contractor 3 cannot.
-    pub(crate) fn new() -> Self {
+    fn new() -> Self {
         let mut boss = Self::restart(manager::Config::new(node(BOSS)), Ledger::default());
         for (number, capabilities) in [(1, 0b11), (2, 0b10), (3, 0b01)] {
             boss.join(number, capabilities);
@@ -125,24 +124,24 @@ impl Boss {
         boss
     }
 
-    pub(crate) fn join(&mut self, number: u8, capabilities: u64) {
+    fn join(&mut self, number: u8, capabilities: u64) {
         let capabilities = Capabilities::from_bits(capabilities);
         self.ask(manager::Input::Join { node: node(number), capabilities, capacity: count(1) });
     }
 
-    pub(crate) fn create(&mut self, task: TaskId, terms: Terms) {
+    fn create(&mut self, task: TaskId, terms: Terms) {
         self.ask(manager::Input::Create { task, terms });
     }
 
     /// The task is open for bids.
-    pub(crate) fn bidding() -> Self {
+    fn bidding() -> Self {
         let mut boss = Self::new();
         boss.create(TASK, terms());
         boss
     }
 
     /// Contractor 1 has the task in epoch 1, for a price of 40.
-    pub(crate) fn awarded() -> Self {
+    fn awarded() -> Self {
         let mut boss = Self::bidding();
         boss.hear(1, bids(1, bid(1, 40)));
         boss.hear(2, bids(1, bid(1, 45)));
@@ -151,7 +150,7 @@ impl Boss {
     }
 
     /// The award of epoch 1 was released, and contractor 1 won the task again.
-    pub(crate) fn awarded_again() -> Self {
+    fn awarded_again() -> Self {
         let mut boss = Self::awarded();
         boss.expire(manager::Timer::Lease(TASK, Epoch::new(1), Claim::default()));
         boss.hear(1, bids(2, bid(2, 41)));
@@ -160,34 +159,34 @@ impl Boss {
         boss
     }
 
-    pub(crate) fn finished() -> Self {
+    fn finished() -> Self {
         let mut boss = Self::awarded();
         boss.hear(1, done(1));
         assert_eq!(boss.phase(), Phase::Done);
         boss
     }
 
-    pub(crate) fn phase(&self) -> Phase {
+    fn phase(&self) -> Phase {
         self.phase_of(TASK)
     }
 
-    pub(crate) fn phase_of(&self, task: TaskId) -> Phase {
+    fn phase_of(&self, task: TaskId) -> Phase {
         self.machine.ledger().task(task).expect("it was created").phase
     }
 
-    pub(crate) fn round(&self) -> u32 {
+    fn round(&self) -> u32 {
         self.machine.ledger().task(TASK).expect("it was created").round.get()
     }
 
-    pub(crate) fn epoch(&self) -> u64 {
+    fn epoch(&self) -> u64 {
         self.machine.ledger().task(TASK).expect("it was created").epoch.get()
     }
 
-    pub(crate) fn earned(&self, number: u8) -> u128 {
+    fn earned(&self, number: u8) -> u128 {
         self.machine.ledger().agent(node(number).into()).expect("it joined").earned
     }
 
-    pub(crate) fn entries(&self) -> Vec<Entry> {
+    fn entries(&self) -> Vec<Entry> {
         let entry = |output: &manager::Output| match output {
             manager::Output::Happened(entry) => Some(*entry),
             manager::Output::Refused(_) => None,
@@ -195,14 +194,14 @@ impl Boss {
         self.told().iter().filter_map(entry).collect()
     }
 
-    pub(crate) fn refused(&self) -> Option<Refusal> {
+    fn refused(&self) -> Option<Refusal> {
         self.told().iter().find_map(|output| match output {
             manager::Output::Happened(_) => None,
             manager::Output::Refused(refusal) => Some(*refusal),
         })
     }
 
-    pub(crate) fn refused_by_ledger(&self) -> Option<CommandError> {
+    fn refused_by_ledger(&self) -> Option<CommandError> {
         match self.refused() {
             Some(Refusal::Ledger(refused)) => Some(refused),
             Some(_) | None => None,
@@ -210,28 +209,29 @@ impl Boss {
     }
 }
 
-impl Worker {
+#[ext(WorkerExt)]
+pub(crate) impl Worker {
     /// Contractor 1, which can work on this many tasks at the same time.
-    pub(crate) fn new(capacity: u32) -> Self {
+    fn new(capacity: u32) -> Self {
         let config =
             contractor::Config::new(node(1), node(BOSS), count(capacity)).expect("two different nodes");
         Self::restart(config, Promises::default())
     }
 
     /// The contractor has bid 40 in round 1.
-    pub(crate) fn bidder(capacity: u32) -> Self {
+    fn bidder(capacity: u32) -> Self {
         let mut worker = Self::new(capacity);
         worker.hear(BOSS, announce(1));
         worker.bid(1, bid(1, 40));
         worker
     }
 
-    pub(crate) fn bid(&mut self, round: u32, bid: Bid) {
+    fn bid(&mut self, round: u32, bid: Bid) {
         self.ask(contractor::Input::Bid { task: TASK, round: Round::new(round), bid });
     }
 
     /// The contractor holds the award of epoch 1.
-    pub(crate) fn held() -> Self {
+    fn held() -> Self {
         let mut worker = Self::bidder(1);
         worker.hear(BOSS, award(1, 1, bid(1, 40)));
         assert_eq!(worker.works(), 1);
@@ -239,7 +239,7 @@ impl Worker {
     }
 
     /// The contractor works on the award of epoch 1.
-    pub(crate) fn executing() -> Self {
+    fn executing() -> Self {
         let mut worker = Self::held();
         worker.hear(BOSS, go(1, 1));
         assert!(worker.is_executing());
@@ -247,30 +247,30 @@ impl Worker {
     }
 
     /// The contractor has finished its work in epoch 1 and reports the result.
-    pub(crate) fn reporting() -> Self {
+    fn reporting() -> Self {
         let mut worker = Self::executing();
         worker.finish(1);
         worker
     }
 
-    pub(crate) fn finish(&mut self, epoch: u64) {
+    fn finish(&mut self, epoch: u64) {
         let (epoch, result) = (Epoch::new(epoch), Digest::new(9));
         self.ask(contractor::Input::Finished { task: TASK, epoch, result });
     }
 
-    pub(crate) fn works(&self) -> usize {
+    fn works(&self) -> usize {
         self.machine.works().count()
     }
 
-    pub(crate) fn is_executing(&self) -> bool {
+    fn is_executing(&self) -> bool {
         self.machine.work(TASK).is_some_and(|work| work.executing)
     }
 
-    pub(crate) fn fence(&self) -> u64 {
+    fn fence(&self) -> u64 {
         self.machine.promises().fence(TASK).get()
     }
 
-    pub(crate) fn refused(&self) -> Option<Refusal> {
+    fn refused(&self) -> Option<Refusal> {
         self.told().iter().find_map(|output| match output {
             contractor::Output::Refused(refusal) => Some(*refusal),
             contractor::Output::Asked { .. } | contractor::Output::Settled { .. } => None,

@@ -14,7 +14,7 @@ use althing::contract_net::{
     Bid, BidId, Claim, Message, Money, Published, Rules, TaskId, Terms, contractor, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::random::Random;
 

@@ -1,6 +1,6 @@
 use althing::coordination::ooda::*;
 use althing::coordination::{Count, Positive};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::support::*;

@@ -3,7 +3,7 @@ use althing::coordination::regimes::Sandwich;
 use althing::coordination::simulator::*;
 use althing::coordination::sync_cost::{Shape, equal_tasks};
 use althing::coordination::{Count, NonNegative};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use rand::RngCore;
 

@@ -4,7 +4,7 @@ use althing::coordination::laws::Load;
 use althing::coordination::regimes::Job;
 use althing::coordination::sync_cost::{Shape, SyncCost};
 use althing::coordination::{Agents, Count, Exponent, Fraction, NonNegative, Positive};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;

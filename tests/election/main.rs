@@ -6,10 +6,6 @@
 //! | [`inductive`] | does every step preserve the inductive invariant? |
 //! | [`steady`] | does a step allocate memory? |
 
-#[path = "../support/cluster.rs"]
-mod cluster;
 mod inductive;
 mod paper;
 mod steady;
-#[path = "../support/subject.rs"]
-mod subject;

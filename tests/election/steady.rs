@@ -3,8 +3,7 @@
 use allocation_counter::measure;
 use althing::raft::election::{Config, Election, Message, Role, Timer};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
-
-use crate::cluster;
+use althing_test_support::cluster;
 
 type Server = Election<u64>;
 

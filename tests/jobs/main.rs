@@ -6,7 +6,7 @@ mod stored;
 
 use althing::Machine;
 use althing::contract_net::jobs::session::Input;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use net::{Net, Node};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

@@ -6,7 +6,7 @@ use althing::Machine;
 use althing::NodeId;
 use althing::contract_net::jobs::ManagerInput;
 use althing::contract_net::jobs::session::Input;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

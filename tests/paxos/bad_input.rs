@@ -3,8 +3,8 @@
 use althing::paxos::Message::{Accept, Accepted, Prepare, Promise, Refused};
 use althing::paxos::{Config, NotAMember, Timer, Wish};
 use althing::{Event, NodeSet};
+use althing_test_support::cluster::node;
 
-use crate::cluster::node;
 use crate::group::{Group, ballot};
 
 type Synod = Group<Wish<char>>;

@@ -2,8 +2,7 @@
 
 use althing::paxos::{Acceptor, Ballot, Config, Message, Participant, Proposal, Timer};
 use althing::{Durable, Event, NodeSet, Op};
-
-use crate::cluster::{Cluster, node};
+use althing_test_support::cluster::{Cluster, node};
 
 pub(crate) fn ballot(round: u64, number: u8) -> Ballot {
     Ballot { round, node: node(number) }

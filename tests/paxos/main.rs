@@ -8,8 +8,6 @@
 //! | [`steady`] | does a running register allocate memory? |
 
 mod bad_input;
-#[path = "../support/cluster.rs"]
-mod cluster;
 mod group;
 mod random;
 mod sentences;

@@ -8,7 +8,7 @@ use althing::raft::{
     Term, Write,
 };
 use althing::{Durable, NodeSet};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 /// A single entry.

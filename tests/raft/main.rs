@@ -13,8 +13,6 @@
 
 mod applied;
 mod bad_input;
-#[path = "../support/cluster.rs"]
-mod cluster;
 mod log;
 mod payload;
 mod random;
@@ -24,5 +22,3 @@ mod server;
 mod sessions;
 mod simulation;
 mod steady_replication;
-#[path = "../support/subject.rs"]
-mod subject;

@@ -6,10 +6,9 @@ use althing::raft::{
     Position, Raft, Snapshot, Term, Timer, Write, election,
 };
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
-use althing_test_size::sized;
+use althing_test_support::cluster::node;
+use althing_test_support::sized;
 use proptest::prelude::*;
-
-use crate::cluster::node;
 
 type Server = Raft<u8>;
 

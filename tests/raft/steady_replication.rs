@@ -7,8 +7,7 @@ use allocation_counter::measure;
 use althing::raft::{Command, Commands, Config, Index, Input, Membership, Message, Options, Output, Raft};
 use althing::raft::{Position, Timer, Write};
 use althing::{Event, NodeSet, Op};
-
-use crate::cluster;
+use althing_test_support::cluster;
 
 struct Cluster<T: Command> {
     servers: cluster::Cluster<Raft<T>>,

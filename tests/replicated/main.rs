@@ -1,7 +1,5 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
-#[path = "../support/cluster.rs"]
-mod cluster;
 mod members;
 mod replicas;
 mod snapshots;
@@ -11,8 +9,8 @@ mod store;
 use althing::raft::{self, Membership};
 use althing::replicated::{Input, Limits, Message, Output, Refusal, Timer};
 use althing::{Event, NodeSet};
+use althing_test_support::cluster::node;
 
-use cluster::node;
 use replicas::Cluster;
 use store::{Ask, Store};
 

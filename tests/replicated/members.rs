@@ -5,8 +5,7 @@ use althing::raft::{self, Membership};
 use althing::replicated::{Config, Input, Replicated, Timer};
 use althing::task_market::{self, TaskMarket};
 use althing::{Event, Machine, NodeSet};
-
-use crate::cluster::{Cluster, node};
+use althing_test_support::cluster::{Cluster, node};
 
 /// Only a machine with numbered requests can be asked for a change.
 type Replica = Replicated<TaskMarket>;

@@ -3,8 +3,8 @@
 use althing::raft::{self, Membership};
 use althing::replicated::{Config, Disk, Input, Message, Output, Replicated, Timer};
 use althing::{Durable, Event, Machine, NodeSet, Op};
+use althing_test_support::cluster::{self, InFlight};
 
-use crate::cluster::{self, InFlight};
 use crate::store::{Ask, Contents, Store};
 
 pub(crate) struct Cluster {

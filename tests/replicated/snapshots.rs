@@ -3,9 +3,9 @@
 use althing::raft::{self, Index, Membership};
 use althing::replicated::{Config, Input, Limits, Output, Refusal};
 use althing::{Event, Machine, NodeSet};
-use althing_test_size::is_large;
+use althing_test_support::cluster::node;
+use althing_test_support::is_large;
 
-use crate::cluster::node;
 use crate::replicas::Cluster;
 use crate::store::Ask;
 use crate::told;

@@ -4,8 +4,8 @@ use allocation_counter::measure;
 use althing::raft::{self, Membership};
 use althing::replicated::{Config, Input, Inputs, Limits, Output, Replicated, Timer};
 use althing::{Event, NodeSet};
+use althing_test_support::cluster::{self, on_output};
 
-use crate::cluster::{self, on_output};
 use crate::store::{Ask, Store};
 
 const REPLICAS: u8 = 3;

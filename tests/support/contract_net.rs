@@ -14,21 +14,24 @@ use crate::cluster::{InFlight, consume, route};
 /// Contractors have the numbers from 1.
 const MANAGER: NodeId = NodeId::outside(0);
 
+/// A manager, its contractors, and the messages between them.
 #[derive(Clone)]
-pub(crate) struct Net<B> {
+pub struct Net<B> {
     manager: Manager,
     contractors: Vec<Contractor>,
     manager_out: Outbox<Manager>,
     contractor_out: Outbox<Contractor>,
-    pub(crate) in_flight: InFlight<Message>,
+    /// The messages that have not arrived yet, oldest first.
+    pub in_flight: InFlight<Message>,
     /// Returns a contractor's bid for a task, or `None` if it passes.
     bid: B,
     /// How many reports the manager has acknowledged.
-    pub(crate) settled: u64,
+    pub settled: u64,
 }
 
 impl<B: Fn(u32, TaskId) -> Option<Bid>> Net<B> {
-    pub(crate) fn new(contractors: u32, capacity: NonZeroU32, bid: B) -> Self {
+    /// Starts a manager and contractors that have joined it. Each can work on `capacity` tasks at once.
+    pub fn new(contractors: u32, capacity: NonZeroU32, bid: B) -> Self {
         let start = |number| {
             let config = contractor::Config::new(NodeId::outside(number), MANAGER, capacity);
             Contractor::restart(
@@ -48,7 +51,8 @@ impl<B: Fn(u32, TaskId) -> Option<Bid>> Net<B> {
         }
     }
 
-    pub(crate) fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
+    /// Hands a message to the manager or to a contractor.
+    pub fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
         if to == MANAGER {
             self.step_manager(Event::Message { from, message });
         } else {
@@ -56,7 +60,8 @@ impl<B: Fn(u32, TaskId) -> Option<Bid>> Net<B> {
         }
     }
 
-    pub(crate) fn step_manager(&mut self, event: Event<Manager>) {
+    /// Hands an event to the manager, and queues its messages.
+    pub fn step_manager(&mut self, event: Event<Manager>) {
         self.manager.step(event, &mut self.manager_out);
         route(MANAGER, self.manager_out.drain(), &mut self.in_flight, consume);
     }
@@ -85,7 +90,7 @@ impl<B: Fn(u32, TaskId) -> Option<Bid>> Net<B> {
 }
 
 /// A manager that contractors `1..=contractors` have joined.
-pub(crate) fn manager(contractors: u32, capacity: NonZeroU32) -> Manager {
+pub fn manager(contractors: u32, capacity: NonZeroU32) -> Manager {
     let mut out = Outbox::new();
     let mut manager = Manager::restart(manager::Config::new(MANAGER), Ledger::default(), &mut out);
     for node in (1..=contractors).map(NodeId::outside) {

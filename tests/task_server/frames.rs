@@ -9,7 +9,7 @@ use althing::raft::Command;
 use althing::task_market::server::{Exceeded, Limits, Options, State};
 use althing::task_market::{self, Answer, Ask, Config, Posting, Refusal, Request, TaskList, TaskRef, Text};
 use althing::{Durable, NodeId};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use super::encoding::bytes;

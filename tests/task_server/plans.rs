@@ -9,7 +9,7 @@ use althing::task_market::server::{
 };
 use althing::task_market::{Answer, Ask, Holding, Posting, Request, TaskRef};
 use althing::{Durable, Machine};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use super::encoding::{assert_reversible, assert_storable};
 use super::server::{Server, options};

@@ -1,6 +1,6 @@
 //! Tasks that have to wait hold up no others.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use super::*;
 

@@ -7,7 +7,7 @@ use althing::contract_net::award::Pricing;
 use althing::task_market::server::{self, Action, Announcement, Change, Limits, Options, State, Write};
 use althing::task_market::{Answer, Ask, Posting, Request, TaskRef};
 use althing::{Durable, NodeSet};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

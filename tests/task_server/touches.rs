@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use althing::contract_net::award::Pricing;
 use althing::task_market::touches::{NameIndex, overlap};
 use althing::task_market::{Answer, Ask, Posting, Request};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use super::server::{Server, options};

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use althing_test_process::Process;
+use althing_test_support::process::Process;
 use anyhow::{Context, Result, ensure};
 use fastrand::Rng;
 use tokio::time::timeout;

@@ -6,7 +6,7 @@ use std::net::UdpSocket;
 use std::process::{Command, ExitStatus};
 use std::time::{Duration, Instant};
 
-use althing_test_process::Process;
+use althing_test_support::process::Process;
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 

@@ -164,7 +164,7 @@ mod tests {
     //! A quick run begins at a seed that is cheap and shows what the test looks for. If a change to the servers makes a test
     //! slow, it has to search further: put the seed that it prints in place of the old one.
 
-    use althing_test_size::sized;
+    use althing_test_support::sized;
 
     use super::*;
 

@@ -133,7 +133,7 @@ pub(crate) fn is_http(arguments: &[Bytes]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use althing_test_size::sized;
+    use althing_test_support::sized;
 
     use super::*;
 

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use althing_torture::example::{Action, Example, actions, lines_of_code, longest_overlap};
 use anyhow::{Result, bail};
 

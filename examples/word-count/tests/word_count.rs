@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use althing_torture::example::{Example, actions, lines_of_code, longest_overlap};
 use anyhow::Result;
 

@@ -15,7 +15,7 @@ use althing_fuzz_bodies::{
     contract_net_decode, election_decode, frames_read, journal_open, raft_decode, resp_read, table_read,
 };
 use althing_models::raft::{Bounds, model};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 type Body = fn(&[u8]);
 

@@ -10,7 +10,7 @@ use althing_check::walk::Walk;
 use althing_check::{Cluster, Faults};
 use althing_models::replicated::mutants::Broken;
 use althing_models::replicated::{Ask, Counter};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::common::quiet;
 

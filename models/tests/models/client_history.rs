@@ -13,7 +13,7 @@ use althing::raft::{Command, Config, Disk, Input, Membership, Message, Options, 
 use althing::raft::{Index, Published, Request, Rules, Term, election};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
 use althing_check::walk::choices;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 
 const SERVERS: u8 = 3;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use althing_check::model::Mutant;
 use althing_check::{Limits, Model};
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 
 /// The mutants of `raft-election` that take many states to catch.
 pub(crate) const SLOW_ELECTION_MUTANTS: [&str; 7] = [

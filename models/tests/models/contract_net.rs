@@ -6,7 +6,7 @@ use althing_check::bounds::{BoundsError, NamedBounds};
 use althing_check::trace::read_header;
 use althing_check::{Limits, Report, Status};
 use althing_models::contract_net::{Bounds, model};
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::common::{affordable, quiet};
 

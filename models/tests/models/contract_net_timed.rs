@@ -8,7 +8,7 @@ use althing_check::trace::Trace;
 use althing_check::{Findings, Limits, Space, Status};
 use althing_models::contract_net_timed::mutants::{Broken, MUTANTS};
 use althing_models::contract_net_timed::{Bounds, model};
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::common::quiet;
 

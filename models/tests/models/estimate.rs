@@ -1,7 +1,7 @@
 //! The estimated number of states is close to the real one.
 
 use althing_models::election;
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::common::quiet;
 

@@ -7,7 +7,7 @@ use althing_check::model::Mutant;
 use althing_check::trace::{Replay, read_header};
 use althing_check::walk::{Violation, Walk};
 use althing_check::{Limits, Model, Space, Status};
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::common::{affordable, quiet};
 

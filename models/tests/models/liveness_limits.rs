@@ -9,7 +9,7 @@ use althing_check::limits::Cut;
 use althing_check::liveness::LivenessReport;
 use althing_check::{Limits, Status};
 use althing_models::election::{self, Bounds};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::common::quiet;
 

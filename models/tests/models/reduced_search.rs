@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use althing_check::trace::read_header;
 use althing_check::{Cut, Findings, Limits, Model, Progress, Status};
 use althing_models::election;
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::common::{SLOW_ELECTION_MUTANTS, affordable, quiet};
 use crate::every_model::small_profiles;

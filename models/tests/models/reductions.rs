@@ -19,7 +19,7 @@ use althing_check::search::Graph as _;
 use althing_check::stateright::Checked;
 use althing_check::{Cluster, Faults, Network, World};
 use althing_models::election::Server;
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 use stateright::{Checker, Model};
 
 use crate::twins::actors::{Stripped, actors, node};

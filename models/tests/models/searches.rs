@@ -13,7 +13,7 @@ use althing_check::search::MAX_PROPERTIES;
 use althing_check::trace::Trace;
 use althing_check::{Cluster, Faults, Limits, Space, State, Status};
 use althing_models::election::{self, Bounds, Server};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::common::{SLOW_ELECTION_MUTANTS, affordable, quiet};
 

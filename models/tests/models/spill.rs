@@ -8,7 +8,7 @@ use std::time::Duration;
 use althing_check::limits::Cut;
 use althing_check::{Limits, Report, Space, Spill, SpillError};
 use althing_models::election;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use tempfile::tempdir;
 
 use crate::common::{model_within, quiet};

@@ -2,7 +2,7 @@
 
 use althing::auction::capacity::{self, Outcome, Placement, Unproven, Unsolved};
 use althing::auction::{AssignmentProblem, InvalidProblem, certificate};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::assignment::instances::{CLASSES, Plain, plain, seeded};

@@ -2,7 +2,7 @@
 
 use althing::auction::AssignmentProblem;
 use althing::auction::epsilon::{self, Auction, Step};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

@@ -2,7 +2,7 @@
 
 use althing::auction::warm::LiveAssignment;
 use althing::auction::{AssignmentProblem, epsilon, solve};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use pathfinding::kuhn_munkres::kuhn_munkres_min;
 use pathfinding::matrix::Matrix;
 

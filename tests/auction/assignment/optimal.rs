@@ -2,7 +2,7 @@
 
 use althing::auction::shortest_path::Infeasible;
 use althing::auction::{Assignment, AssignmentProblem, epsilon, shortest_path, solve};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use pathfinding::kuhn_munkres::kuhn_munkres_min;
 use pathfinding::matrix::Matrix;
 use proptest::prelude::*;

@@ -1,7 +1,7 @@
 //! Payments of Vickrey, Clarke and Groves.
 
 use althing::auction::{AssignmentProblem, vcg};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::assignment::instances::{CLASSES, Plain, plain, seeded};

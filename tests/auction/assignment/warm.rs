@@ -3,7 +3,7 @@
 
 use althing::auction::warm::{ChangeError, LiveAssignment};
 use althing::auction::{AssignmentProblem, InvalidProblem, solve, vcg};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::assignment::instances::{CLASSES, Class, Plain, plain, seeded};

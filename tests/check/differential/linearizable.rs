@@ -4,7 +4,7 @@ use althing::relabel::Relabel;
 use althing::{Event, Machine, Outbox};
 use althing_check::history::{Call, Verdict, judge};
 use althing_check::{Action, Cluster, Faults, Limits, Register, Status};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::quiet;

@@ -27,7 +27,7 @@ use althing::{Event, NodeSet};
 use althing_check::limits::{Cut, Progress};
 use althing_check::time::Window;
 use althing_check::{Cluster, Faults, Findings, Limits, Network, Report, Space, Status};
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestCaseResult, TestRunner};
 

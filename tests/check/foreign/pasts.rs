@@ -115,7 +115,7 @@ fn quiet() -> Limits {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(althing_test_size::sized(10, 300)))]
+    #![proptest_config(ProptestConfig::with_cases(althing_test_support::sized(10, 300)))]
 
     #[test]
     fn a_secret_is_found_exactly_if_the_budgets_allow_it(secret in prop::collection::vec(0..3_u8, 1..4), sizes in [1..3_u8, 0..3, 0..2]) {

@@ -9,7 +9,7 @@ use althing_check::time::Window;
 use althing_check::trace::Happening;
 use althing_check::walk::{Kind, Walk, Weights, choices};
 use althing_check::{Action, Cluster, Faults, Network, Space};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 

@@ -1,7 +1,7 @@
 //! Runs as a strategy for proptest.
 
 use althing_check::testing::Run;
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 use proptest::prelude::*;
 use proptest::test_runner::{FileFailurePersistence, RngSeed, TestError, TestRunner};
 

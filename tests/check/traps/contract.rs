@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use althing::observe::{Cause, History, Step};
 use althing_check::Recovery;
 use althing_check::walk::Walk;
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use super::*;
 

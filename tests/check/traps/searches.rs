@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use althing_check::limits::Cut;
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use super::*;
 

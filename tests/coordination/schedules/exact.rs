@@ -2,7 +2,7 @@
 
 use althing::coordination::dag::{Task, TaskGraph};
 use althing::coordination::schedule::{Agent, Durations, Priority, TimeTable, exact, heft, list, verify};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};

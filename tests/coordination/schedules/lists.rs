@@ -7,7 +7,7 @@ use althing::coordination::laws::Load;
 use althing::coordination::schedule::{Agent, Bounds, Durations, Placement, Priority, heft, list, verify};
 use althing::coordination::simulator::{self, Running, Syncs};
 use althing::coordination::{Count, NonNegative, Positive};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use crate::schedules::world::{self, agents, edges, graphs, tables};

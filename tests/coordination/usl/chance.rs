@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use althing::coordination::usl::{Interval, Model, ThroughputLaw, fit};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

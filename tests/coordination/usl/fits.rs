@@ -1,7 +1,7 @@
 //! Checks fits against published results, and against searches for a better one.
 
 use althing::coordination::usl::{FitError, Model, fit};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

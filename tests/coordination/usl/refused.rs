@@ -1,7 +1,7 @@
 //! Checks invalid measurements, and measurements that no law fits.
 
 use althing::coordination::usl::{Field, FitError, fit};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rand::SeedableRng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 use althing::raft::election::{Ballot, Credential, Election, Message, Published, Role, Rules, Term};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;

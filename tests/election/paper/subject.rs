@@ -2,16 +2,14 @@
 
 use althing::NodeSet;
 use althing::raft::election::{Ballot, Config, Election, LeaderChanged, Message, Role, Term, Timer};
-
-use crate::subject::Checked;
-pub(crate) use crate::subject::{node, nodes};
+pub(crate) use althing_test_support::cluster::{node, nodes};
+use althing_test_support::subject;
+use easy_ext::ext;
 
 /// The credential that every server starts with.
 pub(crate) const OWN: u8 = 5;
 
-pub(crate) type Subject = crate::subject::Subject<Election<u8>>;
-
-impl Checked for Election<u8> {}
+pub(crate) type Subject = subject::Subject<Election<u8>>;
 
 pub(crate) fn ballot(term: u64, vote: Option<u8>) -> Ballot {
     Ballot { term: Term::new(term), vote: vote.map(node) }
@@ -85,14 +83,15 @@ pub(crate) fn each_role(config: Config<u8>) -> Vec<Subject> {
     vec![Subject::restart(config, ballot(3, Some(2))), following, asking, standing, leading]
 }
 
-impl Subject {
+#[ext(SubjectExt)]
+pub(crate) impl Subject {
     /// A follower with an empty disk.
-    pub(crate) fn new(config: Config<u8>) -> Self {
+    fn new(config: Config<u8>) -> Self {
         Self::restart(config, Ballot::default())
     }
 
     /// A candidate in term 1.
-    pub(crate) fn candidate(size: u8) -> Self {
+    fn candidate(size: u8) -> Self {
         let mut subject = Self::new(plain(size));
         subject.expire(Timer::Election);
         assert_eq!(subject.role(), Role::Candidate { votes: nodes(&[0]) });
@@ -100,7 +99,7 @@ impl Subject {
     }
 
     /// The leader of term 1.
-    pub(crate) fn leader(config: Config<u8>) -> Self {
+    fn leader(config: Config<u8>) -> Self {
         let size = config.voters().len();
         let mut subject = Self::new(config);
         subject.expire(Timer::Election);
@@ -114,11 +113,11 @@ impl Subject {
         subject
     }
 
-    pub(crate) fn role(&self) -> Role {
+    fn role(&self) -> Role {
         self.machine.role()
     }
 
-    pub(crate) fn term(&self) -> u64 {
+    fn term(&self) -> u64 {
         self.machine.term().get()
     }
 }

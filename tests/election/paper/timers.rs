@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use althing::raft::election::{Config, Message, Role, Timer};
 use althing::{Event, Op};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::collection::vec;
 use proptest::prelude::*;
 

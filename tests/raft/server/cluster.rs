@@ -2,9 +2,9 @@
 
 use althing::raft::{Config, Disk, Input, Output, Timer, Write};
 use althing::{Event, Machine, NodeId, NodeSet, Op};
+use althing_test_support::cluster;
 
 use super::subject::{Server, index};
-use crate::cluster;
 
 pub(crate) struct Cluster {
     servers: cluster::Cluster<Server>,

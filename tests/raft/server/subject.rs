@@ -5,22 +5,25 @@ use althing::raft::{
     Options, Output, Position, Progress, Raft, Refusal, Request, Snapshot, Term, Timer, Write, election,
 };
 use althing::{Durable, NodeSet, Op};
-
-use crate::subject::Checked;
-pub(crate) use crate::subject::{node, nodes};
+pub(crate) use althing_test_support::cluster::{node, nodes};
+use althing_test_support::subject;
+use easy_ext::ext;
 
 pub(crate) type Server = Raft<u8>;
 
-pub(crate) type Subject = crate::subject::Subject<Server>;
+pub(crate) type Subject = subject::Subject<Server, LogChecks>;
 
-impl Checked for Server {
+/// Checks that each write fits the disk, and that the commit index is within the log.
+pub(crate) struct LogChecks;
+
+impl subject::Checks<Server> for LogChecks {
     fn write(disk: &mut Disk<u8>, write: &Write<u8>) {
         disk.replay(write).expect("every write fits the disk");
     }
 
-    fn check(&self) {
-        assert!(self.log().snapshot().last.index <= self.commit());
-        assert!(self.commit() <= self.log().last().index);
+    fn check(server: &Server) {
+        assert!(server.log().snapshot().last.index <= server.commit());
+        assert!(server.commit() <= server.log().last().index);
     }
 }
 
@@ -132,15 +135,16 @@ pub(crate) fn propose(added: &[u8]) -> Input<u8> {
     Input::Propose(added.iter().copied().collect::<Commands<u8>>())
 }
 
-impl Subject {
+#[ext(SubjectExt)]
+pub(crate) impl Subject {
     /// A follower with an empty disk.
-    pub(crate) fn new(config: Config) -> Self {
+    fn new(config: Config) -> Self {
         Self::restart(config, Disk::default())
     }
 
     /// A server that starts with this disk and is elected leader of the next term, by the smallest
     /// majority of the lowest voters. It has appended its no-op.
-    pub(crate) fn elected(config: Config, disk: Disk<u8>) -> Self {
+    fn elected(config: Config, disk: Disk<u8>) -> Self {
         let mut subject = Self::restart(config, disk);
         subject.expire(Timer::Election);
         let term = subject.term();
@@ -154,7 +158,7 @@ impl Subject {
     }
 
     /// The leader of term 1. All members have its first entry.
-    pub(crate) fn leader(config: Config) -> Self {
+    fn leader(config: Config) -> Self {
         let mut subject = Self::elected(config, Disk::default());
         for follower in subject.machine.membership().all().without(config.id()) {
             subject.hear(follower.get() as u8, reply(1, matches(1)));
@@ -162,20 +166,20 @@ impl Subject {
         subject
     }
 
-    pub(crate) fn term(&self) -> u64 {
+    fn term(&self) -> u64 {
         self.machine.term().get()
     }
 
-    pub(crate) fn commit(&self) -> u64 {
+    fn commit(&self) -> u64 {
         self.machine.commit().get()
     }
 
-    pub(crate) fn last(&self) -> Position {
+    fn last(&self) -> Position {
         self.machine.log().last()
     }
 
     /// The terms of all entries that are not compacted.
-    pub(crate) fn terms(&self) -> Vec<u64> {
+    fn terms(&self) -> Vec<u64> {
         let log = self.machine.log();
         let (first, last) = (log.snapshot().last.index.next().get(), log.last().index.get());
         let term = |number| log.term_at(index(number)).expect("there is an entry at this index").get();
@@ -183,12 +187,12 @@ impl Subject {
     }
 
     /// The commands in the log, with their indexes.
-    pub(crate) fn entries(&self) -> Vec<(u64, u8)> {
+    fn entries(&self) -> Vec<(u64, u8)> {
         let all = self.machine.log().commands(Index::default(), Index::LIMIT);
         all.map(|(index, command)| (index.get(), *command)).collect()
     }
 
-    pub(crate) fn progress(&self, of: u8) -> Progress {
+    fn progress(&self, of: u8) -> Progress {
         let leading = self.machine.leading().expect("the server leads");
         *leading
             .followers()
@@ -199,7 +203,7 @@ impl Subject {
 
     /// Asserts that the last event was refused for this reason and had no other effect.
     #[track_caller]
-    pub(crate) fn refused(&self, what: Request, why: Refusal) {
+    fn refused(&self, what: Request, why: Refusal) {
         assert_eq!(self.ops, [Op::Output(Output::Refused(what, why))]);
     }
 }

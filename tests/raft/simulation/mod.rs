@@ -22,7 +22,7 @@ mod world;
 
 use std::ops::Range;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use counts::{Counts, What};
 use drill::Disaster;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::judge::Law;
 use crate::run::run;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use althing::task_market::server::Options;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

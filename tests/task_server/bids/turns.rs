@@ -5,7 +5,7 @@ use std::time::Duration;
 use althing::NodeId;
 use althing::task_market::server::{self, Limits, Options};
 use althing::task_market::{Config, Request};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

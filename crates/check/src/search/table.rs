@@ -243,7 +243,7 @@ mod tests {
     #[test]
     fn it_takes_at_most_14_bytes_for_each() {
         let table = Table::new();
-        for n in 1..althing_test_size::sized(100_000_usize, 500_000) {
+        for n in 1..althing_test_support::sized(100_000_usize, 500_000) {
             assert!(table.insert(&[Fingerprint::of(&n)])[0]);
             let (slots, fits) = (table.bytes(), Table::BYTES_EACH * n);
             assert!(n < 20_000 || slots <= fits + fits / 100, "{slots} bytes for {n}");

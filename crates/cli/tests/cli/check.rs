@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use crate::command::{self, folder, json_lines, missing, run, text};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::{fs, io};
 
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 
 use crate::command::{folder, printed, program, text};
 

@@ -3,7 +3,7 @@
 use std::iter;
 use std::process::Command;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::check::{ENDLESS, refused, spawn};
 use crate::command::{idle_memory, json_lines, run, text, with_growing_time};

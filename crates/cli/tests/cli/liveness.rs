@@ -1,6 +1,6 @@
 //! Tests of `althing liveness`, and of `althing replay` with its traces.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::Value;
 
 use crate::command::{folder, json_lines, run, text};

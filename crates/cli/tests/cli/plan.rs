@@ -2,7 +2,7 @@
 
 use std::process::Output;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use crate::command::{althing, lines, missing, number, plot, printed, refused};

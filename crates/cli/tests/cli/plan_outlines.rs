@@ -1,6 +1,6 @@
 //! The summary rows of an outline are not work.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Totals are not work, and predecessors may be row numbers.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;

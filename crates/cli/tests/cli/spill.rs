@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::command::{folder, idle_memory, json_lines, printed, program, refused, run, text};
 

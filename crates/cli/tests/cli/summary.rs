@@ -1,6 +1,6 @@
 //! The last screen of `althing check`.
 
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::command::{json_lines, printed, run, text};
 

@@ -12,7 +12,7 @@ use althing_check::trace::{Header, Nonconformance, Trace, read_header};
 use althing_check::{Action, Limits, Space, State, Stimulus, Tamper, World};
 use althing_models::election::mutants::{MUTANTS, Mutant};
 use althing_models::election::{self, Bounds, Server};
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 
 use crate::command::{run, text};
 

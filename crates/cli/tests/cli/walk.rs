@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::command::{folder, json_lines, refused, run, text};
 

@@ -8,7 +8,7 @@ use std::io::ErrorKind;
 
 use althing::roster::Folder;
 use althing::{Durable, NodeId};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use fastrand::Rng;
 use serde::{Deserialize, Serialize};
 

@@ -323,7 +323,7 @@ impl<'de, A: de::VariantAccess<'de>> de::VariantAccess<'de> for Guarded<'_, A> {
 mod tests {
     use std::collections::BTreeMap;
 
-    use althing_test_size::sized;
+    use althing_test_support::sized;
     use serde::{Deserialize, Serialize};
 
     use super::*;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use althing_host::journal::{Error, Group, Journal, Opened};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use super::{History, NODE, group};
 

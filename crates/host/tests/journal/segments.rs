@@ -2,7 +2,7 @@
 
 use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::Storage;
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use super::{History, group, open};
 

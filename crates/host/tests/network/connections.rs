@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use althing_host::network::simulated::Wires;
 use althing_host::network::{Config, Error, Incoming, Listener, MAX_MESSAGE, Network, SendError, Sockets};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, timeout};

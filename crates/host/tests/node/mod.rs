@@ -13,7 +13,7 @@ use std::convert::Infallible;
 use althing::hosted::{Hosted, Report};
 use althing::raft::Command;
 use althing::{Durable, Event, Machine, NodeId, Outbox, Persistent};
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]

@@ -11,7 +11,7 @@ use althing_host::journal::simulated::Disk;
 use althing_host::network;
 use althing_host::network::simulated::Wires;
 use althing_host::node::{AskError, Config, LeaderChanges, Node};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use tokio::time::{Instant, sleep};
 
 use super::{Counter, node};

@@ -12,7 +12,7 @@ use althing_host::Runner;
 use althing_host::journal::simulated::{Disk, Fault};
 use althing_host::network::simulated::Wires;
 use althing_host::node::Config;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use fastrand::Rng;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;

@@ -10,7 +10,7 @@ use althing::NodeId;
 use althing_host::jobs::{Contractor, Manager, State};
 use althing_host::network::simulated::Wires;
 use althing_host::{Error, Lease, Setup, Timing};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};

@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-pub(crate) use althing_test_process::Port;
+pub(crate) use althing_test_support::process::Port;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio::time::{advance, pause};

@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Command, Output};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

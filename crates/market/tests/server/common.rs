@@ -7,8 +7,8 @@ use std::sync::Mutex;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use althing_test_process::Process;
-pub(crate) use althing_test_process::{Port, spawn_logged};
+use althing_test_support::process::Process;
+pub(crate) use althing_test_support::process::{Port, spawn_logged};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::thread::{scope, spawn};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::json;
 
 use crate::common::{Port, STOP_LIMIT, Server, until};

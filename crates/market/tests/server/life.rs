@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use crate::common::{Server, assert_lease, assert_refused, until};

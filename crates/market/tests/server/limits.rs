@@ -1,6 +1,6 @@
 //! The limits on the size of the list.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use crate::common::{Server, assert_refused, program, until};

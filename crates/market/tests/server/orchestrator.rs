@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::sync::mpsc::{Receiver, channel};
 
-use althing_test_process::{Process, for_each_line};
+use althing_test_support::process::{Process, for_each_line};
 use serde_json::{Value, json};
 
 use crate::common::{LIMIT, Server, spawn_logged, until};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use crate::common::{Server, assert_refused};

@@ -4,7 +4,7 @@
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 use fastrand::Rng;
 use serde_json::json;
 

@@ -12,7 +12,7 @@ use std::process::Stdio;
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

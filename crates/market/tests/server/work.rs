@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 use std::thread::{scope, sleep};
 use std::time::Duration;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 

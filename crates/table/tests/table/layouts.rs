@@ -2,7 +2,7 @@
 
 use althing_table::measurements::{Meaning, Measurements, Options};
 use althing_table::{DecimalMark, Error, Schema, Table};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use proptest::sample::select;
 

@@ -1,7 +1,7 @@
 //! Series that differ are never pooled, and repetitions always are.
 
 use althing_table::Error;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;

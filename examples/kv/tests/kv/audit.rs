@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use althing::NodeSet;
 use althing_check::audit::{AuditError, Violation};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use kv::audit::audit;
 
 use crate::simulated::Cluster;

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::process::eventually;
 use crate::servers::{Client, Cluster};

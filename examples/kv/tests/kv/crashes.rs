@@ -1,6 +1,6 @@
 //! Leaders are killed while clients count.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::counting::{assert_nothing_is_lost, count_while, let_clients_count};
 use crate::servers::Cluster;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::counting::{count_without_errors, let_clients_count};
 use crate::servers::Cluster;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::counting::{assert_nothing_is_lost, count_while, has_stalled};
 use crate::process::ask_until;

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use althing_test_size::{is_large, sized};
+use althing_test_support::{is_large, sized};
 
 use crate::counting::count_without_errors;
 use crate::process::{ask_until, eventually};

@@ -4,7 +4,7 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-pub use althing_test_process::{Folder, Port, Process};
+pub use althing_test_support::process::{Folder, Port, Process};
 
 /// How long anything may take. It only ends tests that would hang.
 pub const LIMIT: Duration = Duration::from_secs(60);

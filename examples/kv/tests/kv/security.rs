@@ -6,7 +6,7 @@ use std::path::MAIN_SEPARATOR;
 use std::process::Output;
 use std::time::Duration;
 
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 use kv::client::Connection;
 use kv::command::Reply;
 use kv::security::Security;

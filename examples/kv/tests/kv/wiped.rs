@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 
 use crate::process::ask_until;
 use crate::servers::Cluster;

@@ -6,7 +6,7 @@ mod network;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use clients::Clients;
 use network::{LIMIT, NODES, Network};
 use serde_json::{Value, json};

@@ -6,8 +6,8 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use althing_test_process::{Folder, Process, for_each_line};
-use althing_test_size::is_large;
+use althing_test_support::is_large;
+use althing_test_support::process::{Folder, Process, for_each_line};
 use serde_json::{Value, json};
 
 /// How long a message between nodes takes at most, in milliseconds. So messages overtake each other.

@@ -1,7 +1,7 @@
 //! The bounds within which the tests check each model, and the checks that a model is exempt from.
 
 use althing_check::Model;
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::common::model_within;
 

@@ -5,7 +5,7 @@ mod cases;
 use althing_check::testing::Run;
 use althing_check::walk::Walk;
 use althing_check::{Model, Report, Space, Status};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::test_runner::{Config, RngSeed, TestError, TestRunner};
 
 use crate::common::quiet;

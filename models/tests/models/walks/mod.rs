@@ -3,7 +3,7 @@
 use althing_check::walk::{Violation, Walk};
 use althing_check::{Model, Space};
 use althing_models::{contract_net, contract_net_timed, election, paxos, raft, task_plan};
-use althing_test_size::sized;
+use althing_test_support::sized;
 
 use crate::common::quiet;
 

@@ -1,7 +1,7 @@
 //! Tests with generated measurements.
 
 use althing_table::measurements::{Measurements, Options};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use super::fitted::Fitted;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 

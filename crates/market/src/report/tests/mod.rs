@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use althing::coordination::dag::project::WrittenProject;
 use althing::task_market::server::{Outcome, Status};
 use althing::task_market::touches::overlap;
-use althing_test_size::sized;
+use althing_test_support::sized;
 use fastrand::Rng;
 
 use super::record::Attempt;

@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use althing_test_size::is_large;
+use althing_test_support::is_large;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -1,6 +1,6 @@
 //! Long answers are shortened, and the rest can be read. [`call`] and [`assert_problem`] check the size of each answer.
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use super::{assert_next, assert_problem, call};

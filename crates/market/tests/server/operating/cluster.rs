@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use althing_host::operator::tls;
-use althing_test_process::{Folder, Process};
-use althing_test_size::sized;
+use althing_test_support::process::{Folder, Process};
+use althing_test_support::sized;
 use serde_json::Value;
 use tokio_rustls::rustls::{ClientConnection, StreamOwned};
 

@@ -8,8 +8,8 @@ use std::thread::{JoinHandle, spawn};
 use std::time::Duration;
 
 use althing_market::client::Client;
-use althing_test_process::Process;
-use althing_test_size::{is_large, sized};
+use althing_test_support::process::Process;
+use althing_test_support::{is_large, sized};
 use axum::http::Method;
 use clap::Parser;
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use althing_market::client::{Client, Unavailable};
-use althing_test_size::sized;
+use althing_test_support::sized;
 use axum::http::Method;
 use clap::Parser;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use serde_json::json;
 
 use super::repository::Repository;

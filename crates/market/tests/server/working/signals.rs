@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::thread::scope;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use rustix::process::Signal;
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 
 use std::iter::once;
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use proptest::prelude::*;
 
 use super::*;

@@ -11,7 +11,7 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, fs, thread};
 
-use althing_test_size::sized;
+use althing_test_support::sized;
 use fastrand::Rng;
 use serde_json::json;
 

@@ -202,6 +202,7 @@ impl Options {
             symmetry_tests: self.symmetry_tests,
             shortest_within: SHORTEST_WITHIN,
             only: None,
+            sentences: Default::default(),
             digests: self.digests.clone(),
             is_by_past,
             replaced: self.calls.replaced().to_vec(),

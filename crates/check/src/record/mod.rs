@@ -37,7 +37,11 @@ impl Space {
             lines.push(line);
             state = next;
         }
-        Trace { property: property.to_owned(), nodes: self.nodes(), initial, lines, cycle: None }
+        let trace = Trace { property: property.to_owned(), nodes: self.nodes(), initial, lines, cycle: None };
+        match self.settings.sentences.get(property) {
+            Some(sentence) => trace.prefaced(&format!("{property} requires"), sentence),
+            None => trace,
+        }
     }
 
     /// The trace of an endless run: the actions in `before`, and then those in `cycle` for ever.

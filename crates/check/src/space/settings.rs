@@ -1,5 +1,6 @@
 //! Plain data that a cluster declares and a search needs.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use althing::node::NodeId;
@@ -77,7 +78,11 @@ pub(crate) struct Settings {
     pub(crate) claims: Vec<Claim>,
     /// What must be reached once faults have ended.
     pub(crate) goals: Vec<(&'static str, How)>,
+    pub(crate) sentences: Sentences,
 }
+
+/// What properties mean, by their names: see [`Model::explains`](crate::Model::explains).
+pub(crate) type Sentences = Arc<BTreeMap<&'static str, &'static str>>;
 
 impl Settings {
     /// Whether some messages are sure to arrive, because the network cannot lose them all.

@@ -5,6 +5,7 @@
 //! | `-- step: ` | the caption of a step that no [`Happening`](crate::trace::Happening) names. A replay compares it |
 //! | `-- note: ` | a remark for the reader |
 //! | `-- window: ` | how long a timer runs, where it first appears |
+//! | `-- preface: ` | in the first node's initial description, a labelled line that introduces the story. Files omit it |
 //! | `-- cause: ` | in the last description, the cause of the violation |
 
 use crate::trace::{Line, Trace};
@@ -12,6 +13,7 @@ use crate::trace::{Line, Trace};
 pub(crate) const CAPTION: &str = "\n-- step: ";
 pub(crate) const NOTE: &str = "\n-- note: ";
 pub(crate) const WINDOW: &str = "\n-- window: ";
+const PREFACE: &str = "\n-- preface: ";
 const SEPARATOR: &str = "\n-- cause: ";
 
 /// The caption of the step that leads into the [opening](crate::space::opening). It concerns no single node.
@@ -36,6 +38,22 @@ impl Trace {
         *last += cause;
         self
     }
+
+    /// The lines that a reader needs before the first step, such as the name of the model. Each has a label and a text.
+    pub(super) fn preface(&self) -> impl Iterator<Item = (&str, &str)> {
+        let lines = self.initial.first().into_iter().flat_map(|first| first.split(PREFACE).skip(1));
+        lines.filter_map(|line| unannotated(line).split_once(": "))
+    }
+
+    /// Adds a line at the end of the preface.
+    pub(crate) fn prefaced(mut self, label: &str, text: &str) -> Self {
+        self.initial.resize(self.initial.len().max(1), String::new());
+        let first = &mut self.initial[0];
+        // A cause runs to the end of the description, so it must stay last.
+        let end = first.find(SEPARATOR).unwrap_or(first.len());
+        first.insert_str(end, &format!("{PREFACE}{label}: {text}"));
+        self
+    }
 }
 
 impl Line {
@@ -51,6 +69,7 @@ impl Line {
 
 /// A text up to its first annotation.
 pub(crate) fn unannotated(text: &str) -> &str {
-    let end = [CAPTION, NOTE, WINDOW, SEPARATOR].into_iter().filter_map(|marker| text.find(marker)).min();
+    let end =
+        [CAPTION, NOTE, WINDOW, PREFACE, SEPARATOR].into_iter().filter_map(|marker| text.find(marker)).min();
     &text[..end.unwrap_or(text.len())]
 }

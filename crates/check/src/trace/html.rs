@@ -45,6 +45,14 @@ impl Trace {
     pub fn html(&self) -> String {
         let title = escape(&printable(&format!("{} is violated", self.property)));
         let (story, body) = (escape(&self.story()), include_str!("page/body.html"));
+        let line = |(label, text)| {
+            format!(
+                "<div><dt>{}:</dt> <dd>{}</dd></div>",
+                escape(&printable(label)),
+                escape(&printable(text))
+            )
+        };
+        let preface: String = self.preface().map(line).collect();
         // Only `<` can end a script or begin a comment in it, and JSON has it only in strings.
         let data = self.page_data().to_string().replace('<', "\\u003c");
         let (style, script) = (bundle(".css"), bundle(".js"));
@@ -61,7 +69,7 @@ impl Trace {
 {style}</style>
 </head>
 <body>
-<header><h1>{title}</h1><p id="summary"></p></header>
+<header><h1>{title}</h1><dl id="preface">{preface}</dl><p id="summary"></p></header>
 <noscript><pre>{story}</pre></noscript>
 {body}<script id="trace" type="application/json">{data}</script>
 <script type="module">
@@ -176,7 +184,7 @@ mod tests {
         let with = |text: &str| {
             let mut trace = Trace { property: text.into(), ..sample::trace() };
             (trace.initial[0], trace.lines[0].state) = (text.into(), format!("not {text}"));
-            trace.because(text).html()
+            trace.because(text).prefaced(text, text).html()
         };
         let (page, harmless) = (with(text), with("harmless"));
         assert_eq!(page.matches('<').count(), harmless.matches('<').count());

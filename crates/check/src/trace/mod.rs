@@ -141,7 +141,8 @@ pub struct Trace {
     pub property: String,
     /// The nodes.
     pub nodes: NodeSet,
-    /// A description of each node before the first step. Without steps, the [cause](Self::cause) may follow the first.
+    /// A description of each node before the first step. The first may be followed by the property's
+    /// [sentence](crate::Model::explains) and, if there are no steps, by the [cause](Self::cause).
     pub initial: Vec<String>,
     /// The steps, in order.
     pub lines: Vec<Line>,

@@ -12,9 +12,13 @@ use crate::trace::{Datum, Effect, Event, Happening, Line, Trace, printable};
 impl Trace {
     /// The trace as a numbered story. Each step says what happens to which node, what the node does,
     /// and which of its fields change. Timers are shown if they have windows. Consecutive ticks of time are one step.
+    /// If the model [explains](crate::Model::explains) the property, the story begins with that sentence.
     /// Control characters are escaped, so that it is safe to print.
     pub fn story(&self) -> String {
-        let mut text = String::new();
+        let mut text: String = self.preface().map(|(label, text)| format!("{label}: {text}\n")).collect();
+        if !text.is_empty() {
+            text += "\n";
+        }
         let mut words = self.initial_words();
         let mut ticks = Ticks::default();
         let with_timers = self.lines.iter().any(|line| line.annotations(WINDOW).next().is_some());
@@ -70,6 +74,7 @@ impl fmt::Display for Trace {
         write!(f, "{} is violated", printable(&self.property))?;
         match (self.lines.len(), self.cycle) {
             (0, _) if self.cause().is_some() => {}
+            (0, _) if self.preface().next().is_some() => write!(f, " in the initial state")?,
             (0, _) => return write!(f, " in the initial state"),
             (1, None) => write!(f, " after 1 step")?,
             (steps, None) => write!(f, " after {steps} steps")?,
@@ -274,6 +279,17 @@ mod tests {
        does: nothing
 ";
         assert_eq!(sample::trace().story(), expected);
+    }
+
+    #[test]
+    fn a_preface_comes_first_and_changes_nothing_else() {
+        let without_steps = super::Trace { lines: Vec::new(), ..sample::trace() };
+        for trace in [sample::trace(), without_steps.because("a panic")] {
+            let prefaced = trace.clone().prefaced("model", "ping").prefaced("bounds", "nodes: 3");
+            assert_eq!(prefaced.story(), format!("model: ping\nbounds: nodes: 3\n\n{}", trace.story()));
+            assert_eq!(prefaced.cause(), trace.cause());
+            assert_eq!((prefaced.itf(), prefaced.shiviz()), (trace.itf(), trace.shiviz()));
+        }
     }
 
     #[test]

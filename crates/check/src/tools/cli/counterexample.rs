@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{file_name, stdout};
+use crate::tools::model::{Model, Mutant};
 use crate::trace::{Header, Trace};
 
 #[derive(Args, Default)]
@@ -79,6 +80,19 @@ impl OutputArgs {
             None => writeln!(out, "{}", trace.mermaid())?,
         }
         Ok(())
+    }
+}
+
+/// The trace with a preface that says where it comes from, so that its story and its page can be read on their own.
+pub(crate) fn with_origin(trace: &Trace, model: &Model, bounds: &str, mutant: Option<&Mutant>) -> Trace {
+    let mut trace = trace.clone().prefaced("model", model.name);
+    if !bounds.is_empty() {
+        trace = trace.prefaced("bounds", bounds);
+    }
+    match mutant {
+        Some(Mutant { name, rule: "", .. }) => trace.prefaced("mutant", name),
+        Some(Mutant { name, rule, .. }) => trace.prefaced("mutant", &format!("{name} ({rule})")),
+        None => trace,
     }
 }
 

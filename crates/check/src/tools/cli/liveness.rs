@@ -5,7 +5,7 @@ use comfy_table::Cell;
 use serde_json::{Value, json};
 
 use crate::base::limits::Limits;
-use crate::tools::cli::counterexample::OutputArgs;
+use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{NoteArgs, Noted, acknowledged};
 use crate::tools::cli::output::{grouped, stdout};
@@ -86,7 +86,8 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
         table.add_row(case.row(&report, verdict));
         for goal in &report.goals {
             let Some(trace) = &goal.trace else { continue };
-            args.output.save(&case.file(goal), trace, &case.header())?;
+            let trace = with_origin(trace, model, bounds, *mutant);
+            args.output.save(&case.file(goal), &trace, &case.header())?;
         }
         if verdict != Verdict::Good || cases.len() == 1 {
             stories.push((case, report));
@@ -105,7 +106,8 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
                 selection::titled(&format!("{} {}", case.model.name, case.name), case.model, case.bounds);
             for goal in &report.goals {
                 let Some(trace) = &goal.trace else { continue };
-                args.output.tell(&title, &case.file(goal), trace)?;
+                let trace = with_origin(trace, case.model, case.bounds, case.mutant);
+                args.output.tell(&title, &case.file(goal), &trace)?;
             }
             args.notes.tell_scope(&title, report.scope(), Noted::new(case.model, case.name, report))?;
         }

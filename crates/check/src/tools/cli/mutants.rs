@@ -5,7 +5,7 @@ use comfy_table::Cell;
 use serde_json::json;
 
 use crate::base::limits::Cut;
-use crate::tools::cli::counterexample::OutputArgs;
+use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::session::{LimitArgs, Session};
@@ -78,6 +78,7 @@ fn publish(model: &Model, mutant: &Mutant, report: &Report, args: &MutantsArgs) 
         writeln!(stdout(), "{}", to_json(model, mutant, report))?;
     }
     let Some(trace) = expected_trace(report, mutant) else { return Ok(()) };
+    let trace = &with_origin(trace, model, &mutant.bounds, Some(mutant));
     let name = format!("{}-{}", model.name, mutant.name);
     args.output.save(&name, trace, &model.header(&mutant.bounds, Some(mutant.name)))?;
     if args.mutant.is_some() && !args.output.json {

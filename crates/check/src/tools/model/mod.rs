@@ -4,6 +4,7 @@
 
 pub(crate) mod omission;
 pub(crate) mod plain;
+mod sentences;
 
 use std::io::BufRead;
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use crate::base::bounds::{BoundsError, Key, NamedBounds, names};
 use crate::base::limits::Limits;
 use crate::faults::cell::Tamper;
 use crate::space::Space;
+use crate::space::settings::Sentences;
 use crate::trace;
 use crate::trace::{Header, Replay, VERSION};
 use crate::verify::report::Report;
@@ -63,6 +65,7 @@ pub struct Model {
     #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) guarantee: Option<Guarantee>,
     pub(crate) omissions: Vec<omission::Omission>,
+    sentences: Sentences,
 }
 
 /// The arguments of [`Model::guarantees`].
@@ -96,6 +99,8 @@ pub struct Mutant {
     space: Build,
     /// `None` if the mutant has bounds.
     unlimited: Option<Unlimited>,
+    /// Those of its model.
+    sentences: Sentences,
 }
 
 /// The declaration of a [`Mutant`]. Either a rule of the protocol is broken, or its host.
@@ -191,6 +196,7 @@ impl Model {
             unlimited: None,
             guarantee: None,
             omissions: Vec::new(),
+            sentences: Sentences::default(),
         }
     }
 
@@ -231,7 +237,17 @@ impl Model {
             let (broken, tamper) = (it.broken, it.tamper);
             let space: Build = Arc::new(move |text| space(&parse(text)?, broken, tamper()));
             let Mutation { name, rule, expected, ref bounds, at_random, .. } = *it;
-            Mutant { name, rule, expected, bounds: bounds.text(), at_random, space, unlimited: None }
+            let sentences = Arc::clone(&self.sentences);
+            Mutant {
+                name,
+                rule,
+                expected,
+                bounds: bounds.text(),
+                at_random,
+                space,
+                unlimited: None,
+                sentences,
+            }
         };
         Self {
             mutants: mutants.iter().map(mutant).collect(),
@@ -319,7 +335,7 @@ impl Model {
     /// # Errors
     /// [`BoundsError`] if the bounds contradict each other.
     pub fn space(&self, bounds: &str) -> Result<Space, BoundsError> {
-        (self.space)(bounds)
+        (self.space)(bounds).map(|space| sentences::attach(space, &self.sentences))
     }
 
     /// Roughly how many states these bounds lead to, judging by others. 0 if unknown.
@@ -395,7 +411,7 @@ impl Mutant {
     /// # Errors
     /// [`BoundsError`] if they contradict each other.
     pub fn space_within(&self, bounds: &str) -> Result<Space, BoundsError> {
-        (self.space)(bounds)
+        (self.space)(bounds).map(|space| sentences::attach(space, &self.sentences))
     }
 
     /// Explores the mutant until the expected invariant catches it. If it survives, all other

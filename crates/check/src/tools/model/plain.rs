@@ -71,8 +71,18 @@ impl Model {
         }
         let (space, unlimited) = builders(cluster);
         let (bounds, unlimited) = (String::new(), Some(unlimited));
+        let sentences = Arc::clone(&self.sentences);
         let mutants = if is_goal { &mut self.liveness_mutants } else { &mut self.mutants };
-        mutants.push(Mutant { name, rule: "", expected, bounds, at_random: false, space, unlimited });
+        mutants.push(Mutant {
+            name,
+            rule: "",
+            expected,
+            bounds,
+            at_random: false,
+            space,
+            unlimited,
+            sentences,
+        });
         self
     }
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::agreement::{Agreement, Difference};
 use super::{CheckArgs, Engine, Explored, verdict};
 use crate::base::limits::Cut;
-use crate::tools::cli::counterexample::{OutputArgs, to_json};
+use crate::tools::cli::counterexample::{OutputArgs, to_json, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{Noted, acknowledged};
 use crate::tools::cli::output::{grouped, stdout};
@@ -33,7 +33,8 @@ impl Explored<'_> {
             }
             for property in &report.properties {
                 let Some(trace) = &property.trace else { continue };
-                output.save(&self.file(*engine, property), trace, &header)?;
+                let trace = with_origin(trace, self.selected.model, &self.selected.bounds, None);
+                output.save(&self.file(*engine, property), &trace, &header)?;
             }
         }
         Ok(())
@@ -272,7 +273,11 @@ pub(super) fn explain(explored: &Explored, is_alone: bool, args: &CheckArgs) -> 
                 writeln!(out, "{title}: this should be possible, but never happened: {}", property.name)?;
             }
             if let Some(trace) = &property.trace {
-                args.output.tell(&title, &explored.file(*engine, property), trace)?;
+                args.output.tell(
+                    &title,
+                    &explored.file(*engine, property),
+                    &with_origin(trace, model, bounds, None),
+                )?;
             }
         }
         if report.is_complete() && !report.transitions_uncovered.is_empty() {

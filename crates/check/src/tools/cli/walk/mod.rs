@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use clap::Args;
 
 use crate::space::Space;
-use crate::tools::cli::counterexample::OutputArgs;
+use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::parallel::in_order;
@@ -200,7 +200,8 @@ impl Course<'_> {
             }
             return Ok(());
         };
-        let (trace, mutant) = (violation.trace(&space), self.mutant.map(|mutant| mutant.name));
+        let trace = with_origin(&violation.trace(&space), self.model, &bounds, self.mutant);
+        let mutant = self.mutant.map(|mutant| mutant.name);
         let name = format!("{}-{}", self.name(), walked.seed);
         let header = match space.is_goal(violation.property) {
             true => self.model.endless_header(&bounds, mutant),

@@ -16,6 +16,43 @@
 //! ```
 //!
 //! The machine is [`Leadership`], and the manual's page is `docs/library/election.md`.
+//!
+//! # Without `lead`
+//!
+//! [`Election::elected`] waits for a lease, [`Lease::hold`] runs a future until that lease ends, and [`Election::resign`]
+//! hands over. Until you resign, the process stays a candidate or the leader, even if nobody works.
+//!
+//! # Handing over
+//!
+//! A leader that resigns names as its successor the candidate that it has heard last. If there is none, or that one is gone,
+//! another candidate stands within 0.2 times the lease. The old leader may stand again after 0.2 to 0.4 times the lease.
+//!
+//! # Voters with different settings
+//!
+//! A voter with a new folder must reach every other voter, and be reached by it. That is how they know that they agree on
+//! the number of voters and on the lease, and that none has lost its folder.
+//!
+//! - A process whose settings differ from its folder's or its peers' gets [`Error::Disagreement`], which names both. Before
+//!   the first election, the others may get that error, too. Then correct the mistake, and remove all folders.
+//! - A peer with another [name](Setup::name), or with the list of peers in another order, is refused. That is logged, and the
+//!   peer counts as down.
+//! - A voter that was replaced, or a second process with a voter's id, never takes part and stops nobody.
+//!
+//! # Addresses
+//!
+//! Set [`Setup::listen`] if a process cannot listen on its own entry in the list of peers. Also set it if that name may still
+//! resolve to an old address, as in a new pod. Whatever the lease is, peers can connect only if a DNS lookup takes at most
+//! 30 seconds, and a round trip at most 9.
+//!
+//! # Metrics
+//!
+//! Any recorder of the crate `metrics` 0.25 gets these values, with the setup's name in the label `group`:
+//!
+//! | metric | meaning |
+//! |---|---|
+//! | `althing_election_is_leader` | 1 while this process holds the lease, and 0 otherwise |
+//! | `althing_election_leases_total` | how often this process was elected |
+//! | `althing_election_winner` | the id of the latest winner that this process has heard |
 
 mod leader;
 mod publisher;
@@ -186,6 +223,8 @@ impl Election {
     }
 
     /// [Resigns](Self::resign), stops the voter, and waits until its port and its folder are free again.
+    ///
+    /// Call it before the process exits, also after a panic. Otherwise the others may take the exit for a crash, and wait longer.
     ///
     /// # Errors
     /// If it had to stop before.

@@ -32,6 +32,15 @@ pub struct Setup {
     /// this id ever had. It takes part once all others have answered, and they refuse the old folder from then on.
     ///
     /// The folder stores the number, so later starts may leave it at 0. Only an election of three or more voters allows it.
+    ///
+    /// - Keep all other settings, also the token of `Election::join_above`. After a start with wrong settings, the next try may
+    ///   need a higher generation. `Error::Replaced` says which.
+    /// - Each voter that has met the new folder refuses the old one for good, even if you abandon the replacement. If the old
+    ///   folder reaches such a voter, its process stops with `Error::Replaced`.
+    /// - The new voter logs for which voters it waits, and whether one has another list of peers. Meanwhile it closes the
+    ///   others' connections, and they log that it does not answer.
+    /// - All voters of a new group need generation 0. If one had another, empty all folders and begin again.
+    /// - Use `Election::join_above` instead if two folders are lost at once, or if one is lost before all voters have met.
     pub generation: u32,
     /// Where it listens, if that is not the address at which others reach it.
     pub listen: Option<SocketAddr>,

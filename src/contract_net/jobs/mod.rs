@@ -23,13 +23,25 @@
 //!
 //! Many auctions are open at once, and a bid stands until its job is awarded. While up to 16 jobs wait, every contractor with
 //! room is asked about each. In a longer backlog, about six are, and two of those that prefetch are always enough.
-//! Before such a job goes to a contractor that has jobs, those with fewer are asked, too.
+//! Further ones are asked if those pass. Before such a job goes to a contractor that has jobs, those with fewer are asked, too.
 //!
 //! 1. **An auction waits for each contractor with room that was asked,** unless that one is slow or disconnected.
 //! 2. **The lowest bid among those with room wins.** Ties go to the fewest awards in force, and then to the longest time
 //!    without one. If several with room have bid, each whose load has changed since is asked again first.
 //! 3. **A contractor's next job is the oldest that no busy one would do for less.** If its window has none, it is the oldest.
 //!    A job waits for the busy one only until the other has had three to six more windows of offers.
+//!
+//! A contractor has *room* while it holds fewer awards than its capacity, plus those that it prefetches. Its *window* is the
+//! offers that it may hold: 32 for each job of its capacity, and at most 512. Each further KiB of a task counts as one more
+//! offer. A task that is larger than a window goes only to contractors with room, one at a time. Rule 3 looks at a
+//! contractor's 32 oldest offers.
+//!
+//! A contractor is *slow* if it owes a bid for a tenth of a lease, or at worst a fifth. No auction waits for it until it has
+//! answered all its offers in time, but its bids still count.
+//!
+//! Asking again under rule 2 can take a round trip for each award. So if a contractor has repeated its bid although its load
+//! had changed by `n` jobs, it is asked again only after a change of more than `2n`. This ends when it changes a bid, or when
+//! no job waits. Jobs that end within a round trip can make a bid seem independent of the load until then.
 //!
 //! The model `jobs` checks these types.
 

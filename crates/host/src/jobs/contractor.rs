@@ -39,7 +39,15 @@ impl Contractor {
     }
 
     /// A contractor with an id from 1 to 127, a port and a folder, in which finished results survive its restart. It is
-    /// several times slower than one from [`join`](Self::join), and cannot [leave](Self::run_until).
+    /// several times slower than one from [`join`](Self::join), and cannot [leave](Self::run_until). One manager serves both kinds.
+    ///
+    /// - It bids for one job at a time, and only while it has spare capacity. A job takes three round trips, and three syncs of
+    ///   the contractor's disk.
+    /// - An auction waits for its bid for up to half a lease. After that, auctions go on without it until it is heard again.
+    /// - The manager connects back to it. On several computers, give each contractor its own [`address`](Self::address).
+    /// - If it loses its folder, it needs a new id. If the manager loses its folder, the contractor needs a new folder, too.
+    /// - A task or a result should cross the network within a tenth of a lease, and within 250 ms. A slower one is sent
+    ///   repeatedly, and can cost other jobs their leases. Such a task may never be awarded.
     pub fn new(setup: Setup, manager: impl ToString) -> Self {
         let manager = manager.to_string();
         Self { setup, has_journal: true, manager, address: None, capacity: 1, drain_timeout: Duration::MAX }
@@ -83,6 +91,11 @@ impl Contractor {
     ///   is busy, so keep it quick. A panic counts as a pass.
     /// - `work` returns the result. It is dropped when its lease ends, and the task is then offered again. If it panics, the job
     ///   [fails](Error::Failed). A value or a panic after the end of the lease does not count.
+    ///
+    /// If your bids depend on the load, count a job in `work` itself, before its `async` block, so that the next bid sees it.
+    ///
+    /// The lease also ends when the work returns. A thread that outlives the work gets a quarter of a lease to stop only if it
+    /// keeps a clone of the lease. Otherwise, the job's key is free at once.
     ///
     /// # Errors
     /// If a setting cannot be used, the runtime has no timers, the journal fails, or the manager [refuses](Error::Refused).

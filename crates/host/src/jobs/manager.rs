@@ -53,7 +53,7 @@ impl<T, R> Clone for Manager<T, R> {
 
 impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// Listens for contractors at this address, and goes on with the jobs in the folder. The manager's id is 0. Its timing
-    /// also applies to the contractors, and may change at any restart.
+    /// also applies to the contractors, and may change at any restart. A contractor keeps the old timing until it has no job.
     ///
     /// # Errors
     /// If the id is not 0, or the address or the folder cannot be used.
@@ -79,7 +79,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     }
 
     /// Adds a job, and returns when it is durable. Submitting the same task under the same key again changes nothing, so
-    /// repeat your submissions after a restart.
+    /// repeat your submissions after a restart. Concurrent calls, also on clones of the manager, share a sync of the disk.
     ///
     /// # Errors
     /// - The key is longer than 1 KiB, or is already used for a different task.

@@ -22,6 +22,54 @@
 //! ```
 //!
 //! The machines are in [`althing::contract_net::jobs`], and the manual's page is `docs/library/contract-net.md`.
+//!
+//! # When something goes wrong
+//!
+//! Times are multiples of the lease's duration. A contractor *passes* on a job if its `bid` returns `None`.
+//!
+//! | what happens | then |
+//! |---|---|
+//! | all contractors are busy | the jobs wait, without writes or messages |
+//! | a contractor passes, panics in its bid, or cannot read the task | it is asked about that job again after a backoff |
+//! | all contractors have passed | the job backs off for a quarter of a lease, doubling up to 64 leases. A new contractor is asked at once |
+//! | the idle contractors have passed, and others are busy | the job keeps its place for the busy ones, and the idle ones are asked again after a backoff |
+//! | a contractor exits or loses its connection | no auction waits for it. The manager forgets each contractor that has gone |
+//! | it dies, is dropped or is cut off while it has jobs | after one and a half leases those jobs back off in the same way, and are offered again. Each has lost an attempt |
+//! | it [gives a job back](Contractor::drain_timeout) | the job keeps its place and its attempts. It is offered at once, or after 0.3 leases if the work has kept a clone of its lease |
+//! | the manager is down for about a lease | running work is cancelled, and loses an attempt. Finished results wait in the contractors' memory |
+//! | a contractor leaves while the manager is down | it waits until its lease ends. If results are left, it returns [`Unreported`](crate::Error::Unreported), and their jobs are done again |
+//! | the manager loses its folder | the contractors cancel their work and join again, and tokens begin at 1 |
+//! | the manager has the name of another group | the contractor returns [`Refused`](crate::Error::Refused) |
+//! | the manager is [full](crate::Error::Full) | it refuses new jobs, but still takes results |
+//! | your work returns an error in its result | that is the job's result. To try again, remove the job and submit it anew |
+//! | your work panics, or its result cannot be sent or has another type | [`Manager::result`] returns [`Failed`](crate::Error::Failed) with the cause, and the job is not retried. So keep result types compatible during an upgrade |
+//! | you remove a job in progress | its work is cancelled within a lease. A new job with its key waits for 0.3 leases more |
+//!
+//! # Tasks and results
+//!
+//! Both travel as JSON, so serde's `flatten` and `untagged` work. A value must read back unchanged, which NaN and `Some(None)`
+//! do not. [`Manager::submit`] refuses such a task and says why, and such a result fails its job. If a map with integer keys is
+//! under `flatten`, `tag` or `untagged`, the manager's and the contractors' types must have the same fields.
+//!
+//! # Very short jobs
+//!
+//! After a series of jobs under 2 ms, a contractor *prefetches*: it accepts up to eight awards beyond its capacity. It still
+//! runs only its capacity at once, and gives the other jobs back if none starts for 20 ms. A job with a limit of attempts is
+//! never prefetched.
+//!
+//! # Logs and metrics
+//!
+//! A contractor logs each cancellation and each failure, with the token. The manager logs each attempt that it has to repeat,
+//! with the token and the key. It also warns of missing contractors and bids. Any recorder of the crate `metrics` gets these
+//! counts of attempts, with the group's name in the label `group`:
+//!
+//! | metric | process | meaning |
+//! |---|---|---|
+//! | `althing_jobs_finished_total` | contractor | the work has returned a result under its lease |
+//! | `althing_jobs_failed_total` | contractor | the work has panicked, or its result cannot be sent |
+//! | `althing_jobs_cancelled_total` | contractor | the lease has ended first, or the job was given back |
+//! | `althing_jobs_retried_total` | manager | an award has brought no result, and its job is offered again |
+//! | `althing_jobs_abandoned_total` | manager | the last attempt that a job's limit allows has brought no result |
 
 mod application;
 mod attempt;

@@ -22,7 +22,8 @@ pub fn young(delta: Positive, mean_time_between_failures: Positive) -> f64 {
 /// distributed: `M (1 + W0(-e^(-1 - delta/M)))` (Daly 2006).
 ///
 /// This interval minimises the time per unit of work, `M (e^((tau + delta)/M) - 1)/tau`. It is shorter than
-/// both `M` and Young's interval.
+/// both `M` and Young's interval, and approaches Young's for cheap checkpoints.
+/// `tests/coordination/intervals.rs` tests these claims.
 pub fn exponential_interval(delta: Positive, mean_time_between_failures: Positive) -> f64 {
     let m = mean_time_between_failures.get();
     m * lambert::one_plus_w0(delta.get() / m)

@@ -10,7 +10,7 @@ use crate::journal::error::Error;
 /// How to read the data of a machine's earlier versions. Without an entry here, a version is refused.
 ///
 /// A migration writes a checkpoint in the current version, and removes the old files when that is durable. The process may
-/// be killed at any point.
+/// be killed at any point. `tests/node/migration.rs` in this package converts a replicated counter.
 ///
 /// ```
 /// use althing_host::journal::storage::Folder;
@@ -92,7 +92,8 @@ impl<D: Durable> Migrations<D> {
     /// it, for as long as a cluster is upgraded one node at a time.
     ///
     /// From that write on, a [node](crate::node::Node) also refuses peers of the previous
-    /// [network version](crate::network::Config::version).
+    /// [network version](crate::network::Config::version). Your machine decides when all members can read new writes;
+    /// althing's `src/task_market/upkeep/upgrade.rs` shows how.
     #[must_use]
     pub fn extend(self, version: u32, is_new: fn(&D::Write) -> bool) -> Self {
         Self { extension: Some((version, is_new)), ..self }

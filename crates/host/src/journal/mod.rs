@@ -64,6 +64,19 @@
 //! older files are removed. Files get their names only when they are complete. A segment of 64 MiB is continued by another one.
 //! A node also keeps its [`disk-ids`](crate::node#lost-disks) in the folder.
 //!
+//! # Types that it can store
+//!
+//! `postcard` stores no field names. So it does not support serde's `skip`, `skip_serializing_if`, `flatten`, `untagged` and
+//! `tag`, or a `serde_json::Value`. A skipped field is fine if deserialising rebuilds it, or if `==` ignores it. The host reads
+//! every write, checkpoint, snapshot and backup back, and compares it with `==`.
+//!
+//! If a write or the state does not read back, the node stops and names the cause. It has not acknowledged that write, and it
+//! keeps its journal. If the state is at fault, remove the attribute and start the node again: nothing is lost. A message that
+//! does not read back is not sent, and such a backup fails.
+//!
+//! A checkpoint above 16 MiB is tested in the parts of `Durable::part_after`. If your state has only one part, that needs
+//! memory for its encoding and for two copies.
+//!
 //! # Versions
 //!
 //! The head of each file names the version of the machine's types. [`Migrations`] say how to read earlier ones.

@@ -12,6 +12,9 @@
 //! | client | [`Command`] | `status`, `members` and `backup`, as clients of those routes |
 //! | offline | [`Restore`], [`Audit`], [`CertificateFlags`] | the commands `restore`, `audit` and `certificates` |
 //!
+//! The commands have no credentials, so they work only if the server listens on loopback. To allow them from elsewhere, put
+//! `http::operations` behind your own authentication, and implement `Remote`.
+//!
 //! If your server has a protocol of its own, carry [`Member`] and [`Progress`] over it, and call [`print_status`] and
 //! [`repeat_change`].
 

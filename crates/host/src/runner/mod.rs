@@ -70,6 +70,10 @@ pub(crate) use {start::Start, timers::Timers};
 /// Your function runs on the machine's thread, after every earlier write is durable and before any later one begins. So a
 /// crash has only effects that the checker explores. The machine waits meanwhile. If you pass outputs on through a channel,
 /// a crash can lose those that are still in it, although later writes are durable.
+///
+/// `tests/runner/conformance.rs` in this package compares the runner with the checker, on random machines. A
+/// [`Node`](crate::node::Node) batches more writes into one sync. There, a crash can lose an answer although later writes are
+/// durable, and a timer can expire just after it was stopped.
 pub struct Runner<M: Machine>(Handle<Order<M>>);
 
 impl<M: Machine> Clone for Runner<M> {

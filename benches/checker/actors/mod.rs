@@ -5,6 +5,13 @@
 //!
 //! Every run is a process of its own, so that Linux knows its peak memory. Each search has its best time of up to five runs,
 //! which take turns with those of the other searches. The kit is compared with the faster of stateright's two searches.
+//!
+//! Each case runs in two sizes, with one thread and two, and with and without stateright's linearizability tester. All cases
+//! together take a quarter of an hour.
+//!
+//! With exactly-once delivery both checkers visit the same states, so the kit gains only by computing each step once. It usually
+//! needs more memory: stateright's depth-first search keeps little more than a fingerprint of each state, while the kit also keeps
+//! each step and each combination of nodes, and searches breadth-first.
 
 mod abd;
 mod check;

@@ -8,6 +8,9 @@
 //!
 //! The server is the real program, with a disk that it syncs. Each agent has its own connection, and all begin at the same
 //! moment. They share the processors with the server, so they speak only as much HTTP as they have to.
+//!
+//! Tasks that are "in the way" come first in the list, and no agent can have them: they touch something that is taken, need a
+//! capability that nobody has, or pay too little.
 
 mod common;
 

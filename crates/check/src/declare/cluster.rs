@@ -309,6 +309,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     ///
     /// # Panics
     /// If there are more than [`MAX_PROPERTIES`](crate::search::MAX_PROPERTIES). This applies to all methods that add a property.
+    /// Invariants and witnesses count, and so do `Contract` and `DeadIsDead`. Liveness goals don't.
     #[must_use]
     pub fn always(
         self,

@@ -15,7 +15,13 @@
 //! # }
 //! ```
 //!
+//! All types of the machine need serde's traits. `Infallible` has none, so a machine without timers needs an empty enum. For a
+//! `Replicated` machine, `althing::replicated::invariants` has the invariants; the command `audit` in `althing_host::operator`
+//! shows how to use them.
+//!
 //! # What a recording need not have
+//!
+//! Each start begins a new file, with one JSON object per line. Read it with the version that wrote it.
 //!
 //! At each start, a recording has everything that was on the disk. So you can leave out early files, and files of servers.
 //! Whatever comes before the first start in a file is skipped. Then your invariants see only a part of the run: a

@@ -1,4 +1,8 @@
 //! Judges what applications and operators see. It knows nothing of the machines or the host.
+//!
+//! [`Law`] lists the properties. `TokensGrow` demands that each holder has a higher token than the one before. `JobsAreKept`
+//! also compares the states of jobs with their results. `Progress` also demands that a replacement takes part, and that jobs
+//! get done although one contractor is busy for good.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;

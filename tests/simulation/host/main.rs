@@ -3,6 +3,22 @@
 //! A seed becomes a [`Scenario`](scenario::Scenario), and that a [`World`](world::World) of computers. They run the generated
 //! applications in `voter`, `manager` and `contractor`, which use only public interfaces and report to the
 //! [`Judge`](judge::Judge). `run` lets the faults happen.
+//!
+//! A seed chooses:
+//!
+//! - **The group:** 1 to 5 voters, or 1 to 3 contractors with sessions or folders; a lease of 10 ms to 24 hours; payloads
+//!   of up to 1 MiB; clocks that are off by 9 %.
+//! - **The links:** round trips of up to 5 s, 100 kB/s or more, lookups of up to 6 s, a silent first address, mutual TLS.
+//! - **The applications:** calls in any order, dropped at any `await`; work that returns early, panics, hangs, or leaves a
+//!   thread that stops late; contractors that leave or give back; limits of attempts.
+//! - **The faults:** kills, power cuts, full disks, pauses, suspends and cut wires; processes that are wiped, doubled or
+//!   left from an earlier group.
+//! - **The operator:** replaces voters, also one whose last replacement is not complete; retired folders return, at their
+//!   old address or another.
+//!
+//! The properties are called *laws*, and `judge.rs` lists them. A run that violates one is printed with the host's log. For
+//! each law, a test breaks an assumption and checks that the law then fails. `.ci/simulate` also checks that the judge finds
+//! the known bugs of release 0.3.0.
 
 mod certificates;
 mod contractor;

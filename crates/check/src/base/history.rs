@@ -27,6 +27,10 @@
 //! assert_eq!(judge(Register(0), &[write, read(20, 0)], 1_000), Verdict::Wrong { call: 1, possible: vec![5] });
 //! ```
 //!
+//! The problem is NP-complete, so a history can end [`Verdict::Undecided`], above all a wrong one with many concurrent appends.
+//! With 100 steps per call, [`judge_by_key`] agrees with [Porcupine](https://github.com/anishathalye/porcupine) on all 108
+//! histories in Porcupine's tests.
+//!
 //! # How it works
 //!
 //! The search places one call after another. It goes on from wherever most calls are placed, and remembers where it has

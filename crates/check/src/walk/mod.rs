@@ -17,6 +17,39 @@
 //! come from a seed ([`choices`]). [`testing`](crate::testing) has the same runs for property tests and fuzzers.
 //!
 //! A [`Model`](crate::Model) can draw the cluster too: see [`Model::drawn`](crate::Model::drawn).
+//!
+//! # The steps
+//!
+//! Walks, hunts, proptest and fuzzers take the same kind of run, and differ only in where their random numbers come from.
+//!
+//! A run changes its machines in place and remembers no states, because they hardly repeat. It has the host and the
+//! invariants of the exhaustive search, and asks that search what a crash can do. If something looks wrong, the search
+//! replays the run, names the property, and shrinks the counterexample. The first four steps, and every 16th after them,
+//! run twice to test that they are deterministic. In larger models, the invariants take most of a step's time.
+//!
+//! Each *move* is one event, followed by a burst of the messages that it causes. A phase leaves out some faults, timers and
+//! inputs, holds back some messages, isolates a node right after its broadcast, or lets timers expire at the worst end of
+//! their windows.
+//!
+//! # The goals
+//!
+//! The faults end after a run, or one time in three after its first few steps. One fair run follows, under the rules for
+//! [liveness](crate::liveness).
+//!
+//! | if the fair run | then |
+//! |---|---|
+//! | reaches every goal, and keeps those that must stay for up to 64 ticks | nothing is reported |
+//! | repeats a state without a goal in a fair cycle, or nothing can happen any more | the goal is violated |
+//! | takes too long, its messages multiply, or it leaves `Liveness::within` | the goal is [`unreached`](Walk::unreached) |
+//!
+//! A fair run takes too long after 3,000 steps, or 500 with [foreign](crate::foreign) nodes that have no digest. Until 32 ticks
+//! have passed, it may take ten times as many. The fuzzer and proptest identify foreign nodes by their pasts even if they
+//! have a digest, so they never find a cycle of those.
+//!
+//! # How this is tested
+//!
+//! On random machines, each run must be one of the exhaustive search, and runs must find every violation that needs at most
+//! four steps. In althing's own models, walks must find every liveness mutant, and no violation in any liveness profile.
 
 mod draw;
 mod hunt;

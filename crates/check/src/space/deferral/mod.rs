@@ -20,9 +20,10 @@
 //!
 //! # Ordered links
 //!
-//! An ignored message cannot just stay, because it would block those behind it. So it becomes *optional*: it may have arrived
-//! already. A [`Bundle`] stands for a set of states, its *members*, each of which lacks any number of the oldest optional
-//! messages of each link. Faults rearrange links, so this begins when no fault is left or pending.
+//! An ignored message cannot just stay, because it would block those behind it. So it becomes *optional*: it may have
+//! arrived already. A [`Bundle`] stands for a set of states, its *members*, each of which lacks any number of the oldest
+//! optional messages of each link. Faults rearrange links, so this begins when no fault is left or pending. If few messages
+//! are ignored, it can visit more states than the full search.
 //!
 //! *Each member is reachable.* Deliver every message that it lacks at the moment when that became optional. It was ignored
 //! then, and all older ones of its link were gone. This changes nothing but that link, which only has more room. So the

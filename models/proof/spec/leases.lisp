@@ -1,5 +1,6 @@
 ; The leases of `Leadership` never overlap. The nodes are the servers that have joined one cluster in `bootstrap.lisp`, so they
 ; have the same voters and the same length of a lease. An action is one effect of one server, and a crash may follow any.
+; The induction knows only the order of moments. Lemmas in real arithmetic, which the solver proves, turn that order into time.
 (sorts Term Renewal Time Life)
 (order earlier Term)
 (order older Renewal)

@@ -1,4 +1,21 @@
 //! Runs all proofs and their ties to the code. `docs/checking/proofs.md` says what they mean, and `.ci/prove` starts this.
+//!
+//! # Why a proof cannot pass by accident
+//!
+//! Each of these doubts has a check that answers it:
+//!
+//! - *A specification allows nothing.* The solver finds a run through all its actions, and the code takes each action too.
+//! - *The induction would prove anything.* Without any one guard, it has a counterexample.
+//! - *The executor misreads an instruction.* Each instruction is compared with native Rust on random operands. Each path is
+//!   compared with the machine code on one input, and each of 2,000 random inputs must match one of the paths.
+//! - *The executor guesses.* An unknown instruction, a changing global, a loop without a bound, a panic or a timeout gives
+//!   "not proved", with the place.
+//! - *The harness misses something.* A new variant of an event does not compile, and a new method of a proved machine fails
+//!   a check, in whatever file. So does code that changes with a feature. Each step must lead to a state that the harness
+//!   can begin with.
+//! - *The ties accept anything.* They reject the models' mutants of these guarantees, and the bugs in `ties/bugs.rs`, which
+//!   show only beyond the explored bounds. `.ci/prove-broken` tries more in a copy of the source, such as hidden state, or
+//!   a wrong quorum for exactly 100 voters.
 
 mod explored;
 #[allow(unused, reason = "the other models use the rest")]

@@ -1,4 +1,33 @@
-//! Reads a specification. `docs/checking/proofs.md` describes the language.
+//! Reads a specification.
+//!
+//! # The language
+//!
+//! Formulas are those of SMT-LIB. `me` is the node, `(majority q)` and `(member v q)` are built in, and `(every v q F)`
+//! says that F is true of each member of a set. Within an action, all formulas speak of the state before it.
+//!
+//! - `(sorts S…)`, `(order less S)`: These declare sorts of any size, and a strict total order. For the code, a value has
+//!   128 bits, and an order is `<`.
+//! - `(constant c S n)`, `(field f S T low width)`: For the code, these are a number, and some bits of a value.
+//! - `(axiom name F)`: The induction may assume F. The solver first proves it of those numbers.
+//! - `(relation r ((x Time)…) F)`, `(lemma name F)`, `(remark name F)`: A relation is defined in real arithmetic. The
+//!   solver proves lemmas and remarks from that, and the induction knows only the lemmas. A specification cannot have both
+//!   lemmas and axioms.
+//! - `(local x S)`, `(initially F)`: Each node has an x, and F is true of it at first.
+//! - `(fact f ((a S)…) F)`: At first f is true where F is, which calls the arguments `_a` and so on. Without F, it is
+//!   false.
+//! - `(define p ((a S)…) F)`: p is short for F.
+//! - `(action name ((a S)…) clause…)`: The code may do this. The host may do a `fault`.
+//! - `(guard name F)`, `(set x value)`, `(add f value…)`, `(extend f F)`: These are the clauses. `extend` makes a fact true
+//!   wherever F is.
+//! - `(invariant name F)`, `(safety name F)`: Both are proved by induction, and the second is reported.
+//! - `(theorem name F)`: It follows from the invariants.
+//! - `(run F (n0 action…) (n1 action…)…)`: These actions are possible, and can make F true.
+//!
+//! # If a proof fails
+//!
+//! If an induction fails, the prover prints a small state and the action that breaks the invariant. Either a guard is too
+//! weak, or that state is unreachable and another invariant must exclude it. If a tie fails, it prints the records up to
+//! the one that is not allowed, and the inputs or the run.
 
 use std::collections::BTreeSet;
 

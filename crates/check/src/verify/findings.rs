@@ -9,6 +9,57 @@ use crate::verify::scope::Scope;
 
 /// The result of a check: its report, what it explored, and what it left out. It prints as all three, and dereferences
 /// to the report.
+///
+/// # Checks that examine too little
+///
+/// A property can hold merely because nothing put it to the test. An exhaustive search looks for the cases below; walks and
+/// fuzzing skip most of them. The first column mostly names methods of [`Cluster`](crate::Cluster). The repository has a test
+/// for each case, most of them in `tests/check/traps`.
+///
+/// | with | the check is not ok if |
+/// |---|---|
+/// | any cluster | no step is possible |
+/// | any cluster | a step is not deterministic. The first hundred distinct steps run 40 times, and later ones at least twice |
+/// | `deadlock_free` | the cluster never comes to rest, for example because of a heartbeat |
+/// | `timed` | a timer of zero ticks stops time; a node is followed through up to 1,000 states |
+/// | `ordered_links` | a step never fits into its link |
+/// | `network`, `copies`, `breaks` | they contradict each other |
+/// | `bound_states`, `bound_messages` | the initial state exceeds the bound |
+/// | `budgets`, `crashes_spend` | an event spends a budget that does not exist |
+/// | `first`, `prologue` | they name a node that does not exist |
+/// | `linearizable` | no call is answered |
+/// | `linearizable` and `notes` | an answer is wrong, even if it is declared as a note |
+/// | `unknown_outcome`, `failed_outcome`, `resumes_call` | `linearizable` is missing |
+/// | `eventually`, `eventually_always`, `live` | a goal is never false |
+/// | `symmetric` | something singles out a node |
+/// | `dead` | a dropped message would still do something |
+/// | `Space::only` | no property has that name |
+///
+/// The following cases can be intended, so they get a [caveat](Self::caveats) and keep their verdict. Reports print it as a
+/// note, and [`test`](crate::Space::test) writes it to standard error even if the test passes.
+///
+/// | with | a caveat says if |
+/// |---|---|
+/// | any method | a second call replaces the first |
+/// | `environment`, `can_crash` | no node ever changes, or none crashes |
+/// | `inputs`, `environment`, `budgets` | an input is always forbidden or ignored, or an armed timer never expires |
+/// | `late_timers`, `timed`, `choices`, `acknowledges`, `crashes_spend` | the late expiry, timer, draw, acknowledgement or crash never happens |
+/// | `tamper` | the host hides events |
+/// | `bound_states`, `bound_messages` | a bound has ended a run |
+/// | `always`, `sometimes` | there is no invariant, or a witness is true before anything happens |
+/// | `first`, `prologue` | an invariant is false before the initial state, where it does not apply |
+/// | `recoverable` | its goal is never false, or it ignores the windows of `timed` |
+/// | `linearizable` | no two calls overlap |
+/// | `linearizable` | a call stays open after an output that may be a refusal |
+/// | `deadlock_free` | a node begins a heartbeat that never ends |
+/// | `each_step`, a `History` | it would mistake the first start for a restart, so it has not seen that step |
+/// | a `History` of states | it has not seen the first state, because it may also count steps or restarts |
+/// | `storage!` | a step writes without `flush` |
+/// | `notes`, a `History` | the history reacts to steps that are skipped. Up to 1,000 of them are tested |
+/// | `dead` | a dropped message seems to matter again later |
+/// | `symmetry_tests` | only a sample of the tests has run |
+/// | `verify` | it has not checked the liveness goals |
+/// | `live` | in some state, no node is allowed the shorter timers that break ties, so the goals were not checked from there |
 #[derive(Clone, Debug)]
 #[must_use = "a check that fails does not panic"]
 pub struct Findings<R = Report> {

@@ -95,6 +95,10 @@ impl Space {
     /// Like [`verify_in_full`](Self::verify_in_full), but keeps the states on disk. If a limit or a crash ends the search, call it again
     /// to resume. You may change the limits and the number of threads. The time limit applies to each call.
     ///
+    /// While all fingerprints fit into the buffer of [`Spill`], the disk costs little time. After that, each round of the search
+    /// reads all of them from the disk. The time for this grows with the square of the number of states, and halves with twice
+    /// the memory.
+    ///
     /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
     /// search stops. Counterexamples are as short as possible, but may differ from run to run.
     ///

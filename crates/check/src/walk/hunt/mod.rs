@@ -65,6 +65,8 @@ impl Space {
     /// It ends early at a counterexample, or
     /// when it has searched all that was declared.
     ///
+    /// If a search was too large, the bounds that include it wait for it. So a costly input does not starve the others.
+    ///
     /// `Contract` is always checked, so a panic ends any hunt.
     ///
     /// After a walk the faults end, and a fair run must reach the [liveness goals](crate::Cluster::eventually). A run that can

@@ -11,17 +11,21 @@
 //! # Ok::<(), althing_check::bounds::BoundsError>(())
 //! ```
 //!
-//! Each model has a folder:
+//! Each model has a folder, which `raft` shares with `raft-membership`, and `paxos` with `register`:
 //!
-//! | file | contents |
-//! |---|---|
-//! | `mod.rs` | the bounds, the cluster, its invariants, and its *witnesses*: situations that must occur, or the invariants would be vacuous |
-//! | `transitions.rs` | the transitions of the protocol; a check fails if it never takes one that its bounds allow |
-//! | `mutants.rs` | deliberate bugs, each with the invariant that must catch it |
-//! | `profiles.rs` | the bounds that `althing check` explores |
-//! | `liveness.rs` | goals that every run must reach once faults end, and mutants that miss them |
+//! | file | contents | in which folders |
+//! |---|---|---|
+//! | `mod.rs` | what the model covers and leaves out, and its bounds | all |
+//! | `sentences.rs` | one sentence for each invariant and liveness goal | all |
+//! | `mutants` | deliberate bugs, each with the invariant that must catch it | all |
+//! | `liveness` | goals that every run must reach once faults end, and mutants that miss them | those with goals |
+//! | `properties` | the invariants, and the *witnesses*: situations that must occur, or the invariants would be vacuous | some |
+//! | `profiles` | the bounds that `althing check` explores | some |
+//! | `transitions.rs` | the transitions of the protocol; a check fails if it never takes one that its bounds allow | some |
 //!
-//! A large model keeps its properties, or the messages that the checker may forget, in files of their own.
+//! A name without `.rs` is a file or a subfolder. Other folders keep their properties, profiles and transitions in
+//! `mod.rs`, or in files named after their subject. `docs/checking/invariants.md` is generated from the sentences and
+//! the mutants.
 //!
 //! Under cargo-fuzz, the functions that return a [`Model`] are inline. So a target compiles the checker only for the machines that
 //! it runs, which saves minutes.
@@ -41,6 +45,7 @@ pub mod paxos;
 pub mod raft;
 mod replacement;
 pub mod replicated;
+mod sentences;
 pub mod task_bids;
 pub mod task_list;
 pub mod task_market;

@@ -37,8 +37,12 @@
 //! - **Capabilities.** Every contractor can do more than any task needs.
 //! - **Different results.** The protocol never looks at a result, so all are equal.
 //! - **Durations**, and with them T1.
+//! - **All faults at once.** The profiles have up to three contractors. None with two tasks and two contractors has
+//!   crashes, expiries and second rounds all together.
 //!
 //! # Invariants
+//!
+//! Most invariants are in [`althing::contract_net::invariants`]. Comments name the guarantees by these labels:
 //!
 //! | guarantee | property |
 //! |---|---|
@@ -54,23 +58,22 @@
 //! | G10 | `ReleaseBeforeAward` |
 //! | G11 | `Fenced` |
 //! | G12 | `DependenciesFirst` |
-//! | | `DurableBeforeReport`, `TellsEnds`, `StopsWithReason`, `CompareAndSet`, `TimersRun`, `Sound` |
-//! | | `BestWins`: nobody has made a better bid than the winner |
-//! | | `AwardFits`: the winner has room, its price is within the reserve, and nobody works on what the task touches |
-//! | liveness | `Recoverability`: once faults end, all tasks end, and no contractor has work or reports left |
+//!
+//! `BestWins` has no mutant. The seeded bug `worse-match-wins-tie` in `models/bugs` shows that it can fail.
 //!
 //! # Liveness
 //!
-//! The model has one bound that is not in [`Bounds`]: `live_rounds`. With it, each task has that many rounds, of
-//! which faults can use up only the first `rounds`, and hosts bid and work by themselves. Once faults end, every
-//! fair run must then reach three goals, even if a contractor is down for good. The invariants above are checked
-//! without this bound.
+//! The model has one bound that is not in [`Bounds`]: `live_rounds`. With it, hosts bid and work by themselves, and
+//! `althing liveness contract-net` checks the goals `TasksDone`, `TasksPaid` and `ContractorsIdle`. The invariants are
+//! checked without this bound. One contractor must be up; another may be down for good, even with the award. The goals
+//! rest on three assumptions:
 //!
-//! | goal | what must happen |
-//! |---|---|
-//! | `TasksDone` | every task is done, unless it or a task that it depends on was cancelled |
-//! | `TasksPaid` | the price of every accepted result is in the ledger, and its contractor has been told |
-//! | `ContractorsIdle` | no contractor has an award, work or a report left |
+//! - **Rounds are left.** A task is given up after its last round. Faults use up rounds, and so does waiting for a busy
+//!   contractor. In the profiles a task has nine (`live_rounds`), and nobody bids after the first one or two (`rounds`)
+//!   until faults have ended. `Terms::new` sets no limit.
+//! - **Hosts cooperate.** Once faults have ended, a contractor's host bids within the reserve, and its work succeeds.
+//! - **Timers are short enough.** Bids, stops and repeated messages take 1 tick. The time for bids, a bid's validity and
+//!   the contractor's lease take 3. The manager's lease and the work take 4, so the lease must be renewed.
 
 mod hosted;
 mod liveness;
@@ -78,6 +81,7 @@ pub mod mutants;
 mod profiles;
 pub(crate) mod properties;
 mod reduce;
+pub(crate) mod sentences;
 pub mod transitions;
 mod walks;
 

@@ -9,7 +9,7 @@ use althing_check::{Cluster, Model, Tamper};
 
 use super::liveness::{self, LiveBounds};
 use super::mutants::{MUTANTS, reserve};
-use super::{Bounds, cluster, walks};
+use super::{Bounds, cluster, sentences, walks};
 use crate::extended::add_mutants;
 
 /// The model `contract-net`.
@@ -38,6 +38,9 @@ pub fn model() -> Model {
         )
     });
     add_mutants(model, |model| model.mutants(liveness::space, &[], liveness::MUTANTS))
+        .explains(crate::sentences::OF_CHECKER)
+        .explains(sentences::SHARED)
+        .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -5,6 +5,19 @@
 //! Only the leases of the manager and the contractors have durations, and [`clocks`] says which. All other
 //! timers may expire at any moment, and messages may take any time, get lost or be repeated.
 //!
+//! # The shortest safe lease
+//!
+//! The manager waits for a lease `L_m` before it awards a task again. A contractor stops `L_c` after its last renewal, by
+//! its own clock and at most `slack` late. If every clock runs at a rate between `1 - rho` and `1 + rho`, no two agents
+//! work on a task as long as `L_m >= (L_c + slack)(1 + rho)/(1 - rho)`. The model is explored at this bound, where T1
+//! holds, and one unit below, where it fails. [`clocks`] explains why whole ticks are enough.
+//!
+//! ```sh
+//! althing check contract-net-timed --bounds contractor_lease=2,drift=1,drift_of=5,claims=1          # holds
+//! althing check contract-net-timed --bounds contractor_lease=2,drift=1,drift_of=5,claims=1,short=1  # two agents work
+//! .ci/large --test models contract_net_timed                                                        # rho from 0 to 1/2
+//! ```
+//!
 //! # What it leaves out
 //!
 //! | not covered | why |
@@ -18,6 +31,7 @@
 pub mod clocks;
 pub mod mutants;
 mod profiles;
+pub(crate) mod sentences;
 pub mod transitions;
 mod walks;
 pub mod witnesses;

@@ -8,7 +8,7 @@ use althing::contract_net::Published;
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, cluster, walks};
+use super::{Bounds, cluster, sentences, walks};
 
 /// The model `contract-net-timed`.
 #[cfg_attr(fuzzing, inline)]
@@ -24,11 +24,10 @@ pub fn model() -> Model {
         "one agent per task while clocks drift",
         &["contractors", "rounds", "crashes"],
     )
-    .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        &MUTANTS,
-        &[],
-    )
+    .mutants(|bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space), &MUTANTS, &[])
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(crate::contract_net::sentences::SHARED)
+    .explains(sentences::SHARED)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

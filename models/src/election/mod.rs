@@ -13,11 +13,20 @@
 //! - **Terms** after `terms`. Only `Recoverability` and the [liveness goals](liveness) go further.
 //! - **The log.** A credential stands in for it: a number that says how up-to-date a server is.
 //! - **Membership changes.** All servers vote. The model `raft-membership` covers changes.
+//!
+//! The profiles have up to five servers. The invariants are in [`althing::raft::election::invariants`].
+//!
+//! # Liveness
+//!
+//! Once faults have ended, the heartbeat interval is one tick. The election timeout is three ticks on one server, and
+//! five on the others. Each server that could win takes its turn as the first to time out. The goals are shown for these
+//! durations only.
 
 mod broken;
 pub mod liveness;
 pub mod mutants;
 mod profiles;
+pub(crate) mod sentences;
 pub mod transitions;
 mod walks;
 
@@ -196,7 +205,8 @@ fn asked_while_led<R: Rules>(view: &Scene<'_, Server<R>, Elections>) -> bool {
     })
 }
 
-/// Once faults end, the servers take turns at timing out first, until all follow one leader.
+/// Once faults end, the servers take turns at timing out first, until all follow one leader. That may take
+/// up to 18 rounds.
 pub fn recovery<C: Credential, R: Rules>() -> Recovery<Election<C, R>> {
     Recovery {
         // The first candidate may be outdated, and the second may still have to learn the term of a

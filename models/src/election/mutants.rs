@@ -2,7 +2,7 @@
 //! catch it.
 //!
 //! Apart from that the machine is the one that ships. Its rules are a type parameter, and the host is not
-//! part of it. B1 to B8 are published bugs, which `docs/checking/invariants.md` lists.
+//! part of it. Numbers such as B1 or L4 name [published bugs](crate::raft::mutants#published-bugs).
 
 use althing::machine::Event;
 use althing::outbox::Op;

@@ -9,7 +9,7 @@ use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, cluster, liveness, walks};
+use super::{Bounds, cluster, liveness, sentences, walks};
 
 /// The model `raft-election`.
 #[cfg_attr(fuzzing, inline)]
@@ -28,6 +28,9 @@ pub fn model() -> Model {
     .walks(walks::draw)
     .guarantees("ElectionSafety", "at most one leader per term", &["nodes", "terms", "crashes"])
     .endless(|bounds: Bounds| Bounds { terms: ENDLESS_TERMS, ..bounds })
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(sentences::SHARED)
+    .explains(sentences::OWN)
 }
 
 /// Estimates the number of states, so that bounds that would not fit are refused before they start.

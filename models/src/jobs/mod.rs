@@ -1,5 +1,27 @@
 //! The model `jobs` explores `JobManager` and both kinds of contractors with drifting clocks. Messages take any time, and are lost,
 //! repeated and reordered. Only leases and the time to stop have durations; all other timers expire at any moment.
+//!
+//! # What it covers
+//!
+//! - **The promises of the contract net**, as `docs/library/contract-net.md` lists them. Most witnesses are transitions
+//!   that a check must take.
+//! - **Clocks** as in the model [`leadership`](crate::leadership). With `lingers=1`, work goes on for a quarter of a
+//!   lease after it was stopped or has answered.
+//! - **Long runs.** With `reliable=1`, each message arrives once and no lease expires, so that a search gets through up
+//!   to twelve auctions.
+//! - **Sessions.** `sessions` contractors have a session instead of a disk, and a crash ends them for good.
+//!
+//! # What it leaves out
+//!
+//! - **Long backlogs.** Three jobs never fill a window of offers, so `tests/jobs/market.rs` checks who is asked in a long
+//!   backlog.
+//! - **Panics, JSON and data folders.** They belong to the host, and its simulation checks them.
+//!
+//! # Liveness
+//!
+//! Once faults have ended, contractors bid for every job, and work for two leases. They bid only for a few more attempts,
+//! so a manager that keeps disturbing healthy holders misses the goal. One of two contractors may stay down, unless there
+//! are sessions. Sessions need connections that keep their order for these goals, because each gap ends a link.
 
 mod environment;
 mod guest;
@@ -8,6 +30,7 @@ mod manager;
 mod mutants;
 mod profiles;
 mod properties;
+mod sentences;
 mod transitions;
 mod worker;
 
@@ -101,6 +124,8 @@ pub fn model() -> Model {
     .live(liveness::PROFILES)
     .endless(|bounds| Bounds { endless: true, ..bounds })
     .mutants(space, &mutants::all(), liveness::MUTANTS)
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(sentences::OWN)
 }
 
 #[cfg_attr(fuzzing, inline)]

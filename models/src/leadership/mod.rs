@@ -1,10 +1,31 @@
 //! The model `leadership` explores `Leadership` with drifting clocks. Messages take any time, and are lost, repeated and
 //! reordered. The election's own timers expire at any moment.
+//!
+//! # What it covers
+//!
+//! - **The promises of the election**, as `docs/library/election.md` lists them. Most witnesses are transitions that a
+//!   check must take.
+//! - **Clocks** that drift by 9 %. A leader takes a quarter of its lease to stop. With `lingers=1`, it also does so after
+//!   a resignation.
+//! - **The fast failover**, which `althing_host::election` turns on. Here the bound `fast` does, for some or all servers.
+//!   Five invariants then say that none of its steps comes late: `SilenceRuns`, `FollowersReport`, `VacancyEndsWait`,
+//!   `LeaderHandsOver` and `SuccessorStands`.
+//!
+//! # What it leaves out
+//!
+//! - **A hand-over among three connected voters**, in the quick profiles. Only a full profile and random walks have one.
+//!
+//! # Liveness
+//!
+//! Each candidate wants to lead for two and a half leases, and then resigns. Timers have their real durations, rounded to
+//! half a lease. One candidate draws its shortest election timeouts, and the others draw their longest. After the
+//! bootstrap, one of three voters may stay down. The fast failover is checked with two voters.
 
 mod failover;
 mod liveness;
 mod mutants;
 mod properties;
+pub(crate) mod sentences;
 mod transitions;
 mod voter;
 
@@ -105,6 +126,9 @@ pub fn model() -> Model {
         mutants::MUTANTS,
         liveness::MUTANTS,
     )
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(sentences::SHARED)
+    .explains(sentences::OWN)
 }
 
 fn draw(draw: &mut Draw) -> Bounds {

@@ -91,6 +91,7 @@ pub(super) fn add<R: Rules>(
         });
     }
     if bounds.begin == 0 && bounds.outdated == 0 {
+        // If a server later loses its disk, any voter that knew the old disk can then refuse it.
         cluster = cluster.always("KnownToAll", move |view| {
             view.machines().filter(|it| it.takes_part).map(Voter::id).all(|server| {
                 let mut peers = NodeSet::first(bounds.nodes).without(server).iter();

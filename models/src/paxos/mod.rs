@@ -12,22 +12,32 @@
 //! Nobody begins an attempt after the round `rounds`, and there are `wishes` and `reads` in a run. The network has no limit,
 //! unless `in_flight=1`.
 //!
-//! | property | source | model |
-//! |---|---|---|
-//! | `Validity`: only a value that somebody has wished for is accepted | Made Simple, 2.1 | `paxos` |
-//! | `Agreement`: at most one value is chosen, and nobody is told another | Made Simple, 2.1 | `paxos` |
-//! | `P2c`: a proposal has the value of the latest one that some majority has accepted, if there is any | Made Simple, 2.2 | both |
-//! | `OneChange`: a proposed state is the latest accepted one, or that with one change, which is not applied again | CASPaxos, appendix A | `register` |
-//! | `Linearizable`: the answers could come from a single register | CASPaxos, 2.2 | `register` |
-//! | `ServedInOrder`: a participant works on the oldest request that it has not answered | [`Register`](althing::paxos::Register) | `register` |
-//! | `TimerRuns`: while an attempt is under way, the timer for the next one runs | Made Simple, 2.4 | both |
-//! | `Chosen`: once faults end and a participant is left alone, its second attempt succeeds at the latest | Made Simple, 2.4 | `paxos` |
-//! | `ProposalsEnd`, a liveness goal: once faults end, every participant that is up finishes its proposals | Made Simple, 2.4 | both |
+//! In most profiles, two proposers duel among two or three participants. The full profiles of `paxos` add a crash, a
+//! proposer or a participant, and those of `register` add a read. `althing walk register` has up to five participants,
+//! some dozens of requests at most, and no limit on faults.
+//!
+//! # Sources of the properties
+//!
+//! | source | properties |
+//! |---|---|
+//! | Paxos Made Simple, 2.1 | `Validity`, `Agreement` |
+//! | Paxos Made Simple, 2.2 | `P2c` |
+//! | Paxos Made Simple, 2.4 | `TimerRuns`, `Chosen`, `ProposalsEnd` |
+//! | CASPaxos, 2.2 | `Linearizable` |
+//! | CASPaxos, appendix A | `OneChange`, and `P2c` for states |
+//! | [`Register`](althing::paxos::Register) | `ServedInOrder` |
+//!
+//! # Liveness
+//!
+//! Once faults have ended, one of three participants may stay down. All timers then expire at the same ticks, and both
+//! phases fit between two ticks. So the check leaves out proposers that interrupt each other for ever; your host avoids
+//! that with random, growing timeouts. With `stranger=1` there is no goal, because the stranger never succeeds.
 
 mod liveness;
 pub(crate) mod mutants;
 mod proposals;
 mod register;
+mod sentences;
 pub(crate) mod synod;
 mod transitions;
 mod walks;

@@ -10,7 +10,7 @@ use althing_check::history::{Call, Specification, Verdict, judge};
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::REGISTER;
-use super::{Bounds, More, Proposals, liveness, walks};
+use super::{Bounds, More, Proposals, liveness, sentences, walks};
 use crate::extended::{self, Extended};
 
 /// The model `register`.
@@ -29,6 +29,8 @@ pub fn model() -> Model {
         &extended::mutants(REGISTER, &[]),
         &extended::mutants(liveness::REGISTER_MUTANTS, &[]),
     )
+    .explains(sentences::SHARED)
+    .explains(sentences::OF_REGISTER)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -11,7 +11,7 @@ use althing_check::bounds::BoundsError;
 use althing_check::{Cluster, Model, Recovery, Tamper};
 
 use super::mutants::{MORE_SYNOD, SYNOD};
-use super::{Bounds, More, Proposals, liveness, walks};
+use super::{Bounds, More, Proposals, liveness, sentences, walks};
 use crate::extended::{self, Extended};
 
 /// The model `paxos`.
@@ -37,6 +37,8 @@ pub fn model() -> Model {
             &extended::mutants(liveness::SYNOD_MUTANTS, &[]),
         )
     })
+    .explains(sentences::SHARED)
+    .explains(sentences::OF_SYNOD)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

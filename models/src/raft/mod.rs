@@ -29,12 +29,44 @@
 //! - **Most different configurations.** The servers in `plain` have neither pre-vote nor check-quorum, as while
 //!   an operator turns them on. Apart from that, all servers have the same options. Those beyond `voters` start
 //!   without knowing any members.
+//!
+//! # Profiles
+//!
+//! The quick profiles have up to five servers, three terms and four entries, but not all at once: three servers get three
+//! terms or a crash, and four or five servers never crash. A test lists 16 features, and checks that each pair of them
+//! meets in a quick or full profile (`cargo test --test models pairs`). Some pairs meet with only two servers.
+//!
+//! The full profiles need up to 2.8 GiB. `three-terms-crash`, `figure-8-all-stand` and `replace-one-of-three-two-terms`
+//! need the reduced search of [`Space::verify`](althing_check::Space::verify).
+//!
+//! # Invariants
+//!
+//! The invariants are in [`althing::raft::invariants`], except for `Recoverability` and `TransferSucceeds`, which run the
+//! cluster further and so are part of the model. `LeaderAppendOnly` has
+//! [no mutant](mutants#an-invariant-without-a-mutant). Comments use these labels:
+//!
+//! | label | property | label | property |
+//! |---|---|---|---|
+//! | I1 | `ElectionSafety` | I9 | `Monotonic` |
+//! | I2 | `VoteOnce` | I10 | `Ordering` |
+//! | I3 | `LeaderAppendOnly` | I11 | `PersistBeforeSend` |
+//! | I4 | `LogMatching` | I12 | `Progress` |
+//! | I5 | `LeaderCompleteness` | I13 | `MembershipInLog`, `MembershipPath`, `MembersStand` |
+//! | I6 | `StateMachineSafety` | I14 | `LinearizableRead`, `ReadAsksAnew` |
+//! | I7 | `CommittedOnQuorum` | I15 | `NoSurprise` |
+//! | I8 | `CommitsOwnTerm` | I16 | `Recoverability` |
+//!
+//! # Liveness
+//!
+//! The goals must be reached even if one of three servers stays down. Once faults have ended, nothing new is proposed,
+//! and timers have [the election's durations](crate::election#liveness).
 
 pub(crate) mod liveness;
 pub mod mutants;
 mod profiles;
 mod properties;
 mod reduce;
+mod sentences;
 mod transfer;
 pub mod transitions;
 mod walks;

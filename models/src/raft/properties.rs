@@ -138,7 +138,7 @@ fn logs_differ<R: Rules>(view: &Scene<'_, Server<R>, Chronicle>) -> bool {
 
 /// Once faults end, the servers take turns at timing out first, until the cluster has recovered: all members
 /// follow one leader and have the same log, which is committed completely. No membership change, transfer or
-/// read may be left unfinished.
+/// read may be left unfinished. That may take up to 54 rounds.
 pub fn recovery<R: Rules>() -> Recovery<Server<R>> {
     Recovery {
         // Each server gets three turns of two rounds. In the first round it may only learn the current term.

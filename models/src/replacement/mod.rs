@@ -1,10 +1,25 @@
 //! The model `voter-replacement` explores `Leadership` behind a `Roster`. Each node is a folder, so a retired one lives on
 //! beside its replacement. It never stops, and any folder of a voter may answer at that voter's address.
+//!
+//! # What it covers
+//!
+//! - **Late messages.** A message for a folder may also reach its successors.
+//! - **Up to two replacements** in the quick profiles, of one voter or of two, at once or in turn. Most profiles with an
+//!   election cut some links, so that a candidate needs the replaced voter.
+//!
+//! # What it leaves out
+//!
+//! - **Connections, and peers of release 0.3.0.** The host's tests cover them.
+//!
+//! # Liveness
+//!
+//! One folder is replaced, all voters stay up, and the replacement is the only candidate.
 
 mod liveness;
 mod mutants;
 mod process;
 mod properties;
+mod sentences;
 mod transitions;
 
 use althing::clock::Timing;
@@ -93,6 +108,9 @@ pub(crate) fn model() -> Model {
     .live(liveness::PROFILES)
     .endless(|bounds| Bounds { endless: true, heartbeats: Faults::ENDLESS, ..bounds })
     .mutants(space, mutants::MUTANTS, liveness::MUTANTS)
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(crate::leadership::sentences::SHARED)
+    .explains(sentences::OWN)
 }
 
 fn draw(draw: &mut Draw) -> Bounds {

@@ -17,12 +17,26 @@
 //!   `raft-membership` cover that.
 //! - **Large machines.** Nothing in `Replicated` depends on what the machine does.
 //! - **Writes that are too large**, because each write of the counter has one byte. The model `task-market` covers them.
+//!
+//! # Profiles and mutants
+//!
+//! An *incarnation* is one run of the counter on one leader. The profiles with three replicas have at most two requests.
+//! `althing walk replicated` has up to five replicas and all features at once.
+//!
+//! No mutant applies a write twice after a snapshot: a state and its last entry are one value, `Applied`, which skips the
+//! entries that it already has.
+//!
+//! # Liveness
+//!
+//! The goals must be reached even if one of three replicas stays down. Once faults have ended, no new request comes, and
+//! Raft's timers have [the election's durations](crate::election#liveness).
 
 mod counter;
 mod liveness;
 pub mod mutants;
 mod outside;
 mod profiles;
+mod sentences;
 mod steps;
 mod walks;
 

@@ -5,7 +5,7 @@ use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::{MORE_MUTANTS, MUTANTS};
-use super::{Bounds, More, extended_cluster, liveness, walks};
+use super::{Bounds, More, extended_cluster, liveness, sentences, walks};
 use crate::extended::{self, Extended};
 
 /// The model `replicated`.
@@ -26,6 +26,8 @@ pub fn model() -> Model {
         &extended::mutants(MUTANTS, MORE_MUTANTS),
         &extended::mutants(liveness::MUTANTS, &[]),
     )
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -12,21 +12,10 @@
 //!
 //! - **The quality of the forecast.** A simulation in the library's tests measures that.
 //! - **Agents that change**, more than two kinds, and all that [`task-list`](crate::task_list) covers.
-//!
-//! # Invariants
-//!
-//! | property | what it says |
-//! |---|---|
-//! | `WaitBounded` | no agent is passed over for a task that has been open for the longest wait |
-//! | `WaitTimed` | while an agent is passed over, a timer runs that ends within that time |
-//! | `WaitsForBetter` | the cheapest agent is passed over only for one whose costs are still unknown |
-//! | `BestWins` | a known agent wins against a known one that asks only if its reported costs are lower |
-//! | `NewcomersFirst` | an agent that has never had a task is neither passed over nor beaten by a known one |
-//! | `OvertakingBounded` | once the first open task has waited its longest, only a task of the same priority that opened less than the longest wait later overtakes it |
-//! | `LearntAsReported` | an agent's record agrees with its attempts and with the costs that it has reported |
 
 mod mutants;
 mod properties;
+mod sentences;
 mod transitions;
 
 use std::time::Duration;
@@ -92,6 +81,8 @@ pub fn model() -> Model {
     .walks(draw)
     .guarantees("WaitBounded", "no task waits too long for a better agent", &["agents", "tasks", "crashes"])
     .mutants(space, mutants::MUTANTS, &[])
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(sentences::OWN)
 }
 
 fn draw(draw: &mut Draw) -> Bounds {

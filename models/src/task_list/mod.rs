@@ -14,25 +14,7 @@
 //!
 //! - **Texts.** They are stored, and never looked at.
 //! - **Who wins in a window.** That the total cost is the least is a claim of [`althing::auction`], and tested there.
-//!
-//! # Invariants
-//!
-//! | property | what it says |
-//! |---|---|
-//! | `OneHolder` | a task is awarded only after its previous award has ended |
-//! | `KeepsTask` | an agent loses its task only if it gives it back, is silent, hangs up too early, or the task is cancelled |
-//! | `OwnToken` | no two agents are ever told the same token for a task |
-//! | `PaidOnce` | a task is paid once, to the agent whose result was accepted under its own award |
-//! | `AwardFits` | the agent can do the task and has room, its price is within the limit, and all tasks before are done |
-//! | `CheapestWins` | of the agents that could have a task, the cheapest gets it, at the price that the rule says |
-//! | `AttemptsEnd` | a task is awarded no more often than its poster allows |
-//! | `TouchesApart` | no two tasks in progress touch the same thing |
-//! | `NobodyWaitsInVain` | no agent waits while there is a task that it could be given |
-//! | `Answered` | every request has an answer, or waits for one; a hang-up ends only a request of its own call |
-//! | `TimersRun` | an agent that is silent or takes too long loses its task, an absent one leaves, and whoever waits gets an answer |
-//! | `ViewsTrue` | readers and watchers see the tasks that they have asked for as they are, and a true reason why one waits |
-//! | `WatchersTold` | no watcher waits after a task has changed |
-//! | `MistakesRefused` | a request that is beyond a limit or makes no sense is refused, and writes nothing |
+//!   So `CheapestWins` is not checked with `windows=1`.
 
 mod mistakes;
 pub mod mutants;
@@ -40,6 +22,7 @@ mod outside;
 mod profiles;
 mod properties;
 mod readers;
+mod sentences;
 mod walks;
 
 pub use outside::Outside;

@@ -4,7 +4,7 @@ use althing::contract_net::Published;
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::{MORE_MUTANTS, MUTANTS};
-use super::{Bounds, More, extended_cluster, walks};
+use super::{Bounds, More, extended_cluster, sentences, walks};
 use crate::extended;
 
 /// The model `task-list`.
@@ -21,6 +21,8 @@ pub fn model() -> Model {
         &extended::mutants(MUTANTS, MORE_MUTANTS),
         &[],
     )
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

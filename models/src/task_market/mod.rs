@@ -19,6 +19,9 @@
 //! states. The profiles are complete, but have a single replica or a single award. Everything else is left to random
 //! walks. What lets you generalise from them is that the parts are explored completely on their own: the contract net
 //! with crashes of its manager, and [`Replicated`](althing::replicated::Replicated) with a counter inside.
+//!
+//! The profiles have up to two replicas and two agents. For three and five replicas, run
+//! `althing walk task-market --seeds 0..1000 --steps 300`.
 
 mod large_writes;
 pub mod member;
@@ -26,6 +29,7 @@ pub mod mutants;
 pub mod one_manager;
 mod profiles;
 pub mod properties;
+mod sentences;
 mod walks;
 
 pub use profiles::model;

@@ -4,7 +4,7 @@ use althing::replicated::Published;
 use althing_check::{Cluster, Faults, Model, Tamper};
 
 use super::mutants::{MORE_MUTANTS, MUTANTS};
-use super::{Bounds, More, extended_cluster, walks};
+use super::{Bounds, More, extended_cluster, sentences, walks};
 use crate::extended;
 
 /// The model `task-market`.
@@ -27,6 +27,10 @@ pub fn model() -> Model {
         &extended::mutants(MUTANTS, MORE_MUTANTS),
         &[],
     )
+    .explains(crate::sentences::OF_CHECKER)
+    .explains(crate::contract_net::sentences::SHARED)
+    .explains(crate::contract_net_timed::sentences::SHARED)
+    .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -17,7 +17,7 @@
 //! # Invariants
 //!
 //! The invariants read the recorded tasks before and after a step, and work out for themselves what the step had to do.
-//! `docs/checking/invariants.md` lists them.
+//! `Contract` also checks that the state equals its replayed writes after it was cut into a part for each agent and task.
 //!
 //! | file | invariants |
 //! |---|---|
@@ -27,7 +27,18 @@
 //! | `subtasks` | `SplitOnce`, `ParentWaits`, `NoDeadlock`, `CancelsSubtasks` |
 //! | `records` | `RecordsTrue`, `ViewsTrue`, `BytesBounded` |
 //!
-//! With `team=1`, the model has the goals in `liveness` instead.
+//! # Liveness
+//!
+//! With `team=1`, the model has four goals instead, which `althing liveness task-plan` checks on one server with up to
+//! three agents. While faults last, the server crashes, tasks are cancelled, and agents fail, postpone, split or vanish.
+//! Afterwards, the model assumes this:
+//!
+//! - The most expensive agent keeps a request for work open, and delivers every task within its lease. The others do the
+//!   same, are gone, or put off every task for ever. The last case is explored under all three award rules.
+//! - Nothing new is posted, and retention is zero.
+//! - Runs are bounded, because tokens and the count of clean-ups keep growing. A task misses its goal if it needs more
+//!   than eight awards beyond the failures that the profile allows, or if it outlasts two periodic clean-ups. So a
+//!   counterexample ends in a state where nothing can happen, not in a cycle.
 
 mod amendments;
 mod attempts;
@@ -41,6 +52,7 @@ mod plan;
 mod profiles;
 mod records;
 mod requests;
+mod sentences;
 mod subtasks;
 mod witnesses;
 

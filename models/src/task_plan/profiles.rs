@@ -5,7 +5,7 @@ use althing_check::walk::Draw;
 use althing_check::{Faults, Model, Tamper};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, liveness, space};
+use super::{Bounds, liveness, sentences, space};
 use crate::extended::add_mutants;
 
 /// The model `task-plan`.
@@ -21,6 +21,8 @@ pub fn model() -> Model {
     .live(liveness::PROFILES)
     .endless(|bounds: Bounds| Bounds { team: 2, ..bounds });
     add_mutants(model, |model| model.mutants(liveness::space, &[], liveness::MUTANTS))
+        .explains(crate::sentences::OF_CHECKER)
+        .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -21,23 +21,17 @@
 //! - **Options that differ in version 1**, and cancellation in it. That version cannot keep these promises.
 //! - **HTTP**, and passing requests on to the leader. An agent sends each request to every replica.
 //!
-//! # Invariants
+//! # Profiles
 //!
-//! | property | what it says |
-//! |---|---|
-//! | `DeadlineKept` | until the deadline that an agent was told, it keeps its task, and nobody gets what that touches |
-//! | `OneProgram` | no two programs run for one task, or for tasks that touch the same thing |
-//! | `PaidAsTold` | a task is paid once, at the price that its agent was told |
-//! | `PricingKept` | the price follows the pricing of the server that took the task |
-//! | `ResultsKept` | a task stays for as long as the server that took it would keep it, unless the list is full |
-//! | `UpgradeWaits` | the list switches to version 2 only after every replica has announced that it can read it |
-//! | `OldTokensVoid` | a token from before a restore renews nothing and changes nothing |
-//! | `RestoreKeeps` | a restore keeps the tasks, attempts, results and payments of its backup |
-//! | `BytesBounded` | tasks, results and agents stay within their limits, and the server counts them correctly |
-//! | `FullListDrains` | a task in progress can always report, and an open one only waits for room for its result, or for its retry delay |
-//! | `RunsWithinGrant` | a program runs under a timer that began with its renewal, and is no longer than the grant |
-//! | `StopIsFinal` | a worker that has to stop kills its program, neither renews nor runs it again, and reports once it is dead |
-//! | `KeepsRenewing` | any other worker waits for an answer or for its next renewal, which expects the latest length |
+//! The profiles have one replica with several agents, or up to three replicas with one agent. Larger clusters are left to
+//! random walks. Each profile has one of these shapes:
+//!
+//! | bounds | what runs | invariants |
+//! |---|---|---|
+//! | `restores` above 0 | one server without clocks or replication | `OldTokensVoid`, `RestoreKeeps` |
+//! | `room` above 0 | the same | `BytesBounded`, `FullListDrains` |
+//! | `worker=1` | a worker alone, which may get any answer at any moment | `RunsWithinGrant`, `StopIsFinal`, `KeepsRenewing` |
+//! | all others | replicas and workers, with clocks | all others |
 
 mod agent;
 mod clocks;
@@ -45,6 +39,7 @@ mod member;
 mod mutants;
 mod profiles;
 mod properties;
+mod sentences;
 mod server;
 mod single;
 mod transitions;

@@ -6,7 +6,7 @@ use althing_check::walk::Draw;
 use althing_check::{Faults, Model, Tamper};
 
 use super::mutants::MUTANTS;
-use super::{Bounds, space, worker};
+use super::{Bounds, sentences, space, worker};
 use crate::extended::add_mutants;
 
 /// The model `task-server`.
@@ -22,6 +22,8 @@ pub fn model() -> Model {
     .guarantees("DeadlineKept", "no task changes hands during a lease", &["replicas", "agents", "tasks"])
     .mutants(|bounds, broken, tamper| space(bounds, broken, tamper, broken.restore_bug()), MUTANTS, &[]);
     add_mutants(model, |model| model.mutants(worker::space, worker::MUTANTS, &[]))
+        .explains(crate::sentences::OF_CHECKER)
+        .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

@@ -13,7 +13,7 @@ use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Cluster, Model, Tamper};
 
 use super::mutants::{MEMBERSHIP_MUTANTS, MUTANTS, Mutant};
-use super::{Bounds, cluster, liveness, transfer, walks};
+use super::{Bounds, cluster, liveness, sentences, transfer, walks};
 
 /// The model `raft`.
 #[cfg_attr(fuzzing, inline)]
@@ -28,18 +28,19 @@ pub fn model() -> Model {
             "all servers apply the same commands",
             &["nodes", "terms", "log", "crashes"],
         );
-    transfer::with_mutants(model)
+    explained(transfer::with_mutants(model))
 }
 
 /// The model `raft-membership`.
 #[cfg_attr(fuzzing, inline)]
 pub fn membership_model() -> Model {
     let about = "Raft's membership changes by joint consensus, with voters and learners";
-    of("raft-membership", about, &MEMBERSHIP_MUTANTS, liveness::MEMBERSHIP_MUTANTS)
+    let model = of("raft-membership", about, &MEMBERSHIP_MUTANTS, liveness::MEMBERSHIP_MUTANTS)
         .profiles(membership::QUICK, membership::FULL)
         .live(liveness::MEMBERSHIP_PROFILES)
         .walks(walks::draw_members)
-        .guarantees("MembershipPath", "no split brain while members change", &["nodes", "terms", "crashes"])
+        .guarantees("MembershipPath", "no split brain while members change", &["nodes", "terms", "crashes"]);
+    explained(model)
 }
 
 #[cfg_attr(fuzzing, inline)]
@@ -51,6 +52,13 @@ fn of(name: &'static str, about: &'static str, mutants: &[Mutant], liveness_muta
             liveness_mutants,
         )
         .endless(|bounds: Bounds| Bounds { terms: ENDLESS_TERMS, candidates: 0, ..bounds })
+}
+
+fn explained(model: Model) -> Model {
+    model
+        .explains(crate::sentences::OF_CHECKER)
+        .explains(crate::election::sentences::SHARED)
+        .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];

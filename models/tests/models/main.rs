@@ -18,6 +18,7 @@ mod raft_single_server;
 mod reduced_search;
 mod reductions;
 mod searches;
+mod sentences;
 mod spill;
 mod task_market;
 mod task_server;

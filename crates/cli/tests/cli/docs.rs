@@ -290,23 +290,6 @@ fn names(line: &str, name: &str) -> bool {
 }
 
 #[test]
-fn every_mutant_is_listed_with_its_invariant() {
-    let (invariants, verification) =
-        (read("docs/checking/invariants.md"), read("docs/checking/verification.md"));
-    for model in althing_models::all() {
-        for mutant in &model.mutants {
-            let found =
-                invariants.lines().any(|line| names(line, mutant.name) && names(line, mutant.expected));
-            assert!(found, "{}: {} is not in a line with {}", model.name, mutant.name, mutant.expected);
-        }
-        for mutant in &model.liveness_mutants {
-            let found = names(&invariants, mutant.name) || names(&verification, mutant.name);
-            assert!(found, "{}: no mutant {} of liveness", model.name, mutant.name);
-        }
-    }
-}
-
-#[test]
 fn the_guide_shows_the_template_as_it_is() {
     let files = ["src/lib.rs", "tests/abd.rs", "src/main.rs", "fuzz/fuzz_targets/abd.rs"];
     let (guide, files) =

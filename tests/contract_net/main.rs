@@ -1,4 +1,15 @@
-//! Tests of the contract net: one for each row of its state table, and long random runs.
+//! Tests of the contract net of Smith's paper: `Manager`, `Contractor` and `Ledger`.
+//!
+//! | module | the question it answers |
+//! |---|---|
+//! | [`stateright`] | does any order of events assign a task twice? A plain model, to copy |
+//! | [`proptest`] | does a long random run? Generated steps that shrink, to copy |
+//! | [`state_counts`] | does our engine find as many states as stateright? |
+//! | [`manager`], [`contractor`] | does each side follow its state table? One test for each row |
+//! | [`ledger`] | does the manager's disk keep its laws in random histories? |
+//! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
+//! | [`timed`] | do two contractors ever work at once, while clocks drift? |
+//! | [`foreign`] | can unexpected messages or inputs do harm? |
 
 mod contractor;
 mod counts;
@@ -10,8 +21,11 @@ mod manager;
 mod many;
 mod mechanism;
 mod mutants;
+mod proptest;
 mod random;
 mod runs;
+mod state_counts;
+mod stateright;
 mod steady;
 mod subject;
 mod timed;

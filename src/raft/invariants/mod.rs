@@ -227,8 +227,8 @@ pub fn commits_own_term<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bo
     }
 }
 
-/// I9: the term, the commit index and the end of the snapshot never go back, neither in memory, nor on the
-/// disk, nor in a restart.
+/// I9: the term and the end of the snapshot never go back, neither in memory, nor on the disk, nor in a restart.
+/// The commit index goes back only in a restart, and then no further than to the end of the snapshot.
 pub fn monotonic<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let (before, after) = (step.before, step.after);
     let compacted = |log: &Log<T>| log.snapshot().last.index;

@@ -54,7 +54,7 @@ fn are_alike(space: &Space, state: &State, a: Action, b: Action) -> bool {
 /// possible. If it returns `None`, the action is left out.
 ///
 /// If the actions do not lead to such a state, they are returned unchanged.
-fn shrink<S: Clone, A: Clone>(
+fn shrink<S: Clone, A: Clone + PartialEq>(
     initial: &S,
     mut actions: Vec<A>,
     step: impl Fn(&S, &A) -> Option<(A, S)>,
@@ -67,7 +67,14 @@ fn shrink<S: Clone, A: Clone>(
             let rest = [&actions[..start], &actions[(start + chunk).min(actions.len())..]].concat();
             match follow(initial.clone(), rest, &step, &wanted) {
                 Some(fewer) => actions = fewer,
-                None => start += chunk,
+                None => {
+                    // Leaving out an equal chunk next to this one gives the same run. That saves most tries among ticks.
+                    let failed = actions.get(start..start + chunk);
+                    start += chunk;
+                    while failed.is_some() && actions.get(start..start + chunk) == failed {
+                        start += chunk;
+                    }
+                }
             }
         }
         // Repeat the passes over single steps until nothing more can be left out.

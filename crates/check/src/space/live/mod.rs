@@ -34,6 +34,9 @@ const HISTORY_COMPARED_EVERY: usize = 32;
 /// Recoverability is checked once in this many actions, because one check takes as long as many steps.
 const RECOVERY_EVERY: usize = 64;
 
+/// This many ticks in a row count as one step, so that a long timeout does not use up a run. The limit bounds its memory.
+const TICKS_PER_STEP: usize = 1024;
+
 /// The last of the run's actions may violate a property, or the declaration may be wrong.
 pub(crate) struct Alarm;
 
@@ -58,6 +61,9 @@ pub(crate) struct LiveRun<'a> {
     /// How often each node has changed.
     versions: [u32; MAX_NODES],
     actions: Vec<Action>,
+    /// See [`steps`](Self::steps), and how many of the last actions are ticks.
+    steps: usize,
+    last_ticks: usize,
     /// The action that is under way. If the user's code panics, it is the last one to replay.
     attempt: Option<Action>,
     tries: usize,
@@ -90,6 +96,8 @@ impl<'a> LiveRun<'a> {
             writing: NodeSet::EMPTY,
             versions: [0; MAX_NODES],
             actions: Vec::new(),
+            steps: 0,
+            last_ticks: 0,
             attempt: None,
             tries: 0,
             transitions: vec![0; space.settings.transitions.len()],
@@ -108,6 +116,18 @@ impl<'a> LiveRun<'a> {
         &self.actions
     }
 
+    /// The length of the run: its actions, but with one step for several ticks in a row.
+    pub(crate) fn steps(&self) -> usize {
+        self.steps
+    }
+
+    fn push(&mut self, action: Action) {
+        let is_tick = action == Action::Tick;
+        self.steps += usize::from(!is_tick || self.last_ticks.is_multiple_of(TICKS_PER_STEP));
+        self.last_ticks = if is_tick { self.last_ticks + 1 } else { 0 };
+        self.actions.push(action);
+    }
+
     /// The actions to replay after an alarm or a panic.
     pub(crate) fn suspects(&self) -> Vec<Action> {
         self.actions.iter().copied().chain(self.attempt).collect()
@@ -115,8 +135,9 @@ impl<'a> LiveRun<'a> {
 
     /// Lets the run go on from the state after this many of the suspects, as the space has replayed them.
     pub(crate) fn resume(&mut self, count: usize) {
-        self.actions.extend(self.attempt.take());
-        self.actions.truncate(count);
+        let suspects = self.suspects();
+        (self.actions, self.attempt, self.steps, self.last_ticks) = (Vec::new(), None, 0, 0);
+        suspects.into_iter().take(count).for_each(|action| self.push(action));
         if let Some(state) = self.space.follow(&self.actions) {
             // A step that has panicked may have left anything in the live nodes.
             self.nodes = self.space.behaviour.clone().live(self.space.tables.nodes.get(state.nodes));
@@ -173,6 +194,15 @@ impl<'a> LiveRun<'a> {
     /// Whether the last step has sent something.
     pub(crate) fn has_sent(&self) -> bool {
         !self.sends.is_empty()
+    }
+
+    /// How many messages the last step has sent. Before the first step, how many the nodes have sent at their start.
+    pub(crate) fn sent(&self) -> usize {
+        if self.actions.is_empty() {
+            self.sends.len().max(self.transit.messages().count())
+        } else {
+            self.sends.len()
+        }
     }
 
     /// Whether the last step has sent something to several nodes.
@@ -241,13 +271,13 @@ impl<'a> LiveRun<'a> {
         };
         self.attempt = None;
         if is_taken {
-            self.actions.push(action);
+            self.push(action);
             // Only the invariants of a cluster at rest can tell that the network has changed.
             let is_of_network = matches!(action, Action::Lose(_) | Action::Cut(_) | Action::Heal);
             if !is_of_network || self.space.settings.of_rest != 0 {
                 self.judge()?;
             }
-            if self.actions.len().is_multiple_of(RECOVERY_EVERY) {
+            if self.steps.is_multiple_of(RECOVERY_EVERY) && self.last_ticks <= 1 {
                 self.judge_recovery()?;
             }
         }

@@ -18,6 +18,9 @@ use crate::space::state::{Action, Fate};
 /// The default network keeps every message, but may never deliver it. A run keeps this many for each node, and gives up others.
 const KEPT_PER_NODE: usize = 24;
 
+/// If one step sends more, as for a snapshot in parts, it keeps this many times as much, so that the answers fit too.
+const KEPT_PER_SEND: usize = 4;
+
 /// A message that may arrive next.
 #[derive(Clone, Copy)]
 pub(crate) struct Envelope {
@@ -34,7 +37,7 @@ pub(crate) struct Envelope {
 }
 
 impl Envelope {
-    pub(super) fn new(space: &Space, message: u32, sent: usize) -> Self {
+    pub(crate) fn new(space: &Space, message: u32, sent: usize) -> Self {
         let sender = space.behaviour.sender(message);
         let to = space.node_of(message);
         Self {
@@ -57,6 +60,8 @@ pub(crate) struct Transit {
     links: Flight,
     /// For each receiver and sender, when the last message was sent. Only ordered links need it.
     last_sent: Box<[[usize; MAX_NODES]; MAX_NODES]>,
+    /// The most messages that were added at once.
+    most_sends: usize,
 }
 
 impl Transit {
@@ -68,6 +73,7 @@ impl Transit {
             transit.envelopes.extend(network.iter().map(|copy| Envelope::new(space, space.copy(copy, 0), 0)));
             // The numbers depend on what the space has computed before, and a run must not.
             transit.envelopes.sort_by_key(|it| (it.to, it.from, it.signature.contents));
+            transit.most_sends = transit.envelopes.len();
         }
         transit
     }
@@ -127,6 +133,7 @@ impl Transit {
             Some((message, Fate::Used | Fate::Dropped)) => self.remove(message),
             Some((_, Fate::Duplicated | Fate::Resent)) | None => {}
         }
+        self.most_sends = self.most_sends.max(sends.len());
         sends.iter().for_each(|message| self.add(space, *message, now));
         true
     }
@@ -150,7 +157,8 @@ impl Transit {
             }
         }
         let envelope = Envelope::new(space, message, now);
-        if is_monotone && self.envelopes.len() >= KEPT_PER_NODE * space.settings.nodes {
+        let kept = (KEPT_PER_NODE * space.settings.nodes).max(KEPT_PER_SEND * self.most_sends);
+        if is_monotone && self.envelopes.len() >= kept {
             // Any but the newest half may go, so some messages get very old.
             self.envelopes.remove((envelope.signature.contents as usize ^ now) % (self.envelopes.len() / 2));
         }

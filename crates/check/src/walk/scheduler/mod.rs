@@ -26,6 +26,10 @@ const MOVES_PER_PHASE: usize = 20;
 /// One in this many bursts also delivers what earlier ones have left.
 const MOVES_PER_FLUSH: usize = 64;
 
+/// A step that sends more than this many messages for each node makes its burst longer, by three steps for each message.
+/// Otherwise hardly any run would deliver all parts of a snapshot, and their answers.
+const MANY_SENDS_PER_NODE: usize = 4;
+
 /// After this many moves that have only resent messages in vain, it looks for anything that changes something.
 const MAX_IDLE_MOVES: usize = 4;
 
@@ -107,12 +111,16 @@ impl<'w, 'a> Scheduler<'w, 'a> {
                 continue;
             }
             let start = self.run.actions().len();
+            let at_start = if start == 0 { self.extra_steps() } else { 0 };
             self.stepped = NodeSet::EMPTY;
             if !self.event(dice)? || idle_moves >= MAX_IDLE_MOVES {
                 self.last_resort(dice)?;
             }
             let since = if dice.one_in(MOVES_PER_FLUSH) { 0 } else { start };
-            let burst = self.style.next_burst(dice, nodes);
+            let mut burst = self.style.next_burst(dice, nodes);
+            if burst.length > 0 {
+                burst.length += at_start + self.extra_steps();
+            }
             self.burst(burst, since, dice)?;
             self.crash_in = None;
             idle_moves = if self.run.actions().len() == start { idle_moves + 1 } else { 0 };
@@ -162,7 +170,8 @@ impl<'w, 'a> Scheduler<'w, 'a> {
         let mut is_after_tick = self.run.space().settings.is_timed
             && self.style.has_haste()
             && self.run.actions()[since..].contains(&Action::Tick);
-        for _ in 0..burst.length {
+        while burst.length > 0 {
+            burst.length -= 1;
             if self.run.phase() != Phase::Running {
                 break;
             }
@@ -180,9 +189,11 @@ impl<'w, 'a> Scheduler<'w, 'a> {
                 continue;
             }
             if let Some(message) = self.next_of(&burst, since, dice) {
-                if self.perform(Kind::Message, Action::Step(message), None, dice)? && self.run.has_broadcast()
-                {
-                    self.style.see_broadcast(self.run.space().node_of(message), &mut burst, dice);
+                if self.perform(Kind::Message, Action::Step(message), None, dice)? {
+                    burst.length += self.extra_steps();
+                    if self.run.has_broadcast() {
+                        self.style.see_broadcast(self.run.space().node_of(message), &mut burst, dice);
+                    }
                 }
                 continue;
             }
@@ -194,6 +205,12 @@ impl<'w, 'a> Scheduler<'w, 'a> {
             }
         }
         Ok(())
+    }
+
+    /// How much longer a burst must be for the messages of the last step.
+    fn extra_steps(&self) -> usize {
+        let sent = self.run.sent();
+        if sent > MANY_SENDS_PER_NODE * self.run.space().settings.nodes { 3 * sent } else { 0 }
     }
 
     fn next_of(&self, burst: &Burst, since: usize, dice: &mut Dice) -> Option<u32> {

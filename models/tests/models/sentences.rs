@@ -134,7 +134,11 @@ fn the_story_of_a_mutant_begins_with_its_sentence() {
         let mutant = model.mutant(name).expect("the mutant exists");
         let story = story(&model, mutant);
         let first_line = format!("{} requires: {}", mutant.expected, sentence(&model, mutant.expected));
-        assert_eq!(story.lines().next(), Some(&*first_line), "{name}: {story}");
+        assert_eq!(
+            story.lines().find(|line| !line.starts_with("down once")),
+            Some(&*first_line),
+            "{name}: {story}"
+        );
     }
 }
 

@@ -214,7 +214,7 @@ fn table(nodes: u8) -> impl Strategy<Value = Table> {
     let rules = vec(weighted(0.6, rule()), count);
     let exception = weighted(0.2, (0..nodes, 0..count, rule()));
     (starts, rules, exception, any::<[bool; 3]>()).prop_map(move |(starts, rules, exception, observed)| {
-        Table { observed, nodes, starts, rules, exception }
+        Table { observed, nodes, starts, rules, exception, counts: false }
     })
 }
 

@@ -107,8 +107,9 @@ fn goals_get_the_verdicts_of_a_naive_explorer() {
                 .eventually("again", reached)
                 .eventually_always("for ever", reached);
             let report = cluster.into_space().verify_liveness(&quiet());
-            // Time may stop, or a link may overflow. Then no goal is said to hold.
-            prop_assume!(!matches!(report.cut, Some(Cut::Restless | Cut::Bounds)));
+            // If a link overflows, no goal is said to hold. And for the naive explorer, time always waits for messages.
+            let is_restless = report.caveats().iter().any(|caveat| caveat.contains("answer each other"));
+            prop_assume!(report.cut != Some(Cut::Bounds) && !is_restless);
             let verdicts: Vec<_> = report.goals.iter().map(|goal| goal.status).collect();
             prop_assert_eq!(
                 &verdicts,

@@ -30,6 +30,8 @@ pub(super) struct Table {
     pub(super) rules: Vec<Option<Rule>>,
     /// A node with a rule of its own, and the index of the rule that it replaces.
     pub(super) exception: Option<(u8, usize, Rule)>,
+    /// Whether a node counts the events that it handles. That changes no behaviour, but no state repeats any more.
+    pub(super) counts: bool,
 }
 
 impl Table {
@@ -117,6 +119,7 @@ pub(super) struct Node {
     pub(super) phase: u8,
     pub(super) disk: Persistent<Disk>,
     peer: Option<NodeId>,
+    count: u32,
 }
 
 pub(super) fn node(number: u8) -> NodeId {
@@ -139,7 +142,7 @@ impl Machine for Node {
 
     fn restart(config: Config, disk: Disk, out: &mut Outbox<Self>) -> Self {
         let table = config.program.0.clone();
-        let mut node = Self { config, phase: 0, disk: Persistent::restored(disk), peer: None };
+        let mut node = Self { config, phase: 0, disk: Persistent::restored(disk), peer: None, count: 0 };
         if let Some(rule) = table.starts.get(usize::from(disk.0)) {
             node.follow(rule, out);
         }
@@ -163,6 +166,7 @@ impl Machine for Node {
         match exception.map(|(.., rule)| rule).or(table.rules[index].as_ref()) {
             _ if self.disk.0 == RETIRED => {}
             Some(rule) => {
+                self.count += u32::from(table.counts);
                 self.peer = sender.or(self.peer);
                 self.follow(rule, out);
             }

@@ -3,7 +3,9 @@
 
 use althing_check::walk::{Kind, Walk};
 use althing_check::{Action, State};
+use proptest::strategy::ValueTree;
 
+use super::machine::{EVENTS, Effect, PHASES, Rule, Table};
 use super::*;
 
 const STEPS: usize = 40;
@@ -11,6 +13,12 @@ const STEPS: usize = 40;
 /// The longest counterexample that random runs must find, and how many runs they get for it.
 const SHALLOW: usize = 4;
 const MAX_RUNS: u64 = 30_000;
+
+const GOALS: [fn(&[&Node]) -> bool; 3] = [
+    |all| all.iter().any(|node| node.phase > 1),
+    |all| all.iter().all(|node| node.phase != 0),
+    |all| all.iter().all(|node| node.phase != 2),
+];
 
 /// `None` unless the space allows the action. It does not list the messages that change nothing, and a walk takes none.
 fn after(space: &Space, state: &State, action: Action) -> Option<State> {
@@ -82,19 +90,14 @@ fn random_runs_find_every_shallow_violation() {
 
 #[test]
 fn a_fair_run_accuses_only_goals_that_are_violated() {
-    let conditions: [fn(&[&Node]) -> bool; 3] = [
-        |all| all.iter().any(|it| it.phase > 1),
-        |all| all.iter().all(|it| it.phase != 0),
-        |all| all.iter().all(|it| it.phase != 2),
-    ];
     for_random_cases(25, &["holds", "accused"], |case, count| {
         let mut case = case.clone().with_two_nodes_at_most();
         case.search.symmetry = false;
         sound(&case)?;
         let limits = limits_within(&case, max_states(10_000));
-        for (reached, stays) in conditions.into_iter().flat_map(|it| [(it, false), (it, true)]) {
+        for (reached, stays) in GOALS.into_iter().flat_map(|it| [(it, false), (it, true)]) {
             let declare = if stays { Cluster::eventually_always } else { Cluster::eventually };
-            let space = declare(cluster::<()>(&case), "Goal", reached).into_space();
+            let space = declare(cluster::<()>(&case), "Goal", reached).fair_steps(0).into_space();
             let status = space.verify_liveness(&limits).goals[0].status;
             let violation = (0..8).find_map(|seed| Walk::new(&space).wander(seed, 10, || false).err());
             let Some(violation) = violation else {
@@ -103,8 +106,104 @@ fn a_fair_run_accuses_only_goals_that_are_violated() {
             };
             let trace = violation.trace(&space);
             prop_assert!(violation.property == "Goal" && status != Status::Holds, "{trace}");
-            prop_assert!(trace.cause().is_some_and(|it| it.starts_with("the goal is missed")), "{trace}");
+            prop_assert!(trace.cause().is_some_and(|it| it.starts_with("the goal ")), "{trace}");
             count("accused");
+        }
+        Ok(())
+    });
+}
+
+/// The case with two nodes at most, and its twin whose nodes count their events. Only random schedules can judge the twin.
+fn with_counting_twin(case: &Case) -> [Case; 2] {
+    let mut case = case.clone().with_two_nodes_at_most();
+    case.search = case::Search { symmetry: false, dead: false, ..case.search };
+    // Most random machines come to rest, so half of them get a heartbeat: timer 0 arms itself again in every phase.
+    if case.search.notes {
+        case.table.starts.iter_mut().for_each(|start| start.effects.push(Effect::Arm(0)));
+        for phase in 0..PHASES {
+            heartbeat(&mut case, phase).effects.push(Effect::Arm(0));
+        }
+    }
+    let twin = Case { table: Table { counts: true, ..case.table.clone() }, ..case.clone() };
+    [case, twin]
+}
+
+/// The rule for timer 0 in this phase.
+fn heartbeat(case: &mut Case, phase: u8) -> &mut Rule {
+    case.table.rules[usize::from(phase) * EVENTS + 2].get_or_insert(Rule { phase, effects: Vec::new() })
+}
+
+#[test]
+fn random_schedules_accuse_no_goal_that_a_search_confirms() {
+    for_random_cases(25, &["holds"], |case, count| {
+        let [case, twin] = with_counting_twin(case);
+        sound(&case)?;
+        for (reached, stays) in GOALS.into_iter().flat_map(|goal| [(goal, false), (goal, true)]) {
+            let declare = if stays { Cluster::eventually_always } else { Cluster::eventually };
+            let space = |case| declare(cluster::<()>(case), "Goal", reached).fair_steps(0).into_space();
+            let report = space(&case).verify_liveness(&limits_within(&case, max_states(10_000)));
+            if report.goals[0].status == Status::Holds {
+                let space = space(&twin);
+                let violation = (0..8).find_map(|seed| Walk::new(&space).wander(seed, 10, || false).err());
+                prop_assert_eq!(violation.map(|violation| violation.story(&space)), None);
+                count("holds");
+            }
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn every_entry_point_fails_a_goal_that_is_never_true() {
+    for_random_cases(8, &["evidence", "proof"], |case, count| {
+        let [case, twin] = with_counting_twin(case);
+        sound(&case)?;
+        let space = |case| cluster::<()>(case).eventually("Never", |_| false).fair_steps(0).into_space();
+        let report = space(&case).verify_liveness(&limits_within(&case, max_states(10_000)));
+        prop_assume!(report.goals.len() == 1 && report.goals[0].status == Status::Violated);
+        let space = space(&twin);
+        let walked = (0..256).find_map(|seed| Walk::new(&space).wander(seed, 10, || false).err());
+        prop_assert!(walked.is_some(), "walks pass");
+        prop_assert!((0..=u8::MAX).any(|byte| space.try_fuzz(&[byte]).is_err()), "the fuzzer passes");
+        let (runs, runner) = (space.runs(10), &mut TestRunner::deterministic());
+        let fails = |_| runs.new_tree(runner).is_ok_and(|run| run.current().check().is_err());
+        prop_assert!((0..256).any(fails), "proptest passes");
+        let hunt = space.hunt(&quiet());
+        prop_assert!(hunt.counterexample().is_some(), "{hunt}");
+        count(if hunt.to_string().contains("evidence, and no proof") { "evidence" } else { "proof" });
+        Ok(())
+    });
+}
+
+/// Half of these machines have a heartbeat that panics in one phase, which may lie beyond the budgets.
+#[test]
+fn a_hunt_and_a_test_report_what_the_search_of_the_goals_finds_or_leaves_out() {
+    for_random_cases(25, &["violated", "Contract", "noted"], |case, count| {
+        let [mut case, _] = with_counting_twin(case);
+        if case.search.threads == 2 {
+            let phase = case.phases[0];
+            heartbeat(&mut case, phase).effects.push(Effect::Panic);
+        }
+        let space = cluster::<()>(&case).eventually("Goal", GOALS[1]).fair_steps(0).into_space().only("Goal");
+        let most = max_states(10_000);
+        let findings = space.verify_liveness(&limits_within(&case, most));
+        prop_assume!(findings.explored.unique_states <= most && findings.cut != Some(Cut::Interrupt));
+        let violated = findings.goals.iter().rfind(|goal| goal.status == Status::Violated);
+        // Where the search has no verdict, a hunt goes on with walks until its time is over.
+        prop_assume!(violated.is_some() || findings.cut.is_none());
+        let hunt = space.hunt(&quiet());
+        prop_assert_eq!(hunt.counterexample().is_some(), violated.is_some(), "{}\n{}", hunt, findings);
+        prop_assert_eq!(space.try_test(&quiet()).is_ok(), findings.is_ok());
+        match violated {
+            Some(goal) => count(if goal.name == "Contract" { "Contract" } else { "violated" }),
+            None => {
+                let words = |text: &str| text.replace(|char: char| char.is_ascii_digit(), "");
+                for caveat in findings.caveats().iter().filter(|caveat| !caveat.starts_with("the invariants"))
+                {
+                    prop_assert!(words(&hunt.to_string()).contains(&words(caveat)), "{caveat}\n{hunt}");
+                    count("noted");
+                }
+            }
         }
         Ok(())
     });

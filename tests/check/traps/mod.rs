@@ -7,6 +7,7 @@ mod contract;
 mod crashes;
 mod declaration;
 mod deferral;
+mod fair_runs;
 mod liveness;
 mod network;
 mod outages;

@@ -1,7 +1,7 @@
 //! Violations and missed goals that a random run must not step over.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock};
 
 use althing_check::Network;
 use althing_check::time::Window;
@@ -60,20 +60,30 @@ fn every_kind_of_random_run_fails_at_a_cycle_without_the_goal() {
 }
 
 #[test]
-fn a_goal_that_is_only_not_reached_in_time_is_told_but_fails_nothing() {
+fn a_goal_whose_schedules_are_stopped_is_told_but_fails_nothing() {
     let space = waiter::<{ u32::MAX }>().inputs([]).into_space();
     let mut walk = Walk::new(&space);
-    assert_eq!((walk.wander(0, 10, || false), walk.unreached()), (Ok(()), Some("Stored")));
+    // The first fair run asks some 3,000 times whether it should stop.
+    let calls = AtomicUsize::new(0);
+    let stop = || calls.fetch_add(1, Ordering::Relaxed) > 5000;
+    assert_eq!((walk.wander(0, 10, stop), walk.unreached()), (Ok(()), Some("Stored")));
     let trace = walk.unreached_trace().expect("it has a story");
     assert!(trace.cycle.is_none() && trace.cause().is_some_and(|it| it.contains("no state has repeated")));
-    let looks = AtomicUsize::new(0);
-    let interrupt = Arc::new(AtomicBool::new(false));
-    let flag = interrupt.clone();
-    let watch = move |_: &_| flag.store(looks.fetch_add(1, Ordering::Relaxed) > 2, Ordering::Relaxed);
-    let hunt = space.hunt(&Limits { interrupt: Some(interrupt), watch: Some(Arc::new(watch)), ..quiet() });
+
+    // This goal interrupts the hunt in its longest schedule.
+    static INTERRUPT: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+    let interrupts =
+        |toys: &[&Toy]| INTERRUPT.fetch_or(toys[0].x > 5000, Ordering::Relaxed) && toys[0].x == 0;
+    let counter = toys(1, |toy, _, out| {
+        toy.x += 1;
+        out.arm(());
+    });
+    let hunt = counter
+        .eventually("Zero", interrupts)
+        .hunt(&Limits { interrupt: Some(INTERRUPT.clone()), ..quiet() });
     assert!(hunt.counterexample().is_none() && hunt.unreached().len() == 1, "{hunt}");
     assert!(
-        hunt.to_string().contains("Stored was not reached in time") && !hunt.to_string().contains("violated")
+        hunt.to_string().contains("Zero was not reached in time") && !hunt.to_string().contains("violated")
     );
 }
 
@@ -142,7 +152,7 @@ fn a_witness_that_panics_ends_a_hunt_with_a_story() {
 }
 
 #[test]
-fn a_fair_run_whose_messages_multiply_is_given_up() {
+fn a_fair_run_whose_messages_multiply_ends() {
     let storm = toys(2, |toy, event, out| {
         let peer = n(1 - toy.id.get() as u8);
         match event {
@@ -152,9 +162,8 @@ fn a_fair_run_whose_messages_multiply_is_given_up() {
             _ => out.send(peer, 1),
         }
     });
-    let space = storm.network(Network::InFlight).eventually("Never", |_| false).into_space();
-    let mut walk = Walk::new(&space);
-    assert_eq!((walk.wander(0, 10, || false), walk.unreached()), (Ok(()), Some("Never")));
+    let space = storm.network(Network::InFlight).eventually("Never", |_| false).fair_steps(0).into_space();
+    assert_eq!(Walk::new(&space).wander(0, 10, || false).map_err(|missed| missed.property), Err("Never"));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Liveness goals of a cluster. How they are checked is explained in [`liveness`](crate::liveness).
 
 use althing::machine::Machine;
-use althing::node::NodeId;
+use althing::node::{NodeId, NodeSet};
 use althing::observe::History;
 
 use crate::base::claim::How;
@@ -12,8 +12,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A liveness goal: wherever faults end, every fair run makes `reached` true, and does so again whenever it has become
     /// false. [`Space::verify_liveness`](crate::Space::verify_liveness) checks it.
     ///
-    /// Timers expire anywhere within their [windows](Self::timed). Without windows, all run equally long. No node is down.
-    /// [`live`](Self::live) changes both, so a protocol that breaks ties with random timeouts needs `live`.
+    /// In that search, timers expire anywhere within their [windows](Self::timed). Without windows, all run equally long, so
+    /// a protocol that breaks ties with random timeouts needs [`live`](Self::live) there. [Random runs](crate::walk#the-goals)
+    /// try random timeouts by themselves. No node is down, unless you call [`may_stay_down`](Self::may_stay_down).
     #[must_use]
     pub fn eventually(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
         self.options.goals.push((name, How::Eventually));
@@ -27,6 +28,41 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.options.goals.push((name, How::AtLast));
         self.typed.goals.push(reached);
         self
+    }
+
+    /// Demands that the goals are also reached while up to `count` of these nodes are down for good. For a protocol that needs
+    /// a majority, pass the largest minority, such as one of three servers.
+    ///
+    /// A goal sees only the machines that run, so find a node by its id and not by its index. With [`crashes`](Self::crashes),
+    /// a node can also go down in the middle of a step.
+    ///
+    /// ```
+    /// # use althing::{NodeSet, raft::election::{Config, Election}};
+    /// # use althing_check::{Cluster, walk::Walk};
+    /// let servers = NodeSet::first(3);
+    /// let misses_goal = |down| {
+    ///     let space = Cluster::<Election>::new(servers.iter().map(|id| Config::new(id, servers).unwrap()))
+    ///         .eventually("a leader", |running| running.iter().any(|server| server.is_leader()))
+    ///         .may_stay_down(down, servers)
+    ///         .into_space();
+    ///     (0..20).any(|seed| Walk::new(&space).wander(seed, 30, || false).is_err())
+    /// };
+    /// assert!(misses_goal(2));
+    /// ```
+    #[must_use]
+    pub fn may_stay_down(mut self, count: u8, nodes: NodeSet) -> Self {
+        self.options.max_down = count;
+        self.options.may_stay_down = if count == 0 { NodeSet::EMPTY } else { nodes };
+        self.called("may_stay_down")
+    }
+
+    /// Sets how many steps the longest random schedule may take before a [random run](crate::walk#the-goals) reports a goal
+    /// as missed. Raise it if your protocol needs more. The default is 100,000, or 10,000 for [foreign](crate::foreign) nodes,
+    /// and less than 1,000 counts as 1,000.
+    #[must_use]
+    pub fn fair_steps(mut self, steps: usize) -> Self {
+        self.options.fair_steps = Some(steps);
+        self.called("fair_steps")
     }
 }
 
@@ -66,10 +102,11 @@ pub struct Liveness<M: Machine> {
     /// Whether this node may be first, given the machines that run. Where no node may, the goals are not
     /// checked.
     pub may_be_first: fn(machines: &[&M], node: NodeId) -> bool,
-    /// Whether the goals must also be reached while this node is down for good.
+    /// Whether the goals must also be reached while this node is down for good. Only one is down at a time, unless
+    /// [`Cluster::may_stay_down`] allows more.
     pub may_be_down: fn(NodeId) -> bool,
     /// Whether to follow a run further when a node is in this state. If any run is abandoned, no goal
-    /// counts as reached.
+    /// counts as reached. The random schedules of a [walk](crate::walk#the-goals) ignore this.
     pub within: Box<dyn Fn(&M) -> bool + Send + Sync>,
     /// What must be reached.
     pub goals: Vec<Goal<M>>,

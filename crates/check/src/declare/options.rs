@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use althing::node::NodeId;
+use althing::node::{NodeId, NodeSet};
 
 use crate::base::claim::{COMES_TO_REST, Claim, How};
 use crate::base::graph::MAX_PROPERTIES;
@@ -22,6 +22,10 @@ const SYMMETRY_TESTS: u64 = 1_000_000;
 
 /// The default of [`Space::shortest_within`](crate::Space::shortest_within). That takes some ten seconds, and under 1 GB.
 const SHORTEST_WITHIN: usize = 10_000_000;
+
+/// The defaults of [`Cluster::fair_steps`](crate::Cluster::fair_steps). A step of a foreign node takes longer as its past grows.
+const FAIR_STEPS: usize = 100_000;
+const FAIR_STEPS_IF_FOREIGN: usize = 10_000;
 
 /// The default of [`Cluster::copies`](crate::Cluster::copies) for foreign nodes without a digest, whose runs end anyway.
 const COPIES_WITH_PASTS: u8 = 8;
@@ -58,6 +62,10 @@ pub(crate) struct Options {
     /// The goals of [`Cluster::live`](crate::Cluster::live), which come before those that were declared one by one.
     pub(super) live_goals: Vec<(&'static str, How)>,
     pub(super) goals: Vec<(&'static str, How)>,
+    /// The arguments of [`Cluster::may_stay_down`](crate::Cluster::may_stay_down).
+    pub(super) max_down: u8,
+    pub(crate) may_stay_down: NodeSet,
+    pub(super) fair_steps: Option<usize>,
     /// Whether the type of the history is not `()`.
     pub(super) has_history: bool,
     /// False if the history is a zero-sized type, which cannot store anything.
@@ -209,6 +217,12 @@ impl Options {
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(|&(name, kind)| Claim { name, about: kind.about() }).collect(),
             goals: [&self.live_goals[..], &self.goals].concat(),
+            max_down: self.max_down.max(1),
+            fair_steps: self.fair_steps.unwrap_or(if self.is_foreign {
+                FAIR_STEPS_IF_FOREIGN
+            } else {
+                FAIR_STEPS
+            }),
         }
     }
 
@@ -222,6 +236,9 @@ impl Options {
         let outcomes = ["unknown_outcome", "failed_outcome", "resumes_call"];
         if !self.has_specification() && outcomes.iter().any(|method| self.calls.has(method)) {
             return Some("unknown_outcome(), failed_outcome() and resumes_call() need linearizable()");
+        }
+        if self.may_stay_down.iter().any(|node| node.index() >= self.nodes) {
+            return Some("may_stay_down() names a node that is not in the cluster");
         }
         let loses = self.breaks.is_some() && self.faults.losses > 0;
         loses.then_some("breaks() cannot be combined with Faults::losses: only a break loses messages")

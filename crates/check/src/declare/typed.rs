@@ -78,3 +78,14 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         })
     }
 }
+
+impl<M: Machine, H: History<M>> Typed<M, H> {
+    /// The condition of the goal with this index. Those of [`Liveness`] come first.
+    pub(crate) fn goal(&self, index: usize) -> fn(&[&M]) -> bool {
+        match &self.liveness {
+            Some(liveness) if index < liveness.goals.len() => liveness.goals[index].reached,
+            Some(liveness) => self.goals[index - liveness.goals.len()],
+            None => self.goals[index],
+        }
+    }
+}

@@ -79,6 +79,17 @@ impl Window {
         self.earliest > 0 && clock == self.clock() - self.earliest
     }
 
+    /// The ticks from a moment with this clock until the timer may expire, and until it must.
+    pub(crate) fn remaining(self, clock: u16) -> (u16, Option<u16>) {
+        (clock.saturating_sub(self.clock() - self.earliest), self.latest.map(|_| clock))
+    }
+
+    /// Whether these durations of [`Liveness::expires`](crate::Liveness::expires) apply. They only add what a window leaves
+    /// open: a limit for a timer without a deadline, and luck for the node that is first.
+    pub(crate) fn leaves_open(self, [if_first, otherwise]: [u8; 2]) -> bool {
+        !self.has_deadline() || if_first != otherwise
+    }
+
     pub(crate) fn has_deadline(self) -> bool {
         self.latest.is_some()
     }

@@ -373,8 +373,16 @@ impl Behaviour for Interpreter {
         self.numbered(&|add| self.machines.timers_in(node, deed.performed.all(), false, add))
     }
 
+    fn window(&self, timer: u32) -> Option<Window> {
+        self.machines.window(self.values.stimuli.get(timer))
+    }
+
+    fn expires(&self, timer: u32) -> [u8; 2] {
+        [true, false].map(|is_first| self.machines.expires(self.values.stimuli.get(timer), is_first))
+    }
+
     fn may_be_down(&self, node: NodeId) -> bool {
-        self.machines.may_be_down(node)
+        self.options.may_stay_down.contains(node) || self.machines.may_be_down(node)
     }
 
     fn may_be_first(&self, cells: &[u32], up: NodeSet, node: NodeId) -> bool {

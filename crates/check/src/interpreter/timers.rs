@@ -17,12 +17,11 @@ impl Interpreter {
         {
             let armed = self.values.stimuli.get(stimulus);
             let ticks = [true, false].map(|is_first| self.machines.expires(armed, is_first));
-            let mut timer = CalmTimer { stimulus, ticks, is_open: true, is_punctual: true };
+            let mut timer = CalmTimer { stimulus, ticks, clock: 0, is_open: true, is_punctual: true };
             if let Some(window) = self.machines.window(armed) {
-                timer.is_open = window.is_open(self.machines.parts(cell).clocks[place]);
-                // `expires` only adds what a window leaves open: a limit for a timer without a deadline, and luck.
-                timer.is_punctual =
-                    self.settings.has_expires && (!window.has_deadline() || ticks[0] != ticks[1]);
+                timer.clock = self.machines.parts(cell).clocks[place];
+                timer.is_open = window.is_open(timer.clock);
+                timer.is_punctual = self.settings.has_expires && window.leaves_open(ticks);
                 if timer.is_punctual {
                     self.note(
                         "once faults have ended, Liveness::expires chooses when some timers expire within their \

@@ -31,7 +31,8 @@ pub(crate) fn reduced_towards(
 }
 
 /// A run to a wanted state with the nodes' own names, and that state. With the default network, `is_wanted` must look
-/// only at the nodes, and the run is only shrunk if the shortest takes [too many](Space::shortest_within) states.
+/// only at the nodes, and the run is only shrunk if the shortest takes [too many](Space::shortest_within) states, or
+/// more than half of the time.
 pub(crate) fn run_to(
     space: &Space,
     is_wanted: &(dyn Fn(&State) -> bool + Sync),
@@ -39,7 +40,8 @@ pub(crate) fn run_to(
 ) -> Option<(Vec<Action>, State)> {
     let can_reduce = space.settings.network == Network::Monotone;
     let is_enough = |states, _| can_reduce && states > space.settings.shortest_within;
-    let mut full = search_until(&Towards { space, is_wanted }, &alone(limits), is_enough);
+    let time = limits.time.map(|time| if can_reduce { time / 2 } else { time });
+    let mut full = search_until(&Towards { space, is_wanted }, &Limits { time, ..alone(limits) }, is_enough);
     if let Some(way) = full.found.pop()? {
         return space.concrete(&way);
     }

@@ -122,6 +122,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn calm(&self, cell: u32) -> CalmCell;
     /// The timers that a deed armed, as stimuli.
     fn armed(&self, deed: u32) -> Vec<u32>;
+    /// The window of a timer, if the cluster has windows.
+    fn window(&self, timer: u32) -> Option<Window>;
+    /// How many ticks [`Liveness::expires`](crate::Liveness::expires) gives a timer if its node is first, and if it is not.
+    fn expires(&self, timer: u32) -> [u8; 2];
     /// Whether a node may be down for good, once faults have ended.
     fn may_be_down(&self, node: NodeId) -> bool;
     /// Whether a node may be the first whose timers expire, once faults have ended.
@@ -357,6 +361,8 @@ pub(crate) struct CalmTimer {
     pub(crate) stimulus: u32,
     /// How many ticks it runs at least if its node is first, and if it is not. A deadline can come earlier.
     pub(crate) ticks: [u8; 2],
+    /// The clock of its window, or 0 if it has none.
+    pub(crate) clock: u16,
     /// Whether its window allows it to expire now.
     pub(crate) is_open: bool,
     /// Whether it expires in the first tick in which it may.

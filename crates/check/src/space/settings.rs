@@ -78,6 +78,10 @@ pub(crate) struct Settings {
     pub(crate) claims: Vec<Claim>,
     /// What must be reached once faults have ended.
     pub(crate) goals: Vec<(&'static str, How)>,
+    /// How many nodes may be down together from then on, among those that may be down at all.
+    pub(crate) max_down: u8,
+    /// See [`Cluster::fair_steps`](crate::Cluster::fair_steps).
+    pub(crate) fair_steps: usize,
     pub(crate) sentences: Sentences,
 }
 

@@ -92,6 +92,14 @@ pub(crate) struct Tables {
     pub(crate) has_skipped_outage: AtomicBool,
     /// Whether equal messages have counted as one after faults had ended.
     pub(crate) has_merged_in_calm: AtomicBool,
+    /// Whether a run could then go on for ever without a tick.
+    pub(crate) is_restless: AtomicBool,
+    /// Whether random timeouts have ended a cycle that misses a goal if all timers run equally long.
+    pub(crate) has_broken_tie: AtomicBool,
+    /// Whether a random run could not check its goals, because no node may be first.
+    pub(crate) has_no_first: AtomicBool,
+    /// The starts from which random schedules have failed, each with its goal. The value is false if a step was at fault.
+    pub(crate) failed_starts: parking_lot::Mutex<rustc_hash::FxHashMap<Vec<u32>, bool>>,
     /// The number of required crash points in a step that has too many, and their limit.
     pub(crate) excess_points: OnceLock<(usize, usize)>,
     /// For each stimulus, the budget that it spends.
@@ -135,6 +143,10 @@ impl Tables {
             has_outage: AtomicBool::new(false),
             has_skipped_outage: AtomicBool::new(false),
             has_merged_in_calm: AtomicBool::new(false),
+            is_restless: AtomicBool::new(false),
+            has_broken_tie: AtomicBool::new(false),
+            has_no_first: AtomicBool::new(false),
+            failed_starts: Default::default(),
             excess_points: OnceLock::new(),
             spends: Numbers::default(),
             outcomes: boxcar::Vec::new(),

@@ -19,6 +19,13 @@ const SEPARATOR: &str = "\n-- cause: ";
 /// The caption of the step that leads into the [opening](crate::space::opening). It concerns no single node.
 pub(crate) const REWOUND: &str = "the run begins before the initial state";
 
+/// How the cause of a missed liveness goal begins, and how it goes on if it is only evidence.
+pub(crate) const OF_GOAL: &str = "the goal ";
+pub(crate) const EVIDENCE: &str = "was not reached by any schedule";
+
+/// In that cause, what follows the name of each node that stays down.
+pub(crate) const IS_DOWN: &str = " is down from then on";
+
 /// The descriptions of nodes that don't run.
 pub(crate) const DOWN: &str = "down";
 pub(crate) const NOT_STARTED: &str = "not started";
@@ -31,6 +38,23 @@ impl Trace {
         last.split_once(SEPARATOR).map(|(_, cause)| cause)
     }
 
+    /// Whether the property is a liveness goal.
+    pub(crate) fn is_of_goal(&self) -> bool {
+        self.cause().is_some_and(|cause| cause.starts_with(OF_GOAL))
+    }
+
+    /// Whether random schedules have missed the goal, which proves nothing.
+    pub(crate) fn is_evidence(&self) -> bool {
+        self.cause()
+            .and_then(|cause| cause.strip_prefix(OF_GOAL))
+            .is_some_and(|rest| rest.starts_with(EVIDENCE))
+    }
+
+    /// The names of the nodes that stay down once faults have ended.
+    pub(super) fn down(&self) -> Vec<&str> {
+        self.cause().into_iter().flat_map(str::lines).filter_map(|line| line.strip_suffix(IS_DOWN)).collect()
+    }
+
     pub(crate) fn because(mut self, cause: &str) -> Self {
         self.initial.resize(self.initial.len().max(1), String::new());
         let last = self.lines.last_mut().map_or(&mut self.initial[0], |line| &mut line.state);
@@ -39,10 +63,22 @@ impl Trace {
         self
     }
 
+    /// Adds a note at the end of the cause, which the trace must have.
+    pub(crate) fn noting(mut self, note: &str) -> Self {
+        if let Some(last) = self.lines.last_mut().map(|line| &mut line.state).or(self.initial.first_mut()) {
+            *last += &format!("\nnote: {note}");
+        }
+        self
+    }
+
     /// The lines that a reader needs before the first step, such as the name of the model. Each has a label and a text.
-    pub(super) fn preface(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(super) fn preface(&self) -> impl Iterator<Item = (&str, String)> {
+        let down = self.down();
+        let down = if down.is_empty() { "no node".to_owned() } else { down.join(", ") };
         let lines = self.initial.first().into_iter().flat_map(|first| first.split(PREFACE).skip(1));
-        lines.filter_map(|line| unannotated(line).split_once(": "))
+        let lines = lines.filter_map(|line| unannotated(line).split_once(": "));
+        let down = self.is_of_goal().then_some(("down once faults have ended", down));
+        down.into_iter().chain(lines.map(|(label, text)| (label, text.to_owned())))
     }
 
     /// Adds a line at the end of the preface.

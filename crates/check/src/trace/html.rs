@@ -43,13 +43,13 @@ impl Trace {
     /// # }
     /// ```
     pub fn html(&self) -> String {
-        let title = escape(&printable(&format!("{} is violated", self.property)));
+        let title = escape(&printable(&self.verdict()));
         let (story, body) = (escape(&self.story()), include_str!("page/body.html"));
-        let line = |(label, text)| {
+        let line = |(label, text): (&str, String)| {
             format!(
                 "<div><dt>{}:</dt> <dd>{}</dd></div>",
                 escape(&printable(label)),
-                escape(&printable(text))
+                escape(&printable(&text))
             )
         };
         let preface: String = self.preface().map(line).collect();

@@ -5,14 +5,15 @@ use std::fmt::{self, Write as _};
 
 use althing::node::NodeId;
 
-use crate::trace::annotation::{DOWN, NOT_STARTED, NOTE, REWOUND, WINDOW, unannotated};
+use crate::trace::annotation::{DOWN, NOT_STARTED, NOTE, OF_GOAL, REWOUND, WINDOW, unannotated};
 use crate::trace::changes::changed_fields;
 use crate::trace::{Datum, Effect, Event, Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a numbered story. Each step says what happens to which node, what the node does,
     /// and which of its fields change. Timers are shown if they have windows. Consecutive ticks of time are one step.
-    /// If the model [explains](crate::Model::explains) the property, the story begins with that sentence.
+    /// If the model [explains](crate::Model::explains) the property, the story begins with that sentence. The story of a
+    /// liveness goal first says which nodes are down, and ends with the state of each node.
     /// Control characters are escaped, so that it is safe to print.
     pub fn story(&self) -> String {
         let mut text: String = self.preface().map(|(label, text)| format!("{label}: {text}\n")).collect();
@@ -59,7 +60,23 @@ impl Trace {
         if let Some(cause) = self.cause() {
             let _ = writeln!(text, "cause: {}", cause.replace('\n', "\n       "));
         }
+        if self.is_of_goal() {
+            let down = self.down();
+            text += "after the last step:\n";
+            for (node, state) in words {
+                let is_down = down.contains(&&*node.to_string()) && state != DOWN;
+                let remark = if is_down { " (down)" } else { "" };
+                let _ = writeln!(text, "       {node}{remark}: {}", indented(state));
+            }
+        }
         printable(&text)
+    }
+
+    /// The words that say which property is violated.
+    pub(crate) fn verdict(&self) -> String {
+        let kind = if self.is_of_goal() { OF_GOAL } else { "" };
+        let doubt = if self.is_evidence() { ", as far as random runs can tell" } else { "" };
+        format!("{kind}{} is violated{doubt}", self.property)
     }
 
     /// A description of each node before the first step.
@@ -71,8 +88,9 @@ impl Trace {
 impl fmt::Display for Trace {
     /// A headline and the story. There is no newline at the end.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is violated", printable(&self.property))?;
+        f.write_str(&printable(&self.verdict()))?;
         match (self.lines.len(), self.cycle) {
+            _ if self.is_evidence() => {}
             (0, _) if self.cause().is_some() => {}
             (0, _) if self.preface().next().is_some() => write!(f, " in the initial state")?,
             (0, _) => return write!(f, " in the initial state"),

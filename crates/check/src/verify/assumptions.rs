@@ -24,8 +24,12 @@ pub(super) fn of_liveness(settings: &Settings, may_be_down: bool) -> Vec<&'stati
         (settings.inputs > 0, "inputs end when faults end"),
         (true, "after faults end, messages are faster than timers"),
         (!settings.is_timed, "after faults end, timers start afresh and have fixed durations; see timed()"),
-        (may_be_down, "at most one node stays down, and only if may_be_down allows it"),
-        (!may_be_down, "no node stays down, because may_be_down names none"),
+        (
+            may_be_down && settings.max_down == 1,
+            "at most one node stays down, and only one that is declared to",
+        ),
+        (may_be_down && settings.max_down > 1, "no more nodes stay down than may_stay_down() allows"),
+        (!may_be_down, "no node stays down; see may_stay_down()"),
         (settings.has_choices, "random choices are fair"),
     ];
     of_faults(settings).chain(applicable(own)).collect()

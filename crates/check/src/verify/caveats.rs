@@ -23,6 +23,16 @@ pub(crate) fn common_caveats(
     cut: Option<Cut>,
     watcher: &Watcher,
 ) -> Vec<String> {
+    let mut caveats = limits_so_far(space);
+    if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
+        caveats.extend(endless_pasts(space).or_else(|| watcher.hint()));
+    }
+    caveats.extend(collision_caveat(progress).filter(|_| cut.is_none()));
+    caveats
+}
+
+/// What the declaration has kept the searches and runs of this space from doing.
+pub(crate) fn limits_so_far(space: &Space) -> Vec<String> {
     let mut caveats = space.settings.replaced.clone();
     caveats.extend(space.behaviour.caveats());
     caveats.extend(digests::digest_caveat(space));
@@ -40,10 +50,6 @@ pub(crate) fn common_caveats(
     }
     caveats.extend(space.overflow().into_iter().chain(space.held_back_time()));
     caveats.extend(vacuity::limits_met(space));
-    if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
-        caveats.extend(endless_pasts(space).or_else(|| watcher.hint()));
-    }
-    caveats.extend(collision_caveat(progress).filter(|_| cut.is_none()));
     caveats
 }
 
@@ -61,4 +67,10 @@ pub(crate) fn endless_pasts(space: &Space) -> Option<String> {
     let why = "the default network repeats messages for ever, so the pasts of foreign nodes never end; for a search, use \
                Network::InFlight, ordered_links() or a digest";
     (space.settings.is_by_past && space.settings.network == Network::Monotone).then(|| why.into())
+}
+
+/// Whether two caveats differ only in their numbers. Many runs would otherwise repeat one caveat in many variants.
+pub(crate) fn are_alike(one: &str, other: &str) -> bool {
+    let is_word = |char: &char| !char.is_ascii_digit();
+    one.chars().filter(is_word).eq(other.chars().filter(is_word))
 }

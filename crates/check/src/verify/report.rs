@@ -142,8 +142,15 @@ impl fmt::Display for Report {
             Some(cut) => write!(f, "incomplete ({cut})")?,
         }
         let width = self.properties.iter().map(|property| property.name.len()).max().unwrap_or(0);
-        for PropertyReport { name, is_witness, status, .. } in &self.properties {
-            let kind = if *is_witness { "sometimes" } else { "always" };
+        for PropertyReport { name, is_witness, status, trace } in &self.properties {
+            let is_goal = trace.as_ref().is_some_and(Trace::is_of_goal);
+            let kind = if is_goal {
+                "goal"
+            } else if *is_witness {
+                "sometimes"
+            } else {
+                "always"
+            };
             write!(f, "\n  {kind:<9}  {name:<width$}  {}", status.name())?;
         }
         if self.is_complete() && !self.transitions_uncovered.is_empty() {

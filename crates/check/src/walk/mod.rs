@@ -29,27 +29,40 @@
 //!
 //! Each *move* is one event, followed by a burst of the messages that it causes. A phase leaves out some faults, timers and
 //! inputs, holds back some messages, isolates a node right after its broadcast, or lets timers expire at the worst end of
-//! their windows.
+//! their windows. Up to 1,024 ticks in a row count as one step.
 //!
 //! # The goals
 //!
-//! The faults end after a run, or one time in three after its first few steps. One fair run follows, under the rules for
-//! [liveness](crate::liveness).
+//! The faults end after a run, or one time in three after its first few steps. Some nodes may then
+//! [stay down](crate::Cluster::may_stay_down). One fair run follows, under the rules for [liveness](crate::liveness).
 //!
 //! | if the fair run | then |
 //! |---|---|
 //! | reaches every goal, and keeps those that must stay for up to 64 ticks | nothing is reported |
-//! | repeats a state without a goal in a fair cycle, or nothing can happen any more | the goal is violated |
-//! | takes too long, its messages multiply, or it leaves `Liveness::within` | the goal is [`unreached`](Walk::unreached) |
+//! | has a step that panics, or violates `Contract` otherwise | `Contract` is violated |
+//! | repeats a state without a goal while time passes, or nothing can happen any more | the goal is violated |
+//! | does so with several timers whose durations are not declared, or after leaving out a copy of a message | random schedules decide |
+//! | does anything else, such as taking 3,000 steps without a goal | random schedules decide |
 //!
-//! A fair run takes too long after 3,000 steps, or 500 with [foreign](crate::foreign) nodes that have no digest. Until 32 ticks
-//! have passed, it may take ten times as many. The fuzzer and proptest identify foreign nodes by their pasts even if they
-//! have a digest, so they never find a cycle of those.
+//! A *schedule* is a run from the same state with random durations: messages take time, a timer can expire while they are in
+//! flight, and time jumps to the next event. Timers keep their [windows](crate::Cluster::timed). Those of
+//! [`live`](crate::Cluster::live) take up to twice as long as declared. Otherwise, each kind of timer gets a random
+//! duration of 1 to 32 ticks, so that some schedules have short heartbeats and long timeouts.
+//!
+//! There are 73 schedules: 64 of 1,000 steps, 8 of 10,000 and [one of 100,000](crate::Cluster::fair_steps). If one of them
+//! reaches the goal, nothing is reported. A goal counts if it is true when nothing can happen any more, or at some step after
+//! the first 500. A goal that must stay true has to do so for 500 steps. **If no schedule reaches the goal, it is reported as
+//! violated.** That is evidence and no proof, and the story says so.
+//!
+//! The pasts of [foreign](crate::foreign) nodes never repeat, so their first fair run is given up after 500 steps. Hunts, the
+//! command line, the fuzzer and proptest identify such nodes by their pasts even if they have a digest. A [`Walk`] of your own
+//! uses the digest, which makes long schedules too slow. It then tries none, and only says that the goal is
+//! [`unreached`](Walk::unreached).
 //!
 //! # How this is tested
 //!
 //! On random machines, each run must be one of the exhaustive search, and runs must find every violation that needs at most
-//! four steps. In althing's own models, walks must find every liveness mutant, and no violation in any liveness profile.
+//! four steps. No goal that the exhaustive search confirms may be accused. In althing's own models, walks must find every liveness mutant, and no violation in any liveness profile.
 
 mod draw;
 mod hunt;
@@ -61,8 +74,6 @@ mod weights;
 pub use draw::Draw;
 pub(crate) use draw::Purpose;
 pub use hunt::Hunt;
-#[cfg(feature = "cli")]
-pub(crate) use hunt::tell_unreached;
 pub(crate) use hunt::walk_briefly;
 pub use violation::Violation;
 pub use weights::{Kind, Weights};
@@ -76,7 +87,10 @@ use crate::space::flaw::DECLARATION;
 use crate::space::live::{Alarm, LiveRun};
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
-use crate::verify::liveness::sample::{self, Missed, Stop};
+use crate::verify::caveats::limits_so_far;
+use crate::verify::liveness::caveats_of_fair_runs;
+use crate::verify::liveness::sample::{self, Stop};
+use crate::verify::liveness::verdict::{self, Verdict};
 use crate::verify::{declaration, digests};
 use scheduler::{Halt, Scheduler};
 
@@ -93,8 +107,21 @@ pub struct Walk<'a> {
     state: OnceLock<State>,
     /// An earlier state, and how many actions have led there.
     replayed: Option<(usize, State)>,
-    /// The index of the goal that the last fair run has not reached in time, and how many actions came before that run.
-    unreached: Option<(usize, usize)>,
+    /// The last check of the goals.
+    checked: Option<GoalCheck>,
+}
+
+#[derive(Clone, Copy)]
+struct GoalCheck {
+    /// How many actions came before the faults ended.
+    actions: usize,
+    schedule: u8,
+    verdict: Verdict,
+}
+
+/// What the random runs of this space have left out so far.
+fn caveats(space: &Space) -> Vec<String> {
+    catch(|| [limits_so_far(space), caveats_of_fair_runs(space)].concat()).unwrap_or_default()
 }
 
 /// Endless choices from a seed: the same on every machine and in every version.
@@ -113,7 +140,7 @@ impl<'a> Walk<'a> {
             taken: [0; Kind::COUNT],
             state: OnceLock::new(),
             replayed: None,
-            unreached: None,
+            checked: None,
         }
     }
 
@@ -147,15 +174,14 @@ impl<'a> Walk<'a> {
         self.space.settings.transitions.iter().copied().zip(self.run.transitions().iter().copied())
     }
 
-    /// Takes random steps until the walk has this many. The seed chooses the faults of each phase. The walk
-    /// ends earlier if nothing changes any more, or if `stop` returns true.
+    /// Takes random steps until the walk has this many, where ticks in a row count as one. The seed chooses the faults of
+    /// each phase. The walk ends earlier if nothing changes any more, or if `stop` returns true.
     ///
-    /// Unless it was stopped, it then checks the [liveness goals](crate::Cluster::eventually): the faults end, here or after the
-    /// first few steps, and one fair run follows. That run is no part of the walk. If it gives up without a verdict,
-    /// [`unreached`](Self::unreached) says so.
+    /// Unless it was stopped, it then [checks the liveness goals](self#the-goals): the faults end, here or after the first
+    /// few steps, and fair runs follow. Those are no part of the walk.
     ///
     /// # Errors
-    /// The first invariant that is violated, or a goal that the fair run misses for ever.
+    /// The first invariant that is violated, or a goal that the fair runs miss.
     pub fn wander(&mut self, seed: u64, steps: usize, stop: impl Fn() -> bool) -> Result<(), Violation> {
         let mut is_stopped = stop();
         if is_stopped {
@@ -168,22 +194,35 @@ impl<'a> Walk<'a> {
         if is_stopped { Ok(()) } else { self.check_goals(seed, &stop) }
     }
 
-    /// The goal that the fair run after [`wander`](Self::wander) had not reached when it was given up. That proves nothing,
-    /// because no state has repeated. But a protocol that needs hundreds of steps without faults deserves a look.
+    /// A goal on which [`wander`](Self::wander) has no verdict: the first fair run has not reached it, and not all random
+    /// schedules were tried. Either `stop` has ended them, or the nodes are [foreign](crate::foreign) and have a digest.
     pub fn unreached(&self) -> Option<&'static str> {
-        self.unreached.map(|(goal, _)| self.space.settings.goals[goal].0)
+        let Verdict::Undecided(goal) = self.checked?.verdict else { return None };
+        Some(self.space.settings.goals[goal].0)
     }
 
-    /// The shrunk run in which the goal is [`unreached`](Self::unreached). Finding it takes a while.
+    /// The beginning of a run in which the goal is [`unreached`](Self::unreached).
     pub fn unreached_trace(&self) -> Option<Trace> {
-        self.tell_unreached(&|| false)
+        let GoalCheck { actions, schedule, verdict: Verdict::Undecided(goal) } = self.checked? else {
+            return None;
+        };
+        catch(|| verdict::tell_undecided(self.space, self.actions().get(..actions)?, schedule, goal)).ok()?
     }
 
-    fn tell_unreached(&self, stop: Stop<'_>) -> Option<Trace> {
-        let (goal, steps) = self.unreached?;
-        catch(|| sample::tell(self.space, self.actions().get(..steps)?, Missed::InTime(goal), stop))
-            .ok()
-            .flatten()
+    /// What the declaration has kept the walks of this space from doing so far, such as delivering a third copy of a message.
+    /// These are the [caveats](crate::Findings::caveats) of a search that also apply to random runs.
+    pub fn caveats(&self) -> Vec<String> {
+        caveats(self.space)
+    }
+
+    /// The number of steps that count towards the limit of [`wander`](Self::wander).
+    pub(crate) fn steps(&self) -> usize {
+        self.run.steps()
+    }
+
+    /// The verdict of the last check of the goals.
+    pub(crate) fn verdict(&self) -> Option<Verdict> {
+        self.checked.map(|check| check.verdict)
     }
 
     /// Takes one step and returns it, or `None` if it has found none that has a weight and changes something.
@@ -216,8 +255,8 @@ impl<'a> Walk<'a> {
         steps: usize,
         stop: &mut dyn FnMut(&LiveRun<'a>) -> bool,
     ) -> Result<(), Violation> {
-        let has_room = self.actions().len() < steps;
-        let watch = &mut |run: &LiveRun<'a>| stop(run) || run.actions().len() >= steps;
+        let has_room = self.run.steps() < steps;
+        let watch = &mut |run: &LiveRun<'a>| stop(run) || run.steps() >= steps;
         self.schedule(watch, &mut |scheduler| if has_room { scheduler.play(codes) } else { Ok(()) })?;
         match catch(|| self.run.judge_recovery()) {
             Ok(Ok(())) => Ok(()),
@@ -225,10 +264,10 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Ends the faults, and follows a fair run. The seed picks that run, and where it begins.
+    /// Ends the faults, and checks the goals. The seed picks the first fair run, and where it begins.
     pub(crate) fn check_goals(&mut self, seed: u64, stop: Stop<'_>) -> Result<(), Violation> {
         let space = self.space;
-        self.unreached = None;
+        self.checked = None;
         if sample::asked_goals(space).next().is_none() {
             return Ok(());
         }
@@ -238,27 +277,14 @@ impl<'a> Walk<'a> {
         let early = dice.one_in(3).then(|| dice.pick(EARLY_STEPS).min(dice.pick(EARLY_STEPS)));
         let actions = self.run.actions();
         let actions = early.and_then(|steps| actions.get(..steps)).unwrap_or(actions);
-        let missed = catch(|| {
+        let verdict = catch(|| {
             let state =
                 if actions.len() < self.actions().len() { space.after(actions)? } else { self.run.state() };
-            // A digest that omits something can make different states look like a cycle. The story tests that with real nodes.
-            let is_real = |missed| {
-                space.settings.digests.is_none() || sample::tell(space, actions, missed, stop).is_some()
-            };
-            Some(match sample::missed(space, &state, schedule, stop)? {
-                missed @ Missed::Forever(goal) if !is_real(missed) => Missed::InTime(goal),
-                missed => missed,
-            })
+            Some(verdict::judge(space, (actions, &state), schedule, stop))
         });
-        let property = match missed {
-            Ok(None) => return Ok(()),
-            Ok(Some(Missed::InTime(goal))) => {
-                self.unreached = Some((goal, actions.len()));
-                return Ok(());
-            }
-            Ok(Some(Missed::Forever(goal))) => space.settings.goals[goal].0,
-            Err(_) => DECLARATION,
-        };
+        let verdict = verdict.unwrap_or(Some(Verdict::Violated(DECLARATION))).unwrap_or(Verdict::Passed);
+        self.checked = Some(GoalCheck { actions: actions.len(), schedule, verdict });
+        let (Verdict::Violated(property) | Verdict::Failed(property)) = verdict else { return Ok(()) };
         Err(Violation { property, actions: actions.to_vec() })
     }
 

@@ -8,18 +8,19 @@ use crate::space::flaw::{DECLARATION, Flaw};
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
 use crate::verify::declaration;
-use crate::verify::liveness::sample::{self, Missed};
+use crate::verify::liveness::verdict;
 
 const UNCONFIRMED: &str = "a step or a property did something else when it was repeated, as if it used a HashMap, a clock or \
                            a random number; the last of these steps is the first suspect";
 
-/// An invariant that a walk violated, or a liveness goal that it can miss for ever.
+/// An invariant that a walk violated, or a liveness goal that it has missed.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{property} is violated after {} steps", .actions.len())]
 pub struct Violation {
     /// The name of the invariant or the goal, or [`Declaration`](Space::verify).
     pub property: &'static str,
-    /// Every step up to the violation. For a goal, every step until the faults end.
+    /// Every step up to the violation. For a goal, or for a step that violates `Contract` in a fair run, every step until the
+    /// faults end.
     pub actions: Vec<Action>,
 }
 
@@ -59,19 +60,33 @@ impl Violation {
     /// The violation as a story with only the steps that are needed.
     pub fn story(&self, space: &Space) -> String {
         let trace = self.trace(space);
-        if space.is_goal(self.property) {
+        if space.is_goal(self.property) || self.is_in_fair_run(space) {
             return trace.to_string();
         }
         format!("{self}; {} of them are enough:\n{}", trace.lines.len(), trace.story())
     }
 
     fn shrunk(&self, space: &Space) -> Option<Trace> {
-        if let Some(goal) = space.settings.goals.iter().position(|(name, _)| *name == self.property) {
-            return sample::tell(space, &self.actions, Missed::Forever(goal), &|| false);
+        if space.is_goal(self.property) {
+            let trace = verdict::tell(space, &self.actions, self.property)?;
+            // A message that the declaration has left out may be the one that the goal needs.
+            return Some(super::caveats(space).iter().fold(trace, |trace, caveat| trace.noting(caveat)));
+        }
+        if self.is_in_fair_run(space)
+            && let Some(trace) = verdict::tell(space, &self.actions, self.property)
+        {
+            return Some(trace);
         }
         let Some(index) = self.invariant(space) else { return Some(record::flaw(space, &self.flaw(space)?)) };
         let actions = space.shrink(self.actions.clone(), |state| !space.is_true(index, state));
         Some(record::counterexample(space, index, &actions))
+    }
+
+    /// Whether a step has violated `Contract` after these actions, and not among them.
+    pub(crate) fn is_in_fair_run(&self, space: &Space) -> bool {
+        self.property == space.claims()[CONTRACT].name
+            && !space.settings.goals.is_empty()
+            && self.invariant(space).is_none()
     }
 
     /// The index of the invariant that is violated, if it is one. Several may have the same name.
@@ -94,7 +109,7 @@ impl Violation {
         }
         let Some(panic) = declaration::panic_in(space, &end) else {
             let in_calm = || {
-                sample::panic_after(space, &end)
+                verdict::panic_after(space, (&self.actions, &end))
                     .map(|it| format!("after faults have ended, the cluster {it}"))
             };
             let cause = (self.property == DECLARATION).then(in_calm).flatten();

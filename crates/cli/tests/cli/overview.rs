@@ -57,7 +57,7 @@ fn any_failure_is_told_and_changes_the_exit_code() {
             (0..=3).find(|number| ExitCode::from(*number) == code).expect("a known code").into(),
         );
     }
-    let story = "OneLeader is violated after 2 steps: 1. n";
+    let story = "OneLeader is violated after 2 steps: model: ";
     let cases: [(&str, i32, &[&str]); 8] = [
         (
             "none",

@@ -156,11 +156,7 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
     }
 
     fn timers_in(&self, node: NodeId, ops: Ops<'_>, with_disarmed: bool, add: Sink<'_>) {
-        for op in ops.typed::<M>() {
-            if let (Op::Arm(timer), _) | (Op::Disarm(timer), true) = (op, with_disarmed) {
-                add(AnyStimulus::new::<M>(node, Event::Timer(*timer)));
-            }
-        }
+        Self::add_timers_in(node, ops.typed(), with_disarmed, add);
     }
 
     fn misdirected(&self, node: NodeId, ops: Ops<'_>) -> Option<String> {
@@ -270,11 +266,7 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
         match (question, &self.liveness) {
             (Question::MayBeFirst(node), Some(liveness)) => (liveness.may_be_first)(&running, node),
             (Question::MayBeFirst(_), None) => true,
-            (Question::HasReached(goal), Some(liveness)) => match liveness.goals.get(goal) {
-                Some(goal) => (goal.reached)(&running),
-                None => self.goals[goal - liveness.goals.len()](&running),
-            },
-            (Question::HasReached(goal), None) => self.goals[goal](&running),
+            (Question::HasReached(goal), _) => self.goal(goal)(&running),
             (Question::HasRecovered(property), _) => {
                 matches!(&self.conditions[property], Condition::Recoverable(recovery) if recovery.is_at_goal(&running))
             }

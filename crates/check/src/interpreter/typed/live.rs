@@ -186,6 +186,14 @@ impl<M: Machine, H: History<M>> LiveNodes for Live<M, H> {
         Some(transition)
     }
 
+    fn commit_unobserved(&mut self, armed: &mut Vec<u32>) {
+        let Attempt { after, performed, .. } = &mut self.attempt;
+        let node = after.node;
+        self.interpreter
+            .add_numbered(armed, &|add| Typed::<M, H>::add_timers_in(node, performed, false, add));
+        std::mem::swap(&mut self.cells[node.index()], after);
+    }
+
     fn tick(&mut self, nodes: NodeSet) -> NodeSet {
         let mut changed = NodeSet::EMPTY;
         for node in nodes {
@@ -216,6 +224,14 @@ impl<M: Machine, H: History<M>> LiveNodes for Live<M, H> {
                 InTransit::List(network),
             )
         })
+    }
+
+    fn has_reached(&self, goal: usize, up: NodeSet) -> bool {
+        let mut running = Vec::new();
+        for node in up {
+            running.push(&self.cells[node.index()].machine);
+        }
+        self.typed.goal(goal)(&running)
     }
 
     fn is_dead(&self, message: u32) -> bool {

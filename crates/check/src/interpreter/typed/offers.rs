@@ -1,7 +1,9 @@
 //! What can happen to a node besides messages.
 
 use althing::machine::{Event, Machine};
+use althing::node::NodeId;
 use althing::observe::History;
+use althing::outbox::Op;
 
 use crate::declare::erased::AnyStimulus;
 use crate::declare::typed::Typed;
@@ -51,6 +53,15 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
     pub(super) fn add_armed(cell: &Cell<M>, add: Sink<'_>) {
         for timer in &cell.timers {
             add(AnyStimulus::new::<M>(cell.node, Event::Timer(*timer)));
+        }
+    }
+
+    /// Adds the timers that these operations arm and, if that is asked for, those that they disarm.
+    pub(super) fn add_timers_in(node: NodeId, ops: &[Op<M>], with_disarmed: bool, add: Sink<'_>) {
+        for op in ops {
+            if let (Op::Arm(timer), _) | (Op::Disarm(timer), true) = (op, with_disarmed) {
+                add(AnyStimulus::new::<M>(node, Event::Timer(*timer)));
+            }
         }
     }
 

@@ -26,6 +26,8 @@ pub(crate) trait LiveNodes: Send + Sync {
     /// Takes the step that was tried last, and returns its transition as a bit. If the step is `only_for_history`, it returns
     /// `None` unless the history has changed.
     fn commit(&mut self, stimulus: u32, only_for_history: bool) -> Option<u64>;
+    /// Takes the step that was tried last, but does not show it to the history. Adds the timers that it has armed.
+    fn commit_unobserved(&mut self, armed: &mut Vec<u32>);
     /// Lets a tick pass at these nodes. Returns those whose clocks have changed.
     fn tick(&mut self, nodes: NodeSet) -> NodeSet;
 
@@ -33,6 +35,8 @@ pub(crate) trait LiveNodes: Send + Sync {
     fn hold(&mut self, invariants: u64, network: &Transit) -> bool;
     /// Those of these properties of states that are true, once the history has seen these deeds too.
     fn true_after(&self, deeds: &[u32], properties: u64, network: &Transit) -> u64;
+    /// Whether these nodes satisfy the goal with this index.
+    fn has_reached(&self, goal: usize, up: NodeSet) -> bool;
     /// Whether the cluster declares this message dead.
     fn is_dead(&self, message: u32) -> bool;
 

@@ -55,19 +55,20 @@ impl OutputArgs {
 
     /// Prints a counterexample as a story, and as a diagram unless it was [saved](Self::save) under this name.
     pub(crate) fn tell(&self, title: &str, name: &str, trace: &Trace) -> Result<(), CommandError> {
-        let (property, steps) = (&trace.property, trace.lines.len());
+        let steps = trace.lines.len();
         let when = match trace.cycle {
-            None if steps == 0 => "before the first step".to_owned(),
-            None if steps == 1 => "after 1 step".to_owned(),
-            None => format!("after {steps} steps"),
-            Some(0) => format!("because its {steps} steps can repeat forever"),
+            None if trace.is_evidence() => String::new(),
+            None if steps == 0 => " before the first step".to_owned(),
+            None if steps == 1 => " after 1 step".to_owned(),
+            None => format!(" after {steps} steps"),
+            Some(0) => format!(" because its {steps} steps can repeat forever"),
             Some(cycle) => format!(
-                "because after step {cycle}, {} steps can repeat forever",
+                " because after step {cycle}, {} steps can repeat forever",
                 steps.saturating_sub(cycle)
             ),
         };
         let out = stdout();
-        writeln!(out, "\n{title}: {property} is violated {when}:\n\n{}", trace.story())?;
+        writeln!(out, "\n{title}: {}{when}:\n\n{}", trace.verdict(), trace.story())?;
         match &self.trace_out {
             Some(folder) => {
                 let page = folder.join(format!("{}.html", file_name(name)));

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use althing::machine::Machine;
 
 use crate::base::bounds::{BoundsError, Key, NamedBounds, names};
+use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
 use crate::faults::cell::Tamper;
 use crate::space::Space;
@@ -391,7 +392,10 @@ impl Model {
             Some(mutant) => (mutant.space_within(&bounds)?, &None),
             None => (self.space(&bounds)?, &self.unlimited),
         };
-        let is_of_goal = header.property.as_deref().is_some_and(|name| space.is_goal(name));
+        // A fair run, in which timers have no limits, can also violate `Contract`.
+        let may_be_fair = |name| space.is_goal(name) || name == space.claims()[CONTRACT].name;
+        let is_of_goal =
+            header.property.as_deref().is_some_and(may_be_fair) && !space.settings.goals.is_empty();
         let space = unlimited.as_ref().filter(|_| is_of_goal).map_or(space, |unlimited| unlimited());
         Ok(space.replay_file(header, file)?)
     }

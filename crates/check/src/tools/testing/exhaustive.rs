@@ -1,7 +1,6 @@
 //! A test that explores every state.
 
 use std::collections::BTreeSet;
-use std::io::{Write, stderr};
 use std::time::{Duration, Instant};
 
 use althing::machine::Machine;
@@ -11,7 +10,7 @@ use crate::base::limits::Limits;
 use crate::declare::cluster::Cluster;
 use crate::space::Space;
 use crate::tools::testing::Failure;
-use crate::trace::printable;
+use crate::tools::testing::notes::show;
 use crate::verify::caveats::GOALS_UNCHECKED;
 use crate::verify::liveness::INVARIANTS_UNCHECKED;
 
@@ -91,11 +90,4 @@ impl Space {
         }
         Ok(())
     }
-}
-
-/// The test harness captures `eprintln!`, but not this. It names each thread after its test.
-fn show(caveat: &str) {
-    let test = std::thread::current().name().map_or_else(String::new, |name| format!(" in {name}"));
-    // A note that cannot be written is no reason to fail the test.
-    let _ = stderr().write_all(printable(&format!("althing-check: note{test}: {caveat}\n")).as_bytes());
 }

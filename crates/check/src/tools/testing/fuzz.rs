@@ -2,7 +2,6 @@
 
 use std::any::TypeId;
 use std::cell::RefCell;
-use std::sync::Once;
 
 use althing::machine::Machine;
 use althing::observe::History;
@@ -13,9 +12,10 @@ use crate::declare::cluster::Cluster;
 use crate::record;
 use crate::space::Space;
 use crate::space::flaw::Flaw;
-use crate::tools::testing::Failure;
+use crate::tools::testing::{Failure, notes};
 use crate::trace::Trace;
 use crate::verify::declaration;
+use crate::verify::liveness::verdict::Verdict;
 use crate::walk::{Violation, Walk, choices};
 
 /// A short input is continued at random, once to each of these numbers of steps. A fuzzer begins with a few bytes and lengthens
@@ -82,9 +82,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 impl Space {
     /// Runs the bytes of a fuzzer. Each four bytes are one *move*: an event, and some of the messages that follow from it. A
     /// short run is then continued at random, up to four times and to at most 448 steps, with the bytes as a seed. The invariants
-    /// are checked after each step, and the [liveness goals](Cluster::eventually) after one run in 16. Witnesses are not checked.
+    /// are checked after each step, and the [liveness goals](crate::walk#the-goals) after one run in 16. Witnesses are not checked.
     ///
-    /// A goal that is [only not reached in time](Walk::unreached) is no failure. The first time, a note on standard error says so.
+    /// Each [caveat](Walk::caveats) is written to standard error once.
     ///
     /// The same bytes give the same run and the same story in every process, whatever this space was used for before.
     ///
@@ -120,28 +120,19 @@ impl Space {
                 let trace = script.tell(self, &defect);
                 Failure::new(trace.to_string(), Some(trace))
             })?;
-            note_unreached(&walk);
+            // Collecting the caveats takes as long as many steps.
+            if script.fair_run.is_some() {
+                notes::show_new(walk.caveats());
+            }
             // If the moves alone take more steps than this, shorter continuations would add nothing.
-            given = walk.actions().len();
+            given = walk.steps();
         }
         Ok(())
     }
 }
 
-/// Says once in a process that a goal was not reached in time.
-pub(super) fn note_unreached(walk: &Walk<'_>) {
-    static NOTE: Once = Once::new();
-    if let Some(goal) = walk.unreached() {
-        NOTE.call_once(|| {
-            eprintln!(
-                "althing-check: note: a fair run did not reach {goal} in time, which proves nothing; hunt() shows such a run"
-            );
-        });
-    }
-}
-
 /// Everything that decides a run.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(super) struct Script {
     pub(super) codes: Vec<u32>,
     pub(super) max_steps: usize,
@@ -166,8 +157,13 @@ impl Script {
         if walk.actions().is_empty() && (has_moves && self.max_steps > 0 || self.continuation.is_some()) {
             declaration::idle_at_first(space).map_err(Defect::Flaw)?;
         }
-        self.fair_run.map_or(Ok(()), |seed| walk.check_goals(seed, &|| false))?;
-        Ok(walk)
+        match self.fair_run.map_or(Ok(()), |seed| walk.check_goals(seed, &|| false)) {
+            Ok(()) => Ok(walk),
+            Err(violation) if matches!(walk.verdict(), Some(Verdict::Failed(_))) => {
+                Err(Defect::OfSchedules(violation))
+            }
+            Err(violation) => Err(Defect::Violation(violation)),
+        }
     }
 
     /// The shrunk trace of the defect that it leads to. Shrinking depends on how values are numbered, so it happens in
@@ -181,6 +177,8 @@ impl Script {
 /// What is wrong with a run.
 pub(super) enum Defect {
     Violation(Violation),
+    /// Many random schedules have shown it, so it takes long to show again.
+    OfSchedules(Violation),
     Flaw(Flaw),
 }
 
@@ -195,14 +193,14 @@ impl Defect {
     #[cfg(feature = "proptest")]
     pub(super) fn property(&self) -> &'static str {
         match self {
-            Self::Violation(violation) => violation.property,
+            Self::Violation(violation) | Self::OfSchedules(violation) => violation.property,
             Self::Flaw(flaw) => flaw.property,
         }
     }
 
-    fn trace(&self, space: &Space) -> Trace {
+    pub(super) fn trace(&self, space: &Space) -> Trace {
         match self {
-            Self::Violation(violation) => violation.trace(space),
+            Self::Violation(violation) | Self::OfSchedules(violation) => violation.trace(space),
             Self::Flaw(flaw) => record::flaw(space, flaw),
         }
     }

@@ -6,7 +6,8 @@
 //! | fuzz with cargo-fuzz | [`fuzz(cluster, bytes)`](fn@fuzz) | invariants and liveness goals, in the runs that the bytes name |
 //! | draw runs with proptest | `cluster().runs(steps)`, with the feature `proptest` | invariants and liveness goals, in random runs |
 //!
-//! All three fail with the story of the violation.
+//! All three fail with the story of the violation. They write what they have left out to standard error, even while the test
+//! harness captures the output.
 //!
 //! ```
 //! use althing::raft::election::{Config, Election};
@@ -47,6 +48,7 @@
 mod exhaustive;
 mod failure;
 mod fuzz;
+mod notes;
 #[cfg(feature = "proptest")]
 mod runs;
 

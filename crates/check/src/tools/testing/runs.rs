@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use althing::machine::Machine;
 use althing::observe::History;
+use parking_lot::Mutex;
 use proptest::prelude::{Strategy, TestCaseError, any};
 
 use crate::declare::cluster::Cluster;
 use crate::space::Space;
-use crate::tools::testing::fuzz::{Script, note_unreached};
+use crate::tools::testing::fuzz::{Defect, Script};
+use crate::tools::testing::notes;
 use crate::trace::Trace;
 
 /// Draws runs of the cluster.
@@ -21,7 +23,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 }
 
 impl Space {
-    /// A strategy for proptest: random runs of up to this many steps, which shrink. Needs the feature `proptest`.
+    /// A strategy for proptest: random runs of up to this many steps, which shrink. Ticks in a row count as one step.
+    /// Needs the feature `proptest`.
     ///
     /// A run depends on proptest's seed alone, so the regressions that proptest saves fail again in the next process.
     ///
@@ -35,6 +38,7 @@ impl Space {
     /// ```
     pub fn runs(&self, steps: usize) -> impl Strategy<Value = Run> + use<> {
         let space = Arc::new(self.without_digests());
+        let slow_failure = Arc::new(Mutex::new(None));
         // A smaller code is no simpler, so only the list shrinks.
         let code = any::<u32>().no_shrink();
         // The first code draws the habits of the run, so it stays while the others go.
@@ -45,6 +49,7 @@ impl Space {
             let codes = [first].into_iter().chain(others).collect();
             Run {
                 space: space.clone(),
+                slow_failure: Arc::clone(&slow_failure),
                 script: Script { codes, max_steps, continuation: None, fair_run: Some(first.into()) },
             }
         })
@@ -57,17 +62,39 @@ pub struct Run {
     /// It computes nothing. Each use takes a new space, so that memory does not grow with the number of cases.
     space: Arc<Space>,
     script: Script,
+    /// The last run of this strategy that has failed in the random schedules, and its error.
+    slow_failure: Arc<Mutex<Option<(Script, TestCaseError)>>>,
 }
 
 impl Run {
-    /// Checks the invariants after each step, and then the [liveness goals](Cluster::eventually) in one fair run. Witnesses are
-    /// not checked.
+    /// Checks the invariants after each step, and then the [liveness goals](crate::walk#the-goals). Witnesses are not
+    /// checked. Each [caveat](crate::walk::Walk::caveats) is written to standard error once.
     ///
     /// # Errors
-    /// The name of the invariant that is violated, or of a goal that is missed for ever.
+    /// The name of the invariant or the goal that is violated. If random schedules have shown that, proptest's attempts to
+    /// shrink the run are rejected, because each would repeat them all. The story is shrunk all the same.
     pub fn check(&self) -> Result<(), TestCaseError> {
-        let checked = self.script.run(&self.space.anew()).map(|walk| note_unreached(&walk));
-        checked.map_err(|defect| TestCaseError::fail(format!("{} is violated", defect.property())))
+        match &*self.slow_failure.lock() {
+            Some((failed, error)) if *failed == self.script => return Err(error.clone()),
+            // The first code never shrinks, so it identifies a case.
+            Some((failed, _)) if failed.codes[0] == self.script.codes[0] => {
+                return Err(TestCaseError::reject("the checker shrinks this run itself"));
+            }
+            _ => {}
+        }
+        let space = self.space.anew();
+        let defect = match self.script.run(&space) {
+            Ok(walk) => {
+                notes::show_new(walk.caveats());
+                return Ok(());
+            }
+            Err(defect) => defect,
+        };
+        let error = TestCaseError::fail(format!("{} is violated", defect.property()));
+        if matches!(defect, Defect::OfSchedules(_)) {
+            *self.slow_failure.lock() = Some((self.script.clone(), error.clone()));
+        }
+        Err(error)
     }
 
     /// The run as a trace. If the run violates an invariant, the trace is shrunk. Otherwise it has every step, and its
@@ -76,7 +103,7 @@ impl Run {
         let space = self.space.anew();
         match self.script.run(&space) {
             Ok(walk) => space.trace(walk.actions(), ""),
-            Err(defect) => self.script.tell(&space, &defect),
+            Err(defect) => defect.trace(&space),
         }
     }
 }

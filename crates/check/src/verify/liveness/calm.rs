@@ -3,7 +3,8 @@
 //! Nothing crashes and no message is lost any more. Messages are faster than timers, and all clocks run
 //! at the same speed. This is partial synchrony after the global stabilisation time (Dwork, Lynch and
 //! Stockmeyer, 1988). Time passes in ticks. It waits until every message has arrived, every write has
-//! been acknowledged and every timer that is due has expired, in any order.
+//! been acknowledged and every timer that is due has expired, in any order. It does not wait for nodes that
+//! [answer each other for ever](super::restless).
 //!
 //! With [`Cluster::timed`](crate::Cluster::timed), the clocks run on from where they were, and a timer expires anywhere in its
 //! window. Fairness makes one without a deadline expire some time.
@@ -16,10 +17,9 @@
 //! | durations are whole ticks | two timers that are due at nearly the same time; if they are due at the same tick, either can be first |
 //! | one node is first from then on, and all others are equally slow | another node that becomes first later |
 //! | two equal messages can be in flight on the default network, and otherwise as many as [`copies`](crate::Cluster::copies) allows | further arrivals; a caveat says so |
-//! | messages end at some point | what timers do while nodes keep answering each other; in that case no goal counts as reached |
 //! | the application gives no inputs | inputs |
 //! | the host draws a [choice](crate::Cluster::choices) at once | events that come before the draw |
-//! | at most one node is down, from then on | two nodes that are down; one that comes back |
+//! | the nodes that are down stay down from then on | one that comes back |
 //!
 //! The [environment](crate::Cluster::environment) no longer applies. It only bounds the part with
 //! faults.
@@ -29,6 +29,7 @@ use std::sync::atomic::Ordering;
 use althing::node::{NodeId, NodeSet};
 use smallvec::SmallVec;
 
+use crate::base::claim::CONTRACT;
 use crate::faults::network::{MAX_NODES, Network};
 use crate::space::Space;
 use crate::space::behaviour::{CalmCell, CalmTimer, Outcome};
@@ -85,6 +86,10 @@ impl Calm {
         self.first.is_some()
     }
 
+    pub(super) fn timer_count(&self) -> usize {
+        self.ages.len()
+    }
+
     /// One state for all that differ only in which node is first.
     pub(super) fn with_any_first(self) -> Self {
         Self { first: self.first.map(|_| NodeId::default()), ..self }
@@ -104,6 +109,18 @@ pub(super) const TICK: Happens = u32::MAX;
 
 /// The choice of the first node, or a message to a node that is down. Neither can be part of a cycle.
 pub(super) const SILENT: Happens = u32::MAX - 1;
+
+/// A fair run whose last step violates `Contract`.
+pub(super) struct Breach {
+    pub(super) events: Vec<Happens>,
+    pub(super) cause: String,
+}
+
+/// How a step violates `Contract`, if it does. In a check of a single goal, only a step without an outcome counts.
+pub(super) fn breach(space: &Space, step: &Outcome) -> Option<String> {
+    let counts = step.causes.has_no_outcome || !space.is_only_for_goal();
+    step.causes.of(CONTRACT).filter(|_| counts).map(str::to_owned)
+}
 
 /// How faults can end in this state. A cut may have delayed the messages across it or, unless links are ordered,
 /// dropped them.
@@ -133,7 +150,7 @@ pub(super) fn represented_end(space: &Space, end: End) -> End {
     End { cells: space.cells_represented(end.cells), ..end }
 }
 
-/// The states right after faults end: every timer has just been armed, and one node may be down. If no message is in
+/// The states right after faults end: every timer has just been armed, and some nodes may be down. If no message is in
 /// flight, any node that may be first is.
 pub(super) fn calm(space: &Space, end: &End) -> impl Iterator<Item = Calm> {
     let End { cells, flight } = end;
@@ -151,13 +168,18 @@ pub(super) fn may_be_down(space: &Space) -> NodeSet {
     space.nodes().iter().filter(|node| space.behaviour.may_be_down(*node)).collect()
 }
 
-/// Which nodes may run after faults have ended. One that is in an outage then stays down.
+/// Which nodes may run after faults have ended, the largest sets first. One that is in an outage then stays down.
 fn up_sets<'a>(space: &'a Space, cells: &[u32]) -> impl Iterator<Item = NodeSet> + use<'a> {
     let offline = space.offline(cells);
-    let all = space.nodes();
-    std::iter::once(all)
-        .chain(may_be_down(space).iter().map(move |down| all.without(down)))
-        .filter(move |up| !up.is_empty() && up.intersection(offline).is_empty())
+    let mut sets: SmallVec<[NodeSet; 8]> = SmallVec::from_slice(&[space.nodes()]);
+    for node in may_be_down(space) {
+        let may_lose_one = |up: &NodeSet| space.nodes().len() - up.len() < space.settings.max_down;
+        let without: SmallVec<[_; 8]> =
+            sets.iter().copied().filter(may_lose_one).map(|up| up.without(node)).collect();
+        sets.extend(without);
+    }
+    sets.sort_by_key(|up| std::cmp::Reverse(up.len()));
+    sets.into_iter().filter(move |up| !up.is_empty() && up.intersection(offline).is_empty())
 }
 
 /// The same, each with a node that may be first.
@@ -211,15 +233,20 @@ pub(super) fn draws<'a>(space: &'a Space, state: &Calm) -> &'a [u32] {
 /// A callback that receives an enabled event, and a function that computes its successor state.
 pub(super) type Add<'a> = dyn FnMut(Happens, &dyn Fn() -> Calm) + 'a;
 
-/// Calls `add` with everything that can happen next. Nothing can if runs are not followed further.
-pub(super) fn go_on(space: &Space, state: &Calm, add: &mut Add<'_>) {
+/// Calls `add` with everything that can happen next. Nothing can if runs are not followed further. In a
+/// [restless](super::restless) state, time does not wait for the messages.
+pub(super) fn go_on(space: &Space, state: &Calm, is_restless: bool, add: &mut Add<'_>) {
     if is_beyond(space, state) {
         return;
     }
-    if state.first.is_none() && state.flight.is_empty() {
-        let may =
-            state.up.iter().filter(|first| space.behaviour.may_be_first(&state.cells, state.up, *first));
-        return may.for_each(|first| add(SILENT, &|| Calm { first: Some(first), ..state.clone() }));
+    if state.first.is_none() && (state.flight.is_empty() || is_restless) {
+        let may_be_first = |first: &NodeId| space.behaviour.may_be_first(&state.cells, state.up, *first);
+        let firsts: NodeSet = state.up.iter().filter(may_be_first).collect();
+        if !firsts.is_empty() || state.flight.is_empty() {
+            return firsts
+                .iter()
+                .for_each(|first| add(SILENT, &|| Calm { first: Some(first), ..state.clone() }));
+        }
     }
     let step = |add: &mut Add<'_>, stimulus| add(stimulus, &|| after(space, state.clone(), stimulus));
     if deadlines(space, state).next().is_some() {
@@ -234,6 +261,7 @@ pub(super) fn go_on(space: &Space, state: &Calm, add: &mut Add<'_>) {
         step(add, due);
         is_idle = false;
     }
+    is_idle |= is_restless;
     let Some(first) = state.first else { return };
     let mut ages = state.ages.clone();
     let timers = state
@@ -248,7 +276,7 @@ pub(super) fn go_on(space: &Space, state: &Calm, add: &mut Add<'_>) {
             is_idle &= !timer.is_punctual;
         }
     }
-    if is_idle && !ages.is_empty() {
+    if is_idle && (!ages.is_empty() || is_restless) {
         add(TICK, &|| {
             let mut later = Calm { ages: ages.clone(), ..state.clone() };
             for node in state.up.iter().filter(|_| space.settings.is_timed) {
@@ -315,6 +343,15 @@ fn after(space: &Space, mut state: Calm, stimulus: u32) -> Calm {
         }
     }
     state
+}
+
+/// Whether a step between these states has sent a message that was left out, because too many equal ones were in flight.
+pub(super) fn has_merged(space: &Space, before: &Calm, stimulus: u32, after: &Calm) -> bool {
+    let outcome = space.step_of(before.cells[space.node_of(stimulus).index()], stimulus);
+    let sends = outcome.sends.iter().chain(outcome.repeats.iter().copied());
+    let sent = sends.filter(|sent| before.up.contains(space.node_of(*sent))).count();
+    let arrived = usize::from(before.flight.contains(&stimulus));
+    !space.is_ordered() && after.flight.len() + arrived < before.flight.len() + sent
 }
 
 /// How many equal messages can be in flight. The default network declares no limit, but the graph needs one.

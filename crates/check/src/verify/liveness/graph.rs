@@ -1,10 +1,12 @@
 //! Builds the graph of everything that can happen after faults have ended.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use super::LivenessCheck;
-use super::calm::{Calm, End, Happens};
+use super::calm::{Calm, End, Happens, TICK};
+use super::restless::Restless;
 use super::runs::Runs;
 use super::stale::Stale;
 use crate::base::limits::{Cut, LOOK, Progress, memory_held};
@@ -17,6 +19,8 @@ pub(super) struct Reductions {
     /// States that differ only in which node is first count as one.
     pub(super) merges_firsts: bool,
     pub(super) drops_stale: bool,
+    /// It assumes that no state is [restless](super::restless), which saves a second search.
+    pub(super) assumes_rest: bool,
 }
 
 impl LivenessCheck<'_> {
@@ -38,7 +42,7 @@ impl LivenessCheck<'_> {
             state.with_any_first()
         };
         let (mut cut, mut looked) = (None, Instant::now());
-        let go_on = |expanded| {
+        let go_on = RefCell::new(|expanded| {
             if looked.elapsed() >= LOOK {
                 looked = Instant::now();
                 let (elapsed, memory, states, unique_states) =
@@ -53,10 +57,10 @@ impl LivenessCheck<'_> {
             }
             cut = cut.or_else(|| stop().then_some(Cut::Found));
             cut.is_none() && !first_matters.get()
-        };
+        });
         let starts = ends.iter().flat_map(|end| calm::calm(space, end)).map(merged);
-        let successors = |state: &Calm, next: &mut Vec<_>| {
-            calm::go_on(space, state, &mut |happens, after| {
+        let edges = |state: &Calm, is_restless, next: &mut Vec<_>| {
+            calm::go_on(space, state, is_restless, &mut |happens, after| {
                 let mut state = after();
                 if reductions.drops_stale
                     && !calm::is_beyond(space, &state)
@@ -68,11 +72,27 @@ impl LivenessCheck<'_> {
                 next.push((happens, merged(state)));
             });
         };
-        let fewer = match Runs::explore(starts, successors, go_on) {
+        let restless = Restless::default();
+        let successors = |state: &Calm, next: &mut Vec<_>| {
+            let is_restless = !reductions.assumes_rest
+                && restless.contains(
+                    space,
+                    state,
+                    &|state, next| edges(state, false, next),
+                    &mut *go_on.borrow_mut(),
+                );
+            edges(state, is_restless, next);
+        };
+        let graph = Runs::explore(starts, successors, |expanded| go_on.borrow_mut()(expanded));
+        let fewer = match graph.filter(|_| cut.is_none()).map(|graph| with_instants(space, graph)) {
             _ if first_matters.get() => Reductions { merges_firsts: false, ..reductions },
             None => return Err(cut.unwrap_or(Cut::Interrupt)),
-            Some(graph) if stale.were_all_stale() => return Ok(with_instants(space, graph)),
-            Some(_) => Reductions { drops_stale: false, ..reductions },
+            Some(_) if !stale.were_all_stale() => Reductions { drops_stale: false, ..reductions },
+            Some(graph) if reductions.assumes_rest && graph.goes_round_without(TICK) => {
+                space.tables.is_restless.store(true, Ordering::Relaxed);
+                Reductions { drops_stale: false, assumes_rest: false, ..reductions }
+            }
+            Some(graph) => return Ok(graph),
         };
         self.calm_graph(ends, fewer, stop)
     }

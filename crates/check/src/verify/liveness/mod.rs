@@ -26,10 +26,15 @@ mod commutes;
 mod graph;
 mod probe;
 mod report;
+mod restless;
 mod runs;
 pub(crate) mod sample;
+mod schedules;
+mod simulation;
 mod stale;
 mod story;
+mod timing;
+pub(crate) mod verdict;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -64,9 +69,13 @@ use graph::Reductions;
 use probe::Probe;
 pub use report::{GoalReport, LivenessReport};
 use runs::{Lasso, Runs};
+pub(crate) use story::untold_miss;
 
 pub(crate) const INVARIANTS_UNCHECKED: &str =
     "the invariants and witnesses were not checked; verify() does that";
+
+const NO_FIRST: &str =
+    "the goals were not checked from some states, because may_be_first allows no node there";
 
 /// A run that misses a goal, or one to a state where the goal panics, with that panic.
 type Miss = (Lasso<Happens>, Option<String>);
@@ -105,8 +114,11 @@ impl<'a> LivenessCheck<'a> {
     fn explore_calm(&self, findings: &mut Findings<LivenessReport>, is_reduced: bool) -> Result<(), Flaw> {
         let Self { space, watcher } = *self;
         let Findings { report, caveats, scope, coverage, .. } = findings;
-        let reductions =
-            Reductions { merges_firsts: is_reduced, drops_stale: is_reduced && !space.is_ordered() };
+        let reductions = Reductions {
+            merges_firsts: is_reduced,
+            drops_stale: is_reduced && !space.is_ordered(),
+            assumes_rest: true,
+        };
         let mut probe = Probe::new(self, reductions, is_reduced);
         let mut ends = ends(space, report, scope.subsumption, &watcher.limits, &mut probe);
         *caveats = common_caveats(space, &report.explored, report.cut, watcher);
@@ -138,7 +150,9 @@ impl<'a> LivenessCheck<'a> {
             if space.is_ordered() && graph.states().any(|state| calm::overflows(space, &state.flight)) {
                 caveats.push("no goal counts as reached, because a link overflows after faults have ended; raise the capacity of ordered_links()".into());
             }
-        } else if graph.goes_round_without(TICK) {
+        } else if space.tables.is_restless.load(Ordering::Relaxed)
+            && !graph.fair_cycles_without(TICK).is_empty()
+        {
             // Time stops in this cycle, so nobody knows what timers would do.
             report.cut = Some(Cut::Restless);
         }
@@ -273,7 +287,7 @@ fn liveness_caveats(space: &Space, cut: Option<Cut>) -> impl Iterator<Item = Str
         ((0..space.claims().len()).any(|index| !space.asks(index)), INVARIANTS_UNCHECKED),
         (
             cut == Some(Cut::Restless),
-            "no time passes: either nodes answer each other for ever, or Liveness::expires returns 0, or a timer's deadline is 0",
+            "no time passes: Liveness::expires returns 0, or a timer's deadline is 0",
         ),
     ];
     caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, caveat)| caveat.into())
@@ -302,14 +316,7 @@ fn down_between_steps(space: &Space, ends: &[End]) -> Option<String> {
 fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known: &[String]) -> Vec<String> {
     let mut caveats = space.behaviour.caveats();
     caveats.retain(|caveat| !known.contains(caveat));
-    if space.tables.has_merged_in_calm.load(Ordering::Relaxed) {
-        caveats.push(format!(
-            "after faults had ended, more equal messages were sent than can be in flight ({}), and the others never \
-             arrived; Network::InFlight with copies() allows more",
-            calm::copies(space)
-        ));
-    }
-    caveats.extend(down_between_steps(space, ends));
+    caveats.extend(caveats_after_faults(space, ends));
     let undecided = graph.states().filter(|state| !state.has_first()).map(Calm::end);
     if ends
         .iter()
@@ -317,8 +324,40 @@ fn calm_caveats(space: &Space, graph: &Runs<Calm, Happens>, ends: &[End], known:
         .chain(undecided)
         .any(|end| end.flight.is_empty() && calm::up(space, end.cells).is_empty())
     {
+        caveats.push(NO_FIRST.into());
+    }
+    caveats
+}
+
+/// What a search or a random run has left out after faults had ended in these ways.
+fn caveats_after_faults(space: &Space, ends: &[End]) -> Vec<String> {
+    let mut caveats = Vec::new();
+    if space.tables.has_merged_in_calm.load(Ordering::Relaxed) {
+        caveats.push(format!(
+            "after faults had ended, more equal messages were sent than can be in flight ({}), and the others never \
+             arrived; Network::InFlight with copies() allows more",
+            calm::copies(space)
+        ));
+    }
+    if space.tables.is_restless.load(Ordering::Relaxed) {
+        caveats.push("nodes can answer each other for ever; time passed while they did".into());
+    }
+    caveats.extend(down_between_steps(space, ends));
+    caveats
+}
+
+/// What the fair runs of this space have left out so far.
+pub(crate) fn caveats_of_fair_runs(space: &Space) -> Vec<String> {
+    if sample::asked_goals(space).next().is_none() {
+        return Vec::new();
+    }
+    let mut caveats = caveats_after_faults(space, &[]);
+    caveats.extend(space.tables.has_no_first.load(Ordering::Relaxed).then(|| NO_FIRST.into()));
+    if space.tables.has_broken_tie.load(Ordering::Relaxed) {
         caveats.push(
-            "the goals were not checked from some states, because may_be_first allows no node there".into(),
+            "a goal is missed if all timers run equally long, but was reached with random timeouts; an exhaustive check needs \
+             live() or timed() for that"
+                .into(),
         );
     }
     caveats

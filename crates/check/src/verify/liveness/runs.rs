@@ -149,12 +149,25 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
 
     /// Whether a run can go on for ever without this event.
     pub(super) fn goes_round_without(&self, event: E) -> bool {
+        !self.cycles_without(event).is_empty()
+    }
+
+    /// The components in which a fair run can stay for ever, although this event is not possible in any of their states.
+    pub(super) fn fair_cycles_without(&self, event: E) -> Vec<Vec<u32>> {
+        let lacks_event = |state: &u32| self.edges(*state).iter().all(|edge| edge.event != event);
+        let mut cycles = self.cycles_without(event);
+        cycles.retain(|component| component.iter().all(lacks_event) && self.is_fair(component, &|_| false));
+        cycles
+    }
+
+    fn cycles_without(&self, event: E) -> Vec<Vec<u32>> {
         let other = |edge: &Edge<E>| edge.event != event;
-        let has_cycle = |component: &Vec<u32>| match component[..] {
+        let mut components = self.end_components(&|_| true, &other);
+        components.retain(|component| match component[..] {
             [only] => self.edges(only).iter().any(|edge| edge.to == only && other(edge)),
             _ => true,
-        };
-        self.end_components(&|_| true, &other).iter().any(has_cycle)
+        });
+        components
     }
 
     /// The components that a run can stay in with a probability above 0, if it takes only edges that `via` allows.

@@ -2,27 +2,23 @@
 //!
 //! At each state it picks one of the things that can happen, and at a random choice all of them. The edges that it passes by lead
 //! to a state that stands for the unexplored rest. So the fairness of a cycle is judged as in the complete graph, and a miss in
-//! this one is a miss there too. If no state repeats, nothing is known: the goal was only not reached in time.
+//! this one is a miss there too. If no state repeats, nothing is known, and the run is given up.
 
 use std::cell::RefCell;
+use std::sync::atomic::Ordering;
 
-use rustc_hash::FxHashMap;
-
-use super::calm::{self, Calm, Happens, SILENT, TICK};
+use super::calm::{self, Breach, Calm, Happens, SILENT, TICK};
 use super::graph::with_instants;
 use super::runs::Runs;
-use super::{Miss, judge_goal, story};
-use crate::base::claim::How;
+use super::{Miss, judge_goal};
+use crate::base::claim::{CONTRACT, How};
 use crate::base::dice::mix;
 use crate::base::panics::catch;
 use crate::space::Space;
-use crate::space::state::{Action, State};
-use crate::trace::Trace;
+use crate::space::state::State;
 
-/// A run is given up once it has this many states and this many ticks. Catching up can take many messages before any time
-/// passes, so until then it may have ten times as many states.
+/// A run is given up once it has this many states.
 const MAX_STATES: usize = 3000;
-const MIN_TICKS: usize = 32;
 
 /// It is also given up after it has chosen among this many events in all, which happens if its messages multiply.
 const MAX_OPTIONS: usize = 300_000;
@@ -34,38 +30,39 @@ const MAX_STATES_BY_PAST: usize = 500;
 /// protocol with a counter in its heartbeat never repeats a state.
 const PATIENCE: [usize; 8] = [0, 0, 0, 0, 4, 4, 16, 64];
 
-/// How many fair steps the story of a goal that was not reached in time shows.
-const STEPS_SHOWN: usize = 40;
-
-/// How many fair runs may go into shrinking a story. Those that are given up take much longer than cycles.
-const MAX_SHRINKING_RUNS: usize = 1000;
-const MAX_SHRINKING_RUNS_IN_TIME: usize = 50;
-
 /// Returns whether a fair run must end now, without a result.
 pub(crate) type Stop<'a> = &'a dyn Fn() -> bool;
 
-/// What a fair run has shown about the goal with this index.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Missed {
-    /// It can go on for ever without the goal, or it ends without it, or the goal panics.
-    Forever(usize),
-    /// It was given up without the goal.
-    InTime(usize),
+/// How a fair run has ended, unless it has reached its goals.
+pub(super) enum Ending {
+    Missed(Box<MissedGoal>),
+    Breach(Breach),
+    /// It has no verdict on the goals with these indices. It may have missed one, but only because of the checker's own rules.
+    GivenUp(Vec<usize>, Option<Box<MissedGoal>>),
 }
 
-/// One fair run. The schedule decides which node is first, which is down, and the order of events.
-struct FairRun {
-    graph: Runs<Calm, Happens>,
-    /// The first events, and how many there were in all.
-    events: Vec<Happens>,
-    steps: usize,
-    missed: Missed,
-    miss: Option<Miss>,
+/// The run can go on for ever without the goal with this index, or it ends without it, or the goal panics.
+pub(super) struct MissedGoal {
+    pub(super) goal: usize,
+    pub(super) graph: Runs<Calm, Happens>,
+    pub(super) miss: Miss,
+    /// Whether the cycle may rest on timers that run equally long, although the cluster declares no durations.
+    pub(super) has_ties: bool,
+}
+
+impl Ending {
+    /// The property that is violated.
+    pub(super) fn property(&self, space: &Space) -> Option<&'static str> {
+        match self {
+            Self::Missed(missed) => Some(space.settings.goals[missed.goal].0),
+            Self::Breach(_) => Some(space.claims()[CONTRACT].name),
+            Self::GivenUp(..) => None,
+        }
+    }
 }
 
 /// How the run has gone so far.
 struct Course {
-    events: Vec<Happens>,
     steps: usize,
     ticks: usize,
     options: usize,
@@ -74,6 +71,10 @@ struct Course {
     last_false: Vec<Option<(usize, usize)>>,
     is_settled: bool,
     is_given_up: bool,
+    /// Whether a message was left out, because too many equal ones were in flight.
+    has_merged: bool,
+    /// The first step that has violated `Contract`: its state, its event and the cause.
+    breach: Option<(Calm, Happens, String)>,
 }
 
 /// The indices of the goals that the space asks for.
@@ -82,44 +83,30 @@ pub(crate) fn asked_goals(space: &Space) -> impl Iterator<Item = usize> {
     goals.filter(|(_, (name, _))| space.settings.only.as_deref().is_none_or(|it| it == *name)).map(|it| it.0)
 }
 
-/// Ends the faults in this state, and follows the fair run with this schedule.
-pub(crate) fn missed(space: &Space, state: &State, schedule: u8, stop: Stop<'_>) -> Option<Missed> {
-    follow(space, state, schedule, stop).map(|run| run.missed)
-}
-
-/// How the user's code panics in some fair run from this state.
-pub(crate) fn panic_after(space: &Space, state: &State) -> Option<String> {
-    (0..=u8::MAX).find_map(|schedule| catch(|| missed(space, state, schedule, &|| false)).err())
-}
-
-/// The shrunk story of a goal that some schedule misses like this after these actions.
-pub(crate) fn tell(space: &Space, actions: &[Action], wanted: Missed, stop: Stop<'_>) -> Option<Trace> {
-    let state = space.after(actions)?;
-    let schedule = (0..=u8::MAX).find(|schedule| missed(space, &state, *schedule, stop) == Some(wanted))?;
-    let runs =
-        if matches!(wanted, Missed::Forever(_)) { MAX_SHRINKING_RUNS } else { MAX_SHRINKING_RUNS_IN_TIME };
-    let known = RefCell::new(FxHashMap::default());
-    let actions = space.shrink(actions.to_vec(), |state| {
-        let mut known = known.borrow_mut();
-        let key: Vec<_> = calm::ends_in(space, state).collect();
-        let may_run = known.len() < runs;
-        *known.entry(key).or_insert_with(|| may_run && missed(space, state, schedule, stop) == Some(wanted))
-    });
-    let state = space.after(&actions)?;
-    let FairRun { graph, events, steps, miss, .. } = follow(space, &state, schedule, &|| false)?;
-    match wanted {
-        Missed::Forever(goal) => story::tell(space, (actions, state), &graph, miss?, goal),
-        Missed::InTime(goal) => {
-            story::tell_unreached(space, (actions, state), (graph.state(0), &events), goal, steps)
-        }
+/// One way in which faults can end in this state. The schedule decides which nodes are down, and which is first.
+pub(super) fn start(space: &Space, state: &State, schedule: u8) -> Option<Calm> {
+    let starts = starts(space, state).into_iter().enumerate();
+    let start = starts.min_by_key(|(place, _)| mix(schedule.into(), *place as u64));
+    if start.is_none() && calm::ends_in(space, state).next().is_some() {
+        space.tables.has_no_first.store(true, Ordering::Relaxed);
     }
+    start.map(|(_, start)| start)
 }
 
-/// `None` unless the run misses a goal.
-fn follow(space: &Space, state: &State, schedule: u8, stop: Stop<'_>) -> Option<FairRun> {
+/// Every way in which faults can end in this state, except for those that differ only in which node is first.
+pub(super) fn distinct_starts(space: &Space, state: &State) -> Vec<Calm> {
+    let mut starts = starts(space, state);
+    starts.dedup_by(|later, earlier| (later.up, &later.flight) == (earlier.up, &earlier.flight));
+    starts
+}
+
+fn starts(space: &Space, state: &State) -> Vec<Calm> {
+    calm::ends_in(space, state).flat_map(|end| calm::calm(space, &end).collect::<Vec<_>>()).collect()
+}
+
+/// Follows the fair run whose order of events this schedule decides. `None` if it shows nothing wrong.
+pub(super) fn follow(space: &Space, start: &Calm, schedule: u8, stop: Stop<'_>) -> Option<Ending> {
     let goals: Vec<_> = asked_goals(space).collect();
-    let starts = calm::ends_in(space, state).flat_map(|end| calm::calm(space, &end).collect::<Vec<_>>());
-    let (_, start) = starts.enumerate().min_by_key(|(place, _)| mix(schedule.into(), *place as u64))?;
     let course = RefCell::new(Course::new(goals.len()));
     let successors = |state: &Calm, next: &mut Vec<_>| {
         if state.is_explored() {
@@ -128,25 +115,41 @@ fn follow(space: &Space, state: &State, schedule: u8, stop: Stop<'_>) -> Option<
             course.go_on(space, state, schedule, next);
         }
     };
-    let graph = Runs::explore([start], successors, |_| !stop())?;
-    let course = course.into_inner();
+    let graph = Runs::explore([start.clone()], successors, |_| !stop())?;
+    let mut course = course.into_inner();
+    if let Some((state, event, cause)) = course.breach.take() {
+        let (_, mut events) = graph.way_to(graph.states().position(|other| *other == state)? as u32);
+        events.push(event);
+        return Some(Ending::Breach(Breach { events, cause }));
+    }
     // Without a draw the run has no branches, so it has settled on its only path.
     if course.is_settled && !space.settings.has_choices {
         return None;
     }
     let graph = with_instants(space, graph);
-    let proved = goals.iter().find_map(|goal| Some((*goal, judge_goal(space, &graph, *goal).1?)));
-    let missed = match &proved {
-        Some((goal, _)) => Missed::Forever(*goal),
-        None => Missed::InTime(course.unreached(space, &goals)?),
+    let misses: Vec<_> =
+        goals.iter().filter_map(|goal| Some((*goal, judge_goal(space, &graph, *goal).1?))).collect();
+    let Some((goal, miss)) = misses.first().cloned() else {
+        let missing = course.unreached(space, &goals);
+        return (course.is_given_up && !missing.is_empty()).then_some(Ending::GivenUp(missing, None));
     };
-    Some(FairRun { graph, events: course.events, steps: course.steps, missed, miss: proved.map(|it| it.1) })
+    let (lasso, panic) = &miss;
+    let timers =
+        if lasso.cycle.is_empty() { 0 } else { graph.states().map(Calm::timer_count).max().unwrap_or(0) };
+    let has_ties =
+        timers > 1 && lasso.cycle.contains(&TICK) && !space.settings.is_timed && !space.settings.has_expires;
+    // Random timeouts may break a tie. A timer may end a cycle that takes no time. And a message that was left out may be
+    // the one that the goal needs.
+    let is_doubtful =
+        panic.is_none() && (has_ties || timers > 0 && !lasso.cycle.contains(&TICK) || course.has_merged);
+    let missed = Box::new(MissedGoal { goal, graph, miss, has_ties });
+    let goals = misses.iter().map(|(goal, _)| *goal).collect();
+    Some(if is_doubtful { Ending::GivenUp(goals, Some(missed)) } else { Ending::Missed(missed) })
 }
 
 impl Course {
     fn new(goals: usize) -> Self {
         Self {
-            events: Vec::new(),
             steps: 0,
             ticks: 0,
             options: 0,
@@ -154,6 +157,8 @@ impl Course {
             last_false: vec![None; goals],
             is_settled: false,
             is_given_up: false,
+            has_merged: false,
+            breach: None,
         }
     }
 
@@ -175,7 +180,6 @@ impl Course {
         }
         self.is_settled |= is_settled;
         let limit = if space.settings.is_by_past { MAX_STATES_BY_PAST } else { MAX_STATES };
-        let limit = if self.ticks < MIN_TICKS { 10 * limit } else { limit };
         self.is_given_up |= !self.is_settled
             && (self.steps >= limit || self.options > MAX_OPTIONS || calm::is_beyond(space, state));
         self.steps += 1;
@@ -183,36 +187,48 @@ impl Course {
 
     /// Adds the edges of a state.
     fn go_on(&mut self, space: &Space, state: &Calm, schedule: u8, next: &mut Vec<(Happens, Calm)>) {
-        if self.is_settled || self.is_given_up {
+        if self.is_settled || self.is_given_up || self.breach.is_some() {
             return next.push((SILENT, Calm::unexplored()));
         }
         // Half of the schedules keep their priorities, because many cycles need the same order in every round.
         let salt = mix(schedule.into(), if schedule & 8 == 0 { 0 } else { self.steps as u64 });
         let mut options = Vec::new();
-        calm::go_on(space, state, &mut |happens, _| {
+        calm::go_on(space, state, false, &mut |happens, _| {
             options.push((priority(space, state, happens, options.len(), salt), options.len()));
         });
         self.options += options.len();
         let chosen = options.iter().min().map(|(_, place)| *place);
         let is_draw = !calm::draws(space, state).is_empty();
-        calm::go_on(space, state, &mut |happens, after| {
+        calm::go_on(space, state, false, &mut |happens, after| {
             let is_chosen = chosen == Some(next.len());
             self.ticks += usize::from(is_chosen && happens == TICK);
-            if is_chosen && self.events.len() + 1 == self.steps && self.steps <= STEPS_SHOWN {
-                self.events.push(happens);
+            if !is_chosen && !is_draw {
+                return next.push((happens, Calm::unexplored()));
             }
-            next.push((happens, if is_chosen || is_draw { after() } else { Calm::unexplored() }));
+            let after = after();
+            if ![TICK, SILENT].contains(&happens) {
+                self.note_step(space, state, happens, &after);
+            }
+            next.push((happens, after));
         });
     }
 
-    /// A goal that was missing towards the end of a run that was given up.
-    fn unreached(&self, space: &Space, goals: &[usize]) -> Option<usize> {
+    fn note_step(&mut self, space: &Space, before: &Calm, stimulus: u32, after: &Calm) {
+        self.has_merged |= calm::has_merged(space, before, stimulus, after);
+        let step = space.step_of(before.cells[space.node_of(stimulus).index()], stimulus);
+        if let Some(cause) = calm::breach(space, step) {
+            self.breach.get_or_insert((before.clone(), stimulus, cause));
+        }
+    }
+
+    /// The goals that were missing towards the end of the run.
+    fn unreached(&self, space: &Space, goals: &[usize]) -> Vec<usize> {
         let is_recent = |step: usize| step >= self.steps / 2;
         let is_missing = |(place, goal): &(usize, &usize)| match space.settings.goals[**goal].1 {
             How::Eventually => !self.last_true[*place].is_some_and(is_recent),
             How::AtLast => self.last_false[*place].is_some_and(|(step, _)| is_recent(step)),
         };
-        goals.iter().enumerate().find(is_missing).map(|(_, goal)| *goal).filter(|_| self.is_given_up)
+        goals.iter().enumerate().filter(is_missing).map(|(_, goal)| *goal).collect()
     }
 }
 

@@ -1,15 +1,20 @@
 //! Reconstructs the run behind a missed goal, with the nodes' own names.
 
+use std::time::Duration;
+
 use althing::node::NodeSet;
 
-use super::calm::{Calm, End, Happens, SILENT, TICK};
+use super::calm::{Breach, Calm, End, Happens, SILENT, TICK};
 use super::graph::Reductions;
 use super::runs::Runs;
 use super::{LivenessCheck, Miss};
+use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
 use crate::search::towards::run_to;
+use crate::search::watch::Watcher;
 use crate::space::Space;
 use crate::space::state::{Action, State};
+use crate::trace::annotation::{EVIDENCE, IS_DOWN, OF_GOAL};
 use crate::trace::{Trace, describe_event};
 use crate::verify::liveness::{calm, judge_goal};
 
@@ -19,6 +24,9 @@ const ROUNDS: usize = 8;
 
 /// How many timers of a node that is down may expire in one tick of a story.
 const MAX_DEADLINES: usize = 64;
+
+/// A story may take twice as long as its check has, and this much more, even if that exceeds the time limit.
+const EXTRA_TIME: Duration = Duration::from_secs(2);
 
 /// How many lost messages a story names.
 const NAMED_LOSSES: usize = 6;
@@ -33,13 +41,25 @@ impl LivenessCheck<'_> {
             calm::ends_in(space, state).find(|end| calm::represented_end(space, end.clone()) == wanted)
         };
         let is_there = |state: &State| end_in(state).is_some();
-        let limits = Limits { watch: None, ..watcher.remaining() };
-        let (before, state) = run_to(space, &is_there, &limits)?;
+        let limits = watcher.remaining();
+        let time = limits.time.map(|left| left.max(2 * watcher.elapsed() + EXTRA_TIME));
+        let limits = Limits { time, ..limits };
+        let (before, state) = run_to(space, &is_there, &Limits { watch: None, ..limits.clone() })?;
         // From here on with the nodes' own names.
-        let every_message = Reductions { merges_firsts: true, drops_stale: false };
-        let graph = self.calm_graph(&[end_in(&state)?], every_message, &mut || false).ok()?;
+        let every_message = Reductions { merges_firsts: true, drops_stale: false, assumes_rest: true };
+        let watcher = Watcher::new(space, &limits);
+        let graph = LivenessCheck::new(space, &watcher)
+            .calm_graph(&[end_in(&state)?], every_message, &mut || false)
+            .ok()?;
         tell(space, (before, state), &graph, judge_goal(space, &graph, goal).1?, goal)
     }
+}
+
+/// Stands in for the story of a goal that a search has found to be violated, if a limit has kept it from telling how.
+pub(crate) fn untold_miss(space: &Space, goal: &str) -> Trace {
+    let cause =
+        "is missed, but a limit was reached before the run was reconstructed; verify_liveness() shows it";
+    space.trace(&[], goal).because(&format!("{OF_GOAL}{cause}"))
 }
 
 /// The story of a miss in this graph, after the actions in `before` have led to the state where faults end.
@@ -57,9 +77,9 @@ pub(super) fn tell(
     space.rehearse(&before).ok()?;
     cause.extend(space.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
     if let Some(panic) = panic {
-        return Some(space.trace(&before, name).because(&format!("the goal {panic}\n{cause}")));
+        return Some(space.trace(&before, name).because(&format!("{OF_GOAL}{panic}\n{cause}")));
     }
-    cause = format!("the goal is missed although {cause}");
+    cause = format!("{OF_GOAL}is missed although {cause}");
     // The budgets that timers spend must run out, too.
     for _ in 0..ROUNDS + space.settings.budgets.finite() {
         let start = state.clone();
@@ -81,21 +101,67 @@ pub(super) fn tell(
     Some(space.trace(&before, name).because(&cause))
 }
 
-/// The story of a run that was given up after these events, without the goal.
-pub(super) fn tell_unreached(
+/// The story of a goal that schedules of these lengths have all missed. It shows these events of the first.
+pub(super) fn tell_evidence(
     space: &Space,
-    (mut before, mut state): (Vec<Action>, State),
-    (start, happens): (&Calm, &[Happens]),
+    before: (Vec<Action>, State),
+    fair_run: (&Calm, &[Happens]),
     goal: usize,
-    steps: usize,
+    lengths: &[usize],
 ) -> Option<Trace> {
-    let end = end_faults(space, (&mut before, &mut state), start)?;
-    tell_from(space, &mut state, start.up, happens, &mut before);
+    let (actions, end) = unfold(space, before, fair_run)?;
+    let (count, longest) = (lengths.len(), lengths.last()?);
     let cause = format!(
-        "{end}\nthe run was given up {steps} fair steps later, of which the first are shown\n\
-         no state has repeated, so a longer run may still reach the goal"
+        "{OF_GOAL}{EVIDENCE}, although {end}\n\
+         {count} schedules were tried from there, with random delays and timeouts and up to {longest} steps; the story \
+         shows how the first begins\n\
+         this is evidence, and no proof; if the goal needs more steps, raise that limit with Cluster::fair_steps"
     );
-    Some(space.trace(&before, space.settings.goals[goal].0).because(&cause))
+    Some(space.trace(&actions, space.settings.goals[goal].0).because(&cause))
+}
+
+/// The story of a run that begins with these events, and was given up without a verdict.
+pub(super) fn tell_undecided(
+    space: &Space,
+    before: (Vec<Action>, State),
+    fair_run: (&Calm, &[Happens]),
+    goal: usize,
+) -> Option<Trace> {
+    let (actions, end) = unfold(space, before, fair_run)?;
+    let cause = format!(
+        "{OF_GOAL}was not reached in time, although {end}\n\
+         no state has repeated, and not all schedules were tried, so another run may still reach the goal"
+    );
+    Some(space.trace(&actions, space.settings.goals[goal].0).because(&cause))
+}
+
+/// The story of a step that violates `Contract` after faults have ended.
+pub(super) fn tell_breach(
+    space: &Space,
+    before: (Vec<Action>, State),
+    start: &Calm,
+    breach: &Breach,
+) -> Option<Trace> {
+    let (actions, end) = unfold(space, before, (start, &breach.events))?;
+    let mut cause = format!(
+        "{}\n{end}\nfrom then on, timers expire whatever the budgets and the environment say",
+        breach.cause
+    );
+    if space.after(&actions).is_none_or(|last| space.is_true(CONTRACT, &last)) {
+        cause += "\nthe story ends before that step, because the run is too long or its messages don't fit into the network";
+    }
+    Some(space.trace(&actions, space.claims()[CONTRACT].name).because(&cause))
+}
+
+/// Adds the actions of a fair run, as far as they are possible in the space. Also returns how faults end.
+fn unfold(
+    space: &Space,
+    (mut actions, mut state): (Vec<Action>, State),
+    (start, happens): (&Calm, &[Happens]),
+) -> Option<(Vec<Action>, String)> {
+    let end = end_faults(space, (&mut actions, &mut state), start)?;
+    tell_from(space, &mut state, start.up, happens, &mut actions);
+    Some((actions, end))
 }
 
 /// Adds the actions that end the faults. Returns what no step shows.
@@ -127,7 +193,7 @@ fn told_end(space: &Space, start: &Calm, state: &State, steps: usize) -> String 
         _ => format!("faults end after step {steps}"),
     };
     for node in space.nodes().iter().filter(|node| !start.up.contains(*node)) {
-        text += &format!("\n{node} is down from then on");
+        text += &format!("\n{node}{IS_DOWN}");
     }
     let flight = &start.flight;
     let matters =
@@ -145,7 +211,7 @@ fn told_end(space: &Space, start: &Calm, state: &State, steps: usize) -> String 
 
 /// Turns what happens into actions, and moves on to the state after them. Leaves out what changes
 /// nothing: ticks in a cluster without windows, and messages that may have been dropped because they are dead.
-/// Returns `false` if it stops at a step that does not fit into its link.
+/// Returns `false` if it stops at a step that does not fit into its link, or at a message for which there was no room.
 fn tell_from(
     space: &Space,
     state: &mut State,
@@ -165,7 +231,10 @@ fn tell_from(
         let action = Action::Step(*stimulus);
         // With ordered links, even a message that changes nothing must make way for the next.
         if space.is_ordered() || !space.step(state, *stimulus).is_quiet {
-            let Some(next) = space.apply(state, action) else { return false };
+            let is_left_out = !space.is_ordered()
+                && space.behaviour.sender(*stimulus).is_some()
+                && !state.network.contains(*stimulus);
+            let Some(next) = space.apply(state, action).filter(|_| !is_left_out) else { return false };
             *state = next;
             actions.push(action);
         }

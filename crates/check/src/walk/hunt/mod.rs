@@ -5,11 +5,10 @@ mod occurred;
 mod report;
 
 pub use report::Hunt;
-#[cfg(feature = "cli")]
-pub(crate) use report::tell_unreached;
 
 use std::cmp::Reverse;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crate::base::limits::{Cut, Limits, Progress, memory_held};
@@ -21,9 +20,11 @@ use crate::space::digests::DIGEST;
 use crate::space::flaw::DECLARATION;
 use crate::space::live::LiveRun;
 use crate::space::settings::Settings;
-use crate::verify::caveats::{GOALS_UNCHECKED, common_caveats, endless_pasts, unchecked};
+use crate::verify::caveats::{GOALS_UNCHECKED, are_alike, common_caveats, endless_pasts, unchecked};
 use crate::verify::findings::Findings;
 use crate::verify::liveness::sample::asked_goals;
+use crate::verify::liveness::verdict::Verdict;
+use crate::verify::liveness::{INVARIANTS_UNCHECKED, untold_miss};
 use crate::verify::report::Status;
 use crate::verify::{blamed, declaration, flawed};
 use crate::walk::search::Sample;
@@ -35,6 +36,8 @@ use occurred::{Occurred, Round};
 const DEFAULT_TIME: Duration = Duration::from_secs(60);
 /// A search or a round of walks may take this long, or a quarter of the time so far.
 const SHORTEST_TURN: Duration = Duration::from_millis(100);
+/// A check of the goals that has begun may exceed the time limit by this much, so that its work is not lost.
+const OVERTIME: Duration = Duration::from_secs(30);
 /// Each round begins with a new space, so that memory does not grow.
 const WALKS_PER_ROUND: u64 = 32;
 /// If a hunt has searched all that was declared, but cannot do so for its goals, it takes at least this many walks.
@@ -52,6 +55,8 @@ struct Hunter {
     /// How long the fair runs have taken, and the walks before them.
     fair_time: Duration,
     walk_time: Duration,
+    /// Whether the first fair run after some walk had no verdict.
+    has_long_fair_runs: bool,
     rounds: usize,
     hunt: Hunt,
 }
@@ -69,12 +74,11 @@ impl Space {
     ///
     /// `Contract` is always checked, so a panic ends any hunt.
     ///
-    /// After a walk the faults end, and a fair run must reach the [liveness goals](crate::Cluster::eventually). A run that can
-    /// go on for ever without a goal is a counterexample. One that is given up before any state repeats is only
-    /// [reported](Hunt::unreached). Once all that was declared is searched, so are the goals.
+    /// After a walk the faults end, and [fair runs](crate::walk#the-goals) must reach the liveness goals. A goal that they miss
+    /// is reported as a counterexample. Once all that was declared is searched, so are the goals.
     ///
-    /// It never says that a property holds. Which counterexample comes first can depend on the speed of the machine, and shrinking
-    /// it can outlast the time limit. To look past a known bug, hunt for [one property or goal](Self::only).
+    /// It never says that a property holds. Which counterexample comes first can depend on the speed of the machine, and confirming
+    /// and shrinking it can outlast the time limit. To look past a known bug, hunt for [one property or goal](Self::only).
     pub fn hunt(&self, limits: &Limits) -> Hunt {
         let mut hunter =
             Hunter::new(self, &Limits { time: limits.time.or(Some(DEFAULT_TIME)), ..limits.clone() });
@@ -153,6 +157,7 @@ impl Hunter {
             occurred: Occurred::new(&space),
             fair_time: Duration::ZERO,
             walk_time: Duration::ZERO,
+            has_long_fair_runs: false,
             rounds: 0,
             space,
             hunt,
@@ -184,9 +189,22 @@ impl Hunter {
         let space = self.space.anew();
         let limits = self.limits();
         let findings = space.verify_liveness(&Limits { time: limits.time.map(|left| left / 2), ..limits });
-        let mut goals = findings.goals.iter().filter(|goal| self.hunt.goals.contains(&goal.name));
-        if let Some((name, trace)) = goals.find_map(|goal| Some((goal.name, goal.trace.clone()?))) {
-            self.hunt.counterexample = Some(blamed(&space, name, trace, self.watcher.elapsed()));
+        // The check also lists the goals that were not asked for, and anything else that it has found to be wrong.
+        let is_wanted = |name| self.hunt.goals.contains(&name) || !space.is_goal(name) && name != DIGEST;
+        let goals: Vec<_> = findings.goals.iter().filter(|goal| is_wanted(goal.name)).collect();
+        let violated =
+            goals.iter().rfind(|goal| goal.status == Status::Violated && !space.is_goal(goal.name));
+        if let Some(goal) = violated.or_else(|| goals.iter().find(|goal| goal.status == Status::Violated)) {
+            let trace = goal.trace.clone().unwrap_or_else(|| untold_miss(&space, goal.name));
+            let mut counterexample = blamed(&space, goal.name, trace, self.watcher.elapsed());
+            counterexample.caveats = findings.caveats.clone();
+            counterexample.caveats.retain(|caveat| caveat != INVARIANTS_UNCHECKED);
+            self.hunt.counterexample = Some(counterexample);
+        }
+        let trivial = goals.iter().filter(|goal| goal.status == Status::Holds && goal.missing == 0);
+        self.note(trivial.map(|goal| format!("the goal {} is never false, so it shows nothing", goal.name)));
+        if !matches!(findings.cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
+            self.note(findings.caveats.iter().filter(|caveat| *caveat != INVARIANTS_UNCHECKED).cloned());
         }
         self.hunt.has_searched_goals = findings.cut.is_none();
         self.hunt.has_searched_goals
@@ -233,9 +251,8 @@ impl Hunter {
 
     fn walk(&mut self) {
         // The pasts of foreign nodes never repeat, so only a digest can show that a goal is missed for ever.
-        let seeks_cycle = self.space.settings.digests.is_some()
-            && !self.hunt.unreached.is_empty()
-            && self.rounds.is_multiple_of(2);
+        let seeks_cycle =
+            self.space.settings.digests.is_some() && self.has_long_fair_runs && self.rounds.is_multiple_of(2);
         let space = &if seeks_cycle { self.space.anew() } else { self.space.without_digests() };
         self.rounds += 1;
         if let Err(flaw) = misnamed(space).and_then(|()| declaration::misdeclared(space)) {
@@ -266,6 +283,9 @@ impl Hunter {
         let met = space.claims().iter().zip(&sample.found).filter(|(_, way)| way.is_some());
         met.for_each(|(claim, _)| self.hunt.unwitnessed.retain(|name| *name != claim.name));
         self.occurred.add_round(space, &round);
+        if !seeks_cycle {
+            self.note(super::caveats(space));
+        }
         self.count(&sample.progress);
     }
 
@@ -286,17 +306,22 @@ impl Hunter {
         let end = self.watcher.elapsed();
         self.walk_time += end - start;
         // A fair run that never settles takes as long as many walks, which must not starve the invariants.
-        let has_time = self.hunt.unreached.is_empty() || self.fair_time <= self.walk_time;
+        let has_time = !self.has_long_fair_runs || self.fair_time <= self.walk_time;
         if self.hunt.goals.is_empty() || sample.is_cut() || !has_time {
             return Ok(());
         }
-        let is_late = || self.watcher.limits.time.is_some_and(|time| self.watcher.elapsed() >= time);
-        walk.check_goals(seed, &is_late)?;
-        if walk.unreached().is_some_and(|goal| self.hunt.unreached.iter().all(|it| it.property != goal)) {
-            let trace = walk.tell_unreached(&is_late);
-            self.hunt.unreached.extend(trace);
-        } else {
-            self.fair_time += self.watcher.elapsed() - end;
+        let Limits { time, interrupt, .. } = &self.watcher.limits;
+        let is_stopped = || {
+            time.is_some_and(|time| self.watcher.elapsed().saturating_sub(time) >= OVERTIME)
+                || interrupt.as_ref().is_some_and(|interrupt| interrupt.load(Ordering::Relaxed))
+        };
+        walk.check_goals(seed, &is_stopped)?;
+        self.fair_time += self.watcher.elapsed() - end;
+        self.has_long_fair_runs |= walk.verdict() != Some(Verdict::Passed);
+        // A round with digests only looks for cycles. The other rounds try the random schedules.
+        let is_new = |goal| self.hunt.unreached.iter().all(|trace| trace.property != goal);
+        if space.settings.digests.is_none() && walk.unreached().is_some_and(is_new) {
+            self.hunt.unreached.extend(walk.unreached_trace());
         }
         Ok(())
     }
@@ -310,7 +335,7 @@ impl Hunter {
 
     fn note(&mut self, caveats: impl IntoIterator<Item = String>) {
         for caveat in caveats {
-            if !self.hunt.caveats.contains(&caveat) {
+            if !self.hunt.caveats.iter().any(|known| are_alike(known, &caveat)) {
                 self.hunt.caveats.push(caveat);
             }
         }

@@ -53,10 +53,10 @@ impl Hunt {
         &self.unused_events
     }
 
-    /// For each goal that a fair run has not reached in time, one such run. Its `property` is the goal.
+    /// For each goal on which the hunt has no verdict, the beginning of a run that has not reached it. Its `property` is the goal.
     ///
-    /// It is no [counterexample](Self::counterexample), because no state has repeated, and a longer run may reach the goal. The
-    /// states of [foreign](crate::foreign) nodes without a digest never repeat, so most of their liveness bugs show here.
+    /// That happens only if the hunt was interrupted, or ran far over its time, while it tried
+    /// [random schedules](crate::walk#the-goals). If none of those reaches a goal, that is a [counterexample](Self::counterexample).
     pub fn unreached(&self) -> &[Trace] {
         &self.unreached
     }
@@ -112,7 +112,7 @@ impl fmt::Display for Hunt {
 }
 
 /// A trace would print as a violation.
-pub(crate) fn tell_unreached(trace: &Trace) -> String {
+fn tell_unreached(trace: &Trace) -> String {
     format!(
         "{} was not reached in time, which proves nothing:\n\n{}",
         trace.property,

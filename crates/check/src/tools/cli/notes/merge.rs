@@ -29,6 +29,11 @@ impl<'a> Noted<'a> {
     pub(crate) fn new<R>(model: &'a Model, profile: &'a str, findings: &'a Findings<R>) -> Self {
         Self { model, profile, caveats: &findings.caveats, coverage: &findings.coverage }
     }
+
+    /// What all walks of a model have left out.
+    pub(crate) fn of_walks(model: &'a Model, caveats: &'a [String]) -> Self {
+        Self { model, profile: "walks", caveats, coverage: &[] }
+    }
 }
 
 #[derive(PartialEq, Debug)]

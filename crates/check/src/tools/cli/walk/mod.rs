@@ -10,13 +10,14 @@ use clap::Args;
 use crate::space::Space;
 use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
+use crate::tools::cli::notes::NoteArgs;
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::parallel::in_order;
 use crate::tools::cli::session::{LimitArgs, Session, progress_bar};
 use crate::tools::cli::verdict::Verdict;
 use crate::tools::cli::{Program, selection};
 use crate::tools::model::{Model, Mutant};
-use crate::walk::{Kind, Walk, tell_unreached};
+use crate::walk::{Kind, Walk};
 use print::Summary;
 use seeds::{Seeds, Shard};
 
@@ -26,8 +27,9 @@ the model has any, and divides the walk into phases. Each phase leaves out some 
 allows, and makes others frequent: nodes crash, timers expire late, and the network loses, repeats and delays
 messages or is cut in two. A walk ends early if nothing can change any more.
 
-Then the faults end, and one fair run must reach the liveness goals, if the cluster has any. A run that can go on
-for ever without a goal is a violation. One that is given up before any state repeats only gets a note.
+Then the faults end, and a fair run must reach the liveness goals, if the cluster has any. A run that can go on
+for ever without a goal is a violation. If the run has no verdict, 73 schedules with random delays and timeouts
+start from the same state. If none of them reaches the goal, that counts as a violation too, but it is no proof.
 
 The same seed and options always give the same walk. Long walks get slower, so rather take more seeds.
 
@@ -44,7 +46,7 @@ pub(crate) struct WalkArgs {
     /// Take only one part of the seeds: 2/5 takes every fifth, beginning with the second
     #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true, value_parser = Shard::parse)]
     shard: Shard,
-    /// Most steps of a walk
+    /// Most steps of a walk. Ticks of time in a row count as one
     #[arg(long, value_name = "N", default_value_t = 1000)]
     steps: usize,
     /// Fix these bounds. Each seed draws the others
@@ -57,6 +59,8 @@ pub(crate) struct WalkArgs {
     mutant: Option<String>,
     #[command(flatten)]
     limits: LimitArgs,
+    #[command(flatten)]
+    notes: NoteArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -86,8 +90,7 @@ struct Walked {
     transitions: Vec<(&'static str, usize)>,
     /// The invariant or the goal that is violated.
     violated: Option<&'static str>,
-    /// The goal that was not reached in time.
-    unreached: Option<&'static str>,
+    caveats: Vec<String>,
 }
 
 pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, CommandError> {
@@ -119,7 +122,7 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, Command
     in_order(seeds.saturating_mul(courses.len() as u64), session.threads(), &stop, walk, receive, look)?;
     bar.finish_and_clear();
     if !args.output.json {
-        summary.print()?;
+        summary.print(&args.notes)?;
     }
     Ok(summary.verdict())
 }
@@ -166,12 +169,12 @@ impl Course<'_> {
             course: 0,
             seed,
             bounds,
-            steps: walk.actions().len(),
+            steps: walk.steps(),
             faults: taken(Kind::is_fault),
             crashes: taken(Kind::is_crash),
             transitions: walk.transitions().collect(),
             violated,
-            unreached: walk.unreached(),
+            caveats: walk.caveats(),
         }))
     }
 
@@ -194,16 +197,11 @@ impl Course<'_> {
         let (bounds, space) = self.draw(walked.seed, args)?;
         let title = selection::titled(&format!("{}, seed {}", self.name(), walked.seed), self.model, &bounds);
         let mut walk = Walk::new(&space);
-        let Err(violation) = walk.wander(walked.seed, args.steps, || false) else {
-            if let Some(trace) = walk.unreached_trace() {
-                writeln!(stdout(), "{title}: {}\n", tell_unreached(&trace))?;
-            }
-            return Ok(());
-        };
+        let Err(violation) = walk.wander(walked.seed, args.steps, || false) else { return Ok(()) };
         let trace = with_origin(&violation.trace(&space), self.model, &bounds, self.mutant);
         let mutant = self.mutant.map(|mutant| mutant.name);
         let name = format!("{}-{}", self.name(), walked.seed);
-        let header = match space.is_goal(violation.property) {
+        let header = match space.is_goal(violation.property) || violation.is_in_fair_run(&space) {
             true => self.model.endless_header(&bounds, mutant),
             false => self.model.header(&bounds, mutant),
         };

@@ -7,26 +7,30 @@ use serde_json::{Value, json};
 
 use super::{Course, Walked};
 use crate::tools::cli::error::CommandError;
+use crate::tools::cli::notes::{NoteArgs, Noted};
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::table::{right, table};
 use crate::tools::cli::verdict::Verdict;
+use crate::verify::caveats::are_alike;
 
 impl Course<'_> {
     /// The line of a walk. It depends on nothing but the model, the seed and the options that change the walk.
     pub(super) fn to_json(self, walked: &Walked) -> Value {
         json!({
-                   "model": self.model.name,
-                   "mutant": self.mutant.map(|mutant| mutant.name),
-                   "seed": walked.seed,
-                   "bounds": walked.bounds,
-                   "steps": walked.steps,
-                   "faults": walked.faults,
-                   "crashes": walked.crashes,
-                   "transitions": walked.transitions.iter().copied().collect::<BTreeMap<_, _>>(),
-                   "property": walked.violated,
-                   "unreached": walked.unreached,
-        "ok": walked.violated.is_none(),
-               })
+            "model": self.model.name,
+            "mutant": self.mutant.map(|mutant| mutant.name),
+            "seed": walked.seed,
+            "bounds": walked.bounds,
+            "steps": walked.steps,
+            "faults": walked.faults,
+            "crashes": walked.crashes,
+            "transitions": walked.transitions.iter().copied().collect::<BTreeMap<_, _>>(),
+            "property": walked.violated,
+            // A released field. A walk that ends has a verdict on its goals.
+            "unreached": Value::Null,
+            "caveats": walked.caveats,
+            "ok": walked.violated.is_none(),
+        })
     }
 }
 
@@ -46,8 +50,8 @@ struct Total<'a> {
     transitions: BTreeMap<&'static str, usize>,
     /// The seeds that violate each property.
     violated: BTreeMap<&'static str, BTreeSet<u64>>,
-    /// The seeds after which each goal was not reached in time.
-    unreached: BTreeMap<&'static str, BTreeSet<u64>>,
+    /// One of each kind.
+    caveats: Vec<String>,
 }
 
 impl<'a> Summary<'a> {
@@ -60,12 +64,12 @@ impl<'a> Summary<'a> {
             crashes: 0,
             transitions: BTreeMap::new(),
             violated: BTreeMap::new(),
-            unreached: BTreeMap::new(),
+            caveats: Vec::new(),
         };
         Self { seeds, totals: courses.iter().map(total).collect() }
     }
 
-    /// Returns whether this walk is the first of its course to violate its property, or to leave its goal unreached.
+    /// Returns whether this walk is the first of its course to violate its property.
     pub(super) fn add(&mut self, walked: &Walked) -> bool {
         let total = &mut self.totals[walked.course];
         total.walks += 1;
@@ -75,11 +79,13 @@ impl<'a> Summary<'a> {
         for (name, times) in &walked.transitions {
             *total.transitions.entry(name).or_default() += times;
         }
-        let seeds = match (walked.violated, walked.unreached) {
-            (Some(property), _) => total.violated.entry(property).or_default(),
-            (None, Some(goal)) => total.unreached.entry(goal).or_default(),
-            (None, None) => return false,
-        };
+        for caveat in &walked.caveats {
+            if !total.caveats.iter().any(|known| are_alike(known, caveat)) {
+                total.caveats.push(caveat.clone());
+            }
+        }
+        let Some(property) = walked.violated else { return false };
+        let seeds = total.violated.entry(property).or_default();
         seeds.insert(walked.seed);
         seeds.len() == 1
     }
@@ -88,8 +94,8 @@ impl<'a> Summary<'a> {
         self.totals.iter().map(|total| total.verdict(self.seeds)).max().unwrap_or(Verdict::Good)
     }
 
-    /// Prints a table, the seeds with violations, and the transitions that no walk took.
-    pub(super) fn print(&self) -> Result<(), CommandError> {
+    /// Prints a table, the seeds with violations, the transitions that no walk took, and the notes.
+    pub(super) fn print(&self, notes: &NoteArgs) -> Result<(), CommandError> {
         let mut table = table(["model", "walks", "steps", "faults", "crashes", "verdict"]);
         for total in &self.totals {
             table.add_row([
@@ -112,9 +118,6 @@ impl<'a> Summary<'a> {
             for (property, seeds) in &total.violated {
                 writeln!(out, "{name}: {property} is violated by {}", listed(seeds))?;
             }
-            for (goal, seeds) in &total.unreached {
-                writeln!(out, "{name}: {goal} was not reached in time after {}", listed(seeds))?;
-            }
             if total.walks > 0 && total.steps == 0 {
                 writeln!(out, "{name}: no walk took a step, so only the initial state was checked")?;
             }
@@ -124,7 +127,8 @@ impl<'a> Summary<'a> {
                 writeln!(out, "{name}: no walk took these transitions: {}", untaken.join("; "))?;
             }
         }
-        Ok(())
+        let noted = self.totals.iter().map(|total| Noted::of_walks(total.course.model, &total.caveats));
+        Ok(notes.tell_notes(&noted.collect::<Vec<_>>())?)
     }
 }
 

@@ -55,6 +55,24 @@ pub(super) fn exceeds_links(bounds: Bounds, message: &Message) -> bool {
     matches!(message, Message::Session(session::Message::Welcome { link, .. }) if *link > most)
 }
 
+/// The inputs before the initial state, each with its node.
+pub(super) fn prologue(bounds: Bounds) -> Vec<(NodeId, Input)> {
+    let manager = NodeId::default();
+    let mut inputs = Vec::new();
+    // The greetings arrive after the first event. If that is in vain, the contractors share the first auction.
+    inputs.extend(bounds.reliable.then(|| (manager, remove("none"))));
+    inputs.extend(TASKS[..bounds.jobs.into()].iter().map(|task| (manager, submit(bounds, task))));
+    if bounds.busy && bounds.prefetches {
+        let queued = bounds.jobs.saturating_sub(bounds.capacity);
+        inputs.push((NodeId::outside(1), Node::Session(session::Input::Prefetch(queued.into()))));
+    }
+    let auctions = if bounds.busy { bounds.jobs } else { bounds.working.into() };
+    for number in (1..=auctions.into()).map(TaskId::new) {
+        inputs.extend(bounds.contractors().map(|node| (node, early_bid(bounds, number, node))));
+    }
+    inputs
+}
+
 pub(super) fn submit(bounds: Bounds, task: &str) -> Input {
     Node::Manager(match NonZeroU32::new(bounds.limit.into()).filter(|_| task == TASKS[0]) {
         Some(limit) => ManagerInput::SubmitWithLimit(task[..1].into(), task.into(), limit),
@@ -72,11 +90,12 @@ pub(super) fn bid(attempt: TaskId, node: NodeId) -> Input {
     Node::Contractor(ContractorInput::Bid(attempt, Some(Money::new(cost.into()))))
 }
 
-pub(super) fn first_bid(bounds: Bounds, node: NodeId) -> Input {
+/// `number` is the question of a session, or else the attempt.
+fn early_bid(bounds: Bounds, number: TaskId, node: NodeId) -> Input {
     if bounds.has_session(node) {
-        answer(ContractorInput::Bid(TaskId::new(1), Some(Money::new(node.get().into()))))
+        answer(ContractorInput::Bid(number, Some(Money::new(node.get().into()))))
     } else {
-        bid(TaskId::new(1), node)
+        bid(number, node)
     }
 }
 

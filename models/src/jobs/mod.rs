@@ -10,6 +10,8 @@
 //! - **Long runs.** With `reliable=1`, each message arrives once and no lease expires, so that a search gets through up
 //!   to twelve auctions.
 //! - **Sessions.** `sessions` contractors have a session instead of a disk, and a crash ends them for good.
+//! - **Two of everything.** A loop that handles only its first element is right as long as there is no second one. So with
+//!   `busy=1`, a session already runs or queues several jobs when its lease ends, its link breaks or it leaves.
 //!
 //! # What it leaves out
 //!
@@ -40,7 +42,7 @@ use althing_check::bounds::{BoundsError, Key};
 use althing_check::{Cluster, Faults, Model, Network, Space, Tamper, bounds, surroundings};
 use serde::{Deserialize, Serialize};
 
-use environment::{allows, choices, exceeds_attempts, exceeds_links, first_bid, remove, submit, window};
+use environment::{allows, choices, exceeds_attempts, exceeds_links, prologue, window};
 use guest::Guest;
 use manager::Manager;
 use mutants::Broken;
@@ -79,14 +81,19 @@ bounds! {
         prefetches: bool = Key::new("1: sessions may prefetch an award", 0, 1, 0),
         enrols: bool = Key::new("1: each start of the manager may give out a node", 0, 1, 0),
         losses: u8 = Key::new("messages that are lost although the network is `reliable`", 0, 2, 0),
+        busy: bool = Key::new("1: with `working`, sessions have bid for all jobs; with `prefetches`, the first one queues the rest", 0, 1, 0),
         goals: bool = Key::new("for liveness: 1: once faults end, contractors bid, and work for longer than a lease", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: no bound stops a timer or an attempt", 0, 1, 0),
     }
 }
 
 impl Bounds {
+    fn contractors(self) -> impl Iterator<Item = NodeId> {
+        (1..=self.contractors.into()).map(NodeId::outside)
+    }
+
     fn sessions(self) -> impl Iterator<Item = NodeId> {
-        (1..=self.contractors.into()).map(NodeId::outside).filter(move |node| self.has_session(*node))
+        self.contractors().filter(move |node| self.has_session(*node))
     }
 
     fn has_session(self, node: NodeId) -> bool {
@@ -133,20 +140,15 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
     if bounds.sessions > bounds.contractors {
         return Err(BoundsError::Contradiction("there cannot be more sessions than contractors"));
     }
-    let contractors = (1..=bounds.contractors.into()).map(NodeId::outside);
+    if bounds.busy && (!bounds.working || bounds.sessions < bounds.contractors) {
+        return Err(BoundsError::Contradiction("busy needs working=1, and a session for each contractor"));
+    }
     let role =
         |node| if bounds.has_session(node) { Node::Session } else { Node::Contractor }((node, bounds, rules));
-    let configs = contractors.clone().map(role);
-    let submissions =
-        TASKS[..bounds.jobs.into()].iter().map(|task| (NodeId::default(), submit(bounds, task)));
-    // The greetings arrive after the first event. If that is in vain, the contractors share the first auction.
-    let pause = bounds.reliable.then(|| (NodeId::default(), remove("none")));
-    let bids = contractors.map(|node| (node, first_bid(bounds, node))).filter(|_| bounds.working);
+    let configs = bounds.contractors().map(role);
     let mut cluster = Cluster::new([Node::Manager((bounds, rules))].into_iter().chain(configs))
         .tamper(tamper)
-        .prologue(
-            pause.into_iter().chain(submissions).chain(bids).map(|(node, input)| (node, Event::Input(input))),
-        )
+        .prologue(prologue(bounds).into_iter().map(|(node, input)| (node, Event::Input(input))))
         .choices(
             move |node| if bounds.goals { liveness::willing(bounds, node) } else { choices(bounds, node) },
         )

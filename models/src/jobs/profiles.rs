@@ -27,6 +27,10 @@ pub(super) const MARKET: Bounds = Bounds { sessions: 2, jobs: 2, passes: false, 
 pub(super) const BY_LOAD: Bounds =
     Bounds { loads: true, capacity: 2, results: false, questions: 4, ..MARKET };
 const ALONE: Bounds = Bounds { contractors: 1, sessions: 1, ..MARKET };
+/// One session works on two jobs.
+pub(super) const BUSY: Bounds =
+    Bounds { busy: true, jobs: 2, capacity: 2, attempts: 2, results: false, ..SESSION };
+const RECONNECTS: Bounds = Bounds { reliable: true, disconnects: true, links: 2, results: true, ..BUSY };
 
 pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("from-the-start", FROM_THE_START),
@@ -109,6 +113,38 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
         "prefetch-limit",
         Bounds { prefetches: true, limit: 2, setbacks: true, attempts: 3, questions: 3, ..ALONE },
     ),
+    // Each of the rest gives a second element to some loop. `models/bugs/collections.txt` has the bugs that need them.
+    ("busy", BUSY),
+    ("busy-rejoins", Bounds { links: 2, ..BUSY }),
+    ("busy-reconnects", RECONNECTS),
+    (
+        "busy-removed",
+        Bounds { reliable: true, claims: 2, replaces: true, removes: true, leaves: true, ..BUSY },
+    ),
+    (
+        "prefetch-two",
+        Bounds {
+            prefetches: true,
+            capacity: 1,
+            jobs: 3,
+            attempts: 3,
+            questions: 3,
+            leaves: true,
+            ..RECONNECTS
+        },
+    ),
+    ("both-kinds-crash", Bounds { sessions: 1, jobs: 1, crashes: 1, prices: true, results: false, ..MARKET }),
+    ("two-stale-bids", Bounds { jobs: 3, attempts: 3, questions: 6, ..BY_LOAD }),
+    ("two-unwanted-jobs", Bounds { passes: true, leaves: true, results: false, attempts: 1, ..MARKET }),
+    (
+        "two-overdue-bids",
+        Bounds { jobs: 3, setbacks: true, results: false, attempts: 1, questions: 3, ..ALONE },
+    ),
+    (
+        "two-withdrawn-offers",
+        Bounds { replaces: true, setbacks: true, results: false, attempts: 1, ..RIVALS },
+    ),
+    ("two-open-auctions", Bounds { contractors: 3, jobs: 2, results: false, ..RIVALS }),
 ];
 
 pub(super) const FULL: &[(&str, Bounds)] = &[

@@ -72,6 +72,7 @@ fn expected_in_sessions(bounds: Bounds) -> Vec<&'static str> {
             bounds.leaves && bounds.contractors == bounds.sessions && bounds.attempts < ATTEMPTS_OF_WALKS,
         ),
         ("contractor leaves", bounds.leaves),
+        ("lease ends for two jobs", is_lossy && bounds.busy && bounds.capacity > 1 && bounds.jobs > 1),
         ("queued work starts", bounds.prefetches && bounds.reliable && bounds.results && bounds.jobs > 1),
     ];
     transitions.into_iter().filter(|(_, occurs)| *occurs).map(|(name, _)| name).collect()
@@ -89,7 +90,10 @@ pub(super) fn name(step: &Step<'_, Node>) -> &'static str {
 
 fn of_session(step: &Step<'_, Node>, event: &Event<Node>) -> &'static str {
     let starts = outputs(step.performed).any(|it| matches!(it, Node::Session(ContractorOutput::Start(..))));
+    let stops =
+        outputs(step.performed).filter(|output| matches!(output, Node::Session(ContractorOutput::Stop(_))));
     match event {
+        Event::Timer(_) if stops.count() > 1 => "lease ends for two jobs",
         Event::Input(Node::Session(Input::Leave | Input::GiveBack)) => "contractor leaves",
         Event::Input(_) if starts => "queued work starts",
         _ => "other",

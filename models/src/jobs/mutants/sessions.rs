@@ -1,19 +1,21 @@
 //! Deliberate bugs of sessions, of bids ahead, and of limits.
 
+use std::mem::replace;
+
 use althing::Op;
 use althing::contract_net::jobs::session::{self, Order};
-use althing::contract_net::jobs::{JobManager, Message, Timer};
+use althing::contract_net::jobs::{ContractorOutput, JobManager, Message, Timer};
 use althing::machine::WriteOf;
 use althing_check::Tamper;
 
 use super::{Broken, Mutant};
 use crate::effects::without;
-use crate::jobs::profiles::{BY_LOAD, LIMITED, MARKET, SESSION, SESSION_RIVALS};
+use crate::jobs::profiles::{BUSY, BY_LOAD, LIMITED, MARKET, SESSION, SESSION_RIVALS};
 use crate::jobs::{Bounds, Node};
 
 type Write = WriteOf<JobManager>;
 
-pub(in crate::jobs) const MUTANTS: [Mutant; 14] = [
+pub(in crate::jobs) const MUTANTS: [Mutant; 15] = [
     Mutant::of_rules(
         "jobs-equal-session-leases",
         "the manager's lease of a session is as long as the contractor's",
@@ -132,7 +134,23 @@ pub(in crate::jobs) const MUTANTS: [Mutant; 14] = [
         "LeavesNothingBehind",
         Bounds { leaves: true, contractors: 1, sessions: 1, ..MARKET },
     ),
+    Mutant::of_host(
+        "jobs-stop-only-one",
+        "at the end of a session's lease, only the first of its jobs is stopped",
+        || Tamper { performs: stops_only_one, ..Tamper::default() },
+        "EndsForCause",
+        BUSY,
+    ),
 ];
+
+fn stops_only_one(mut ops: Vec<Op<Node>>) -> Vec<Op<Node>> {
+    let mut has_stopped = false;
+    ops.retain(|op| {
+        !matches!(op, Op::Output(Node::Session(ContractorOutput::Stop(_))))
+            || !replace(&mut has_stopped, true)
+    });
+    ops
+}
 
 fn hides_awards(mut ops: Vec<Op<Node>>) -> Vec<Op<Node>> {
     for op in &mut ops {

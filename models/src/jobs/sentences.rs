@@ -67,7 +67,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "NobodyIsDelayed",
         "The manager ends every auction as soon as it can be decided, and runs a deadline for the \
-         outstanding bids of each responsive contractor with a session.",
+         outstanding bids of each responsive contractor with a session. One that has missed its deadline \
+         gets a new one only after it has caught up.",
     ),
     (
         "LimitsHold",
@@ -86,7 +87,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "IdentitiesAreNew",
-        "The manager never hands out the same node id or connection id twice, even after a restart.",
+        "The manager never hands out the same node id or connection id twice, even after a restart, and \
+         skips the ids of contractors with a disk.",
     ),
     (
         "LeavesNothingBehind",
@@ -96,7 +98,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "BidsAreFaithful",
         "A contractor with a free slot asks its application about each new offer, sends exactly the \
-         application's bid, and honours it without exceeding its capacity.",
+         application's bid, and honours it without exceeding its capacity; work that is still stopping \
+         takes a slot.",
     ),
     (
         "BacksOff",

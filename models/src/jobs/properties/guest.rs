@@ -10,7 +10,7 @@ use althing::{Event, NodeId};
 use althing_check::Cell;
 
 use super::links::messages;
-use crate::effects::{STRANGER, event, outputs, try_step};
+use crate::effects::{STRANGER, event, outputs, sent, try_step};
 use crate::jobs::Node;
 use crate::jobs::guest::Guest;
 
@@ -106,6 +106,24 @@ pub(super) fn bids_are_faithful(step: &Step<'_, Node>, capacity: u8) -> bool {
     replies(step).all(|reply| if let Reply::Bid(_, cost) = reply { is_answer(cost) } else { true })
         && after.running.len() + after.stopping.len() <= capacity.into()
         && !(has_started && before.is_leaving)
+}
+
+/// Work whose award is over takes room until it has stopped, and only the contractor knows of it. So this grants the first
+/// lease of each new link on a copy, and reads the capacity that the manager would be told.
+pub(super) fn orphans_take_room(step: &Step<'_, Node>, capacity: u8) -> bool {
+    let Some((_, event, after)) = handled(step) else { return true };
+    let Some(in_force) = welcome(step, event) else { return true };
+    let orphans = after.stopping.iter().filter(|attempt| !in_force.contains(attempt)).count();
+    messages(step).all(|(manager, request)| {
+        let session::Message::Renew { number, link } = *request else { return true };
+        let grant = Message::Session(session::Message::Grant { number, link, revoked: Vec::new() });
+        let (_, ops) = try_step(after, Event::Message { from: manager, message: grant });
+        sent(&ops).all(|(_, message)| {
+            let Message::Session(session::Message::Replies { replies, .. }) = message else { return true };
+            let [Reply::Capacity(told, _)] = replies[..] else { return true };
+            told as usize + orphans == usize::from(capacity)
+        })
+    })
 }
 
 /// Work has the timer of a lease. A contractor either asks for a link or renews, and has at most one request pending.

@@ -1,6 +1,8 @@
 //! Follows the manager's side of the sessions: which messages count, and what it must answer.
 
 use std::collections::BTreeMap;
+use std::mem::replace;
+use std::num::NonZeroU32;
 
 use althing::clock::Timing;
 use althing::contract_net::TaskId;
@@ -118,6 +120,7 @@ impl Schedule {
                     Promise::IdentitiesAreNew,
                     *node > self.links.latest_node && node.server().is_err(),
                 );
+                self.require(Promise::IdentitiesAreNew, skips_taken_node(before, *node));
                 self.links.latest_node = *node;
             }
         }
@@ -130,7 +133,13 @@ impl Schedule {
             let (Op::Arm(Node::Manager(timer)) | Op::Disarm(Node::Manager(timer))) = op else { continue };
             let Timer::Session(session::Timer::Bids(node), _) = timer else { continue };
             let Some(link) = self.links.open.get_mut(node) else { continue };
-            link.is_timed = matches!(op, Op::Arm(_));
+            let was_timed = replace(&mut link.is_timed, matches!(op, Op::Arm(_)));
+            if link.is_timed && !was_timed {
+                self.require(
+                    Promise::NobodyIsDelayed,
+                    owes_only_new_bids(step, *node, &self.auctions.bidders[node]),
+                );
+            }
         }
         let are_timed = self.links.open.iter().all(|(node, link)| {
             let bidder = &self.auctions.bidders[node];
@@ -185,6 +194,12 @@ impl Schedule {
                 self.links
                     .open
                     .insert(from, Link { received: current.received + u64::from(is_new), ..current });
+                if is_new && matches!(replies[..], [Reply::Report(_, Report::Done { .. })]) {
+                    self.require(
+                        Promise::ResultsAreTaken,
+                        counts_as_second_reply(from, message, [before, after]),
+                    );
+                }
                 let replies = replies.iter().filter(|_| is_new);
                 return replies.filter_map(|reply| self.reply(step, from, reply, [before, after])).collect();
             }
@@ -279,6 +294,33 @@ impl Schedule {
             self.queue.forget_passes(node);
         }
     }
+}
+
+/// A contractor that has missed its deadline gets no new one until it has answered all the earlier offers.
+fn owes_only_new_bids(step: &Step<'_, Node>, node: NodeId, bidder: &Bidder) -> bool {
+    bidder.owed.iter().all(|owed| {
+        orders(step).any(|(to, order)| {
+            to == node && matches!(order, Order::Offer(number, _) | Order::AskAgain(number) if number == owed)
+        })
+    })
+}
+
+/// The contractors of the model have low numbers, so this lets one with a disk take the next node on a copy.
+fn skips_taken_node(manager: &Manager, next: NodeId) -> bool {
+    let (copy, _) =
+        try_step(manager, Event::Message { from: next, message: Message::Hello(NonZeroU32::MIN) });
+    let (_, ops) = try_step(&copy, Event::Input(ManagerInput::Enrol));
+    outputs(&ops).any(|output| matches!(output, ManagerOutput::Enrolled(node) if *node > next))
+}
+
+/// The contractors of the model send each reply in a batch of its own. So this repeats the step on a copy, with an answer to
+/// an unknown offer in front.
+fn counts_as_second_reply(from: NodeId, batch: &session::Message, [before, after]: [&Manager; 2]) -> bool {
+    let mut longer = batch.clone();
+    if let session::Message::Replies { replies, .. } = &mut longer {
+        replies.insert(0, Reply::Bid(u64::MAX, None));
+    }
+    try_step(before, Event::Message { from, message: Message::Session(longer) }).0 == *after
 }
 
 fn is_stored(step: &Step<'_, Node>, node: NodeId) -> bool {

@@ -82,6 +82,15 @@ pub(super) fn restart_keeps_jobs(cell: &Cell<Node>) -> bool {
     })
 }
 
+/// A restart in the model gets the disk without encoding it, but a real one must rebuild the index of the attempts. JSON is
+/// slow, so only the small profiles with `busy` try that.
+pub(super) fn disk_decodes(cell: &Cell<Node>) -> bool {
+    let Some(manager) = cell.machine.as_manager().filter(|manager| manager.bounds.busy) else { return true };
+    let disk = manager.durable();
+    let stored = serde_json::to_string(&disk).unwrap_or_default();
+    serde_json::from_str(&stored).ok() == Some(disk)
+}
+
 /// If the manager crashes while it handles a result, it has either stored the result or will accept it when it is resent.
 pub(super) fn crash_loses_no_result(step: &Step<'_, Node>, config: &<Node as Machine>::Config) -> bool {
     let (true, Node::Manager(memory), Some((_, attempt, _))) =

@@ -193,7 +193,9 @@ fn further_promises(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken)
     let mut cluster = cluster
         .each_step("JobsAreKept", manager::jobs_are_kept)
         .each_node("RestartKeepsJobs", |cell| {
-            manager::restart_keeps_jobs(cell) && contractor::restart_keeps_results(cell)
+            manager::restart_keeps_jobs(cell)
+                && manager::disk_decodes(cell)
+                && contractor::restart_keeps_results(cell)
         })
         .each_step("NoResultIsLost", move |step| {
             manager::crash_loses_no_result(step, &config)
@@ -212,6 +214,7 @@ fn further_promises(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken)
             contractor::bids_are_faithful(step)
                 && contractor::only_old_attempts_are_outdated(step)
                 && guest::bids_are_faithful(step, bounds.capacity)
+                && guest::orphans_take_room(step, bounds.capacity)
         })
         .each_step("MembersAreCurrent", move |step| {
             manager::members_are_current(step) && contractor::idle_contractors_greet(step, bounds)

@@ -242,6 +242,8 @@ pub(super) const PROFILES: &[(&str, Bounds)] = &[
     ("hand-over", HAND_OVER),
     ("hand-over-cut-off", Bounds { resigns: true, heartbeats: 0, ..TAKEOVER }),
     ("confirms-alone", Bounds { confirms: true, ..ALONE }),
+    // Two peers must hear that the work has stopped.
+    ("confirms-to-two", Bounds { nodes: 3, fast: 3, terms: 1, cut: true, ..HAND_OVER }),
     ("fast-three", Bounds { fast: 3, ..NO_RENEWAL }),
     ("half-upgraded", Bounds { fast: 2, ..NO_RENEWAL }),
 ];

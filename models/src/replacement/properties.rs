@@ -10,7 +10,7 @@ use althing::{Event, NodeId, NodeSet};
 use althing_check::{Cell, Cluster, View};
 
 use super::Bounds;
-use super::process::{HELLO, Packet, Process, Rules};
+use super::process::{HELLO, Packet, Process, Rules, Timer};
 use crate::effects::{STRANGER, event, outputs, sent, try_restart};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -41,10 +41,12 @@ pub(super) fn add<R: Rules>(
     let mut cluster = cluster
         .always("OneWinner", |view| view.history().winners.iter().is_sorted_by(|a, b| a.0 < b.0))
         .always("OldFolderRefused", old_folder_refused)
-        .each_step("VerdictsHold", |step| verdicts_hold(step) && other_meetings_hold(step))
+        .each_step("VerdictsHold", |step| {
+            verdicts_hold(step) && other_meetings_hold(step) && awaits_all_peers(step)
+        })
         .each_step("OutsidersAreHarmless", outsiders_are_harmless)
         .each_step("RecoveryAnswered", recovery_answered)
-        .each_step("RepliesCounted", replies_counted)
+        .each_step("RepliesCounted", |step| replies_counted(step) && awaits_no_more(step))
         .each_node("RestartKeepsAll", restart_keeps_all);
     if !bounds.differs {
         cluster = cluster.sometimes("the last replacement takes part", |view| {
@@ -138,6 +140,15 @@ fn other_meetings_hold<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
         && (folder.generation > 0 || !admits_stranger(Folder::new(99, 0)))
 }
 
+/// A folder that has met nobody names all other voters to its operator.
+fn awaits_all_peers<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
+    let Process { voter, ref roster, bounds, .. } = *step.after;
+    let comes_online = matches!(event(step), Some(Event::Timer(Timer::Dial))) && !step.before.is_online;
+    // A wiped folder stores each peer that it meets, and so may restart with some of them.
+    let has_met_nobody = comes_online && roster.known().len() == 1;
+    !has_met_nobody || roster.awaited() == NodeSet::first(bounds.voters).without(voter)
+}
+
 /// The same handshake would neither change nor stop a voter if it came from a mere caller, from a known id of another group,
 /// or from a process that is no voter.
 fn outsiders_are_harmless<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
@@ -184,6 +195,12 @@ fn replies_counted<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
             && awaited.is_empty() == after.takes_part
             && (generation != before.folder.generation || !awaited.contains(bounds.identity(from).0))
     }
+}
+
+/// A recovery names all voters that it waits for from the start, so no reply adds one.
+fn awaits_no_more<R: Rules>(step: &Step<'_, Process<R>>) -> bool {
+    let awaited = step.before.server.awaited();
+    delivery(step).is_none() || step.after.server.awaited().iter().all(|voter| awaited.contains(voter))
 }
 
 /// A restart keeps the roster, the term and the vote. It repeats a recovery if and only if that was not complete.

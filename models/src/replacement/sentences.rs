@@ -19,7 +19,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "VerdictsHold",
         "A handshake admits a peer only with the data folder on record for it, and stops a process whose \
-         peer knows a rival folder that is not older.",
+         peer knows a rival folder that is not older. A new folder begins by waiting for all other voters.",
     ),
     (
         "OutsidersAreHarmless",
@@ -33,8 +33,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "RepliesCounted",
-        "A recovering replacement stops waiting for a peer once that peer has replied; if the reply has \
-         different settings, it reports an error instead.",
+        "A recovering replacement stops waiting for a peer once that peer has replied, and no reply makes it \
+         wait for another; if the reply has different settings, it reports an error instead.",
     ),
     (
         "RestartKeepsAll",

@@ -22,6 +22,8 @@ The bugs are in the text files in this folder, separated by blank lines:
 checked, but never count as missed. `check` names the models to explore. Changes look like a diff: `-` begins an
 old line, `+` a new one, and a space one that stays. The old lines must occur exactly once in the file, whatever
 their indentation and comments. For another change, repeat `file`. `bug!()` is true if the bug is switched on.
+`.first_only!()` then ends an iterator after its first element. collections.txt does that to the loops of `Leadership`,
+`Roster` and `jobs`, so each of those bugs needs a profile with two elements in its collection.
 """
 import argparse
 import json
@@ -49,6 +51,7 @@ static BUG: bug_std::sync::LazyLock<usize> =
     bug_std::sync::LazyLock::new(|| bug_std::env::var("BUG").map_or(0, |bug| bug.parse().expect("a number")));
 """
 IS_ON = "(*crate::BUG == {})"
+FIRST_ONLY = ".enumerate().take_while(|(position, _)| *position == 0 || !bug!()).map(|(_, element)| element)"
 TESTS = [f"--test={name}" for name in ("election", "raft", "replicated", "contract_net", "jobs", "task_server")]
 # The reasons for an incomplete report that say nothing about the protocol.
 LIMITS = ("time limit", "memory limit", "interrupted")
@@ -233,7 +236,8 @@ def with_bugs(bugs):
     for number, bug in enumerate(bugs, 1):
         bug["number"] = number
         for file, lines in bug["changes"]:
-            changes[file].append((bug["name"], [line.replace("bug!()", IS_ON.format(number)) for line in lines]))
+            expanded = [line.replace(".first_only!()", FIRST_ONLY) for line in lines]
+            changes[file].append((bug["name"], [line.replace("bug!()", IS_ON.format(number)) for line in expanded]))
     texts = {file: changed(file, of_file) for file, of_file in changes.items()}
     texts["src/lib.rs"] = (ROOT / "src/lib.rs").read_text() + SWITCH
     return texts

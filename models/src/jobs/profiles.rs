@@ -145,6 +145,7 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
         Bounds { replaces: true, setbacks: true, results: false, attempts: 1, ..RIVALS },
     ),
     ("two-open-auctions", Bounds { contractors: 3, jobs: 2, results: false, ..RIVALS }),
+    ("two-other-bids", Bounds { jobs: 3, questions: 3, prices: true, results: false, ..MARKET }),
 ];
 
 pub(super) const FULL: &[(&str, Bounds)] = &[

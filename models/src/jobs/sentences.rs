@@ -67,7 +67,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "NobodyIsDelayed",
         "The manager ends every auction as soon as it can be decided, and runs a deadline for the \
-         outstanding bids of each responsive contractor with a session. One that has missed its deadline \
+         outstanding bids of each responsive contractor with a session; one that has missed its deadline \
          gets a new one only after it has caught up.",
     ),
     (

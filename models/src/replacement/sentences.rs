@@ -19,7 +19,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "VerdictsHold",
         "A handshake admits a peer only with the data folder on record for it, and stops a process whose \
-         peer knows a rival folder that is not older. A new folder begins by waiting for all other voters.",
+         peer knows a rival folder that is not older; a new folder begins by waiting for all other voters.",
     ),
     (
         "OutsidersAreHarmless",

@@ -23,5 +23,6 @@ pub fn cluster(writes_back: bool) -> Cluster<Node> {
         .can_crash(|node| node.as_replica().is_some())
         .linearizable(Register(0), Node::into_client, Node::into_client)
         .eventually("calls end", |all| !all.iter().filter_map(|it| it.as_client()).any(Client::is_busy))
+        .may_stay_down(1, NodeSet::first(3))
         .traceable()
 }

@@ -104,7 +104,7 @@ pub enum Cut {
     /// While liveness was checked, a run left the states that
     /// [`Liveness::within`](crate::Liveness::within) allows.
     Bounds,
-    /// While liveness was checked, messages caused more messages for ever, so no time passed.
+    /// While liveness was checked, a run could go on for ever without a tick, for example because a timer takes none.
     Restless,
     /// The search was [random](crate::Space::verify_at_random), so it saw only some of the runs.
     Sampled,

@@ -105,6 +105,11 @@ fn a_fair_run_accuses_only_goals_that_are_violated() {
                 continue;
             };
             let trace = violation.trace(&space);
+            if violation.property == "Contract" {
+                // The budgets have kept the search with faults from this step.
+                prop_assert!(trace.cause().is_some_and(|cause| cause.contains("faults end")), "{trace}");
+                continue;
+            }
             prop_assert!(violation.property == "Goal" && status != Status::Holds, "{trace}");
             prop_assert!(trace.cause().is_some_and(|it| it.starts_with("the goal ")), "{trace}");
             count("accused");
@@ -145,6 +150,7 @@ fn random_schedules_accuse_no_goal_that_a_search_confirms() {
             if report.goals[0].status == Status::Holds {
                 let space = space(&twin);
                 let violation = (0..8).find_map(|seed| Walk::new(&space).wander(seed, 10, || false).err());
+                let violation = violation.filter(|violation| violation.property == "Goal");
                 prop_assert_eq!(violation.map(|violation| violation.story(&space)), None);
                 count("holds");
             }
@@ -184,15 +190,22 @@ fn a_hunt_and_a_test_report_what_the_search_of_the_goals_finds_or_leaves_out() {
             let phase = case.phases[0];
             heartbeat(&mut case, phase).effects.push(Effect::Panic);
         }
-        let space = cluster::<()>(&case).eventually("Goal", GOALS[1]).fair_steps(0).into_space().only("Goal");
+        let declare = || cluster::<()>(&case).eventually("Goal", GOALS[1]).fair_steps(0);
+        let space = declare().into_space().only("Goal");
         let most = max_states(10_000);
         let findings = space.verify_liveness(&limits_within(&case, most));
         prop_assume!(findings.explored.unique_states <= most && findings.cut != Some(Cut::Interrupt));
         let violated = findings.goals.iter().rfind(|goal| goal.status == Status::Violated);
         // Where the search has no verdict, a hunt goes on with walks until its time is over.
         prop_assume!(violated.is_some() || findings.cut.is_none());
-        let hunt = space.hunt(&quiet());
-        prop_assert_eq!(hunt.counterexample().is_some(), violated.is_some(), "{}\n{}", hunt, findings);
+        let hunt = declare().hunt(&quiet());
+        let text = hunt.to_string();
+        // Unlike the search, a hunt tries random timeouts. They may break a tie, or lead to a step that panics.
+        let is_tie = text.contains("if all timers run equally long");
+        let is_reported = hunt.counterexample().is_some() || is_tie;
+        prop_assert!(violated.is_none() || is_reported, "{hunt}\n{findings}");
+        prop_assert!(violated.is_some() || !text.contains("the goal Goal is violated"), "{hunt}\n{findings}");
+        prop_assume!(violated.is_some() || !is_reported);
         prop_assert_eq!(space.try_test(&quiet()).is_ok(), findings.is_ok());
         match violated {
             Some(goal) => count(if goal.name == "Contract" { "Contract" } else { "violated" }),
@@ -200,7 +213,7 @@ fn a_hunt_and_a_test_report_what_the_search_of_the_goals_finds_or_leaves_out() {
                 let words = |text: &str| text.replace(|char: char| char.is_ascii_digit(), "");
                 for caveat in findings.caveats().iter().filter(|caveat| !caveat.starts_with("the invariants"))
                 {
-                    prop_assert!(words(&hunt.to_string()).contains(&words(caveat)), "{caveat}\n{hunt}");
+                    prop_assert!(words(&text).contains(&words(caveat)), "{caveat}\n{hunt}");
                     count("noted");
                 }
             }

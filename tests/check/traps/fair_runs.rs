@@ -14,7 +14,7 @@ use super::*;
 /// The stories with which walks, the fuzzer and proptest fail, in this order.
 fn failures(space: &Space) -> [Option<Trace>; 3] {
     let walked = (0..64).find_map(|seed| Walk::new(space).wander(seed, 100, || false).err());
-    let fuzzed = (0..64).find_map(|byte| space.try_fuzz(&[byte]).err());
+    let fuzzed = (0..=u8::MAX).find_map(|byte| space.try_fuzz(&[byte]).err());
     let cases =
         Cases { cases: 64, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Cases::default() };
     let drawn = match TestRunner::new(cases).run(&space.runs(100), |run| run.check()) {
@@ -214,6 +214,39 @@ fn a_search_tells_a_story_even_if_the_shortest_would_take_too_long() {
     let space = cluster.eventually("Free", |toys| toys[0].x < 10).into_space();
     let report = space.verify_liveness(&Limits { time: Some(Duration::from_secs(2)), ..quiet() });
     assert_eq!(report.goals[0].trace.as_ref().map(|trace| trace.lines.len()), Some(10), "{report}");
+}
+
+/// Two toys offer themselves when their timers expire, and withdraw if the other's offer crosses theirs. `x` is 1 while a toy
+/// offers itself, 2 once it has won, and 3 once it has lost.
+fn rivals<const GIVES_UP: bool>() -> Cluster<Toy> {
+    let cluster = toys(2, |toy, event, out| match (toy.x, event) {
+        (_, None) => out.arm(()),
+        (0 | 1, Some(Event::Timer(()))) => {
+            toy.x = 1;
+            out.send(peer(toy), 0);
+            out.arm(());
+        }
+        (0, Some(Event::Message { message: 0, .. })) => {
+            toy.x = 3;
+            out.send(peer(toy), 1);
+        }
+        (1, Some(Event::Message { message: 0, .. })) => toy.x = if GIVES_UP { 3 } else { 0 },
+        (1, Some(Event::Message { .. })) => toy.x = 2,
+        (_, Some(Event::Timer(()))) => out.arm(()),
+        _ => {}
+    });
+    let cluster = cluster.network(Network::InFlight).budget("timeouts", 1, |_| true);
+    cluster.eventually("Won", |toys| toys.iter().any(|toy| toy.x == 2)).fair_steps(0)
+}
+
+#[test]
+fn random_timeouts_end_a_tie_but_do_not_hide_what_a_tie_has_broken_for_good() {
+    let ties = rivals::<false>().into_space();
+    assert_eq!(ties.verify_liveness(&quiet()).goals[0].status, Status::Violated);
+    all_pass(&ties);
+    let hunt = ties.hunt(&quiet());
+    assert!(hunt.counterexample().is_none() && hunt.to_string().contains("run equally long"), "{hunt}");
+    all_fail(&rivals::<true>().into_space(), "Won");
 }
 
 /// Raft's election as it ships, without a word on its timeouts.

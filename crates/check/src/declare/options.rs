@@ -210,6 +210,7 @@ impl Options {
             symmetry_tests: self.symmetry_tests,
             shortest_within: SHORTEST_WITHIN,
             only: None,
+            breaks_ties: false,
             sentences: Default::default(),
             digests: self.digests.clone(),
             is_by_past,

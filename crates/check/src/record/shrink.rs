@@ -13,11 +13,25 @@ impl Space {
     /// its place. So a story that happened in term 30 can be told of term 2, without the elections in
     /// between.
     pub fn shrink(&self, actions: Vec<Action>, wanted: impl Fn(&State) -> bool) -> Vec<Action> {
+        self.shrink_until(actions, wanted, true)
+    }
+
+    /// The same if `wanted` is slow. It sees only the last state of each attempt, so no attempt ends early.
+    pub(crate) fn shrink_by_end(&self, actions: Vec<Action>, wanted: impl Fn(&State) -> bool) -> Vec<Action> {
+        self.shrink_until(actions, wanted, false)
+    }
+
+    fn shrink_until(
+        &self,
+        actions: Vec<Action>,
+        wanted: impl Fn(&State) -> bool,
+        ends_early: bool,
+    ) -> Vec<Action> {
         let step = |state: &State, action: &Action| {
             let action = possible_like(self, state, *action)?;
             Some((action, self.apply(state, action)?))
         };
-        shrink(&self.initial(), actions, step, wanted)
+        shrink(&self.initial(), actions, step, wanted, ends_early)
     }
 }
 
@@ -59,13 +73,14 @@ fn shrink<S: Clone, A: Clone + PartialEq>(
     mut actions: Vec<A>,
     step: impl Fn(&S, &A) -> Option<(A, S)>,
     wanted: impl Fn(&S) -> bool,
+    ends_early: bool,
 ) -> Vec<A> {
     let mut chunk = actions.len().next_power_of_two();
     while chunk > 0 {
         let (mut start, before) = (0, actions.len());
         while start < actions.len() {
             let rest = [&actions[..start], &actions[(start + chunk).min(actions.len())..]].concat();
-            match follow(initial.clone(), rest, &step, &wanted) {
+            match follow(initial.clone(), rest, &step, &wanted, ends_early) {
                 Some(fewer) => actions = fewer,
                 None => {
                     // Leaving out an equal chunk next to this one gives the same run. That saves most tries among ticks.
@@ -85,17 +100,18 @@ fn shrink<S: Clone, A: Clone + PartialEq>(
     actions
 }
 
-/// Takes the actions that are possible, up to the first state where `wanted` is true. `None` if there
-/// is no such state.
+/// Takes the actions that are possible, and with `ends_early` only up to the first state where `wanted` is true.
+/// `None` unless it is true at the end.
 fn follow<S, A>(
     mut state: S,
     actions: Vec<A>,
     step: &impl Fn(&S, &A) -> Option<(A, S)>,
     wanted: &impl Fn(&S) -> bool,
+    ends_early: bool,
 ) -> Option<Vec<A>> {
     let mut taken = Vec::new();
     for action in actions {
-        if wanted(&state) {
+        if ends_early && wanted(&state) {
             break;
         }
         if let Some((action, next)) = step(&state, &action) {
@@ -119,9 +135,9 @@ mod tests {
     #[test]
     fn shrinking_leaves_only_actions_that_are_needed() {
         let long = vec![1, 1, 1, 5, 1, 1, 7, 1, 1, 1];
-        let short = shrink(&0, long.clone(), count, |n| *n >= 17);
+        let short = shrink(&0, long.clone(), count, |n| *n >= 17, true);
         assert_eq!(short, [1, 1, 1, 5, 1, 1, 7]);
         // Without the goal nothing is left out.
-        assert_eq!(shrink(&0, long.clone(), count, |n| *n > 20), long);
+        assert_eq!(shrink(&0, long.clone(), count, |n| *n > 20, true), long);
     }
 }

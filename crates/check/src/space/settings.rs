@@ -82,6 +82,8 @@ pub(crate) struct Settings {
     pub(crate) max_down: u8,
     /// See [`Cluster::fair_steps`](crate::Cluster::fair_steps).
     pub(crate) fair_steps: usize,
+    /// Whether a search of the goals accepts a cycle only if random timeouts don't end it, as in a hunt.
+    pub(crate) breaks_ties: bool,
     pub(crate) sentences: Sentences,
 }
 

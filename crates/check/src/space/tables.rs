@@ -98,8 +98,10 @@ pub(crate) struct Tables {
     pub(crate) has_broken_tie: AtomicBool,
     /// Whether a random run could not check its goals, because no node may be first.
     pub(crate) has_no_first: AtomicBool,
-    /// The starts from which random schedules have failed, each with its goal. The value is false if a step was at fault.
-    pub(crate) failed_starts: parking_lot::Mutex<rustc_hash::FxHashMap<Vec<u32>, bool>>,
+    /// The states from which no random schedule has reached a goal, each with that goal.
+    pub(crate) hopeless: parking_lot::Mutex<rustc_hash::FxHashSet<Vec<u32>>>,
+    /// The variant of the last fair run that has failed.
+    pub(crate) failed_variant: std::sync::atomic::AtomicU8,
     /// The number of required crash points in a step that has too many, and their limit.
     pub(crate) excess_points: OnceLock<(usize, usize)>,
     /// For each stimulus, the budget that it spends.
@@ -146,7 +148,8 @@ impl Tables {
             is_restless: AtomicBool::new(false),
             has_broken_tie: AtomicBool::new(false),
             has_no_first: AtomicBool::new(false),
-            failed_starts: Default::default(),
+            hopeless: Default::default(),
+            failed_variant: Default::default(),
             excess_points: OnceLock::new(),
             spends: Numbers::default(),
             outcomes: boxcar::Vec::new(),

@@ -22,8 +22,8 @@
 //!
 //! Walks, hunts, proptest and fuzzers take the same kind of run, and differ only in where their random numbers come from.
 //!
-//! A run changes its machines in place and remembers no states, because they hardly repeat. It has the host and the
-//! invariants of the exhaustive search, and asks that search what a crash can do. If something looks wrong, the search
+//! A run changes its machines in place and remembers no states, because they hardly repeat. It shares the code for disks,
+//! timers, crashes and invariants with the exhaustive search. If something looks wrong, that search
 //! replays the run, names the property, and shrinks the counterexample. The first four steps, and every 16th after them,
 //! run twice to test that they are deterministic. In larger models, the invariants take most of a step's time.
 //!
@@ -33,35 +33,35 @@
 //!
 //! # The goals
 //!
-//! The faults end after a run, or one time in three after its first few steps. Some nodes may then
-//! [stay down](crate::Cluster::may_stay_down). One fair run follows, under the rules for [liveness](crate::liveness).
+//! The faults end at the end of a run or, in a third of the runs, after its first few steps. Some nodes may then
+//! [stay down](crate::Cluster::may_stay_down). One fair run follows, under the rules for [liveness](crate::liveness). It
+//! checks the goals and `Contract`, but no other invariant.
 //!
 //! | if the fair run | then |
 //! |---|---|
-//! | reaches every goal, and keeps those that must stay for up to 64 ticks | nothing is reported |
-//! | has a step that panics, or violates `Contract` otherwise | `Contract` is violated |
-//! | repeats a state without a goal while time passes, or nothing can happen any more | the goal is violated |
-//! | does so with several timers whose durations are not declared, or after leaving out a copy of a message | random schedules decide |
-//! | does anything else, such as taking 3,000 steps without a goal | random schedules decide |
+//! | reaches every goal | nothing is reported. The run goes on for up to 64 ticks, so a goal that is lost later goes unnoticed |
+//! | has a step that panics, or violates `Contract` in another way | `Contract` is violated |
+//! | comes to a standstill or into a cycle while a goal is false | the goal is violated, except in the next two cases |
+//! | has a cycle that takes no time, or one with several timers whose durations are not declared | random schedules start in the cycle, and decide |
+//! | has left out a copy of a message, or takes 3,000 steps while a goal is false | random schedules start where the faults ended, and decide |
 //!
-//! A *schedule* is a run from the same state with random durations: messages take time, a timer can expire while they are in
-//! flight, and time jumps to the next event. Timers keep their [windows](crate::Cluster::timed). Those of
-//! [`live`](crate::Cluster::live) take up to twice as long as declared. Otherwise, each kind of timer gets a random
-//! duration of 1 to 32 ticks, so that some schedules have short heartbeats and long timeouts.
+//! A *schedule* is a run with random durations: messages take time, a timer can expire while they are in flight, and time
+//! jumps to the next event. Timers keep their [windows](crate::Cluster::timed). Those of [`live`](crate::Cluster::live) take
+//! up to twice as long as declared. Otherwise, each kind of timer gets a random duration, so that some schedules have short
+//! heartbeats and long timeouts. These durations differ by a factor of up to 32, or in a few schedules up to 2,048.
 //!
 //! There are 73 schedules: 64 of 1,000 steps, 8 of 10,000 and [one of 100,000](crate::Cluster::fair_steps). If one of them
 //! reaches the goal, nothing is reported. A goal counts if it is true when nothing can happen any more, or at some step after
-//! the first 500. A goal that must stay true has to do so for 500 steps. **If no schedule reaches the goal, it is reported as
-//! violated.** That is evidence and no proof, and the story says so.
+//! the first 500. A goal of [`eventually_always`](crate::Cluster::eventually_always) has to stay true for 500 steps. **If no
+//! schedule reaches the goal, it is reported as violated.** Without a cycle that is evidence and no proof, and the story says so.
 //!
-//! The pasts of [foreign](crate::foreign) nodes never repeat, so their first fair run is given up after 500 steps. Hunts, the
-//! command line, the fuzzer and proptest identify such nodes by their pasts even if they have a digest. A [`Walk`] of your own
-//! uses the digest, which makes long schedules too slow. It then tries none, and only says that the goal is
-//! [`unreached`](Walk::unreached).
+//! The states of [foreign](crate::foreign) nodes never repeat, so their first fair run is given up after 500 steps. Hunts, the
+//! command line, the fuzzer and proptest ignore a digest here. A [`Walk`] of your own does not, and a digest makes schedules
+//! too slow. So such a walk tries none, and only says that the goal is [`unreached`](Walk::unreached).
 //!
 //! # How this is tested
 //!
-//! On random machines, each run must be one of the exhaustive search, and runs must find every violation that needs at most
+//! On random machines, the exhaustive search must be able to take each run, and runs must find every violation that needs at most
 //! four steps. No goal that the exhaustive search confirms may be accused. In althing's own models, walks must find every liveness mutant, and no violation in any liveness profile.
 
 mod draw;
@@ -88,9 +88,9 @@ use crate::space::live::{Alarm, LiveRun};
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
 use crate::verify::caveats::limits_so_far;
-use crate::verify::liveness::caveats_of_fair_runs;
 use crate::verify::liveness::sample::{self, Stop};
 use crate::verify::liveness::verdict::{self, Verdict};
+use crate::verify::liveness::{caveats_of_fair_runs, retell};
 use crate::verify::{declaration, digests};
 use scheduler::{Halt, Scheduler};
 
@@ -115,7 +115,7 @@ pub struct Walk<'a> {
 struct GoalCheck {
     /// How many actions came before the faults ended.
     actions: usize,
-    schedule: u8,
+    variant: u8,
     verdict: Verdict,
 }
 
@@ -203,10 +203,10 @@ impl<'a> Walk<'a> {
 
     /// The beginning of a run in which the goal is [`unreached`](Self::unreached).
     pub fn unreached_trace(&self) -> Option<Trace> {
-        let GoalCheck { actions, schedule, verdict: Verdict::Undecided(goal) } = self.checked? else {
+        let GoalCheck { actions, variant, verdict: Verdict::Undecided(goal) } = self.checked? else {
             return None;
         };
-        catch(|| verdict::tell_undecided(self.space, self.actions().get(..actions)?, schedule, goal)).ok()?
+        catch(|| retell::tell_undecided(self.space, self.actions().get(..actions)?, variant, goal)).ok()?
     }
 
     /// What the declaration has kept the walks of this space from doing so far, such as delivering a third copy of a message.
@@ -272,7 +272,7 @@ impl<'a> Walk<'a> {
             return Ok(());
         }
         let mut dice = Dice::new(seed);
-        let schedule = dice.pick(256) as u8;
+        let variant = dice.pick(256) as u8;
         // Some clusters can get stuck only while they start, which a long run has left behind.
         let early = dice.one_in(3).then(|| dice.pick(EARLY_STEPS).min(dice.pick(EARLY_STEPS)));
         let actions = self.run.actions();
@@ -280,11 +280,13 @@ impl<'a> Walk<'a> {
         let verdict = catch(|| {
             let state =
                 if actions.len() < self.actions().len() { space.after(actions)? } else { self.run.state() };
-            Some(verdict::judge(space, (actions, &state), schedule, stop))
+            Some(verdict::judge(space, (actions, &state), variant, stop))
         });
         let verdict = verdict.unwrap_or(Some(Verdict::Violated(DECLARATION))).unwrap_or(Verdict::Passed);
-        self.checked = Some(GoalCheck { actions: actions.len(), schedule, verdict });
-        let (Verdict::Violated(property) | Verdict::Failed(property)) = verdict else { return Ok(()) };
+        self.checked = Some(GoalCheck { actions: actions.len(), variant, verdict });
+        let (Verdict::Violated(property) | Verdict::ViolatedBySchedules(property)) = verdict else {
+            return Ok(());
+        };
         Err(Violation { property, actions: actions.to_vec() })
     }
 

@@ -139,9 +139,8 @@ impl<'a> Sample<'a> {
         let exploration = Exploration { progress, cut, found, table_bytes: 0 };
         let mut findings = Verifier::new(space, watcher).conclude(exploration, Searched::AtRandom);
         if let Some(violation) = violation.filter(|_| !findings.is_violated()) {
-            findings
-                .caveats
-                .retain(|it| !space.is_goal(violation.property) || !it.starts_with(GOALS_UNCHECKED));
+            let has_checked_goals = space.is_goal(violation.property) || violation.is_in_fair_run(space);
+            findings.caveats.retain(|it| !has_checked_goals || !it.starts_with(GOALS_UNCHECKED));
             blame(&mut findings.report, violation.property, violation.trace(space));
         }
         findings

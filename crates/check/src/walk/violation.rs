@@ -8,7 +8,7 @@ use crate::space::flaw::{DECLARATION, Flaw};
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
 use crate::verify::declaration;
-use crate::verify::liveness::verdict;
+use crate::verify::liveness::{retell, verdict};
 
 const UNCONFIRMED: &str = "a step or a property did something else when it was repeated, as if it used a HashMap, a clock or \
                            a random number; the last of these steps is the first suspect";
@@ -68,12 +68,12 @@ impl Violation {
 
     fn shrunk(&self, space: &Space) -> Option<Trace> {
         if space.is_goal(self.property) {
-            let trace = verdict::tell(space, &self.actions, self.property)?;
+            let trace = retell::tell(space, &self.actions, self.property, None)?;
             // A message that the declaration has left out may be the one that the goal needs.
             return Some(super::caveats(space).iter().fold(trace, |trace, caveat| trace.noting(caveat)));
         }
         if self.is_in_fair_run(space)
-            && let Some(trace) = verdict::tell(space, &self.actions, self.property)
+            && let Some(trace) = retell::tell(space, &self.actions, self.property, None)
         {
             return Some(trace);
         }

@@ -159,7 +159,7 @@ impl Script {
         }
         match self.fair_run.map_or(Ok(()), |seed| walk.check_goals(seed, &|| false)) {
             Ok(()) => Ok(walk),
-            Err(violation) if matches!(walk.verdict(), Some(Verdict::Failed(_))) => {
+            Err(violation) if matches!(walk.verdict(), Some(Verdict::ViolatedBySchedules(_))) => {
                 Err(Defect::OfSchedules(violation))
             }
             Err(violation) => Err(Defect::Violation(violation)),

@@ -27,6 +27,7 @@ mod graph;
 mod probe;
 mod report;
 mod restless;
+pub(crate) mod retell;
 mod runs;
 pub(crate) mod sample;
 mod schedules;
@@ -76,6 +77,9 @@ pub(crate) const INVARIANTS_UNCHECKED: &str =
 
 const NO_FIRST: &str =
     "the goals were not checked from some states, because may_be_first allows no node there";
+
+const TIE: &str = "a goal is missed if all timers run equally long, but was reached with random timeouts; an exhaustive \
+                   check needs live() or timed() for that";
 
 /// A run that misses a goal, or one to a state where the goal panics, with that panic.
 type Miss = (Lasso<Happens>, Option<String>);
@@ -160,7 +164,11 @@ impl<'a> LivenessCheck<'a> {
         for (index, goal) in report.goals.iter_mut().enumerate() {
             let miss;
             (goal.missing, miss) = judge_goal(space, &graph, index);
-            if let Some((lasso, panic)) = miss {
+            let is_tie = |miss| space.settings.breaks_ties && verdict::breaks_tie(space, &graph, index, miss);
+            if miss.as_ref().is_some_and(is_tie) {
+                // The goal stays unknown, because this cycle may hide one that is real.
+                caveats.push(TIE.into());
+            } else if let Some((lasso, panic)) = miss {
                 goal.status = Status::Violated;
                 goal.trace = self.told_miss(&graph.state(lasso.start).end(), index);
                 is_unconfirmed |= goal.trace.is_none();
@@ -353,13 +361,7 @@ pub(crate) fn caveats_of_fair_runs(space: &Space) -> Vec<String> {
     }
     let mut caveats = caveats_after_faults(space, &[]);
     caveats.extend(space.tables.has_no_first.load(Ordering::Relaxed).then(|| NO_FIRST.into()));
-    if space.tables.has_broken_tie.load(Ordering::Relaxed) {
-        caveats.push(
-            "a goal is missed if all timers run equally long, but was reached with random timeouts; an exhaustive check needs \
-             live() or timed() for that"
-                .into(),
-        );
-    }
+    caveats.extend(space.tables.has_broken_tie.load(Ordering::Relaxed).then(|| TIE.into()));
     caveats
 }
 
@@ -396,7 +398,7 @@ fn judge_goal(space: &Space, graph: &Runs<Calm, Happens>, goal: usize) -> (usize
             Ok(is_reached) => reached.push(is_reached),
             Err(panic) => {
                 let (start, before) = graph.way_to(number);
-                return (0, Some((Lasso { start, before, cycle: Vec::new() }, Some(panic))));
+                return (0, Some((Lasso { start, before, end: number, cycle: Vec::new() }, Some(panic))));
             }
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Once faults have ended, time waits until every message has arrived. But a client that retries at once would then stop
 //! the clock, and the server's timer would never expire. So time also passes in a *restless* state: one that lies on a
-//! fair cycle without a tick. Every exchange of messages that can end has ended there.
+//! fair cycle without a tick. In such a state, only the endless exchanges of messages remain.
 
 use std::cell::RefCell;
 
@@ -18,7 +18,7 @@ type Successors<'a> = &'a dyn Fn(&Calm, &mut Vec<(Happens, Calm)>);
 
 #[derive(Default)]
 pub(super) struct Restless {
-    /// With each state, it has all that follow from it without a tick. So no new cycle leads through a known state.
+    /// This also holds every state that one of them can reach without a tick. So no new cycle leads through a known state.
     known: RefCell<FxHashMap<Calm, bool>>,
 }
 

@@ -42,6 +42,8 @@ pub(super) struct Lasso<E> {
     /// The number of the initial state where it begins.
     pub(super) start: u32,
     pub(super) before: Vec<E>,
+    /// The number of the state after `before`.
+    pub(super) end: u32,
     /// Empty if nothing can happen after `before`.
     pub(super) cycle: Vec<E>,
 }
@@ -144,7 +146,7 @@ impl<S: Hash + Eq + Clone, E: Copy + Eq> Runs<S, E> {
         let component = bad.min_by_key(|component| component[0])?;
         let entry = component[0];
         let (start, before) = self.way_to(entry);
-        Some(Lasso { start, before, cycle: self.cycle(&component, through) })
+        Some(Lasso { start, before, end: entry, cycle: self.cycle(&component, through) })
     }
 
     /// Whether a run can go on for ever without this event.

@@ -11,7 +11,7 @@ use super::calm::{self, Breach, Calm, Happens, SILENT, TICK};
 use super::graph::with_instants;
 use super::runs::Runs;
 use super::{Miss, judge_goal};
-use crate::base::claim::{CONTRACT, How};
+use crate::base::claim::How;
 use crate::base::dice::mix;
 use crate::base::panics::catch;
 use crate::space::Space;
@@ -26,7 +26,7 @@ const MAX_OPTIONS: usize = 300_000;
 /// A lower limit for nodes that are identified by their past, because their steps get slower as that past grows.
 const MAX_STATES_BY_PAST: usize = 500;
 
-/// How many ticks the goals must stay true before a run ends without a cycle, by schedule. Most runs are brief, because a
+/// How many ticks the goals must stay true before a run ends without a cycle, by variant. Most runs are brief, because a
 /// protocol with a counter in its heartbeat never repeats a state.
 const PATIENCE: [usize; 8] = [0, 0, 0, 0, 4, 4, 16, 64];
 
@@ -35,30 +35,15 @@ pub(crate) type Stop<'a> = &'a dyn Fn() -> bool;
 
 /// How a fair run has ended, unless it has reached its goals.
 pub(super) enum Ending {
-    Missed(Box<MissedGoal>),
+    /// It can go on for ever without the goals with these indices, or it ends without them, or they panic.
+    Missed {
+        graph: Box<Runs<Calm, Happens>>,
+        misses: Vec<(usize, Miss)>,
+        has_merged: bool,
+    },
     Breach(Breach),
-    /// It has no verdict on the goals with these indices. It may have missed one, but only because of the checker's own rules.
-    GivenUp(Vec<usize>, Option<Box<MissedGoal>>),
-}
-
-/// The run can go on for ever without the goal with this index, or it ends without it, or the goal panics.
-pub(super) struct MissedGoal {
-    pub(super) goal: usize,
-    pub(super) graph: Runs<Calm, Happens>,
-    pub(super) miss: Miss,
-    /// Whether the cycle may rest on timers that run equally long, although the cluster declares no durations.
-    pub(super) has_ties: bool,
-}
-
-impl Ending {
-    /// The property that is violated.
-    pub(super) fn property(&self, space: &Space) -> Option<&'static str> {
-        match self {
-            Self::Missed(missed) => Some(space.settings.goals[missed.goal].0),
-            Self::Breach(_) => Some(space.claims()[CONTRACT].name),
-            Self::GivenUp(..) => None,
-        }
-    }
+    /// It has no verdict on the goals with these indices.
+    GivenUp(Vec<usize>),
 }
 
 /// How the run has gone so far.
@@ -83,10 +68,14 @@ pub(crate) fn asked_goals(space: &Space) -> impl Iterator<Item = usize> {
     goals.filter(|(_, (name, _))| space.settings.only.as_deref().is_none_or(|it| it == *name)).map(|it| it.0)
 }
 
-/// One way in which faults can end in this state. The schedule decides which nodes are down, and which is first.
-pub(super) fn start(space: &Space, state: &State, schedule: u8) -> Option<Calm> {
-    let starts = starts(space, state).into_iter().enumerate();
-    let start = starts.min_by_key(|(place, _)| mix(schedule.into(), *place as u64));
+/// One way in which faults can end in this state. The variant decides which nodes are down, and which is first.
+pub(super) fn start(space: &Space, state: &State, variant: u8) -> Option<Calm> {
+    let mut starts = starts(space, state);
+    // Many sets of nodes may be down, but a node that is down also excuses many goals. So half of the variants have none.
+    let most_up = starts.iter().map(|start| start.up.len()).max();
+    starts.retain(|start| variant & 16 == 0 || Some(start.up.len()) == most_up);
+    let starts = starts.into_iter().enumerate();
+    let start = starts.min_by_key(|(place, _)| mix(variant.into(), *place as u64));
     if start.is_none() && calm::ends_in(space, state).next().is_some() {
         space.tables.has_no_first.store(true, Ordering::Relaxed);
     }
@@ -104,15 +93,15 @@ fn starts(space: &Space, state: &State) -> Vec<Calm> {
     calm::ends_in(space, state).flat_map(|end| calm::calm(space, &end).collect::<Vec<_>>()).collect()
 }
 
-/// Follows the fair run whose order of events this schedule decides. `None` if it shows nothing wrong.
-pub(super) fn follow(space: &Space, start: &Calm, schedule: u8, stop: Stop<'_>) -> Option<Ending> {
+/// Follows the fair run whose order of events this variant decides. `None` if it shows nothing wrong.
+pub(super) fn follow(space: &Space, start: &Calm, variant: u8, stop: Stop<'_>) -> Option<Ending> {
     let goals: Vec<_> = asked_goals(space).collect();
     let course = RefCell::new(Course::new(goals.len()));
     let successors = |state: &Calm, next: &mut Vec<_>| {
         if state.is_explored() {
             let mut course = course.borrow_mut();
-            course.see(space, &goals, state, schedule);
-            course.go_on(space, state, schedule, next);
+            course.see(space, &goals, state, variant);
+            course.go_on(space, state, variant, next);
         }
     };
     let graph = Runs::explore([start.clone()], successors, |_| !stop())?;
@@ -129,22 +118,11 @@ pub(super) fn follow(space: &Space, start: &Calm, schedule: u8, stop: Stop<'_>) 
     let graph = with_instants(space, graph);
     let misses: Vec<_> =
         goals.iter().filter_map(|goal| Some((*goal, judge_goal(space, &graph, *goal).1?))).collect();
-    let Some((goal, miss)) = misses.first().cloned() else {
+    if misses.is_empty() {
         let missing = course.unreached(space, &goals);
-        return (course.is_given_up && !missing.is_empty()).then_some(Ending::GivenUp(missing, None));
-    };
-    let (lasso, panic) = &miss;
-    let timers =
-        if lasso.cycle.is_empty() { 0 } else { graph.states().map(Calm::timer_count).max().unwrap_or(0) };
-    let has_ties =
-        timers > 1 && lasso.cycle.contains(&TICK) && !space.settings.is_timed && !space.settings.has_expires;
-    // Random timeouts may break a tie. A timer may end a cycle that takes no time. And a message that was left out may be
-    // the one that the goal needs.
-    let is_doubtful =
-        panic.is_none() && (has_ties || timers > 0 && !lasso.cycle.contains(&TICK) || course.has_merged);
-    let missed = Box::new(MissedGoal { goal, graph, miss, has_ties });
-    let goals = misses.iter().map(|(goal, _)| *goal).collect();
-    Some(if is_doubtful { Ending::GivenUp(goals, Some(missed)) } else { Ending::Missed(missed) })
+        return (course.is_given_up && !missing.is_empty()).then_some(Ending::GivenUp(missing));
+    }
+    Some(Ending::Missed { graph: Box::new(graph), misses, has_merged: course.has_merged })
 }
 
 impl Course {
@@ -163,8 +141,8 @@ impl Course {
     }
 
     /// Evaluates the goals, and decides whether the run goes on.
-    fn see(&mut self, space: &Space, goals: &[usize], state: &Calm, schedule: u8) {
-        let patience = PATIENCE[usize::from(schedule) % PATIENCE.len()];
+    fn see(&mut self, space: &Space, goals: &[usize], state: &Calm, variant: u8) {
+        let patience = PATIENCE[usize::from(variant) % PATIENCE.len()];
         let mut is_settled = self.ticks >= patience;
         for (place, goal) in goals.iter().enumerate() {
             // `judge_goal` reports a goal that panics.
@@ -186,12 +164,12 @@ impl Course {
     }
 
     /// Adds the edges of a state.
-    fn go_on(&mut self, space: &Space, state: &Calm, schedule: u8, next: &mut Vec<(Happens, Calm)>) {
+    fn go_on(&mut self, space: &Space, state: &Calm, variant: u8, next: &mut Vec<(Happens, Calm)>) {
         if self.is_settled || self.is_given_up || self.breach.is_some() {
             return next.push((SILENT, Calm::unexplored()));
         }
-        // Half of the schedules keep their priorities, because many cycles need the same order in every round.
-        let salt = mix(schedule.into(), if schedule & 8 == 0 { 0 } else { self.steps as u64 });
+        // Half of the variants keep their priorities, because many cycles need the same order in every round.
+        let salt = mix(variant.into(), if variant & 8 == 0 { 0 } else { self.steps as u64 });
         let mut options = Vec::new();
         calm::go_on(space, state, false, &mut |happens, _| {
             options.push((priority(space, state, happens, options.len(), salt), options.len()));

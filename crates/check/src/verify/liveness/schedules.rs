@@ -6,6 +6,7 @@
 use super::calm::{Breach, Calm};
 use super::sample::Stop;
 use super::simulation::Simulation;
+use super::timing::Timing;
 use crate::base::claim::How;
 use crate::space::Space;
 
@@ -19,9 +20,8 @@ const LONGER_SCHEDULES: usize = 8;
 /// A long schedule tries this many timings in turn, so that one bad timing does not waste it.
 const TIMINGS_PER_SCHEDULE: usize = 8;
 
-/// A goal that is true at first may be lost for good. So it counts only after this many steps, or if nothing can happen any
-/// more. A goal that must stay true counts once it has done so for this many steps.
-const SETTLING_STEPS: usize = SHORT_STEPS / 2;
+/// One in this many short schedules has a [widened](Timing::widened) timing.
+const SCHEDULES_PER_WIDE: usize = 4;
 
 /// What the schedules from one state have shown.
 pub(super) enum Finding {
@@ -68,12 +68,19 @@ fn follow(
 ) -> Finding {
     let must_stay = space.settings.goals[goal].1 == How::AtLast;
     let steps_per_timing = (length / TIMINGS_PER_SCHEDULE).max(SHORT_STEPS);
-    let mut simulation = Simulation::new(space, start, number);
+    // A goal that is true at first may be lost for good, so it does not count during these steps. A goal that must stay
+    // true has to do so for as many.
+    let settling_steps = length.min(SHORT_STEPS) / 2;
+    // A very long timer would stall a long schedule, and could make a goal seem to stay true.
+    let is_wide =
+        !must_stay && number < SHORT_SCHEDULES && number % SCHEDULES_PER_WIDE == SCHEDULES_PER_WIDE - 1;
+    let timing = Timing::new(number, start.up);
+    let mut simulation = Simulation::new(space, start, if is_wide { timing.widened() } else { timing });
     let mut steps_true = 0;
     for step in 0..length {
         let is_true = simulation.has_reached(goal);
         steps_true = if is_true { steps_true + 1 } else { 0 };
-        if is_true && (if must_stay { steps_true } else { step }) >= SETTLING_STEPS {
+        if is_true && (if must_stay { steps_true } else { step }) >= settling_steps {
             return Finding::Reached;
         }
         if stop() {

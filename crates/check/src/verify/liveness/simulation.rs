@@ -19,7 +19,7 @@ use crate::space::behaviour::{Life, Source};
 use crate::space::live::{Envelope, LiveNodes};
 use crate::space::state::Nodes;
 
-/// A story shows no more events than this. Each tick is one.
+/// A story shows no more events than this. A tick counts as an event.
 const MAX_EVENTS_TOLD: usize = 20_000;
 
 pub(super) struct Simulation<'a> {
@@ -29,7 +29,7 @@ pub(super) struct Simulation<'a> {
     timing: Timing,
     now: Time,
     messages: BinaryHeap<Reverse<Pending>>,
-    /// For each node, its armed timers, its random choice and the acknowledgement of its writes.
+    /// For each node, the events that are no messages: its armed timers, a pending random choice, and its disk's report of a write.
     local: [Vec<Pending>; MAX_NODES],
     /// For each receiver and sender, when the last message arrives. Ordered links let no later one overtake it.
     last_arrival: [[Time; MAX_NODES]; MAX_NODES],
@@ -60,13 +60,13 @@ enum Rank {
 }
 
 impl<'a> Simulation<'a> {
-    /// A simulation from the state in which faults have ended, under the timing with this number.
-    pub(super) fn new(space: &'a Space, start: &Calm, timing: usize) -> Self {
+    /// A simulation from the state in which faults have ended.
+    pub(super) fn new(space: &'a Space, start: &Calm, timing: Timing) -> Self {
         let mut simulation = Self {
             space,
             nodes: space.behaviour.clone().live(&Nodes::without_history(start.cells)),
             up: start.up,
-            timing: Timing::new(timing, start.up),
+            timing,
             now: 0,
             messages: BinaryHeap::new(),
             local: Default::default(),

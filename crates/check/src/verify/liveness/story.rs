@@ -115,7 +115,8 @@ pub(super) fn tell_evidence(
         "{OF_GOAL}{EVIDENCE}, although {end}\n\
          {count} schedules were tried from there, with random delays and timeouts and up to {longest} steps; the story \
          shows how the first begins\n\
-         this is evidence, and no proof; if the goal needs more steps, raise that limit with Cluster::fair_steps"
+         this is evidence, and no proof; if the goal needs more steps, raise that limit with Cluster::fair_steps, and if it \
+         needs particular timeouts, declare them with Cluster::timed"
     );
     Some(space.trace(&actions, space.settings.goals[goal].0).because(&cause))
 }

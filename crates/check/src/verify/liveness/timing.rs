@@ -19,8 +19,9 @@ const LATENCY_DIVISORS: [Option<Time>; 4] = [Some(32), None, Some(2), Some(8)];
 /// A timer runs longer than its base duration by up to this many quarters of it.
 const JITTERS: [Time; 3] = [4, 1, 0];
 
-/// The base durations, in ticks, of timers for which the cluster declares none.
-const BASE_TICKS: [Time; 3] = [1, 4, 16];
+/// If the cluster declares no durations, the base duration of each kind of timer is one tick, or this many, or its square.
+const USUAL_RATIO: Time = 4;
+const WIDE_RATIO: Time = 32;
 
 pub(super) struct Timing {
     dice: Dice,
@@ -28,7 +29,8 @@ pub(super) struct Timing {
     jitter: Time,
     /// Chooses a base duration for each kind of timer. With `None`, all take one tick.
     bases: Option<u64>,
-    /// Whether a timer's kind is its whole value, and not only its variant. That tells timers apart that are numbers.
+    ratio: Time,
+    /// Whether a timer's kind is its whole value, and not only its enum variant. So timers that are plain numbers differ too.
     is_by_value: bool,
     /// The node whose timers may be shorter, as in [`Liveness::expires`](crate::Liveness::expires).
     first: NodeId,
@@ -52,11 +54,17 @@ impl Timing {
             latency_divisor: LATENCY_DIVISORS[number % LATENCY_DIVISORS.len()],
             jitter: JITTERS[number % JITTERS.len()],
             bases: (!dice.one_in(3)).then(|| dice.bits()),
+            ratio: USUAL_RATIO,
             is_by_value: dice.one_in(2),
             first,
             shortest: None,
             dice,
         }
+    }
+
+    /// The same, but one kind of timer may run a thousand times as long as another, as a watchdog does.
+    pub(super) fn widened(self) -> Self {
+        Self { ratio: WIDE_RATIO, ..self }
     }
 
     /// Changes to another timing in the middle of a run.
@@ -75,7 +83,7 @@ impl Timing {
         longest - self.up_to(longest * self.jitter / 8)
     }
 
-    /// When a timer expires. `clock` is that of a timer with a window which was armed before `now`.
+    /// When a timer expires. If it has a window and was armed before `now`, `clock` is what remains of that window.
     pub(super) fn expiry(&mut self, space: &Space, timer: u32, clock: Option<u16>, now: Time) -> Expiry {
         let is_first = space.node_of(timer) == self.first;
         let declared = space.settings.has_expires.then(|| space.behaviour.expires(timer));
@@ -109,7 +117,7 @@ impl Timing {
         let Some(salt) = self.bases else { return 1 };
         let signature = space.behaviour.signature(timer);
         let kind = if self.is_by_value { signature.contents } else { signature.shape };
-        BASE_TICKS[(mix(salt, kind.into()) % BASE_TICKS.len() as u64) as usize]
+        self.ratio.pow((mix(salt, kind.into()) % 3) as u32)
     }
 
     fn up_to(&mut self, most: Time) -> Time {

@@ -1,221 +1,203 @@
-//! Judges the goals at the end of a random run with faults, and tells the story of a failure.
+//! Judges the goals at the end of a random run with faults.
 //!
-//! First comes [one fair run](super::sample) by the rules of the exhaustive check, which can find a cycle. If it ends
-//! without a verdict, [many random schedules](super::schedules) start from the same state.
+//! First comes [one fair run](super::sample) by the rules of the exhaustive check, which can find a cycle. If it has no
+//! certain verdict, [many random schedules](super::schedules) decide.
 
-use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
-use rustc_hash::FxHashMap;
-
-use super::calm::{self, Calm};
-use super::sample::{self, Ending, Stop, asked_goals};
+use super::calm::{Breach, Calm, Happens, SILENT, TICK};
+use super::runs::{Lasso, Runs};
+use super::sample::{self, Ending, Stop};
 use super::schedules::{self, Finding};
-use super::simulation::Simulation;
-use super::story;
+use super::{Miss, retell};
 use crate::base::claim::CONTRACT;
 use crate::base::panics::catch;
 use crate::space::Space;
 use crate::space::state::{Action, State};
-use crate::trace::Trace;
-
-/// How many fair runs may go into shrinking the story of a cycle.
-const MAX_SHRINKING_RUNS: usize = 1000;
-
-/// Shrinking tries only this many schedules from each state, and may take this many times the steps of all.
-const SHRINKING_SCHEDULES: usize = 24;
-const SHRINKING_EFFORT: usize = 4;
-
-/// How many fair runs look for a cycle from a state in which every schedule has missed the goal.
-const TRIES_FOR_CYCLE: u8 = 4;
-
-/// How many fair steps a story shows of a run that has no end.
-const STEPS_SHOWN: usize = 40;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
     /// The first fair run has shown nothing wrong.
     Passed,
     /// The first fair run had no verdict, but random schedules have reached its goals.
-    PassedLater,
-    /// A run violates this goal, or `Contract`.
+    PassedBySchedules,
+    /// The first fair run violates this goal, or `Contract`.
     Violated(&'static str),
-    /// No schedule has reached this goal, or one of them violates `Contract`. Repeating that takes long.
-    Failed(&'static str),
+    /// Random schedules have shown that this goal, or `Contract`, is violated. Running them again takes long.
+    ViolatedBySchedules(&'static str),
     /// The goal with this index was not reached, but not all schedules were tried.
     Undecided(usize),
 }
 
-/// Ends the faults after these actions, which have led to this state. The schedule picks the first fair run, and who is down.
+/// Why a property is violated after faults have ended. Each has the index of a goal, or violates `Contract`.
+pub(super) enum Failure {
+    /// A cycle or a standstill in this graph.
+    Miss(usize, Box<Runs<Calm, Happens>>, Miss),
+    /// No schedule has reached the goal.
+    Evidence(usize),
+    Breach(Breach),
+}
+
+impl Failure {
+    pub(super) fn property(&self, space: &Space) -> &'static str {
+        match self {
+            Self::Miss(goal, ..) | Self::Evidence(goal) => space.settings.goals[*goal].0,
+            Self::Breach(_) => space.claims()[CONTRACT].name,
+        }
+    }
+}
+
+/// Runs schedules from a state, for the goal with this index.
+pub(super) type Schedules<'a> = &'a dyn Fn(&Calm, usize) -> Finding;
+
+/// Ends the faults after these actions, which have led to this state. `variant` picks who is down, and the first fair run.
 pub(crate) fn judge(
     space: &Space,
     (actions, state): (&[Action], &State),
-    schedule: u8,
+    variant: u8,
     stop: Stop<'_>,
 ) -> Verdict {
-    let Some(start) = sample::start(space, state, schedule) else { return Verdict::Passed };
-    let has_digests = space.settings.digests.is_some();
-    let (missing, doubtful) = match sample::follow(space, &start, schedule, stop) {
-        None => return Verdict::Passed,
+    let Some(start) = sample::start(space, state, variant) else { return Verdict::Passed };
+    let (verdict, failure) =
+        examine(space, &start, variant, &|from, goal| try_all(space, from, goal, stop), stop);
+    if failure.is_some() {
+        space.tables.failed_variant.store(variant, Ordering::Relaxed);
+    }
+    match failure {
         // A digest that omits something can make different states look like a cycle. The story tests that with real nodes.
-        Some(Ending::Missed(missed))
-            if has_digests
-                && tell_run(space, actions, space.settings.goals[missed.goal].0, stop).is_none() =>
+        Some(Failure::Miss(goal, ..))
+            if space.settings.digests.is_some()
+                && retell::tell(space, actions, space.settings.goals[goal].0, Some(variant)).is_none() =>
         {
-            (vec![missed.goal], None)
+            Verdict::Undecided(goal)
         }
-        Some(Ending::GivenUp(missing, doubtful)) => (missing, doubtful),
-        Some(ending) => return ending.property(space).map_or(Verdict::Passed, Verdict::Violated),
-    };
-    for goal in missing {
-        // With a digest, each step replays the node's whole past, so long schedules would take hours.
-        let finding = if has_digests { Finding::Stopped } else { try_all(space, &start, goal, stop) };
-        match finding {
-            Finding::Reached => {}
-            Finding::Stopped => return Verdict::Undecided(goal),
-            Finding::Missed | Finding::Breach(_) => {
-                return Verdict::Failed(blamed(space, goal, &finding).unwrap_or_default());
-            }
-        }
+        _ => verdict,
     }
-    if doubtful.is_some_and(|missed| missed.has_ties) {
-        space.tables.has_broken_tie.store(true, Ordering::Relaxed);
-    }
-    Verdict::PassedLater
-}
-
-/// The shrunk story of a goal, or of `Contract`, that is violated if faults end after these actions.
-pub(crate) fn tell(space: &Space, actions: &[Action], property: &str) -> Option<Trace> {
-    // To look for a cycle in vain takes long, so the kind of failure that this space has seen comes first.
-    if space.tables.failed_starts.lock().is_empty() {
-        tell_run(space, actions, property, &|| false).or_else(|| tell_schedules(space, actions, property))
-    } else {
-        tell_schedules(space, actions, property).or_else(|| tell_run(space, actions, property, &|| false))
-    }
-}
-
-/// The first steps of a run in which a goal is [undecided](Verdict::Undecided).
-pub(crate) fn tell_undecided(space: &Space, actions: &[Action], schedule: u8, goal: usize) -> Option<Trace> {
-    let state = space.after(actions)?;
-    let start = sample::start(space, &state, schedule)?;
-    story::tell_undecided(space, (actions.to_vec(), state), (&start, &first_events(space, &start)), goal)
 }
 
 /// How the user's code panics in some fair run after these actions.
 pub(crate) fn panic_after(space: &Space, run: (&[Action], &State)) -> Option<String> {
-    (0..=u8::MAX).find_map(|schedule| catch(|| judge(space, run, schedule, &|| false)).err())
+    (0..=u8::MAX).find_map(|variant| catch(|| judge(space, run, variant, &|| false)).err())
 }
 
-/// Tries every schedule. A miss takes long, and a story needs it again, so the space remembers it.
-fn try_all(space: &Space, start: &Calm, goal: usize, stop: Stop<'_>) -> Finding {
+/// Follows the first fair run, and then as many schedules as a verdict needs.
+pub(super) fn examine(
+    space: &Space,
+    start: &Calm,
+    variant: u8,
+    schedules: Schedules<'_>,
+    stop: Stop<'_>,
+) -> (Verdict, Option<Failure>) {
+    let certain = |failure: Failure| (Verdict::Violated(failure.property(space)), Some(failure));
+    match sample::follow(space, start, variant, stop) {
+        None => (Verdict::Passed, None),
+        Some(Ending::Breach(breach)) => certain(Failure::Breach(breach)),
+        Some(Ending::GivenUp(goals)) => examine_by_schedules(space, start, &goals, schedules),
+        // The message that was left out may be the one that a goal needs. Schedules deliver them all.
+        Some(Ending::Missed { misses, has_merged: true, .. })
+            if misses.iter().all(|(_, (_, panic))| panic.is_none()) =>
+        {
+            examine_by_schedules(
+                space,
+                start,
+                &misses.iter().map(|(goal, _)| *goal).collect::<Vec<_>>(),
+                schedules,
+            )
+        }
+        Some(Ending::Missed { graph, mut misses, .. }) => {
+            if let Some(place) = misses.iter().position(|(_, miss)| !is_doubtful(space, &graph, miss)) {
+                let (goal, miss) = misses.swap_remove(place);
+                return certain(Failure::Miss(goal, graph, miss));
+            }
+            for (goal, miss) in misses {
+                // The schedules begin in the cycle. From the start, they could avoid the order of events that led into it.
+                let failure = match schedules(graph.state(miss.0.end), goal) {
+                    Finding::Reached => {
+                        note_tie(space, &miss);
+                        continue;
+                    }
+                    Finding::Stopped => return (Verdict::Undecided(goal), None),
+                    Finding::Missed => Failure::Miss(goal, graph, miss),
+                    Finding::Breach(Breach { events, cause }) => {
+                        Failure::Breach(Breach { events: [miss.0.before, events].concat(), cause })
+                    }
+                };
+                return (Verdict::ViolatedBySchedules(failure.property(space)), Some(failure));
+            }
+            (Verdict::PassedBySchedules, None)
+        }
+    }
+}
+
+pub(super) fn examine_by_schedules(
+    space: &Space,
+    start: &Calm,
+    goals: &[usize],
+    schedules: Schedules<'_>,
+) -> (Verdict, Option<Failure>) {
+    for &goal in goals {
+        let failure = match schedules(start, goal) {
+            Finding::Reached => continue,
+            Finding::Stopped => return (Verdict::Undecided(goal), None),
+            Finding::Missed => Failure::Evidence(goal),
+            Finding::Breach(breach) => Failure::Breach(breach),
+        };
+        return (Verdict::ViolatedBySchedules(failure.property(space)), Some(failure));
+    }
+    (Verdict::PassedBySchedules, None)
+}
+
+/// Whether real timers might end this cycle: either it takes no time, or it may rest on a tie.
+fn is_doubtful(space: &Space, graph: &Runs<Calm, Happens>, miss @ (lasso, _): &Miss) -> bool {
+    let stops_time = !lasso.cycle.is_empty() && !lasso.cycle.contains(&TICK);
+    stops_time && graph.state(lasso.end).timer_count() > 0 || may_be_tie(space, graph, miss)
+}
+
+/// Whether a cycle has several timers that run equally long, although the cluster declares no durations.
+fn may_be_tie(space: &Space, graph: &Runs<Calm, Happens>, (lasso, _): &Miss) -> bool {
+    let settings = &space.settings;
+    // Nodes with a digest get no schedules, so for them the cycle has to stand.
+    let is_undeclared = !settings.is_timed && !settings.has_expires && settings.digests.is_none();
+    is_undeclared
+        && lasso.cycle.contains(&TICK)
+        && (graph.state(lasso.end).timer_count() > 1 || expiries(space, lasso) > 1)
+}
+
+/// How many different timers expire in a cycle.
+fn expiries(space: &Space, lasso: &Lasso<Happens>) -> usize {
+    let is_timer =
+        |happens: &&Happens| ![TICK, SILENT].contains(happens) && space.behaviour.is_timer(**happens);
+    lasso.cycle.iter().filter(is_timer).collect::<BTreeSet<_>>().len()
+}
+
+/// Whether random timeouts end a cycle of the exhaustive check, which then only shows a tie.
+pub(super) fn breaks_tie(space: &Space, graph: &Runs<Calm, Happens>, goal: usize, miss: &Miss) -> bool {
+    let is_broken = may_be_tie(space, graph, miss)
+        && matches!(try_all(space, graph.state(miss.0.end), goal, &|| false), Finding::Reached);
+    if is_broken {
+        note_tie(space, miss);
+    }
+    is_broken
+}
+
+fn note_tie(space: &Space, (lasso, _): &Miss) {
+    space.tables.has_broken_tie.fetch_or(lasso.cycle.contains(&TICK), Ordering::Relaxed);
+}
+
+/// Tries every schedule. A miss takes long, and its story needs it again, so the space remembers it.
+pub(super) fn try_all(space: &Space, start: &Calm, goal: usize, stop: Stop<'_>) -> Finding {
+    // With a digest, each step replays the node's whole past, so long schedules would take hours.
+    if space.settings.digests.is_some() {
+        return Finding::Stopped;
+    }
     let key = [&start.cells[..], &start.flight, &[start.up.bits() as u32, goal as u32]].concat();
-    if space.tables.failed_starts.lock().get(&key) == Some(&true) {
+    if space.tables.hopeless.lock().contains(&key) {
         return Finding::Missed;
     }
     let finding = schedules::try_each(space, start, goal, &schedules::lengths(space), stop);
-    if blamed(space, goal, &finding).is_some() {
-        space.tables.failed_starts.lock().insert(key, matches!(finding, Finding::Missed));
+    if matches!(finding, Finding::Missed) {
+        space.tables.hopeless.lock().insert(key);
     }
     finding
-}
-
-fn blamed(space: &Space, goal: usize, finding: &Finding) -> Option<&'static str> {
-    match finding {
-        Finding::Missed => Some(space.settings.goals[goal].0),
-        Finding::Breach(_) => Some(space.claims()[CONTRACT].name),
-        Finding::Reached | Finding::Stopped => None,
-    }
-}
-
-/// The story of a violation in one fair run.
-fn tell_run(space: &Space, actions: &[Action], property: &str, stop: Stop<'_>) -> Option<Trace> {
-    let run = |state: &State, schedule| {
-        let start = sample::start(space, state, schedule)?;
-        let ending = sample::follow(space, &start, schedule, stop)?;
-        (ending.property(space) == Some(property)).then_some((start, ending))
-    };
-    let state = space.after(actions)?;
-    let schedule = (0..=u8::MAX).find(|schedule| run(&state, *schedule).is_some())?;
-    let known = RefCell::new(FxHashMap::default());
-    let actions = space.shrink(actions.to_vec(), |state| {
-        let mut known = known.borrow_mut();
-        let key: Vec<_> = calm::ends_in(space, state).collect();
-        let may_run = known.len() < MAX_SHRINKING_RUNS;
-        *known.entry(key).or_insert_with(|| may_run && run(state, schedule).is_some())
-    });
-    let state = space.after(&actions)?;
-    match run(&state, schedule)? {
-        (_, Ending::Missed(missed)) => {
-            story::tell(space, (actions, state), &missed.graph, missed.miss, missed.goal)
-        }
-        (start, Ending::Breach(breach)) => story::tell_breach(space, (actions, state), &start, &breach),
-        (_, Ending::GivenUp(..)) => None,
-    }
-}
-
-/// The story of a failure of the random schedules.
-fn tell_schedules(space: &Space, actions: &[Action], property: &str) -> Option<Trace> {
-    if space.settings.digests.is_some() {
-        return None;
-    }
-    let is_wanted = |goal, finding: &Finding| blamed(space, goal, finding) == Some(property);
-    let goals = || {
-        asked_goals(space)
-            .filter(|goal| !space.is_goal(property) || space.settings.goals[*goal].0 == property)
-    };
-    let failure = |actions: &[Action]| {
-        let state = space.after(actions)?;
-        let starts = sample::distinct_starts(space, &state);
-        let mut attempts = starts.iter().flat_map(|start| goals().map(move |goal| (start, goal)));
-        attempts.find_map(|(start, goal)| {
-            let finding = try_all(space, start, goal, &|| false);
-            is_wanted(goal, &finding)
-                .then(|| ((actions.to_vec(), state.clone()), start.clone(), goal, finding))
-        })
-    };
-    let original = failure(actions)?;
-    let (up, goal) = (original.1.up, original.2);
-    let lengths = schedules::lengths(space);
-    let steps_left = Cell::new(
-        lengths
-            .iter()
-            .fold(0_usize, |sum, length| sum.saturating_add(*length))
-            .saturating_mul(SHRINKING_EFFORT),
-    );
-    let is_spent = || steps_left.replace(steps_left.get().saturating_sub(1)) == 0;
-    let known = RefCell::new(FxHashMap::default());
-    let fewer = space.shrink(actions.to_vec(), |state| {
-        sample::distinct_starts(space, state).into_iter().filter(|start| start.up == up).any(|start| {
-            let fails = || {
-                is_wanted(
-                    goal,
-                    &schedules::try_each(space, &start, goal, &lengths[..SHRINKING_SCHEDULES], &is_spent),
-                )
-            };
-            *known.borrow_mut().entry(start.clone()).or_insert_with(fails)
-        })
-    });
-    // A few short schedules can miss a goal that others reach, so the shorter run gets all of them again.
-    let (before, start, goal, finding) = failure(&fewer).unwrap_or(original);
-    if let Finding::Breach(breach) = finding {
-        return story::tell_breach(space, before, &start, &breach);
-    }
-    // Now that no schedule has reached the goal, a cycle without it is no mere tie. It is the better story.
-    let cycle =
-        (0..TRIES_FOR_CYCLE).find_map(|schedule| match sample::follow(space, &start, schedule, &|| false)? {
-            Ending::Missed(missed) | Ending::GivenUp(_, Some(missed)) if missed.goal == goal => {
-                story::tell(space, before.clone(), &missed.graph, missed.miss, goal)
-            }
-            _ => None,
-        });
-    cycle.or_else(|| {
-        story::tell_evidence(space, before, (&start, &first_events(space, &start)), goal, &lengths)
-    })
-}
-
-/// How the first schedule begins.
-fn first_events(space: &Space, start: &Calm) -> Vec<calm::Happens> {
-    let mut simulation = Simulation::new(space, start, 0);
-    _ = (0..STEPS_SHOWN).all(|_| simulation.step() == Ok(true));
-    simulation.events()
 }

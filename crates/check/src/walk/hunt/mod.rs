@@ -38,6 +38,8 @@ const DEFAULT_TIME: Duration = Duration::from_secs(60);
 const SHORTEST_TURN: Duration = Duration::from_millis(100);
 /// A check of the goals that has begun may exceed the time limit by this much, so that its work is not lost.
 const OVERTIME: Duration = Duration::from_secs(30);
+/// Long fair runs may take this many times as long as the walks before them.
+const FAIR_SHARE: u32 = 3;
 /// Each round begins with a new space, so that memory does not grow.
 const WALKS_PER_ROUND: u64 = 32;
 /// If a hunt has searched all that was declared, but cannot do so for its goals, it takes at least this many walks.
@@ -186,7 +188,8 @@ impl Hunter {
 
     /// Checks the goals in every run, within half of the time that is left. Returns whether it reached a verdict.
     fn search_goals(&mut self) -> bool {
-        let space = self.space.anew();
+        let settings = Settings { breaks_ties: true, ..self.space.settings.clone() };
+        let space = self.space.variant(settings, self.space.behaviour.anew());
         let limits = self.limits();
         let findings = space.verify_liveness(&Limits { time: limits.time.map(|left| left / 2), ..limits });
         // The check also lists the goals that were not asked for, and anything else that it has found to be wrong.
@@ -197,16 +200,18 @@ impl Hunter {
         if let Some(goal) = violated.or_else(|| goals.iter().find(|goal| goal.status == Status::Violated)) {
             let trace = goal.trace.clone().unwrap_or_else(|| untold_miss(&space, goal.name));
             let mut counterexample = blamed(&space, goal.name, trace, self.watcher.elapsed());
+            counterexample.scope = findings.scope.clone();
             counterexample.caveats = findings.caveats.clone();
             counterexample.caveats.retain(|caveat| caveat != INVARIANTS_UNCHECKED);
             self.hunt.counterexample = Some(counterexample);
         }
+        let has_verdicts = goals.iter().all(|goal| goal.status != Status::Unknown);
         let trivial = goals.iter().filter(|goal| goal.status == Status::Holds && goal.missing == 0);
         self.note(trivial.map(|goal| format!("the goal {} is never false, so it shows nothing", goal.name)));
         if !matches!(findings.cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
             self.note(findings.caveats.iter().filter(|caveat| *caveat != INVARIANTS_UNCHECKED).cloned());
         }
-        self.hunt.has_searched_goals = findings.cut.is_none();
+        self.hunt.has_searched_goals = findings.cut.is_none() && has_verdicts;
         self.hunt.has_searched_goals
     }
 
@@ -306,7 +311,9 @@ impl Hunter {
         let end = self.watcher.elapsed();
         self.walk_time += end - start;
         // A fair run that never settles takes as long as many walks, which must not starve the invariants.
-        let has_time = !self.has_long_fair_runs || self.fair_time <= self.walk_time;
+        let has_time = !self.has_long_fair_runs
+            || space.is_only_for_goal()
+            || self.fair_time <= FAIR_SHARE * self.walk_time;
         if self.hunt.goals.is_empty() || sample.is_cut() || !has_time {
             return Ok(());
         }
@@ -359,9 +366,11 @@ impl Hunter {
 /// A walk with some of the budgets and faults, and its greatest length.
 fn draw_walk<'a>(space: &'a Space, ladder: &Ladder, seed: u64) -> (Walk<'a>, usize) {
     let mut draw = Draw::new(seed, Purpose::Bounds);
+    // A cluster gets stuck only after much has happened, and few walks draw enough of every budget for that.
+    let takes_all = asked_goals(space).next().is_some() && seed % 2 == 1;
     let size = |(&least, &most): (&u8, &u8)| {
         let some = draw.within(0..=most.into());
-        draw.one_of([0, some, some, most]).max(least)
+        if takes_all { most } else { draw.one_of([0, some, some, most]).max(least) }
     };
     let sizes = ladder.bottom.iter().zip(&ladder.top).map(size);
     let mut walk = Walk::new(space);

@@ -104,7 +104,7 @@ fn an_event_with_an_edge_inside_does_not_force_a_run_to_leave() {
 fn a_state_without_edges_is_an_end_only_if_it_was_followed() {
     let graph = graph(&[&[('a', 1)], &[]], &[0]);
     let lasso = |is_end: bool| graph.lasso(|_| true, |_| true, |_| is_end);
-    assert_eq!(lasso(true), Some(Lasso { start: 0, before: vec!['a'], cycle: vec![] }));
+    assert_eq!(lasso(true), Some(Lasso { start: 0, before: vec!['a'], end: 1, cycle: vec![] }));
     assert_eq!(lasso(false), None, "it was not followed further");
 }
 
@@ -122,7 +122,7 @@ fn a_cycle_visits_the_states_that_it_must() {
 fn a_run_may_come_from_outside_but_stays_within() {
     let graph = graph(&[&[('a', 1)], &[('b', 2), ('c', 0)], &[('d', 1)]], &[0]);
     let within = |allowed: &'static [u32]| graph.lasso(|s| allowed.contains(&s), |_| true, |_| true);
-    assert_eq!(within(&[1, 2]), Some(Lasso { start: 0, before: vec!['a'], cycle: vec!['b', 'd'] }));
+    assert_eq!(within(&[1, 2]), Some(Lasso { start: 0, before: vec!['a'], end: 1, cycle: vec!['b', 'd'] }));
     assert_eq!(within(&[0, 2]), None);
     assert_eq!(within(&[]), None);
 }

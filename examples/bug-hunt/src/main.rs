@@ -2,6 +2,7 @@
 
 mod cola;
 mod kcp;
+mod noraft;
 mod omnipaxos;
 mod yrs;
 
@@ -14,6 +15,7 @@ type Declaration = fn() -> Space;
 const CRATES: &[(&str, Declaration)] = &[
     ("cola", || cola::cluster().into_space()),
     ("kcp", || kcp::cluster().into_space()),
+    ("noraft", || noraft::cluster().into_space()),
     ("omnipaxos", || omnipaxos::cluster().into_space()),
     ("yrs", || yrs::cluster().into_space()),
 ];

@@ -11,6 +11,7 @@ use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
+// `outside` takes any number, while `new` takes only those below 128, which a set of voters can hold.
 const MANAGER: NodeId = NodeId::outside(0);
 const CONTRACTORS: [NodeId; 2] = [NodeId::outside(1), NodeId::outside(2)];
 
@@ -19,8 +20,8 @@ type Node<R> = Participant<LowestCost, R>;
 /// A sender and a receiver.
 type Link = (NodeId, NodeId);
 
-/// A step names a link, and acts on its oldest message. A position among all messages would shrink badly, because it
-/// means another message once an earlier step is removed. A step that is not possible does nothing.
+/// A step names a link, and acts on its oldest message. An index into all messages would shrink badly, because
+/// removing an earlier step would shift it. A step that is not possible does nothing.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Deliver(Link),
@@ -89,7 +90,7 @@ impl<R: Rules> Net<R> {
                 let queue = self.network.get_mut(&link)?;
                 queue.push_back(*queue.front()?);
             }
-            // Only the disk survives. `durable` returns it, as all writes so far have left it.
+            // Only the disk survives. `durable` returns the disk with every write applied.
             Step::Crash(id) => {
                 let config = self.configs[id.index()];
                 self.timers.retain(|(owner, _)| *owner != id);

@@ -10,6 +10,7 @@ use althing::contract_net::{award::LowestCost, *};
 use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
 use stateright::{Checker, Model, Property};
 
+// `outside` takes any number, while `new` takes only those below 128, which a set of voters can hold.
 const MANAGER: NodeId = NodeId::outside(0);
 const CONTRACTORS: [NodeId; 2] = [NodeId::outside(1), NodeId::outside(2)];
 const TASK: TaskId = TaskId::new(1);
@@ -27,7 +28,7 @@ pub(crate) struct NetModel<R> {
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub(crate) struct State<R> {
     nodes: [Node<R>; 3],
-    /// The messages in flight, each after its sender and its receiver. They can arrive in any order.
+    /// The messages in flight, as sender, receiver and message. They can arrive in any order.
     network: BTreeSet<(NodeId, NodeId, Message)>,
     timers: BTreeSet<(NodeId, Timer)>,
     /// Every award that was ever sent. Its epoch is the fencing token under which the contractor may work.
@@ -80,7 +81,7 @@ impl<R: Rules> Model for NetModel<R> {
                 next.run(id, |node, out| node.step(Event::Timer(timer), out));
             }
             Action::Bid(id, input) => next.run(id, |node, out| node.step(Event::Input(input), out)),
-            // Only the disk survives. `durable` returns it, as all writes so far have left it.
+            // Only the disk survives. `durable` returns the disk with every write applied.
             Action::CrashManager => {
                 let [config, ..] = configs(self.rules);
                 next.timers.retain(|(owner, _)| *owner != MANAGER);
@@ -140,7 +141,7 @@ pub(crate) fn setup() -> [Input; 3] {
     [join(CONTRACTORS[0]), join(CONTRACTORS[1]), manager::Input::Create { task: TASK, terms }].map(Into::into)
 }
 
-/// The bid of a contractor that was asked for one. It costs the contractor's number.
+/// The bid of a contractor that was asked for one. Its cost is the contractor's id.
 pub(crate) fn bid<R: Rules>(node: &Node<R>) -> Option<Input> {
     let call = node.contractor()?.call(TASK).filter(|call| call.bid.is_none())?;
     let cost = Money::new(node.id().get().into());

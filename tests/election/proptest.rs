@@ -14,8 +14,8 @@ const SERVERS: u8 = 3;
 /// A sender and a receiver.
 type Link = (NodeId, NodeId);
 
-/// A step names a link, and acts on its oldest message. A position among all messages would shrink badly, because it
-/// means another message once an earlier step is removed. A step that is not possible does nothing.
+/// A step names a link, and acts on its oldest message. An index into all messages would shrink badly, because
+/// removing an earlier step would shift it. A step that is not possible does nothing.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Deliver(Link),
@@ -80,7 +80,7 @@ impl<R: Rules> Cluster<R> {
                 let queue = self.network.get_mut(&link)?;
                 queue.push_back(*queue.front()?);
             }
-            // Only the disk survives. `durable` returns it, as all writes so far have left it.
+            // Only the disk survives. `durable` returns the disk with every write applied.
             Step::Crash(id) => {
                 let server = &mut self.servers[id.index()];
                 *server = Election::restart(self.configs[id.index()], server.durable(), &mut out);

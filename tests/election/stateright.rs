@@ -17,7 +17,7 @@ pub(crate) struct ElectionModel<R> {
     pub(crate) rules: R,
 }
 
-/// A message, after its sender and its receiver.
+/// A sender, a receiver and a message.
 type Envelope = (NodeId, NodeId, Message<()>);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -81,7 +81,7 @@ impl<R: Rules> Model for ElectionModel<R> {
                 next.losses += 1;
             }
             Action::Timeout(id) => next.step(id, Event::Timer(Timer::Election)),
-            // Only the disk survives. `durable` returns it, as all writes so far have left it.
+            // Only the disk survives. `durable` returns the disk with every write applied.
             Action::Crash(id) => {
                 let disk = state.servers[id.index()].durable();
                 next.servers[id.index()] = Election::restart(self.config(id), disk, &mut Outbox::new());

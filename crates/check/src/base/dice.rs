@@ -31,6 +31,8 @@ impl Dice {
     /// One of `0..among`, or 0 if that is empty.
     #[inline]
     pub(crate) fn pick(&mut self, among: usize) -> usize {
+        // A factor of 0 would erase the fraction, and the next decisions would all be 0.
+        let among = among.max(1);
         self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         let digits = (u128::from(self.seed) * among as u128) >> 64;
         let product = u128::from(self.fraction) * among as u128 + digits;
@@ -65,6 +67,13 @@ mod tests {
     fn the_first_decisions_follow_the_given_bits() {
         let pick = |bits, among| Dice::beginning_with(bits).pick(among);
         assert_eq!([pick(0, 7), pick(u32::MAX, 7), pick(1 << 31, 7), pick(5, 0)], [0, 6, 3, 0]);
+    }
+
+    #[test]
+    fn a_draw_among_nothing_leaves_the_next_decision_random() {
+        let mut dice = Dice::new(0);
+        let heads = (0..1000).filter(|_| dice.any_of::<u8>(&[]).is_none() && dice.one_in(2)).count();
+        assert!((440..560).contains(&heads), "{heads}");
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Turns the actions of a search into traces.
 
 pub(crate) mod narrate;
-mod shrink;
+pub(crate) mod shrink;
 
 use std::collections::BTreeSet;
 

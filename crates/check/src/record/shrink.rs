@@ -13,26 +13,22 @@ impl Space {
     /// its place. So a story that happened in term 30 can be told of term 2, without the elections in
     /// between.
     pub fn shrink(&self, actions: Vec<Action>, wanted: impl Fn(&State) -> bool) -> Vec<Action> {
-        self.shrink_until(actions, wanted, true)
+        shrink(&self.initial(), actions, |state, action| step_like(self, state, *action), wanted, true)
     }
+}
 
-    /// The same if `wanted` is slow. It sees only the last state of each attempt, so no attempt ends early.
-    pub(crate) fn shrink_by_end(&self, actions: Vec<Action>, wanted: impl Fn(&State) -> bool) -> Vec<Action> {
-        self.shrink_until(actions, wanted, false)
-    }
+/// Like [`Space::shrink`], if `wanted` is slow. It sees only the last state of each attempt, so no attempt ends early.
+pub(crate) fn shrink_by_end(
+    space: &Space,
+    actions: Vec<Action>,
+    wanted: impl Fn(&State) -> bool,
+) -> Vec<Action> {
+    shrink(&space.initial(), actions, |state, action| step_like(space, state, *action), wanted, false)
+}
 
-    fn shrink_until(
-        &self,
-        actions: Vec<Action>,
-        wanted: impl Fn(&State) -> bool,
-        ends_early: bool,
-    ) -> Vec<Action> {
-        let step = |state: &State, action: &Action| {
-            let action = possible_like(self, state, *action)?;
-            Some((action, self.apply(state, action)?))
-        };
-        shrink(&self.initial(), actions, step, wanted, ends_early)
-    }
+fn step_like(space: &Space, state: &State, action: Action) -> Option<(Action, State)> {
+    let action = possible_like(space, state, action)?;
+    Some((action, space.apply(state, action)?))
 }
 
 /// The action, if it is possible in this state. Otherwise the last possible action that is similar.

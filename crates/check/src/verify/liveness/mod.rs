@@ -179,15 +179,27 @@ impl<'a> LivenessCheck<'a> {
         }
         self.breach()?;
         if space.settings.is_symmetric && !has_panicked {
-            let is_over = || watcher.is_over(&report.explored);
-            let limit = if is_unconfirmed { u64::MAX } else { space.settings.symmetry_tests };
-            let mut tester = Tester::new(space, limit, &is_over);
-            let ends: Vec<_> = ends.iter().map(|end| Nodes::without_history(end.cells)).collect();
-            test_calm(space, &graph, &ends, &mut tester).map_err(Flaw::of_symmetry)?;
-            caveats.extend(tester.caveat());
+            caveats.extend(self.test_symmetry(&graph, &ends, report, is_unconfirmed)?);
         }
         caveats.extend(revival(space));
         Ok(())
+    }
+
+    /// Tests the declared symmetry on the states after faults, and returns a caveat if tests were left out. A miss that could
+    /// not be retold suggests a false symmetry, so then all states are tested.
+    fn test_symmetry(
+        &self,
+        graph: &Runs<Calm, Happens>,
+        ends: &[End],
+        report: &LivenessReport,
+        is_unconfirmed: bool,
+    ) -> Result<Option<String>, Flaw> {
+        let is_over = || self.watcher.is_over(&report.explored);
+        let limit = if is_unconfirmed { u64::MAX } else { self.space.settings.symmetry_tests };
+        let mut tester = Tester::new(self.space, limit, &is_over);
+        let ends: Vec<_> = ends.iter().map(|end| Nodes::without_history(end.cells)).collect();
+        test_calm(self.space, graph, &ends, &mut tester).map_err(Flaw::of_symmetry)?;
+        Ok(tester.caveat())
     }
 
     /// Audits the digests after a check of liveness. No goal is reached if a limit ends the audit.

@@ -12,6 +12,7 @@ use super::simulation::Simulation;
 use super::story;
 use super::timing::Timing;
 use super::verdict::{Failure, Schedules, examine, examine_by_schedules, try_all};
+use crate::record::shrink::shrink_by_end;
 use crate::space::Space;
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
@@ -88,7 +89,7 @@ fn shrink(space: &Space, actions: &[Action], original: Original<'_>, lengths: &[
     };
     match original.2 {
         // Each test takes long, so only the end of a run gets one.
-        Failure::Evidence(_) => space.shrink_by_end(actions.to_vec(), still_fails),
+        Failure::Evidence(_) => shrink_by_end(space, actions.to_vec(), still_fails),
         Failure::Miss(..) | Failure::Breach(_) => space.shrink(actions.to_vec(), still_fails),
     }
 }

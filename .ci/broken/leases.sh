@@ -16,6 +16,9 @@ notices lying-lease leases/paths stop/has-let-go $leadership "self.tenure.as_ref
     "self.tenure.as_ref().and_then(|it| it.granted.or(Some(it.latest).filter(|it| it.number == 1 << 40)))"
 notices truncated-token leases/paths hold/timer-runs $leadership "Output::Elected(tenure.latest.term)" \
     "Output::Elected(Term::new(tenure.latest.term.get() % (1 << 48)))"
+notices sync-before-deposed leases/paths "the code panics" $leadership "out.output(Output::Deposed(granted.term));
+                out.disarm(Timer::Lease(granted));" "if granted.number == 1 << 40 { self.disk.record(*self.disk, out); }
+                out.output(Output::Deposed(granted.term)); out.disarm(Timer::Lease(granted));"
 
 # Rule 2: a winner first waits.
 notices no-wait-in-one-term leases/paths 'nothing justifies `waited`' $leadership "it.latest.number > 0 &&" \
@@ -45,6 +48,8 @@ notices one-waiting-winner-hands-over leases/paths resign/has-waited $lease_rule
     "latest.number > 0 || latest.term.get() == 1 << 40"
 notices hand-overs-alias leases/paths accept-hand-over/granted-nothing-later $lease_rules "granted <= resigned" \
     "granted.get() as u32 <= resigned.get() as u32"
+notices grace-rounded-down leases/paths "the code panics" src/raft/leadership/message.rs "timing.grace()..=timing.grace()" \
+    "timing.lease() * 3 / 10..=timing.grace()"
 
 # The theorem needs the lemma on clocks, and the lemma needs its numbers.
 notices too-much-drift leases/induction '`wait-outlasts-work` is false' models/proof/spec/leases.lisp \

@@ -10,6 +10,10 @@ notices holder-has-left award/record award/is-not-held $ledger/decide.rs "$is_cl
     if !rules.is_open(known.phase) && !(has_left && awards) {" \
     "said: Round)" "said: Round, awards: bool)" \
     "task, round)?" "task, round, false)?" "task, round)?" "task, round, false)?" "task, round)?" "task, round, true)?"
+notices dependent-task-awarded-again award/record award/is-not-held $ledger/decide.rs "$is_closed" \
+    "if !rules.is_open(known.phase) && !(awards && known.phase == Phase::Awarded && !known.terms.after.is_empty()) {" \
+    "said: Round)" "said: Round, awards: bool)" \
+    "task, round)?" "task, round, false)?" "task, round)?" "task, round, false)?" "task, round)?" "task, round, true)?"
 notices created-again award/record its-idempotent=0x1 $ledger/decide.rs "self.record.is_some() ||" \
     "self.record.is_some() && !terms.idempotent ||"
 notices apply-pays-again award/paths pay/payment-is-due $store "$applies" \

@@ -1,7 +1,9 @@
 //! What jobs cost, and that they all end. The model `jobs` checks their promises.
 
+mod laws;
 mod market;
 mod net;
+mod retries;
 mod stored;
 
 use althing::Machine;

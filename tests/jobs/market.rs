@@ -42,7 +42,8 @@ fn each_contractor_does_a_job_in_each_round_trip_and_a_job_has_few_offers() {
         let jobs = 60 * contractors as u64;
         let millis = drain(&mut net, jobs);
         assert!((600..=720).contains(&millis), "{contractors} contractors take {millis} ms");
-        assert!(net.offers <= 9 * jobs, "{contractors} contractors get {} offers", net.offers);
+        let most = if contractors <= 16 { contractors as u64 } else { 7 };
+        assert!(net.offers <= most * jobs, "{contractors} contractors get {} offers", net.offers);
         net.run(100);
         assert_eq!(net.writes, 7 * jobs + jobs);
     }
@@ -80,7 +81,7 @@ fn bids_by_load_give_the_same_shares_as_one_auction_after_another() {
         let contractors = random.random_range(2..=5);
         let jobs = random.random_range(5..60);
         let mut net = Net::with_sessions(contractors, 100, |node, _| Some(HOUR + node as u64));
-        net.bid = |cost, load| (cost - HOUR) * (load as u64 + 1) * 8 + cost - HOUR;
+        net.bid = Box::new(|_, cost, load| Some((cost - HOUR) * (load as u64 + 1) * 8 + cost - HOUR));
         net.bid_millis = |_| 0;
         net.delay = random.random_range(1..=10);
         drain(&mut net, jobs);
@@ -101,7 +102,7 @@ fn bids_by_load_count_whatever_came_before() {
         let mut net = Net::with_sessions(3, 8, |node, task| {
             Some(if task == "long" { HOUR + node as u64 } else { task.len() as u64 - 1 })
         });
-        net.bid = |cost, load| cost.saturating_sub(HOUR) + 10 * load as u64;
+        net.bid = Box::new(|_, cost, load| Some(cost.saturating_sub(HOUR) + 10 * load as u64));
         net.bid_millis = |_| 0;
         net.delay = random.random_range(1..=10);
         drain(&mut net, random.random_range(1..300));
@@ -115,9 +116,9 @@ fn bids_by_load_count_whatever_came_before() {
 
 #[test]
 fn a_burst_is_shared_equally_among_more_contractors_than_are_asked_at_first() {
-    for bid in [|_, _| 1, |_, load| load as u64] as [fn(u64, usize) -> u64; 2] {
+    for price_of_load in [0, 1] {
         let mut net = Net::with_sessions(20, 100, |_, _| Some(HOUR));
-        net.bid = bid;
+        net.bid = Box::new(move |_, _, load| Some(price_of_load * load as u64));
         net.bid_millis = |_| 0;
         drain(&mut net, 200);
         assert!(shares(&net).iter().all(|jobs| (9..=11).contains(jobs)), "{:?}", shares(&net));
@@ -135,6 +136,38 @@ fn bids_that_do_not_depend_on_the_load_are_not_asked_for_again_and_again() {
 }
 
 #[test]
+fn a_bid_that_has_changed_with_the_load_does_not_slow_down_the_next_backlog() {
+    let mut net = Net::with_sessions(1, 200, |_, task| Some(if task == "by load" { 100 } else { HOUR }));
+    net.bid = Box::new(|_, cost, load| Some(if cost == HOUR { 1 } else { load as u64 }));
+    net.bid_millis = |_| 0;
+    (0..3).for_each(|key| net.submit_one(&format!("early {key}"), "by load"));
+    net.run(1_000);
+    net.starts.clear();
+    assert!(drain(&mut net, 200) <= 10);
+}
+
+#[test]
+fn the_cheapest_contractor_is_asked_about_a_job_beyond_its_window() {
+    let mut net = Net::with_sessions(
+        1,
+        1,
+        |node, task| if node == 1 { (task == "99").then_some(1) } else { Some(HOUR) },
+    );
+    net.add(Node::Session, 100);
+    net.bid_millis = |node| u64::from(node == 1);
+    net.run(10);
+    drain(&mut net, 100);
+    assert_eq!(shares(&net), [1, 99]);
+}
+
+#[test]
+fn in_a_large_team_the_only_able_contractor_is_found_in_a_few_round_trips() {
+    let mut net = Net::with_sessions(200, 1, |node, _| (node == 200).then_some(1));
+    net.bid_millis = |_| 0;
+    assert!(drain(&mut net, 1) <= 14);
+}
+
+#[test]
 fn specialists_finish_close_to_the_lower_bound() {
     let mut net = Net::with_sessions(6, 1, |node, task| {
         let kind = ChaCha8Rng::seed_from_u64(task.parse().ok()?).random_range(0..3);
@@ -142,7 +175,7 @@ fn specialists_finish_close_to_the_lower_bound() {
     });
     net.bid_millis = |_| 0;
     let millis = drain(&mut net, 600);
-    assert!(millis <= 600 * 100 / 6 * 13 / 10, "{millis} ms, and a queue would take 36,000");
+    assert!(millis <= 600 * 100 / 6 * 12 / 10, "{millis} ms, and a queue would take 36,000");
 }
 
 #[test]

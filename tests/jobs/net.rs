@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
+use std::sync::Arc;
 
 use althing::clock::Timing;
 use althing::contract_net::jobs::session::{self, Input, Order, SessionContractor};
@@ -18,8 +19,20 @@ pub(crate) enum Node {
     Session(SessionContractor),
 }
 
-/// A contractor's bid for a task, which is also how many milliseconds the work takes.
-type Cost = fn(usize, &str) -> Option<u64>;
+/// How many milliseconds a contractor needs for a task, if it can do that.
+type Cost = Box<dyn Fn(usize, &str) -> Option<u64>>;
+
+/// Turns a contractor, its cost and the number of its running jobs into its bid.
+type Bid = Box<dyn Fn(usize, u64, usize) -> Option<u64>>;
+
+/// What a contractor's application sees.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) enum Seen {
+    Bid,
+    Pass,
+    Start,
+    End,
+}
 
 /// Messages and bids take a millisecond by default. A result is its task and the number of its contractor.
 pub(crate) struct Net {
@@ -32,12 +45,17 @@ pub(crate) struct Net {
     scheduled: u64,
     pub(crate) now: u64,
     cost: Cost,
-    /// Turns the cost and the number of running jobs into the bid.
-    pub(crate) bid: fn(u64, usize) -> u64,
+    pub(crate) bid: Bid,
     pub(crate) bid_millis: fn(usize) -> u64,
     /// When each contractor has answered its latest question.
     thinks_until: BTreeMap<usize, u64>,
     pub(crate) delay: u64,
+    /// The speed of each contractor's connection, for tasks.
+    pub(crate) bytes_per_milli: u64,
+    /// When each node has received its latest message that is not urgent.
+    receives_until: BTreeMap<usize, u64>,
+    /// Whether a contractor prefetches after a job of under 2 ms, much as the host's do.
+    pub(crate) prefetches: bool,
     /// Called with each write and message. `true` is a crash before the write, or the loss of the message.
     pub(crate) fails: Box<dyn FnMut() -> bool>,
     /// These take no further step.
@@ -47,19 +65,26 @@ pub(crate) struct Net {
     pub(crate) messages: u64,
     /// How often a task was sent in a session.
     pub(crate) offers: u64,
-    running: BTreeSet<(usize, TaskId)>,
+    /// Each attempt at work, with its start and its task.
+    pub(crate) running: BTreeMap<(usize, TaskId), (u64, Arc<str>)>,
+    /// When which contractor has seen what about which task. The test may take these out.
+    pub(crate) seen: Vec<(u64, usize, Seen, Arc<str>)>,
     /// Each start of work: when, who, and the task.
     pub(crate) starts: Vec<(u64, usize, String)>,
 }
 
 impl Net {
     /// Contractors with disks, for one job each.
-    pub(crate) fn new(contractors: usize, cost: Cost) -> Self {
-        Self::of(contractors, cost, |net| net.add(Node::Contractor, 1))
+    pub(crate) fn new(contractors: usize, cost: impl Fn(usize, &str) -> Option<u64> + 'static) -> Self {
+        Self::of(contractors, Box::new(cost), |net| net.add(Node::Contractor, 1))
     }
 
-    pub(crate) fn with_sessions(contractors: usize, capacity: u32, cost: Cost) -> Self {
-        Self::of(contractors, cost, |net| net.add(Node::Session, capacity))
+    pub(crate) fn with_sessions(
+        contractors: usize,
+        capacity: u32,
+        cost: impl Fn(usize, &str) -> Option<u64> + 'static,
+    ) -> Self {
+        Self::of(contractors, Box::new(cost), |net| net.add(Node::Session, capacity))
     }
 
     fn of(contractors: usize, cost: Cost, add: impl Fn(&mut Self) -> usize) -> Self {
@@ -72,16 +97,20 @@ impl Net {
             scheduled: 0,
             now: 0,
             cost,
-            bid: |cost, _| cost,
+            bid: Box::new(|_, cost, _| Some(cost)),
             bid_millis: |_| 1,
             thinks_until: BTreeMap::new(),
             delay: 1,
+            bytes_per_milli: u64::MAX,
+            receives_until: BTreeMap::new(),
+            prefetches: false,
             fails: Box::new(|| false),
             dead: BTreeSet::new(),
             writes: 0,
             messages: 0,
             offers: 0,
-            running: BTreeSet::new(),
+            running: BTreeMap::new(),
+            seen: Vec::new(),
             starts: Vec::new(),
         };
         net.start(0);
@@ -140,6 +169,11 @@ impl Net {
         self.now = end;
     }
 
+    /// When the next thing happens.
+    pub(crate) fn next_moment(&self) -> Option<u64> {
+        self.agenda.first_key_value().map(|((time, _), _)| *time)
+    }
+
     pub(crate) fn crash(&mut self, node: usize) {
         self.nodes.remove(node);
         self.agenda.retain(|_, (at, event)| *at != node || matches!(event, Event::Message { .. }));
@@ -153,18 +187,26 @@ impl Net {
     }
 
     fn step(&mut self, node: usize, event: Event<Node>) {
+        if self.dead.contains(&node) {
+            return;
+        }
         if let Event::Input(
             Node::Contractor(ContractorInput::Ended(attempt, _))
             | Node::Session(Input::Answer(ContractorInput::Ended(attempt, _))),
         ) = event
+            && let Some((start, task)) = self.running.remove(&(node, attempt))
         {
-            self.running.remove(&(node, attempt));
+            self.seen.push((self.now, node, Seen::End, task));
+            if self.prefetches {
+                self.tell(
+                    node,
+                    Input::Prefetch(if self.now - start < 2 { session::MAX_PREFETCH } else { 0 }),
+                );
+            }
         }
-        if !self.dead.contains(&node) {
-            let mut out = Outbox::new();
-            self.nodes[node].step(event, &mut out);
-            self.perform(node, out);
-        }
+        let mut out = Outbox::new();
+        self.nodes[node].step(event, &mut out);
+        self.perform(node, out);
     }
 
     fn perform(&mut self, node: usize, mut out: Outbox<Node>) {
@@ -175,15 +217,7 @@ impl Net {
                     self.writes += 1;
                     self.disks[node].apply(&write);
                 }
-                Op::Send { to, message } if !(self.fails)() => {
-                    self.messages += u64::from(!matches!(message, Message::Hello(_)));
-                    if let Message::Session(session::Message::Orders { orders, .. }) = &message {
-                        self.offers +=
-                            orders.iter().filter(|it| matches!(it, Order::Offer(..))).count() as u64;
-                    }
-                    let from = NodeId::outside(node as u32);
-                    self.schedule(self.delay, to.index(), Event::Message { from, message });
-                }
+                Op::Send { to, message } if !(self.fails)() => self.send(node, to.index(), message),
                 Op::Arm(timer) | Op::Disarm(timer) => {
                     let (Node::Manager(inner) | Node::Contractor(inner) | Node::Session(inner)) = timer;
                     self.timers.remove(&(node, inner)).and_then(|due| self.agenda.remove(&due));
@@ -199,17 +233,36 @@ impl Net {
         }
     }
 
+    fn send(&mut self, from: usize, to: usize, message: Message) {
+        self.messages += u64::from(!matches!(message, Message::Hello(_)));
+        let mut delay = self.delay;
+        if let Message::Session(session::Message::Orders { orders, .. }) = &message {
+            let sizes = orders
+                .iter()
+                .filter_map(|order| if let Order::Offer(_, task) = order { Some(task.len()) } else { None });
+            self.offers += sizes.clone().count() as u64;
+            let received = self.receives_until.entry(to).or_default();
+            *received = self.now.max(*received) + sizes.sum::<usize>() as u64 / self.bytes_per_milli;
+            delay += *received - self.now;
+        }
+        self.schedule(delay, to, Event::Message { from: NodeId::outside(from as u32), message });
+    }
+
     fn answer(&mut self, node: usize, output: ContractorOutput) {
         let (delay, input) = match output {
             ContractorOutput::Asked(attempt, task) => {
-                let load = self.running.iter().filter(|(it, _)| *it == node).count();
-                let bid = (self.cost)(node, &task).map(|cost| Money::new((self.bid)(cost, load)));
+                let load =
+                    self.running.range((node, TaskId::default())..(node + 1, TaskId::default())).count();
+                let bid =
+                    (self.cost)(node, &task).and_then(|cost| (self.bid)(node, cost, load)).map(Money::new);
+                self.seen.push((self.now, node, if bid.is_some() { Seen::Bid } else { Seen::Pass }, task));
                 let done = self.thinks_until.entry(node).or_default();
                 *done = self.now.max(*done) + (self.bid_millis)(node);
                 (*done - self.now, ContractorInput::Bid(attempt, bid))
             }
             ContractorOutput::Start(attempt, task) => {
-                self.running.insert((node, attempt));
+                self.running.insert((node, attempt), (self.now, task.clone()));
+                self.seen.push((self.now, node, Seen::Start, task.clone()));
                 self.starts.push((self.now, node, task.to_string()));
                 let result = Some(format!("{task} by {node}").into());
                 ((self.cost)(node, &task).expect("it has bid"), ContractorInput::Ended(attempt, result))

@@ -2,6 +2,7 @@
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
+use std::time::Duration;
 
 use althing::contract_net::jobs::session::{self, Order};
 use althing::contract_net::jobs::{ContractorInput, ManagerInput, Message, Timer};
@@ -15,6 +16,9 @@ use super::mutants::Broken;
 use super::worker::Worker;
 use super::{Bounds, Node, REPLACEMENT, TASKS};
 use crate::lease_clocks;
+
+/// It differs from every backoff.
+const RETRY_DELAY: Duration = Duration::from_secs(3);
 
 pub(super) fn window(bounds: Bounds, rules: Broken, timer: <Node as Machine>::Timer) -> Window {
     let holder = if bounds.lingers { lease_clocks::fine::holder } else { lease_clocks::holder };
@@ -66,7 +70,8 @@ pub(super) fn prologue(bounds: Bounds) -> Vec<(NodeId, Input)> {
         let queued = bounds.jobs.saturating_sub(bounds.capacity);
         inputs.push((NodeId::outside(1), Node::Session(session::Input::Prefetch(queued.into()))));
     }
-    let auctions = if bounds.busy { bounds.jobs } else { bounds.working.into() };
+    // After its first award, a busy session is asked once more, which shows that its bids do not depend on its load.
+    let auctions = if bounds.busy { bounds.jobs + 1 } else { bounds.working.into() };
     for number in (1..=auctions.into()).map(TaskId::new) {
         inputs.extend(bounds.contractors().map(|node| (node, early_bid(bounds, number, node))));
     }
@@ -188,6 +193,7 @@ fn answers_in_session(bounds: Bounds, guest: &Guest) -> Vec<Input> {
             (bounds.setbacks || is_stopping).then(|| answer(ContractorInput::Ended(attempt, None))),
             (bounds.leaves && is_stopping && has_stopped)
                 .then_some(Node::Session(session::Input::Stopped(attempt))),
+            bounds.retries.then_some(Node::Session(session::Input::Retry(attempt, RETRY_DELAY))),
         ];
         inputs.extend(ends.into_iter().flatten());
     }

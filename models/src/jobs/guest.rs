@@ -30,6 +30,8 @@ pub(super) struct Guest {
     pub(super) inner: Option<Inner>,
     /// The task of each question that the application has not answered.
     pub(super) questions: BTreeMap<TaskId, Arc<str>>,
+    /// For each task, the newest other work when the application was last asked about it, if there was any.
+    pub(super) asked_beside: BTreeMap<Arc<str>, TaskId>,
     /// For liveness, with the grants since the work began.
     pub(super) running: BTreeMap<TaskId, u8>,
     pub(super) stopping: BTreeSet<TaskId>,
@@ -122,6 +124,7 @@ impl Guest {
             rules,
             inner: None,
             questions: BTreeMap::new(),
+            asked_beside: BTreeMap::new(),
             running: BTreeMap::new(),
             stopping: BTreeSet::new(),
             lingering: BTreeSet::new(),
@@ -144,7 +147,8 @@ impl Guest {
             }
             Event::Input(
                 Input::Answer(ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _))
-                | Input::Stopped(attempt),
+                | Input::Stopped(attempt)
+                | Input::Retry(attempt, _),
             ) => {
                 self.running.remove(attempt);
                 self.stopping.remove(attempt);
@@ -192,6 +196,9 @@ impl Guest {
         match output {
             ContractorOutput::Asked(question, task) => {
                 self.questions.insert(*question, task.clone());
+                let newest = self.running.keys().chain(&self.stopping).max();
+                self.asked_beside
+                    .extend(newest.filter(|_| self.bounds.capacity > 1).map(|work| (task.clone(), *work)));
                 self.asked = self.asked.saturating_add(1);
                 self.idle_grants = 0;
             }

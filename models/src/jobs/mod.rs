@@ -15,8 +15,8 @@
 //!
 //! # What it leaves out
 //!
-//! - **Long backlogs.** Three jobs never fill a window of offers, so `tests/jobs/market.rs` checks who is asked in a long
-//!   backlog.
+//! - **Long backlogs.** Three jobs never fill a window of offers, so `tests/jobs/laws` judges the scheduler on generated
+//!   workloads. It also judges who wins while a last attempt is protected.
 //! - **Panics, JSON and data folders.** They belong to the host, and its simulation checks them.
 //!
 //! # Liveness
@@ -82,6 +82,7 @@ bounds! {
         enrols: bool = Key::new("1: each start of the manager may give out a node", 0, 1, 0),
         losses: u8 = Key::new("messages that are lost although the network is `reliable`", 0, 2, 0),
         busy: bool = Key::new("1: with `working`, sessions have bid for all jobs; with `prefetches`, the first one queues the rest", 0, 1, 0),
+        retries: bool = Key::new("1: the work of a session may ask for another attempt", 0, 1, 0),
         goals: bool = Key::new("for liveness: 1: once faults end, contractors bid, and work for longer than a lease", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: no bound stops a timer or an attempt", 0, 1, 0),
     }

@@ -25,11 +25,14 @@ pub(super) const LIMITED: Bounds = Bounds { limit: 1, attempts: 1, ..REJOINS };
 /// Two sessions on connections that keep their order, with all auctions open at once.
 pub(super) const MARKET: Bounds = Bounds { sessions: 2, jobs: 2, passes: false, ..RIVALS };
 pub(super) const BY_LOAD: Bounds =
-    Bounds { loads: true, capacity: 2, results: false, questions: 4, ..MARKET };
+    Bounds { loads: true, capacity: 2, results: false, jobs: 3, attempts: 3, questions: 5, ..MARKET };
 const ALONE: Bounds = Bounds { contractors: 1, sessions: 1, ..MARKET };
+/// A session gets an award for which it has bid before its other job has started.
+pub(super) const CHECKS_BID: Bounds =
+    Bounds { capacity: 2, jobs: 3, attempts: 3, questions: 5, passes: true, ..ALONE };
 /// One session works on two jobs.
 pub(super) const BUSY: Bounds =
-    Bounds { busy: true, jobs: 2, capacity: 2, attempts: 2, results: false, ..SESSION };
+    Bounds { busy: true, jobs: 2, capacity: 2, attempts: 2, questions: 3, results: false, ..SESSION };
 const RECONNECTS: Bounds = Bounds { reliable: true, disconnects: true, links: 2, results: true, ..BUSY };
 
 pub(super) const QUICK: &[(&str, Bounds)] = &[
@@ -82,6 +85,8 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("session-shorter-lease", Bounds { crashes: 1, shortens: true, ..REJOINS }),
     ("session-stops-late", Bounds { lingers: true, replaces: true, attempts: 2, ..SESSION }),
     ("session-limit", LIMITED),
+    ("session-retry", Bounds { retries: true, lingers: true, results: false, attempts: 2, ..SESSION }),
+    ("session-checks-bid", CHECKS_BID),
     ("session-gives-back", Bounds { leaves: true, lingers: true, limit: 1, ..SESSION }),
     ("two-sessions", Bounds { disconnects: true, results: true, newcomer: true, ..SESSION_RIVALS }),
     ("two-sessions-crash", Bounds { crashes: 1, newcomer: true, ..SESSION_RIVALS }),
@@ -94,7 +99,7 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("market-leaves", Bounds { leaves: true, attempts: 3, questions: 3, ..MARKET }),
     ("market-leaves-passes", Bounds { leaves: true, passes: true, results: false, jobs: 1, ..MARKET }),
     ("market-both-kinds", Bounds { sessions: 1, passes: true, attempts: 3, ..MARKET }),
-    ("prefetch", Bounds { prefetches: true, jobs: 3, attempts: 4, questions: 4, ..ALONE }),
+    ("prefetch", Bounds { prefetches: true, jobs: 3, attempts: 4, questions: 5, ..ALONE }),
     (
         "prefetch-three",
         Bounds {
@@ -108,7 +113,10 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
             ..MARKET
         },
     ),
-    ("prefetch-removed", Bounds { prefetches: true, removes: true, leaves: true, claims: 2, ..ALONE }),
+    (
+        "prefetch-removed",
+        Bounds { prefetches: true, removes: true, leaves: true, claims: 2, questions: 3, ..ALONE },
+    ),
     (
         "prefetch-limit",
         Bounds { prefetches: true, limit: 2, setbacks: true, attempts: 3, questions: 3, ..ALONE },
@@ -128,13 +136,13 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
             capacity: 1,
             jobs: 3,
             attempts: 3,
-            questions: 3,
+            questions: 4,
             leaves: true,
             ..RECONNECTS
         },
     ),
     ("both-kinds-crash", Bounds { sessions: 1, jobs: 1, crashes: 1, prices: true, results: false, ..MARKET }),
-    ("two-stale-bids", Bounds { jobs: 3, attempts: 3, questions: 6, ..BY_LOAD }),
+    ("two-stale-bids", Bounds { questions: 6, ..BY_LOAD }),
     ("two-unwanted-jobs", Bounds { passes: true, leaves: true, results: false, attempts: 1, ..MARKET }),
     (
         "two-overdue-bids",
@@ -189,6 +197,7 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         enrols: draw.one_in(4),
         passes: draw.one_in(2),
         reliable: !bounds.lingers && draw.one_in(2),
+        retries: draw.one_in(4),
         ..bounds
     }
 }

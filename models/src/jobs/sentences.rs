@@ -51,8 +51,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "OfferedInOrder",
-        "The manager offers waiting jobs at once and in queue order, and each contractor gets the oldest \
-         job that suits it; a restart restores the order of submission.",
+        "The manager offers waiting jobs at once to the contractors with a free slot, and a winner gets the \
+         oldest job that suits it; a restart restores the order of submission.",
     ),
     (
         "LowestBidWins",
@@ -61,8 +61,13 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "BidsAreCurrent",
-        "No contested auction is decided on a bid made at a significantly different load, and a contractor \
-         is asked to bid again only after such a change.",
+        "A bid made at a lower load wins only if its contractor has repeated a bid before, and a contractor \
+         is asked to bid again only after its load has changed.",
+    ),
+    (
+        "BidsAreTrue",
+        "A contractor with a session starts a job only if its application has bid for it since all its other \
+         running jobs started, and has not passed on it since.",
     ),
     (
         "NobodyIsDelayed",
@@ -103,8 +108,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "BacksOff",
-        "A job backs off exactly when an attempt is lost or all contractors refuse it; the delay doubles \
-         from a quarter of a lease up to 64 leases.",
+        "A job backs off exactly when an attempt is lost or all contractors refuse it while idle; the delay doubles \
+         from a quarter of a lease up to 64 leases, unless the work has asked for its own.",
     ),
     (
         "MembersAreCurrent",

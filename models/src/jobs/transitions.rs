@@ -66,7 +66,11 @@ fn expected_in_sessions(bounds: Bounds) -> Vec<&'static str> {
         ("node given out", bounds.enrols),
         ("contractor disconnected", bounds.disconnects),
         ("bids overdue", bounds.setbacks && !bounds.working),
-        ("bid asked for again", bounds.loads && bounds.reliable && bounds.capacity > 1),
+        (
+            "bid asked for again",
+            bounds.loads && bounds.reliable && bounds.capacity > 1 && bounds.jobs > bounds.contractors,
+        ),
+        ("retry asked for", bounds.retries),
         (
             "job given back",
             bounds.leaves && bounds.contractors == bounds.sessions && bounds.attempts < ATTEMPTS_OF_WALKS,
@@ -95,6 +99,7 @@ fn of_session(step: &Step<'_, Node>, event: &Event<Node>) -> &'static str {
     match event {
         Event::Timer(_) if stops.count() > 1 => "lease ends for two jobs",
         Event::Input(Node::Session(Input::Leave | Input::GiveBack)) => "contractor leaves",
+        Event::Input(Node::Session(Input::Retry(..))) => "retry asked for",
         Event::Input(_) if starts => "queued work starts",
         _ => "other",
     }

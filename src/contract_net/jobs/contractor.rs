@@ -102,6 +102,7 @@ impl<R: Rules> Machine for JobContractor<R> {
                 | Timer::Backoff(..)
                 | Timer::Grace(..)
                 | Timer::Reoffer(..)
+                | Timer::Delay(..)
                 | Timer::Session(..),
             ) => {}
         }

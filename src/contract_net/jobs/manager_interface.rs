@@ -55,7 +55,7 @@ pub enum ManagerOutput {
     },
     /// For the log: this contractor has neither bid nor passed in time.
     Unanswered(NodeId),
-    /// For the log: all contractors have passed on the job with this key, so it backs off.
+    /// For the log: all contractors have passed on the job with this key while they were idle, so it backs off.
     Unwanted(Text),
     /// For the log: the job with this key has reached its limit of attempts.
     Abandoned(Text),
@@ -87,6 +87,16 @@ pub enum JobState {
     Done,
     /// It has reached its limit of attempts without a result.
     Abandoned,
+}
+
+/// How many jobs still need a result.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+#[non_exhaustive]
+pub struct JobCounts {
+    /// The jobs that wait for a contractor, for the end of a backoff or delay, or for earlier work to stop.
+    pub waiting: usize,
+    /// The jobs that a contractor has been awarded.
+    pub running: usize,
 }
 
 /// A request to a [`JobManager`].

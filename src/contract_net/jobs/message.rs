@@ -48,7 +48,7 @@ impl Message {
 pub enum Timer {
     /// A timer of the inner manager.
     Manager(manager::Timer, Timing),
-    /// The job at this place in the backlog is offered again. Its backoff has doubled this often.
+    /// The job whose backoff has this number is offered again. Its backoff has doubled this often.
     Backoff(u64, u8, Timing),
     /// A timer of the inner contractor.
     Contractor(contractor::Timer, Timing),
@@ -62,6 +62,8 @@ pub enum Timer {
     Reoffer(u8, Timing),
     /// A timer of a [session].
     Session(session::Timer, Timing),
+    /// The job whose delay has this number is offered again. Its work has asked for a delay of this length.
+    Delay(u64, Duration),
 }
 
 impl Timer {
@@ -76,6 +78,7 @@ impl Timer {
                 timing.lease() / 4
             }
             Self::Grace(_, timing) => timing.grace(),
+            Self::Delay(_, delay) => delay.min(session::MAX_DELAY),
             Self::Session(timer, timing) => timer.duration(timing),
             Self::Backoff(_, doublings, timing) | Self::Reoffer(doublings, timing) => {
                 timing.lease() / 4 * (1 << doublings.min(MAX_DOUBLINGS))

@@ -15,35 +15,46 @@
 //!   [`Timing`](crate::clock::Timing). Only the manager has a `Timing`: it stores that with each attempt, and announces it.
 //!   An attempt lasts until its work has had a quarter of a lease to stop.
 //! - A job gets one result, whatever the clocks do.
-//! - When all contractors have passed on a job, or an attempt has failed, the job backs off. If only the free ones have passed,
-//!   it keeps its place, and they are asked again after a backoff of the same kind.
+//! - A job whose attempt has failed backs off, and keeps its place in the backlog. If all contractors have passed on a job while
+//!   they were idle, it backs off and goes to the end. Any other pass stands until its contractor's load falls, or until a
+//!   backoff of the same kind is over.
 //! - Both sides forget an attempt when it is over, and the manager forgets a session.
 //!
 //! # Who wins
 //!
-//! Many auctions are open at once, and a bid stands until its job is awarded. While up to 16 jobs wait, every contractor with
-//! room is asked about each. In a longer backlog, about six are, and two of those that prefetch are always enough.
-//! Further ones are asked if those pass. Before such a job goes to a contractor that has jobs, those with fewer are asked, too.
+//! A contractor has *room* while it runs fewer jobs than its capacity. It bids for jobs ahead of time, also while it has no room.
 //!
-//! 1. **An auction waits for each contractor with room that was asked,** unless that one is slow or disconnected.
-//! 2. **The lowest bid among those with room wins.** Ties go to the fewest awards in force, and then to the longest time
-//!    without one. If several with room have bid, each whose load has changed since is asked again first.
-//! 3. **A contractor's next job is the oldest that no busy one would do for less.** If its window has none, it is the oldest.
-//!    A job waits for the busy one only until the other has had three to six more windows of offers.
+//! 1. **Every contractor with room is asked.** In a team of more than 16, only four are, and more if those pass. An auction
+//!    does not wait for a contractor that is slow or disconnected.
+//! 2. **The lowest bid among those with room wins.** A tie goes to the fewest jobs, and then to the longest time without an award.
+//! 3. **A bid counts only while it is true.** If a contractor has won other jobs since it bid, it is asked again before the job
+//!    starts. If it has passed while it was loaded, it is asked again when its load falls.
+//! 4. **The oldest job comes first,** but a contractor leaves it to a busy one that bids less, if it can take a later job instead.
 //!
-//! A contractor has *room* while it holds fewer awards than its capacity, plus those that it prefetches. Its *window* is the
-//! offers that it may hold: 32 for each job of its capacity, and at most 512. Each further KiB of a task counts as one more
-//! offer. A task that is larger than a window goes only to contractors with room, one at a time. Rule 3 looks at a
-//! contractor's 32 oldest offers.
+//! For example, A and B each have room for two jobs. A bids 10 while it is idle and 30 with one job, and B always bids 20. Three
+//! jobs arrive. A wins the first at 10, and is asked again about the second. It now bids 30, so B wins the second and the third.
 //!
-//! A contractor is *slow* if it owes a bid for a tenth of a lease, or at worst a fifth. No auction waits for it until it has
-//! answered all its offers in time, but its bids still count.
+//! ## Details
 //!
-//! Asking again under rule 2 can take a round trip for each award. So if a contractor has repeated its bid although its load
-//! had changed by `n` jobs, it is asked again only after a change of more than `2n`. This ends when it changes a bid, or when
-//! no job waits. Jobs that end within a round trip can make a bid seem independent of the load until then.
+//! - A contractor's *window* is the offers that it may hold: 32 for each job that it can hold, at most 512, and 16 if it bids
+//!   by load. Each further KiB of a task counts as one more offer.
+//! - A task of 32 KiB or more goes only to contractors that have room and no other offer. It is not sent to one that gets room
+//!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it.
+//! - A contractor is *slow* if it owes a bid for a tenth of a lease, or at worst a fifth. No auction waits for it until it has
+//!   answered all its offers in time, but its bids still count.
+//! - Under rule 3, the manager asks again, which takes a round trip for each award. Once a contractor has repeated a bid, the
+//!   manager stops that until the backlog is over, and the contractor checks each bid itself before it starts the job. A
+//!   contractor of release 0.4.0 does not make that check.
+//! - While enough jobs wait to fill every contractor, the others need not wait for one that is asked again. They may then win a
+//!   job for which it would have bid less, and it gets a later one.
+//! - Under rule 4, a contractor looks at its 32 oldest offers. It stops leaving a job to others once it has won one that is 128
+//!   places further back.
+//! - A contractor [prefetches](session::Input::Prefetch) a job only if no bidder can start it at once.
+//! - The last attempt that a job's limit allows is protected, and may have to wait for that. It does not share a contractor with
+//!   a job during which a contractor has died. It avoids the contractors that have asked to [retry](session::Input::Retry) the
+//!   job, unless all others pass.
 //!
-//! The model `jobs` checks these types.
+//! The model `jobs` checks these types, and `tests/jobs/laws` judges the scheduler on generated workloads.
 
 mod contractor;
 mod disk;
@@ -55,11 +66,12 @@ mod market;
 mod message;
 mod rules;
 pub mod session;
+pub(crate) mod workers;
 
 pub use contractor::{ContractorInput, ContractorOutput, JobContractor};
 pub use disk::Job;
 pub use manager::JobManager;
-pub use manager_interface::{JobState, ManagerConfig, ManagerInput, ManagerOutput};
+pub use manager_interface::{JobCounts, JobState, ManagerConfig, ManagerInput, ManagerOutput};
 pub use message::{Message, Timer};
 pub use rules::Rules;
 

@@ -4,7 +4,7 @@ use core::cmp::Ordering;
 use core::num::NonZeroU32;
 
 use crate::clock::Timing;
-use crate::contract_net::{self, Published, TaskId};
+use crate::contract_net::{self, Money, Published, TaskId};
 
 /// The rules of jobs. Use [`Published`]; mutants replace one rule each.
 pub trait Rules: contract_net::Rules {
@@ -13,7 +13,7 @@ pub trait Rules: contract_net::Rules {
         announced
     }
 
-    /// Guarantee G10, for keys: a job is offered only when no attempt has its key, not even one at a removed job.
+    /// Guarantee G10, for keys: a job is offered and awarded only when no attempt has its key, not even one at a removed job.
     fn may_offer(&self, has_attempt: bool) -> bool {
         !has_attempt
     }
@@ -50,10 +50,15 @@ pub trait Rules: contract_net::Rules {
         is_granted
     }
 
-    /// Smith 1980, 3: a bid describes its contractor at one moment. It stands over a change of load only as far as that
-    /// contractor's bids have proved not to depend on it.
+    /// Smith 1980, 3: a bid describes its contractor at one moment. It stands over a rise of load only if that
+    /// contractor's bids have proved not to depend on it. `slack` is then `u32::MAX`, and otherwise 0.
     fn is_current_bid(&self, change_of_load: u32, slack: u32) -> bool {
         change_of_load <= slack
+    }
+
+    /// Smith 1980, 3: a contractor starts an award only if it would still do the task for the price that it has bid.
+    fn is_true_bid(&self, bid: Option<Money>, cost_now: Option<Money>) -> bool {
+        cost_now.is_some() && cost_now <= bid
     }
 
     /// Smith 1980, 3: a contractor that hands a task back says nothing about the task.

@@ -29,6 +29,7 @@ pub(in crate::jobs) enum Broken {
     BatchOrder,
     MayBid,
     IsCurrentBid,
+    IsTrueBid,
     IsSetback,
     IsBelowLimit,
     /// A contractor without a disk keeps its node.
@@ -97,6 +98,10 @@ impl Rules for Broken {
 
     fn is_current_bid(&self, change_of_load: u32, slack: u32) -> bool {
         *self == Self::IsCurrentBid || Published.is_current_bid(change_of_load, slack)
+    }
+
+    fn is_true_bid(&self, bid: Option<Money>, cost_now: Option<Money>) -> bool {
+        *self == Self::IsTrueBid || Published.is_true_bid(bid, cost_now)
     }
 
     fn is_setback(&self, is_returned: bool) -> bool {

@@ -10,12 +10,12 @@ use althing_check::Tamper;
 
 use super::{Broken, Mutant};
 use crate::effects::without;
-use crate::jobs::profiles::{BUSY, BY_LOAD, LIMITED, MARKET, SESSION, SESSION_RIVALS};
+use crate::jobs::profiles::{BUSY, BY_LOAD, CHECKS_BID, LIMITED, MARKET, SESSION, SESSION_RIVALS};
 use crate::jobs::{Bounds, Node};
 
 type Write = WriteOf<JobManager>;
 
-pub(in crate::jobs) const MUTANTS: [Mutant; 15] = [
+pub(in crate::jobs) const MUTANTS: [Mutant; 16] = [
     Mutant::of_rules(
         "jobs-equal-session-leases",
         "the manager's lease of a session is as long as the contractor's",
@@ -74,6 +74,13 @@ pub(in crate::jobs) const MUTANTS: [Mutant; 15] = [
         Broken::IsCurrentBid,
         "BidsAreCurrent",
         BY_LOAD,
+    ),
+    Mutant::of_rules(
+        "jobs-start-after-pass",
+        "a contractor starts an award although its application no longer wants it (is_true_bid)",
+        Broken::IsTrueBid,
+        "BidsAreTrue",
+        CHECKS_BID,
     ),
     Mutant::of_host(
         "jobs-wait-for-the-slow",

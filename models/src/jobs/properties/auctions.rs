@@ -1,10 +1,10 @@
-//! Who is asked and who wins, as the manual describes it. This looks at everything after each step, which the manager
-//! must not. The model has too few jobs to fill a window, so the tests check those limits.
+//! The offers and the bids, as the manager's messages show them. The model has too few jobs to fill a window, so
+//! `tests/jobs/laws` judges long backlogs and large teams.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use althing::NodeId;
 use althing::contract_net::{Money, TaskId};
-use althing::{NodeId, NodeSet};
 
 use super::queue::{Job, Queue};
 
@@ -15,19 +15,26 @@ pub(super) struct Auctions {
     pub(super) offers: BTreeMap<(&'static str, NodeId), Offer>,
     /// The task of the job that has a limit of attempts.
     pub(super) limited: Option<&'static str>,
+    /// Whether the manager may disregard bids to protect that job's last attempt. Only the tests judge who wins then.
+    pub(super) may_protect: bool,
+    /// The job on which somebody has passed in this step.
+    pub(super) just_passed: Option<&'static str>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Bidder {
     pub(super) has_session: bool,
+    /// Its session is new, and it has not told its capacity yet.
+    pub(super) is_newcomer: bool,
     /// 0 while it takes no jobs.
     pub(super) capacity: u32,
     pub(super) prefetch: u32,
     pub(super) load: u32,
     pub(super) latest_award: TaskId,
     pub(super) is_slow: bool,
-    /// The change of load over which its bids stand.
-    pub(super) slack: u32,
+    /// Whether it has repeated a bid when it was asked again, and whether it has changed one.
+    pub(super) has_repeated: bool,
+    pub(super) has_revised: bool,
     /// The numbers of the offers in its session that it has not answered, even if they are over.
     pub(super) owed: BTreeSet<u64>,
 }
@@ -37,29 +44,30 @@ pub(super) struct Offer {
     /// Its number in a session, or else its attempt.
     pub(super) number: u64,
     pub(super) bid: Option<Money>,
-    /// The bidder's load when it was asked, in a session.
+    /// The bidder's load when it was asked, or the lower one when it answered.
     pub(super) load: u32,
-    /// The bid and the load from before it was asked again.
-    pub(super) earlier: Option<(Money, u32)>,
+    /// The bid from before it was asked again.
+    pub(super) earlier: Option<Money>,
 }
 
 impl Bidder {
-    pub(super) fn in_session() -> Self {
-        Self { has_session: true, ..Self::default() }
-    }
-
     pub(super) fn has_room(&self) -> bool {
         self.capacity > 0 && self.load < self.capacity + self.prefetch
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.load >= self.capacity
+    }
+
+    /// Whether auctions wait for its answers.
+    pub(super) fn is_awaited(&self) -> bool {
+        self.has_room() && !self.is_slow
     }
 }
 
 impl Auctions {
-    pub(super) fn members(&self, is_chosen: fn(&Bidder) -> bool) -> NodeSet {
-        self.bidders
-            .iter()
-            .filter(|(_, it)| it.capacity > 0 && is_chosen(it))
-            .map(|(node, _)| *node)
-            .collect()
+    pub(super) fn members(&self) -> impl Iterator<Item = (NodeId, &Bidder)> {
+        self.bidders.iter().filter(|(_, bidder)| bidder.capacity > 0).map(|(node, bidder)| (*node, bidder))
     }
 
     pub(super) fn task_of(&self, node: NodeId, number: u64) -> Option<&'static str> {
@@ -82,103 +90,58 @@ impl Auctions {
         if offer.bid.is_some() {
             return;
         }
-        offer.bid = bid;
-        if let (Some((earlier, load)), Some(bid)) = (offer.earlier.take(), bid) {
-            bidder.slack = if earlier == bid { bidder.slack.max(2 * load.abs_diff(offer.load)) } else { 0 };
+        if let Some(earlier) = offer.earlier.take() {
+            bidder.has_repeated |= bid == Some(earlier);
+            bidder.has_revised |= bid != Some(earlier);
         }
+        let load_at_pass = offer.load.max(bidder.load);
+        offer.bid = bid;
+        offer.load = offer.load.min(bidder.load);
         if bid.is_none() {
             self.offers.remove(&(task, node));
-            queue.change(task, |job| job.passed = job.passed.with(node));
+            queue.pass(task, node, load_at_pass);
+            self.just_passed = Some(task);
         }
     }
 
-    /// The contractor that wins if this auction ends now.
-    pub(super) fn best(&self, task: &'static str) -> Option<NodeId> {
-        let rank =
-            |(node, bid, bidder): (NodeId, Money, &Bidder)| (bid, bidder.load, bidder.latest_award, node);
-        self.rivals(task).map(rank).min().map(|(.., node)| node)
+    /// Whether every contractor has passed on this job while it was idle.
+    pub(super) fn is_unwanted(&self, job: &Job) -> bool {
+        self.members().next().is_some() && self.members().all(|(node, _)| job.has_pass(node, 0))
     }
 
-    pub(super) fn is_complete(&self, task: &'static str) -> bool {
-        !self
-            .parties(task)
-            .any(|(_, offer, bidder)| offer.bid.is_none() && bidder.has_room() && !bidder.is_slow)
+    /// Whether all who are awaited have answered, and all of them with a session were asked.
+    pub(super) fn is_complete(&self, job: &Job) -> bool {
+        self.members().filter(|(_, bidder)| bidder.is_awaited()).all(|(node, bidder)| {
+            let is_exempt =
+                !bidder.has_session || job.has_pass(node, bidder.load) || !self.can_take(bidder, job.task);
+            self.offers.get(&(job.task, node)).map_or(is_exempt, |offer| offer.bid.is_some())
+        })
     }
 
-    /// Whether several compete, and one of them has had another load when it bid.
-    pub(super) fn has_stale_bid(&self, task: &'static str) -> bool {
-        let is_stale = |(node, _, bidder): (NodeId, Money, &Bidder)| {
-            bidder.has_session && self.offers[&(task, node)].load.abs_diff(bidder.load) > bidder.slack
-        };
-        self.rivals(task).count() > 1 && self.rivals(task).any(is_stale)
+    /// The lowest bid wins, but a contractor that would only queue the job comes last.
+    pub(super) fn rank(
+        &self,
+        task: &'static str,
+        node: NodeId,
+    ) -> Option<(bool, Money, u32, TaskId, NodeId)> {
+        let bidder = self.bidders.get(&node).filter(|bidder| self.can_take(bidder, task))?;
+        Some((bidder.is_busy(), self.offers.get(&(task, node))?.bid?, bidder.load, bidder.latest_award, node))
     }
 
-    /// The jobs that this contractor's auctions could award next, in order. `skipped` are those that were asked about again.
-    pub(super) fn candidates(&self, node: NodeId, queue: &Queue, skipped: &[&str]) -> Vec<&'static str> {
-        let tasks =
-            queue.waiting().map(|job| job.task).filter(|task| self.offers.contains_key(&(task, node)));
-        let tasks: Vec<_> = tasks
-            .take_while(|task| self.can_take(&self.bidders[&node], task))
-            .filter(|it| !skipped.contains(it))
-            .collect();
-        let ready =
-            || tasks.iter().copied().filter(|task| self.is_complete(task) && self.best(task).is_some());
-        let suitable: Vec<_> = ready().filter(|task| !self.is_cheaper_elsewhere(task)).collect();
-        if suitable.is_empty() && tasks.iter().all(|task| self.is_complete(task)) {
-            return ready().collect();
-        }
-        suitable
+    /// Whether a session's load has grown since it has bid for this job.
+    pub(super) fn has_outgrown(&self, task: &'static str, node: NodeId) -> bool {
+        let parties = self.offers.get(&(task, node)).zip(self.bidders.get(&node));
+        parties.is_some_and(|(offer, bidder)| bidder.has_session && offer.load < bidder.load)
     }
 
-    /// The offers that must be made now. `winners` have just had an award.
-    pub(super) fn due(&self, queue: &Queue, winners: NodeSet) -> Vec<(NodeId, &'static str)> {
-        let mut due = Vec::new();
-        for (&node, bidder) in self.bidders.iter().filter(|(_, it)| it.capacity > 0) {
-            let unseen = queue.waiting().filter(|job| {
-                !job.passed.contains(node)
-                    && !self.offers.contains_key(&(job.task, node))
-                    && job.number.is_none_or(|number| !bidder.owed.contains(&number))
-            });
-            // Among contractors that prefetch, two with room are enough.
-            let is_needed = |job: &&Job| {
-                let asked = |other: NodeId| {
-                    self.offers.contains_key(&(job.task, other)) || due.contains(&(other, job.task))
-                };
-                let prefetchers = self.members(|it| it.prefetch > 0 && it.has_room() && !it.is_slow);
-                bidder.prefetch == 0 || prefetchers.iter().filter(|other| asked(*other)).count() < 2
-            };
-            let mut unseen =
-                unseen.filter(is_needed).map(|job| (node, job.task)).collect::<Vec<_>>().into_iter();
-            if bidder.has_session && (bidder.has_room() || winners.contains(node)) {
-                due.extend(unseen);
-            } else if bidder.has_room() && self.offers.keys().all(|(_, it)| *it != node) {
-                // It gets one offer at a time, so it joins no auction in which another one could begin at once.
-                due.extend(
-                    unseen.find(|(_, task)| !self.parties(task).any(|(.., it)| it.has_room() && !it.is_slow)),
-                );
-            }
-        }
-        due
-    }
-
-    fn is_cheaper_elsewhere(&self, task: &'static str) -> bool {
-        self.parties(task).filter_map(|(_, offer, _)| offer.bid).min()
-            < self.rivals(task).map(|(_, bid, _)| bid).min()
+    /// Each contractor that takes part in this job's auction.
+    pub(super) fn parties(&self, task: &'static str) -> impl Iterator<Item = (NodeId, &Offer, &Bidder)> {
+        let offers = self.offers.iter().filter(move |((it, _), _)| *it == task);
+        offers.filter_map(|((_, node), offer)| Some((*node, offer, self.bidders.get(node)?)))
     }
 
     /// A job with a limit is never prefetched.
-    fn can_take(&self, bidder: &Bidder, task: &str) -> bool {
-        bidder.has_room() && (self.limited != Some(task) || bidder.load < bidder.capacity)
-    }
-
-    /// The bids of those who could take the job.
-    fn rivals(&self, task: &'static str) -> impl Iterator<Item = (NodeId, Money, &Bidder)> {
-        let able = self.parties(task).filter(move |(.., bidder)| self.can_take(bidder, task));
-        able.filter_map(|(node, offer, bidder)| Some((node, offer.bid?, bidder)))
-    }
-
-    fn parties(&self, task: &'static str) -> impl Iterator<Item = (NodeId, &Offer, &Bidder)> {
-        let offers = self.offers.iter().filter(move |((it, _), _)| *it == task);
-        offers.filter_map(|((_, node), offer)| Some((*node, offer, self.bidders.get(node)?)))
+    pub(super) fn can_take(&self, bidder: &Bidder, task: &str) -> bool {
+        bidder.has_room() && (self.limited != Some(task) || !bidder.is_busy())
     }
 }

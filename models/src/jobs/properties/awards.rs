@@ -1,8 +1,8 @@
-//! Compares the awards and the offers of a step with those that the [auctions](super::auctions) call for.
+//! Judges the awards and the offers of a step by the rules of "Who wins".
 
 use std::collections::BTreeSet;
 
-use althing::NodeSet;
+use althing::NodeId;
 use althing::contract_net::jobs::session::Order;
 use althing::contract_net::jobs::{Message, Timer};
 use althing::contract_net::ledger::Command;
@@ -10,14 +10,15 @@ use althing::observe::Step;
 
 use super::auctions::{Bidder, Offer};
 use super::links::orders;
+use super::queue::Job;
 use super::schedule::{Attempt, Promise, Schedule, Write, backoff, tasks, timers, writes};
 use crate::effects::sent;
 use crate::jobs::Node;
 use crate::jobs::manager::Manager;
 
 impl Schedule {
-    /// Judges the awards of a step in their order, and returns the winners. Afterwards, no auction may be ready to end.
-    pub(super) fn follow_awards(&mut self, step: &Step<'_, Node>, after: &Manager) -> NodeSet {
+    /// Follows the orders and the awards of a step. The orders to each session are in the order of the manager's decisions.
+    pub(super) fn follow_awards(&mut self, step: &Step<'_, Node>, after: &Manager) {
         let awards = writes(step).filter_map(|write| match *write {
             Write::Ledger(Command::Award { task, agent, .. }) => Some((task, agent.node())),
             _ => None,
@@ -27,22 +28,14 @@ impl Schedule {
             bidder.load =
                 (after.awards_of(*node).len() - awards.iter().filter(|(_, it)| it == node).count()) as u32;
         }
-        let repeated = self.follow_repeats(step, after);
-        for &(id, winner) in &awards {
+        let mut pending: Vec<_> = orders(step).collect();
+        for (id, winner) in awards {
+            self.follow_orders(&mut pending, after);
             let Some(Attempt { task, .. }) = self.attempt(id) else { continue };
-            let is_lowest = self.auctions.is_complete(task) && self.auctions.best(task) == Some(winner);
-            self.require(Promise::LowestBidWins, is_lowest);
-            self.require(Promise::BidsAreCurrent, !self.auctions.has_stale_bid(task));
-            if is_lowest {
-                let others: Vec<_> = repeated.iter().copied().filter(|it| *it != task).collect();
-                let next = |node| self.auctions.candidates(node, &self.queue, &others).first().copied();
-                let place = |task| self.queue.waiting().position(|job| job.task == task);
-                // It is the next job of a contractor with room, and the winner has no older one.
-                let is_next =
-                    self.auctions.members(Bidder::has_room).iter().any(|node| next(node) == Some(task))
-                        && next(winner).is_none_or(|own| place(own) >= place(task));
-                self.require(Promise::OfferedInOrder, is_next);
+            if !self.auctions.may_protect {
+                self.judge_award(task, winner);
             }
+            pending.retain(|(_, order)| !matches!(order, Order::Award(_, attempt) if *attempt == id));
             self.mark(id, |it| it.winner = Some(winner));
             self.queue.award(task);
             self.auctions.offers.retain(|(it, _), _| *it != task);
@@ -50,71 +43,155 @@ impl Schedule {
             bidder.load += 1;
             bidder.latest_award = id;
         }
-        let mut free = self.auctions.members(Bidder::has_room).iter();
-        self.require(
-            Promise::NobodyIsDelayed,
-            free.all(|node| self.auctions.candidates(node, &self.queue, &[]).is_empty()),
-        );
-        awards.into_iter().map(|(_, winner)| winner).collect()
+        self.follow_orders(&mut pending, after);
     }
 
-    /// Returns the tasks for which somebody is asked again. That needs a change of load.
-    fn follow_repeats(&mut self, step: &Step<'_, Node>, after: &Manager) -> Vec<&'static str> {
-        let mut repeated = Vec::new();
-        for (node, order) in orders(step) {
-            let Order::AskAgain(number) = *order else { continue };
-            let task = self.auctions.task_of(node, number);
-            let Some(bidder) = self.auctions.bidders.get_mut(&node) else { continue };
-            let Some(offer) = task.and_then(|task| self.auctions.offers.get_mut(&(task, node))) else {
-                continue;
-            };
-            let load = after.awards_of(node).len() as u32;
-            let has_changed = (bidder.load..=load).any(|it| it.abs_diff(offer.load) > bidder.slack);
-            *offer = Offer { bid: None, load, earlier: offer.bid.map(|bid| (bid, offer.load)), number };
-            bidder.owed.insert(number);
-            self.require(Promise::BidsAreCurrent, has_changed);
-            repeated.extend(task);
-        }
-        repeated
-    }
-
-    pub(super) fn follow_offers(&mut self, step: &Step<'_, Node>, after: &Manager, winners: NodeSet) {
-        let due = self.auctions.due(&self.queue, winners);
-        let mut made = Vec::new();
+    /// Follows the announcements of a step, and judges what is left open.
+    pub(super) fn follow_offers(&mut self, step: &Step<'_, Node>, after: &Manager) {
         let mut tokens = BTreeSet::new();
         for (to, message) in sent(step.performed) {
             let Message::Announce(call, timing, text) = message else { continue };
             self.require(Promise::AsAnnounced, *timing == after.timing);
+            self.require(
+                Promise::OfferedInOrder,
+                self.auctions.bidders.get(&to).is_some_and(Bidder::has_room),
+            );
             tokens.insert(call.task());
-            made.push((to, call.task().get(), text));
+            self.note_offer(to, call.task().get(), text, after);
         }
-        for (to, order) in orders(step) {
+        tokens.extend(orders(step).filter_map(|(_, order)| {
+            if let Order::Award(_, attempt) = order { Some(*attempt) } else { None }
+        }));
+        self.require(Promise::TokensGrow, tokens.first().is_none_or(|first| *first > self.latest));
+        self.latest = tokens.last().copied().unwrap_or(self.latest);
+        if !self.auctions.may_protect {
+            self.require(Promise::OfferedInOrder, self.is_everybody_asked());
+            self.require(Promise::NobodyIsDelayed, self.is_nobody_delayed());
+        }
+        self.follow_reoffer(step, after);
+    }
+
+    /// Takes each session's orders up to its next award. Those to others may really have come after that award.
+    fn follow_orders(&mut self, pending: &mut Vec<(NodeId, &Order)>, after: &Manager) {
+        let mut winners = BTreeSet::new();
+        for (node, order) in std::mem::take(pending) {
+            winners.extend(matches!(order, Order::Award(..)).then_some(node));
             match order {
-                Order::Offer(number, text) => made.push((to, *number, text)),
-                Order::Award(_, attempt) => drop(tokens.insert(*attempt)),
+                _ if winners.contains(&node) => pending.push((node, order)),
+                Order::Offer(number, text) => self.note_offer(node, *number, text, after),
+                Order::AskAgain(number) => self.note_repetition(node, *number),
                 _ => {}
             }
         }
-        self.require(Promise::TokensGrow, tokens.first().is_none_or(|first| *first > self.latest));
-        self.latest = tokens.last().copied().unwrap_or(self.latest);
-        made.sort_by_key(|(to, ..)| *to);
-        self.require(Promise::OfferedInOrder, made.iter().map(|(to, _, text)| (*to, &***text)).eq(due));
-        for (node, number, text) in made {
-            let task = tasks().find(|task| **task == **text && after.is_open(task));
-            self.require(Promise::OnlyOpenJobsRun, task.is_some());
-            let (Some(task), Some(bidder)) = (task, self.auctions.bidders.get_mut(&node)) else { continue };
-            let load = if bidder.has_session { bidder.load } else { 0 };
-            self.auctions.offers.insert((task, node), Offer { number, bid: None, load, earlier: None });
-            if bidder.has_session {
-                bidder.owed.insert(number);
-                self.queue.change(task, |job| job.number = Some(number));
-            }
-        }
-        let reoffer = self.queue.reoffer(self.auctions.members(Bidder::has_room));
-        let reoffers = timers(step).filter(|it| matches!(it, Timer::Reoffer(..))).map(Timer::duration);
+    }
+
+    fn note_offer(&mut self, node: NodeId, number: u64, text: &str, after: &Manager) {
+        let task = tasks().find(|task| *task == text && after.is_open(task));
+        self.require(Promise::OnlyOpenJobsRun, task.is_some());
+        let Some(task) = task else { return };
+        let job = self.queue.waiting().find(|job| job.task == task);
+        let load = self.auctions.bidders.get(&node).map_or(0, |bidder| bidder.load);
+        // The manager may forget a pass earlier if several jobs have one, but otherwise it must not ask in vain.
+        let is_known = job.is_some_and(|job| job.has_pass(node, load) && !job.are_passes_doubtful);
+        let is_alone = tasks().filter(|task| after.is_open(task)).count() == 1;
         self.require(
             Promise::BacksOff,
-            reoffers.eq(reoffer.map(|doublings| backoff(after.timing, doublings))),
+            job.is_some() && !(is_known && is_alone && !self.auctions.may_protect),
         );
+        let Some(bidder) = self.auctions.bidders.get_mut(&node) else { return };
+        self.auctions.offers.insert((task, node), Offer { number, bid: None, load, earlier: None });
+        bidder.owed.extend(bidder.has_session.then_some(number));
+        self.queue.change(task, |job| {
+            job.passes.remove(&node);
+            job.number = job.number.or(bidder.has_session.then_some(number));
+        });
+    }
+
+    /// Only a change of load is a reason to ask again.
+    fn note_repetition(&mut self, node: NodeId, number: u64) {
+        let task = self.auctions.task_of(node, number);
+        let Some(bidder) = self.auctions.bidders.get_mut(&node) else { return };
+        bidder.owed.insert(number);
+        let Some(offer) = task.and_then(|task| self.auctions.offers.get_mut(&(task, node))) else { return };
+        let has_changed = offer.load != bidder.load;
+        *offer = Offer { bid: None, load: bidder.load, earlier: offer.bid, number };
+        self.require(Promise::BidsAreCurrent, has_changed);
+    }
+
+    fn judge_award(&mut self, task: &'static str, winner: NodeId) {
+        let auctions = &self.auctions;
+        // In a backlog, a contractor that bids by load may miss an auction while it prices another job.
+        let is_excused = |node, bidder: &Bidder| {
+            auctions.has_outgrown(task, node) && bidder.has_revised && !bidder.owed.is_empty()
+        };
+        let wins = |job: &Job| {
+            let rivals = auctions
+                .parties(job.task)
+                .filter(|(node, _, bidder)| *node == winner || !is_excused(*node, bidder));
+            let best = rivals.filter_map(|(node, ..)| auctions.rank(job.task, node)).min();
+            auctions.is_complete(job) && best.is_some() && best == auctions.rank(job.task, winner)
+        };
+        let is_lowest = self.queue.waiting().any(|job| job.task == task && wins(job));
+        let is_current = !auctions.has_outgrown(task, winner) || auctions.bidders[&winner].has_repeated;
+        // It could have had an older job, for which the same contractors have bid, and none less.
+        let nodes = |task| auctions.parties(task).map(|(node, ..)| node);
+        let is_preferable = |job: &Job| {
+            let price = auctions.rank(job.task, winner).map(|(_, price, ..)| price);
+            wins(job)
+                && nodes(job.task).eq(nodes(task))
+                && auctions
+                    .parties(job.task)
+                    .all(|(_, offer, bidder)| offer.bid >= price && offer.load == bidder.load)
+        };
+        let is_in_order = !self.queue.waiting().take_while(|job| job.task != task).any(is_preferable);
+        self.require(Promise::LowestBidWins, is_lowest);
+        self.require(Promise::BidsAreCurrent, is_current);
+        self.require(Promise::OfferedInOrder, is_in_order);
+    }
+
+    /// A session with room knows of all jobs. A contractor with a disk gets one offer at a time, and joins no running auction.
+    fn is_everybody_asked(&self) -> bool {
+        self.auctions.members().filter(|(_, bidder)| bidder.has_room()).all(|(node, bidder)| {
+            let has_offer = |job: &Job| self.auctions.offers.contains_key(&(job.task, node));
+            let mut unseen =
+                self.queue.waiting().filter(|job| !job.has_pass(node, bidder.load) && !has_offer(job));
+            if bidder.has_session {
+                return unseen.all(|job| job.number.is_some_and(|number| bidder.owed.contains(&number)));
+            }
+            let is_covered =
+                |job: &Job| self.auctions.parties(job.task).any(|(_, _, other)| other.has_room());
+            self.queue.waiting().any(has_offer) || unseen.all(is_covered)
+        })
+    }
+
+    /// A job for which an idle contractor has bid waits only while an answer is awaited.
+    fn is_nobody_delayed(&self) -> bool {
+        let has_idle_bidder = |job: &Job| {
+            self.auctions.parties(job.task).any(|(_, offer, bidder)| offer.bid.is_some() && !bidder.is_busy())
+        };
+        let is_silent = |(node, bidder): (NodeId, &Bidder)| {
+            let mut offers = self.auctions.offers.iter().filter(|((_, it), _)| *it == node);
+            bidder.is_awaited() && (!bidder.owed.is_empty() || offers.any(|(_, offer)| offer.bid.is_none()))
+        };
+        !self.queue.waiting().any(has_idle_bidder) || self.auctions.members().any(is_silent)
+    }
+
+    /// Passes must expire while a contractor with room has passed on all waiting jobs.
+    fn follow_reoffer(&mut self, step: &Step<'_, Node>, after: &Manager) {
+        if self.queue.waiting().next().is_none() {
+            self.queue.reoffers = 0;
+        }
+        for timer in timers(step).filter(|timer| matches!(timer, Timer::Reoffer(..))) {
+            let is_right =
+                !self.queue.has_reoffer && timer.duration() == backoff(after.timing, self.queue.reoffers);
+            self.require(Promise::BacksOff, is_right);
+            self.queue.start_reoffer();
+        }
+        let is_through = |(node, bidder): (NodeId, &Bidder)| {
+            bidder.has_room()
+                && self.queue.waiting().all(|job| job.has_pass(node, bidder.load) && !job.are_passes_doubtful)
+        };
+        let is_needed = self.queue.waiting().next().is_some() && self.auctions.members().any(is_through);
+        self.require(Promise::BacksOff, self.queue.has_reoffer || !is_needed || self.auctions.may_protect);
     }
 }

@@ -53,6 +53,7 @@ pub(super) fn only_leased_work_counts(step: &Step<'_, Node>) -> bool {
         }
         Input::Answer(ContractorInput::Stopping(attempt, _)) => (attempt, true, false),
         Input::Stopped(attempt) => (attempt, false, true),
+        Input::Retry(attempt, _) => (attempt, false, false),
         _ => return true,
     };
     unreported(after).contains(&attempt) == (has_result && before.running.contains_key(&attempt))
@@ -106,6 +107,18 @@ pub(super) fn bids_are_faithful(step: &Step<'_, Node>, capacity: u8) -> bool {
     replies(step).all(|reply| if let Reply::Bid(_, cost) = reply { is_answer(cost) } else { true })
         && after.running.len() + after.stopping.len() <= capacity.into()
         && !(has_started && before.is_leaving)
+}
+
+/// Work starts only if the application has priced it beside all other running work, and has not passed on it since.
+pub(super) fn bids_are_true(step: &Step<'_, Node>) -> bool {
+    let Some((before, event, after)) = handled(step) else { return true };
+    outputs(step.performed).all(|output| {
+        let Node::Session(ContractorOutput::Start(attempt, task)) = output else { return true };
+        let has_passed = matches!(event, Event::Input(Node::Session(Input::Answer(ContractorInput::Bid(question, None))))
+            if before.questions.get(question) == Some(task));
+        let beside = after.running.keys().rfind(|other| *other < attempt);
+        !has_passed && beside <= before.asked_beside.get(task)
+    })
 }
 
 /// Work whose award is over takes room until it has stopped, and only the contractor knows of it. So this grants the first

@@ -229,14 +229,15 @@ impl Schedule {
         }
         self.require(Promise::IdentitiesAreNew, link > self.links.latest_link);
         self.unlink(node);
-        if before.ledger().tasks().all(|(_, task)| task.award.is_none_or(|it| it.agent != node.into())) {
+        let is_newcomer =
+            before.ledger().tasks().all(|(_, task)| task.award.is_none_or(|it| it.agent != node.into()));
+        if is_newcomer {
             self.links.leases.remove(&node);
-            self.queue.wake(|_| true);
         }
         self.links.latest_link = link;
         self.links.leases.entry(node).or_insert(number);
         self.links.open.insert(node, Link { id: link, join: number, received: 0, timing, is_timed: false });
-        self.auctions.bidders.insert(node, Bidder::in_session());
+        self.auctions.bidders.insert(node, Bidder { has_session: true, is_newcomer, ..Bidder::default() });
     }
 
     /// Returns the award that the reply ends.
@@ -252,7 +253,10 @@ impl Schedule {
             |order: Order| orders(step).any(|it| it == (node, &order)) || !after.is_member(node);
         match *reply {
             Reply::Capacity(capacity @ 1.., prefetch) => {
-                (bidder.capacity, bidder.prefetch) = (capacity, prefetch)
+                (bidder.capacity, bidder.prefetch) = (capacity, prefetch);
+                if std::mem::take(&mut bidder.is_newcomer) {
+                    self.queue.end_backoffs();
+                }
             }
             Reply::Capacity(..) | Reply::Leave => {
                 bidder.capacity = 0;
@@ -264,7 +268,9 @@ impl Schedule {
             }
             Reply::Bid(number, bid) => {
                 let is_in_time = self.links.open.get(&node).is_some_and(|link| link.is_timed);
-                bidder.is_slow &= !(bidder.owed.remove(&number) && bidder.owed.is_empty() && is_in_time);
+                let was_owed = bidder.owed.remove(&number);
+                bidder.has_revised |= !was_owed;
+                bidder.is_slow &= !(was_owed && bidder.owed.is_empty() && is_in_time);
                 self.auctions.answer(node, number, bid, &mut self.queue);
             }
             Reply::Report(id, ref report) => {
@@ -280,6 +286,9 @@ impl Schedule {
                     .any(|it| matches!(it, Node::Manager(Timer::Grace(due, _)) if due == id));
                 self.require(Promise::SessionsEndForCause, has_stopped || waits);
                 self.mark(id, |it| it.is_returned |= matches!(report, Report::Returned { .. }));
+                if let Report::Retry { delay } = *report {
+                    self.mark(id, |it| it.delay = Some(delay));
+                }
                 return Some(id);
             }
             _ => {}
@@ -313,12 +322,12 @@ fn skips_taken_node(manager: &Manager, next: NodeId) -> bool {
     outputs(&ops).any(|output| matches!(output, ManagerOutput::Enrolled(node) if *node > next))
 }
 
-/// The contractors of the model send each reply in a batch of its own. So this repeats the step on a copy, with an answer to
-/// an unknown offer in front.
+/// The contractors of the model send each reply in a batch of its own. So this repeats the step on a copy, with a report on
+/// an unknown attempt in front.
 fn counts_as_second_reply(from: NodeId, batch: &session::Message, [before, after]: [&Manager; 2]) -> bool {
     let mut longer = batch.clone();
     if let session::Message::Replies { replies, .. } = &mut longer {
-        replies.insert(0, Reply::Bid(u64::MAX, None));
+        replies.insert(0, Reply::Report(TaskId::new(u64::MAX), Report::Failed));
     }
     try_step(before, Event::Message { from, message: Message::Session(longer) }).0 == *after
 }

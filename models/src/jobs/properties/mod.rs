@@ -68,6 +68,9 @@ impl History<Node> for Told {
             {
                 self.working.remove(&(step.node, *attempt));
             }
+            Cause::Event(Event::Input(Node::Session(Input::Retry(attempt, _)))) => {
+                self.working.remove(&(step.node, *attempt));
+            }
             Cause::Event(Event::Timer(
                 Node::Contractor(Timer::Grace(attempt, _)) | Node::Session(Timer::Grace(attempt, _)),
             )) => {
@@ -216,6 +219,7 @@ fn further_promises(cluster: Cluster<Node, Told>, bounds: Bounds, rules: Broken)
                 && guest::bids_are_faithful(step, bounds.capacity)
                 && guest::orphans_take_room(step, bounds.capacity)
         })
+        .each_step("BidsAreTrue", guest::bids_are_true)
         .each_step("MembersAreCurrent", move |step| {
             manager::members_are_current(step) && contractor::idle_contractors_greet(step, bounds)
         })

@@ -1,7 +1,11 @@
 //! The backlog as the manual describes it: a plain list of the open jobs, each with the contractors that have passed on it.
 
+use std::collections::BTreeMap;
+
+use althing::NodeId;
 use althing::contract_net::jobs::Timer;
-use althing::{NodeId, NodeSet};
+
+use super::auctions::Bidder;
 
 /// A backoff begins at a quarter of a lease, and doubles up to 64 leases.
 const MAX_DOUBLINGS: u8 = 8;
@@ -10,24 +14,27 @@ const MAX_DOUBLINGS: u8 = 8;
 pub(super) struct Queue {
     jobs: Vec<Job>,
     /// Whether the timer runs after which passes expire.
-    has_reoffer: bool,
+    pub(super) has_reoffer: bool,
     /// How often passes have expired since no job was left waiting.
-    reoffers: u8,
+    pub(super) reoffers: u8,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Job {
     pub(super) task: &'static str,
-    pub(super) passed: NodeSet,
+    /// Who has passed on it, and at which load.
+    pub(super) passes: BTreeMap<NodeId, u32>,
+    /// The manager may have forgotten some of these passes, as it does when an older job returns.
+    pub(super) are_passes_doubtful: bool,
     /// The number of its offers in sessions, once one was seen.
     pub(super) number: Option<u64>,
     /// An award has its key.
     is_held: bool,
-    /// It was awarded from this place, and returns here if it is given back.
-    has_place: bool,
     backoffs: u8,
-    /// The timer that ends its backoff.
+    /// The timer that ends its backoff or delay.
     sleeps_until: Option<Timer>,
+    /// It goes to the end of the queue when it wakes up.
+    is_unwanted: bool,
     /// Whether it was not behind the last waiting job when the reoffer timer started.
     is_early: bool,
 }
@@ -53,71 +60,81 @@ impl Queue {
     }
 
     pub(super) fn award(&mut self, task: &str) {
-        self.change(task, |job| *job = Job { is_held: true, has_place: true, ..*job });
+        self.change(task, |job| job.is_held = true);
     }
 
-    /// The key is free without a setback. Everybody is asked about its job again.
+    /// The key is free without a setback. Its job keeps its place, and everybody is asked about it again.
     pub(super) fn release(&mut self, key: &str) {
-        match self.jobs.iter_mut().find(|job| job.task.starts_with(key)) {
-            Some(job) if job.has_place => *job = Job { is_held: false, passed: NodeSet::EMPTY, ..*job },
-            _ => self.requeue(key),
-        }
+        let Some(place) = self.jobs.iter().position(|job| job.task.starts_with(key)) else { return };
+        let Job { task, backoffs, number, is_early, .. } = self.jobs[place];
+        self.jobs[place] = Job { task, backoffs, number, is_early, ..Job::default() };
+        self.jobs[place..].iter_mut().for_each(|job| job.are_passes_doubtful = !job.passes.is_empty());
     }
 
-    /// Returns how often the backoff must have doubled.
-    pub(super) fn back_off(&mut self, task: &str, timer: Option<Timer>) -> u8 {
-        self.requeue(task);
-        let Some(job) = self.jobs.last_mut() else { return 0 };
+    /// Lets a job sleep until this timer expires. Returns how often a backoff must have doubled.
+    pub(super) fn sleep(&mut self, task: &str, timer: Option<Timer>, is_unwanted: bool) -> u8 {
+        if is_unwanted {
+            self.move_to_end(task);
+        }
+        let Some(job) = self.jobs.iter_mut().find(|job| job.task == task) else { return 0 };
         let doublings = job.backoffs;
-        job.backoffs = MAX_DOUBLINGS.min(doublings + 1);
+        job.backoffs = MAX_DOUBLINGS.min(doublings + u8::from(!matches!(timer, Some(Timer::Delay(..)))));
         job.sleeps_until = timer;
+        job.is_unwanted = is_unwanted;
         doublings
     }
 
     pub(super) fn wake(&mut self, has_ended: impl Fn(Timer) -> bool) {
         for job in self.jobs.clone().iter().filter(|job| job.sleeps_until.is_some_and(&has_ended)) {
-            self.requeue(job.task);
+            if job.is_unwanted { self.move_to_end(job.task) } else { self.release(job.task) }
         }
     }
 
+    /// A new contractor ends all backoffs, but no delay that work has asked for.
+    pub(super) fn end_backoffs(&mut self) {
+        self.wake(|timer| matches!(timer, Timer::Backoff(..)));
+    }
+
+    /// The manager may merge a contractor's passes, and then knows only the highest of their loads.
+    pub(super) fn pass(&mut self, task: &str, node: NodeId, load: u32) {
+        for job in &mut self.jobs {
+            job.are_passes_doubtful |= job.passes.get(&node).is_some_and(|earlier| *earlier < load);
+        }
+        self.change(task, |job| _ = job.passes.insert(node, load));
+    }
+
     pub(super) fn forget_passes(&mut self, node: NodeId) {
-        self.jobs.iter_mut().for_each(|job| job.passed = job.passed.without(node));
+        self.jobs.iter_mut().for_each(|job| _ = job.passes.remove(&node));
+    }
+
+    pub(super) fn start_reoffer(&mut self) {
+        self.has_reoffer = true;
+        let end = self.jobs.iter().rposition(Job::waits).map_or(0, |last| last + 1);
+        self.jobs[..end].iter_mut().for_each(|job| job.is_early = true);
     }
 
     /// Only the contractors that have got to the end of the queue, as it was when the timer started, begin again.
-    pub(super) fn expire_passes(&mut self) {
+    pub(super) fn expire_passes(&mut self, bidders: &BTreeMap<NodeId, Bidder>) {
         self.has_reoffer = false;
         self.reoffers = MAX_DOUBLINGS.min(self.reoffers + 1);
-        let early = self.waiting().filter(|job| job.is_early);
-        for node in early.fold(NodeSet::first(4), |all, job| all.intersection(job.passed)) {
-            self.forget_passes(node);
+        for (&node, bidder) in bidders {
+            let early = || self.waiting().filter(|job| job.is_early);
+            if !early().all(|job| job.has_pass(node, bidder.load)) {
+                continue;
+            }
+            if early().any(|job| job.are_passes_doubtful) {
+                self.jobs
+                    .iter_mut()
+                    .for_each(|job| job.are_passes_doubtful |= job.passes.contains_key(&node));
+            } else {
+                self.forget_passes(node);
+            }
         }
         self.jobs.iter_mut().for_each(|job| job.is_early = false);
     }
 
-    /// The waiting jobs on which all members have passed.
-    pub(super) fn unwanted(&self, members: NodeSet) -> Vec<&'static str> {
-        let is_unwanted = |job: &&Job| !members.is_empty() && job.passed.intersection(members) == members;
-        self.waiting().filter(is_unwanted).map(|job| job.task).collect()
-    }
-
-    /// A timer must start if an idle contractor has passed on all waiting jobs. Returns how often it has doubled.
-    pub(super) fn reoffer(&mut self, idle: NodeSet) -> Option<u8> {
-        let Some(last) = self.jobs.iter().rposition(Job::waits) else {
-            self.reoffers = 0;
-            return None;
-        };
-        if self.has_reoffer || self.waiting().fold(idle, |all, job| all.intersection(job.passed)).is_empty() {
-            return None;
-        }
-        self.has_reoffer = true;
-        self.jobs[..=last].iter_mut().for_each(|job| job.is_early = true);
-        Some(self.reoffers)
-    }
-
-    /// Moves the job with this key to the end.
-    fn requeue(&mut self, key: &str) {
-        if let Some(place) = self.jobs.iter().position(|job| job.task.starts_with(key)) {
+    fn move_to_end(&mut self, task: &str) {
+        if let Some(place) = self.jobs.iter().position(|job| job.task == task) {
             let Job { task, backoffs, .. } = self.jobs.remove(place);
             self.jobs.push(Job { task, backoffs, ..Job::default() });
         }
@@ -125,6 +142,11 @@ impl Queue {
 }
 
 impl Job {
+    /// A pass stands until the contractor's load falls below what it was.
+    pub(super) fn has_pass(&self, node: NodeId, load: u32) -> bool {
+        self.passes.get(&node).is_some_and(|load_at_pass| *load_at_pass <= load)
+    }
+
     fn waits(&self) -> bool {
         self.sleeps_until.is_none() && !self.is_held
     }

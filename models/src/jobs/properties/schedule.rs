@@ -61,6 +61,8 @@ pub(super) struct Attempt {
     pub(super) winner: Option<NodeId>,
     pub(super) is_returned: bool,
     is_declined: bool,
+    /// The delay that its work has asked for. A restart forgets it.
+    pub(super) delay: Option<Duration>,
 }
 
 /// A line for the manager's log.
@@ -104,18 +106,15 @@ impl Schedule {
         }
         self.follow_members(after);
         self.auctions.limited = (after.bounds.limit > 0).then_some(TASKS[0]);
-        let mut backoffs = timers(step).filter(|timer| matches!(timer, Timer::Backoff(..)));
-        let tired = self.end_attempts(step, after, &mut log);
-        self.back_off(&tired, &mut backoffs, after);
-        let winners = self.follow_awards(step, after);
-        let unwanted = self.queue.unwanted(self.auctions.members(|_| true));
-        log.extend(unwanted.iter().map(|task| Setback::Unwanted(&task[..1])));
-        self.back_off(&unwanted, &mut backoffs, after);
-        self.require(Promise::BacksOff, backoffs.next().is_none());
-        if self.queue.waiting().next().is_none() {
-            self.auctions.bidders.values_mut().for_each(|bidder| bidder.slack = 0);
+        let mut alarms = timers(step).filter(|timer| matches!(timer, Timer::Backoff(..) | Timer::Delay(..)));
+        for (task, delay) in self.end_attempts(step, after, &mut log) {
+            self.sleep(task, alarms.next(), delay, false, after);
+            self.auctions.may_protect |= after.bounds.limit > 0 && (task != TASKS[0] || delay.is_some());
         }
-        self.follow_offers(step, after, winners);
+        self.follow_awards(step, after);
+        self.follow_unwanted(step, alarms.next(), after, &mut log);
+        self.require(Promise::BacksOff, alarms.next().is_none());
+        self.follow_offers(step, after);
         self.follow_deadlines(step);
         if event(step).is_none() || has_write(step.performed) {
             self.try_renewals(after);
@@ -139,6 +138,7 @@ impl Schedule {
                         winner: None,
                         is_returned: false,
                         is_declined: false,
+                        delay: None,
                     };
                     self.require(Promise::OnlyOpenJobsRun, task.is_some());
                     self.attempts.extend(task.map(attempt));
@@ -163,7 +163,7 @@ impl Schedule {
         let ends_now = |id| writes(step).any(|it| *it == Write::Ledger(Command::Forget { task: id }));
         for attempt in std::mem::take(&mut self.attempts) {
             if after.ledger().task(attempt.id).is_some() || ends_now(attempt.id) {
-                self.attempts.push(attempt);
+                self.attempts.push(Attempt { delay: None, ..attempt });
             } else {
                 self.count_loss(attempt, after);
             }
@@ -189,7 +189,7 @@ impl Schedule {
             }
             Event::Message { from, message: Message::Hello(capacity) } => {
                 match before.ledger().agent(from.into()) {
-                    None => self.queue.wake(|_| true),
+                    None => self.queue.end_backoffs(),
                     // It has restarted with another capacity, and so has forgotten the announcement.
                     Some(known) if known.capacity != capacity => self.auctions.withdraw(from),
                     Some(_) => {}
@@ -209,7 +209,9 @@ impl Schedule {
                     }
                 }
             }
-            Event::Timer(Node::Manager(Timer::Reoffer(..))) => self.queue.expire_passes(),
+            Event::Timer(Node::Manager(Timer::Reoffer(..))) => {
+                self.queue.expire_passes(&self.auctions.bidders)
+            }
             Event::Timer(Node::Manager(timer)) => self.queue.wake(|it| it == timer),
             _ => {}
         }
@@ -226,13 +228,13 @@ impl Schedule {
         }
     }
 
-    /// Returns the jobs that back off, because their award has brought no result.
+    /// Returns the jobs that sleep because their award has brought no result, each with the delay that its work has asked for.
     fn end_attempts(
         &mut self,
         step: &Step<'_, Node>,
         after: &Manager,
         log: &mut Vec<Setback<'_>>,
-    ) -> Vec<&'static str> {
+    ) -> Vec<(&'static str, Option<Duration>)> {
         let open: Vec<_> = tasks().filter(|task| after.is_open(task)).collect();
         let held: Vec<_> =
             self.attempts.iter().filter(|it| it.winner.is_some()).map(|it| &it.task[..1]).collect();
@@ -248,7 +250,7 @@ impl Schedule {
             self.count_loss(attempt, after);
             if after.is_open(task) && !is_returned {
                 log.push(Setback::Retried(&task[..1], id, winner));
-                tired.push(task);
+                tired.push((task, attempt.delay));
             } else if after.is_abandoned(task) && writes(step).any(|it| *it == Write::Lose(id)) {
                 log.push(Setback::Abandoned(&task[..1]));
             } else {
@@ -275,12 +277,49 @@ impl Schedule {
         self.lost += u8::from(counts && has_no_result && after.bounds.limit > 0 && attempt.task == TASKS[0]);
     }
 
-    fn back_off(&mut self, tasks: &[&str], timers: &mut impl Iterator<Item = Timer>, after: &Manager) {
-        for task in tasks {
-            let timer = timers.next();
-            let expected = backoff(after.timing, self.queue.back_off(task, timer));
-            self.require(Promise::BacksOff, timer.map(Timer::duration) == Some(expected));
+    /// A job must back off at its last pass, unless the manager may have forgotten the earlier ones.
+    fn follow_unwanted<'a>(
+        &mut self,
+        step: &Step<'a, Node>,
+        alarm: Option<Timer>,
+        after: &Manager,
+        log: &mut Vec<Setback<'a>>,
+    ) {
+        let passed = self.auctions.just_passed.take();
+        let unwanted =
+            self.queue.waiting().find(|job| Some(job.task) == passed && self.auctions.is_unwanted(job));
+        match (alarm, unwanted.map(|job| (job.task, job.are_passes_doubtful))) {
+            (Some(alarm), Some((task, _))) => {
+                log.push(Setback::Unwanted(&task[..1]));
+                self.sleep(task, Some(alarm), None, true, after);
+            }
+            (None, None | Some((_, true))) => {}
+            // A disregarded bid can be the last pass, too.
+            (Some(alarm), None) if self.auctions.may_protect => {
+                for setback in logged(step) {
+                    let Setback::Unwanted(key) = setback else { continue };
+                    let Some(task) = tasks().find(|task| task.starts_with(key) && after.is_open(task)) else {
+                        continue;
+                    };
+                    log.push(setback);
+                    self.auctions.offers.retain(|(offered, _), _| *offered != task);
+                    self.sleep(task, Some(alarm), None, true, after);
+                }
+            }
+            (None, Some(_)) | (Some(_), None) => self.require(Promise::BacksOff, self.auctions.may_protect),
         }
+    }
+
+    fn sleep(
+        &mut self,
+        task: &str,
+        timer: Option<Timer>,
+        delay: Option<Duration>,
+        is_unwanted: bool,
+        after: &Manager,
+    ) {
+        let backoff = backoff(after.timing, self.queue.sleep(task, timer, is_unwanted));
+        self.require(Promise::BacksOff, timer.map(Timer::duration) == Some(delay.unwrap_or(backoff)));
     }
 
     /// A history never sees a claim that the manager ignores, so this tries one for each award. It also reads each job's state.

@@ -1,11 +1,12 @@
 //! Begins and ends attempts. The ledger decides about each award and each result, for both kinds of contractors.
 
 use core::num::NonZeroU32;
+use core::time::Duration;
 
 use super::JobManager;
 use crate::clock::Timing;
 use crate::contract_net::jobs::disk::{Attempt, ManagerWrite};
-use crate::contract_net::jobs::market::Place;
+use crate::contract_net::jobs::market::{Place, Proposal, Sleep};
 use crate::contract_net::jobs::message::STILL_STOPPING;
 use crate::contract_net::jobs::{ManagerOutput, Rules, Text, Timer};
 use crate::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
@@ -27,6 +28,10 @@ impl<R: Rules> JobManager<R> {
     /// The contractor that has won the attempt, even if its award is over.
     pub(super) fn winner(&self, attempt: TaskId) -> Option<NodeId> {
         Some(self.inner.ledger().task(attempt)?.award?.agent.node())
+    }
+
+    fn phase(&self, attempt: TaskId) -> Option<Phase> {
+        self.inner.ledger().task(attempt).map(|task| task.phase)
     }
 
     pub(super) fn is_withdrawn(&self, attempt: TaskId) -> bool {
@@ -55,16 +60,43 @@ impl<R: Rules> JobManager<R> {
         Some(attempt)
     }
 
-    pub(super) fn award(&mut self, place: Place, node: NodeId, cost: Money, out: &mut Outbox<Self>) {
-        let attempt = if self.has_session(node) {
-            self.award_in_session(place, node, cost, out)
+    /// Carries out the market's proposal, unless [`admit`](Self::admit) or the ledger refuses it.
+    pub(super) fn award(&mut self, Proposal { place, winner, price }: Proposal, out: &mut Outbox<Self>) {
+        let attempt = if self.has_session(winner) {
+            self.award_in_session(place, winner, price, out)
         } else {
-            self.award_call(node, out)
+            self.award_call(winner, out)
         };
+        // After a refusal, the market must not make the same proposal again.
         match attempt {
-            Some(attempt) => self.market.award(place, node, attempt),
-            // The tokens are used up, or other rules have refused the award. The market must not propose it again.
-            None => self.market.suspend(node),
+            Some(attempt) => self.market.award(place, winner, attempt),
+            None if self.market.key(place).is_some_and(|key| self.workers.of(key).is_some()) => {
+                self.market.close(place)
+            }
+            // The tokens are used up, or other rules have refused the award.
+            None => self.market.suspend(winner),
+        }
+    }
+
+    /// Every award needs this first. It takes the key from the attempt itself, and believes nothing that the market says.
+    pub(super) fn admit(&mut self, attempt: TaskId) -> bool {
+        let Some(Attempt { key, is_withdrawn, .. }) = self.jobs.attempts.get(&attempt).cloned() else {
+            return false;
+        };
+        !is_withdrawn && self.is_open(&key) && self.workers.admit(self.rules(), key, attempt)
+    }
+
+    pub(super) fn restore_workers(&mut self) {
+        for (&attempt, Attempt { key, .. }) in &self.jobs.attempts {
+            if self.winner(attempt).is_some() {
+                self.workers.admit(self.inner.config().rules(), key.clone(), attempt);
+            }
+        }
+    }
+
+    pub(super) fn note_retry(&mut self, attempt: TaskId, node: NodeId, delay: Duration) {
+        if let Some(Attempt { key, is_withdrawn: false, .. }) = self.jobs.attempts.get(&attempt) {
+            self.market.note_retry(key, node, delay);
         }
     }
 
@@ -95,7 +127,7 @@ impl<R: Rules> JobManager<R> {
             return;
         }
         if let Some(node) = self.winner(attempt) {
-            self.market.set_load(node, self.load(node));
+            self.market.end_award(node, attempt, self.load(node));
         }
         if !self.may_be_stopping(attempt) {
             self.end_attempt(attempt, out);
@@ -123,23 +155,26 @@ impl<R: Rules> JobManager<R> {
         if is_setback {
             self.count_loss(attempt, &key, out);
         }
+        if is_setback && self.phase(attempt) == Some(released(ReleaseReason::Expired)) {
+            self.market.suspect(&key);
+        }
         self.commit(Command::Forget { task: attempt }, out);
         self.jobs.record(ManagerWrite::End(attempt), out);
+        self.workers.release(&key, attempt);
         // Without an award, the job has kept its place.
         let Some(contractor) = winner else { return };
         self.end_in_session(contractor, attempt, out);
         if is_setback && self.is_open(&key) {
-            self.back_off(key.clone(), out);
+            self.back_off(&key, Sleep::Lost, out);
             self.news.push(ManagerOutput::Retried { key, attempt, contractor });
         } else {
-            self.enqueue(key);
+            self.enqueue(&key);
         }
     }
 
     /// Work that was declined has never begun, so it does not count towards a limit.
     fn count_loss(&mut self, attempt: TaskId, key: &Text, out: &mut Outbox<Self>) {
-        let phase = self.inner.ledger().task(attempt).map(|task| task.phase);
-        if phase != Some(released(ReleaseReason::Declined))
+        if self.phase(attempt) != Some(released(ReleaseReason::Declined))
             && self.attempt_limit(key).is_some()
             && self.is_open(key)
         {

@@ -44,7 +44,7 @@ impl<R: Rules> JobManager<R> {
     pub(super) fn dismiss(&mut self, node: NodeId, out: &mut Outbox<Self>) {
         self.drive(Event::Input(manager::Input::Leave(node)), out);
         self.market.suspend(node);
-        self.withdraw_offers(out);
+        self.send_notices(out);
     }
 
     pub(super) fn announce(&mut self, place: Place, nodes: &[NodeId], out: &mut Outbox<Self>) {
@@ -100,10 +100,13 @@ impl<R: Rules> JobManager<R> {
         }
     }
 
-    /// Returns the attempt, unless the ledger refuses the award.
+    /// Returns the attempt, unless the award is refused.
     pub(super) fn award_call(&mut self, node: NodeId, out: &mut Outbox<Self>) -> Option<TaskId> {
         let attempt = self.calls.get(&node)?.attempt;
         let bid = self.bid(attempt, node)?;
+        if !self.admit(attempt) {
+            return None;
+        }
         let choice = Choice { agent: node.into(), bid: bid.id, price: bid.cost };
         self.with_inner(out, |inner, ops| inner.award_choice(attempt, choice, ops));
         self.tenure(attempt)?;

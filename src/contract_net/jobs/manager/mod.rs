@@ -9,6 +9,8 @@
 mod attempts;
 mod auctions;
 mod sessions;
+#[cfg(test)]
+mod tests;
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -16,8 +18,9 @@ use core::mem::take;
 use core::num::NonZeroU32;
 
 use super::disk::{Job, Jobs, ManagerDisk, ManagerWrite};
-use super::market::{Decision, Lot, Market, Place};
-use super::{JobState, ManagerConfig, ManagerInput, ManagerOutput, Message, Rules, Text, Timer};
+use super::market::{Alarm, Lot, Market, Notice, Place, Sleep};
+use super::workers::Workers;
+use super::{JobCounts, JobState, ManagerConfig, ManagerInput, ManagerOutput, Message, Rules, Text, Timer};
 use crate::capabilities::Capabilities;
 use crate::clock::Timing;
 use crate::contract_net::{self as net, LowestCost, Manager, Published, TaskId, manager};
@@ -41,6 +44,8 @@ pub struct JobManager<R = Published> {
     inner: Inner<R>,
     jobs: Persistent<Jobs>,
     market: Market,
+    /// Has the key of each attempt that the ledger has awarded and not forgotten.
+    workers: Workers<Text>,
     /// The open offer of each contractor with a disk.
     calls: BTreeMap<NodeId, Call>,
     /// One for each session on the disk.
@@ -76,12 +81,14 @@ impl<R: Rules> Machine for JobManager<R> {
             inner,
             jobs: Persistent::restored(disk.jobs),
             market: Market::default(),
+            workers: Workers::default(),
             calls: BTreeMap::new(),
             sessions: BTreeMap::new(),
             stopping: BTreeSet::new(),
             addressed: BTreeSet::new(),
             news: Vec::new(),
         };
+        manager.restore_workers();
         manager.restore_sessions(out);
         manager.pass_on(ops, out);
         // A contractor that has not connected again would seem to pass on the first job.
@@ -91,7 +98,9 @@ impl<R: Rules> Machine for JobManager<R> {
         let mut open: Vec<_> =
             manager.jobs.by_key.iter().map(|(key, job)| (job.number, key.clone())).collect();
         open.sort_unstable();
-        open.into_iter().for_each(|(_, key)| manager.enqueue(key));
+        for (_, key) in open {
+            manager.enqueue(&key);
+        }
         for attempt in manager.jobs.attempts.keys().copied().collect::<Vec<_>>() {
             manager.close_auction(attempt, out);
         }
@@ -135,7 +144,7 @@ impl<R: Rules> Machine for JobManager<R> {
                 self.settle(attempt_of(timer), out);
             }
             Event::Timer(Timer::Session(timer, _)) => self.expire_in_session(timer, out),
-            Event::Timer(Timer::Backoff(place, ..)) => self.market.wake(place),
+            Event::Timer(Timer::Backoff(number, ..) | Timer::Delay(number, _)) => self.market.wake(number),
             Event::Timer(Timer::Reoffer(..)) => self.market.expire_passes(),
             Event::Timer(Timer::Grace(attempt, _)) => {
                 if self.stopping.remove(&attempt) {
@@ -168,6 +177,15 @@ impl<R: Rules> JobManager<R> {
             running
                 .map_or(JobState::Waiting, |(attempt, contractor)| JobState::Running { attempt, contractor }),
         )
+    }
+
+    /// How many jobs wait, and how many run. This takes time in proportion to the running jobs.
+    pub fn counts(&self) -> JobCounts {
+        let is_running =
+            |attempt: &&TaskId| !self.is_withdrawn(**attempt) && self.tenure(**attempt).is_some();
+        let attempts = self.jobs.attempts.iter().filter(|(_, attempt)| self.is_open(&attempt.key));
+        let running = attempts.map(|(attempt, _)| attempt).filter(is_running).count();
+        JobCounts { waiting: self.market.open_jobs().saturating_sub(running), running }
     }
 
     /// The limit with which the job with this key was [submitted](ManagerInput::SubmitWithLimit).
@@ -203,86 +221,99 @@ impl<R: Rules> JobManager<R> {
                 Some(limit) => ManagerWrite::SubmitWithLimit { key: key.clone(), task, limit },
             };
             self.jobs.record(write, out);
-            self.enqueue(key);
+            self.enqueue(&key);
         }
     }
 
-    /// If an award has this key, its end enqueues the job instead.
-    fn enqueue(&mut self, key: Text) {
-        let was_awarded = |id| self.inner.ledger().task(id).is_some_and(|task| task.award.is_some());
-        if self.is_open(&key) && self.rules().may_offer(self.jobs.attempts_at(&key).any(was_awarded)) {
-            let lot = self.lot(&key);
-            self.market.push(key, lot);
+    /// If the key has a worker, the job only gets its place. The end of that attempt enqueues it again.
+    fn enqueue(&mut self, key: &Text) {
+        if !self.is_open(key) {
+            return;
+        }
+        let has_worker = self.workers.of(key).is_some();
+        if self.market.register(key, self.lot(key)) && self.lost_attempts(key) > 0 {
+            // The disk does not say how an attempt was lost before the restart.
+            self.market.suspect(key);
+        }
+        if self.rules().may_offer(has_worker) {
+            self.market.queue(key);
         }
     }
 
-    fn back_off(&mut self, key: Text, out: &mut Outbox<Self>) {
-        let lot = self.lot(&key);
-        let (place, setbacks) = self.market.sleep(key, lot);
-        out.arm(Timer::Backoff(place, setbacks, self.timing));
+    fn back_off(&mut self, key: &Text, cause: Sleep, out: &mut Outbox<Self>) {
+        self.market.register(key, self.lot(key));
+        match self.market.sleep(key, cause) {
+            Some(Alarm::Backoff { number, doublings }) => {
+                out.arm(Timer::Backoff(number, doublings, self.timing))
+            }
+            Some(Alarm::Delay { number, delay }) => out.arm(Timer::Delay(number, delay)),
+            None => {}
+        }
     }
 
     fn lot(&self, key: &str) -> Lot {
-        Lot::new(self.job(key).map_or(0, |job| job.task.len()), self.attempt_limit(key).is_some())
+        let attempts_left =
+            self.attempt_limit(key).map(|limit| limit.get().saturating_sub(self.lost_attempts(key)));
+        Lot { task_bytes: self.job(key).map_or(0, |job| job.task.len()), attempts_left }
+    }
+
+    fn lost_attempts(&self, key: &str) -> u32 {
+        self.jobs.extension.limits.get(key).map_or(0, |limit| limit.lost)
     }
 
     /// This ends the job's auctions. An award cannot be cancelled like that, because its contractor may not hear of it.
     fn remove(&mut self, key: Text, out: &mut Outbox<Self>) {
         if self.job(&key).is_some() {
             self.jobs.record(ManagerWrite::Remove(key.clone()), out);
-            self.market.remove(&key);
+            // A backoff ends soon anyway, but the timers of long delays could pile up.
+            if let Some(Alarm::Delay { number, delay }) = self.market.remove(&key) {
+                out.disarm(Timer::Delay(number, delay));
+            }
             self.news.push(ManagerOutput::Ended(key));
         }
     }
 
     /// Does whatever the latest event has made possible, and then outputs the news.
     fn advance(&mut self, out: &mut Outbox<Self>) {
-        self.withdraw_offers(out);
-        while let Some(decision) = self.market.decide(self.rules()) {
-            match decision {
-                Decision::Award { place, node, cost } => self.award(place, node, cost, out),
-                Decision::Ask { place, nodes } => {
-                    nodes.into_iter().for_each(|it| self.offer_in_session(it, place))
-                }
-                Decision::AskAgain { place, nodes } => {
-                    nodes.into_iter().for_each(|it| self.ask_again(it, place))
-                }
-            }
-            self.withdraw_offers(out);
+        self.send_notices(out);
+        loop {
+            let proposal = self.market.propose(self.rules());
+            self.send_notices(out);
+            let Some(proposal) = proposal else { break };
+            self.award(proposal, out);
+            self.send_notices(out);
         }
         for key in self.market.take_unwanted() {
-            self.news.push(ManagerOutput::Unwanted(key.clone()));
-            self.back_off(key, out);
+            self.back_off(&key, Sleep::Unwanted, out);
+            self.news.push(ManagerOutput::Unwanted(key));
         }
-        self.make_offers(out);
+        let reoffer = self.market.make_offers();
+        self.send_notices(out);
+        if let Some(doublings) = reoffer {
+            out.arm(Timer::Reoffer(doublings, self.timing));
+        }
         self.send_batches(out);
         // This comes last, so that a host can make all writes of the step durable together.
         let news = take(&mut self.news).into_iter();
         news.filter(|it| self.reports_setbacks || !it.is_setback()).for_each(|it| out.output(it));
     }
 
-    fn make_offers(&mut self, out: &mut Outbox<Self>) {
-        let (offers, reoffer) = self.market.offer();
+    /// Tells the contractors what the market has decided. Those with a disk share an attempt if they are asked together.
+    fn send_notices(&mut self, out: &mut Outbox<Self>) {
         let mut auctions = BTreeMap::<Place, Vec<NodeId>>::new();
-        for (node, place) in offers {
-            if self.has_session(node) {
-                self.offer_in_session(node, place);
-            } else {
-                auctions.entry(place).or_default().push(node);
+        for notice in self.market.take_notices() {
+            match notice {
+                Notice::Offer(node, place) if self.has_session(node) => self.offer_in_session(node, place),
+                Notice::Offer(node, place) => auctions.entry(place).or_default().push(node),
+                Notice::AskAgain(node, place) => self.ask_again(node, place),
+                Notice::Withdraw(node, place) => {
+                    self.withdraw_in_session(node, place);
+                    self.end_call(node, out);
+                }
             }
         }
         for (place, nodes) in auctions {
             self.announce(place, &nodes, out);
-        }
-        if let Some(doublings) = reoffer {
-            out.arm(Timer::Reoffer(doublings, self.timing));
-        }
-    }
-
-    fn withdraw_offers(&mut self, out: &mut Outbox<Self>) {
-        for (node, place) in self.market.take_withdrawn() {
-            self.withdraw_in_session(node, place);
-            self.end_call(node, out);
         }
     }
 

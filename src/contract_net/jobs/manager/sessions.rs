@@ -197,7 +197,7 @@ impl<R: Rules> JobManager<R> {
             }
             self.commit(Command::Leave { agent: node.into() }, out);
             self.market.forget(node);
-            self.withdraw_offers(out);
+            self.send_notices(out);
         }
         self.close_if_idle(node, out);
     }
@@ -269,7 +269,7 @@ impl<R: Rules> JobManager<R> {
         }
     }
 
-    fn take_reply(&mut self, node: NodeId, reply: Reply, out: &mut Outbox<Self>) {
+    pub(super) fn take_reply(&mut self, node: NodeId, reply: Reply, out: &mut Outbox<Self>) {
         match reply {
             Reply::Capacity(0, _) => self.market.suspend(node),
             Reply::Capacity(capacity, prefetch) => {
@@ -306,7 +306,7 @@ impl<R: Rules> JobManager<R> {
         self.market.answer(node, place, cost);
     }
 
-    /// Returns the attempt, unless the ledger refuses the award.
+    /// Returns the attempt, unless the award is refused.
     pub(super) fn award_in_session(
         &mut self,
         place: Place,
@@ -330,7 +330,7 @@ impl<R: Rules> JobManager<R> {
                     bids: Digest::default(),
                 }
             });
-        if !award.is_some_and(|award| self.commit(award, out)) {
+        if !award.is_some_and(|award| self.admit(task) && self.commit(award, out)) {
             self.commit(Command::Cancel { task }, out);
             self.settle(task, out);
             return None;
@@ -353,6 +353,10 @@ impl<R: Rules> JobManager<R> {
                 report
             }
             Report::Failed => failure,
+            Report::Retry { delay } => {
+                self.note_retry(task, from, delay);
+                failure
+            }
             Report::Returned { is_stopping } => {
                 self.jobs.record(ManagerWrite::Return(task), out);
                 if is_stopping { failure } else { net::Message::Decline { task, epoch } }

@@ -2,132 +2,190 @@
 
 use alloc::vec::Vec;
 
-use super::{Bidder, Market, Offer, Place, Waiting};
+use super::{Bidder, Job, Market, Notice, Offer, Place, Pricing};
 use crate::contract_net::jobs::Rules;
 use crate::contract_net::{Money, TaskId};
 use crate::node::NodeId;
 
 /// A contractor's next job is among this many of its oldest offers.
-const HORIZON: usize = 32;
+pub(super) const HORIZON: usize = 32;
 
-pub(in crate::contract_net::jobs) enum Decision {
-    /// Call [`Market::award`].
-    Award { place: Place, node: NodeId, cost: Money },
-    /// These contractors join the auction.
-    Ask { place: Place, nodes: Vec<NodeId> },
-    /// The bids of these contractors are void, because their load has changed.
-    AskAgain { place: Place, nodes: Vec<NodeId> },
+/// An award that the manager should make. It then calls [`Market::award`], or else takes the job or the contractor out.
+#[derive(Clone, Copy)]
+pub(in crate::contract_net::jobs) struct Proposal {
+    pub(in crate::contract_net::jobs) place: Place,
+    pub(in crate::contract_net::jobs) winner: NodeId,
+    pub(in crate::contract_net::jobs) price: Money,
+}
+
+/// How an auction stands.
+enum Standing {
+    /// It waits for an answer.
+    Open,
+    /// No contractor with room has bid.
+    NoBid,
+    /// It can end, but a contractor without room would do the job for less.
+    Outbid(Proposal),
+    Ready(Proposal),
 }
 
 /// A bid, and who has made it.
 #[derive(Clone, Copy)]
-struct Candidate<'a> {
-    cost: Money,
+struct Bid<'a> {
+    price: Money,
     node: NodeId,
     bidder: &'a Bidder,
     offer: &'a Offer,
 }
 
 impl Market {
-    pub(in crate::contract_net::jobs) fn decide(&mut self, rules: impl Rules) -> Option<Decision> {
-        loop {
-            let &node = self.agenda.undecided.first()?;
-            let Some((mut place, mut winner)) = self.choose(node) else {
-                self.agenda.undecided.remove(&node);
-                continue;
-            };
-            // A rival that would win here may have an older job to take.
-            while winner != node
-                && let Some(older) = self.choose(winner).filter(|(older, _)| *older < place)
-            {
-                (place, winner) = older;
+    pub(in crate::contract_net::jobs) fn propose(&mut self, rules: impl Rules) -> Option<Proposal> {
+        while let Some(&node) = self.agenda.to_decide.first() {
+            if let Some(proposal) = self.next_job(node, rules) {
+                return Some(proposal);
             }
-            let nodes = self.widen(place, winner);
-            if !nodes.is_empty() {
-                return Some(Decision::Ask { place, nodes });
-            }
-            let job = self.backlog.waiting.get(&place)?;
-            let rivals = || self.bids(job).filter(|it| it.bidder.can_take(job.lot));
-            let is_stale = |it: &Candidate<'_>| {
-                it.bidder.window > 0
-                    && !rules.is_current_bid(it.offer.load.abs_diff(it.bidder.load), it.bidder.slack)
-            };
-            // A single bid wins at any price.
-            let is_contested = rivals().nth(1).is_some();
-            let nodes: Vec<_> =
-                rivals().filter(|it| is_contested && is_stale(it)).map(|it| it.node).collect();
-            if nodes.is_empty() {
-                return Some(Decision::Award { place, node: winner, cost: job.offers.get(&winner)?.bid? });
-            }
-            nodes.iter().for_each(|node| self.ask_again(*node, place));
-            self.review_auction(place);
-            return Some(Decision::AskAgain { place, nodes });
+            self.agenda.to_decide.remove(&node);
         }
+        None
     }
 
-    /// Takes the job out of the backlog, and withdraws the offers of the losers.
+    /// Ends the job's auction, and withdraws the offers of the losers.
     pub(in crate::contract_net::jobs) fn award(&mut self, place: Place, node: NodeId, attempt: TaskId) {
         let (Some(bidder), Some(job)) = (self.bidders.get_mut(&node), self.backlog.waiting.get_mut(&place))
         else {
             return;
         };
-        job.offers.remove(&node);
+        job.auction.offers.remove(&node);
         bidder.free_slot(place);
         bidder.latest_award = attempt;
+        bidder.furthest_win = bidder.prefetch.map_or(0, |_| bidder.furthest_win.max(place));
         let load = bidder.load + 1;
-        let key = job.key.clone();
-        self.close(&key);
+        self.risks.begin(node, attempt, job);
+        self.close(place);
         self.set_load(node, load);
-        self.agenda.unfilled.insert(node, true);
+        self.agenda.winners.insert(node);
     }
 
     /// Whether a contractor with room, which is not known to be slow, has yet to answer.
-    pub(super) fn is_incomplete(&self, job: &Waiting) -> bool {
-        // The latest to be asked is the most likely to be silent.
-        let mut silent = job.offers.iter().rev().filter(|(_, offer)| offer.bid.is_none());
-        silent.any(|(node, _)| self.bidders.get(node).is_some_and(|it| it.has_room() && !it.is_slow))
-    }
-
-    /// The first of this contractor's auctions that can end now, and its winner.
-    fn choose(&self, node: NodeId) -> Option<(Place, NodeId)> {
-        let bidder = self.bidders.get(&node).filter(|it| it.has_room())?;
-        let mut fallback = None;
-        let mut is_waiting = false;
-        for place in bidder.open_slots().take(HORIZON) {
-            let job = self.backlog.waiting.get(&place)?;
-            // If it went on to prefetch later jobs, it would never have room for this one.
-            if !bidder.can_take(job.lot) {
-                break;
-            }
-            if self.is_incomplete(job) {
-                is_waiting = true;
-                continue;
-            }
-            let rank = |it: &Candidate<'_>| (it.cost, it.bidder.load, it.bidder.latest_award, it.node);
-            let Some(best) = self.bids(job).filter(|it| it.bidder.can_take(job.lot)).min_by_key(rank) else {
-                continue;
-            };
-            let is_overdue = best.bidder.window == 0 || place <= best.bidder.patience.overdue;
-            if is_overdue || self.bids(job).all(|it| it.cost >= best.cost) {
-                return Some((place, best.node));
-            }
-            fallback = fallback.or(Some((place, best.node)));
-        }
-        // Busy contractors would do all these jobs for less. To do one is still better than to be idle.
-        fallback.filter(|_| !is_waiting)
-    }
-
-    fn bids<'a>(&'a self, job: &'a Waiting) -> impl Iterator<Item = Candidate<'a>> {
-        job.offers.iter().filter_map(|(&node, offer)| {
-            Some(Candidate { cost: offer.bid?, node, bidder: self.bidders.get(&node)?, offer })
+    pub(super) fn awaits_answer(&self, job: &Job) -> bool {
+        let mut pending = job.auction.offers.iter().filter(|(_, offer)| offer.is_pending);
+        pending.any(|(node, _)| {
+            self.bidders.get(node).is_some_and(|bidder| bidder.has_room() && !bidder.is_slow)
         })
     }
 
+    /// The first of this contractor's auctions that can end now. Another contractor may win it.
+    fn next_job(&mut self, node: NodeId, rules: impl Rules) -> Option<Proposal> {
+        let bidder = self.bidders.get(&node).filter(|bidder| bidder.has_room())?;
+        let mut outbid = None;
+        let mut open = 0;
+        for place in bidder.offers().take(HORIZON).collect::<Vec<_>>() {
+            // If it went on to prefetch later jobs, it would never have room for this one.
+            if !self.bidders.get(&node)?.has_room_for(self.backlog.waiting.get(&place)?) {
+                break;
+            }
+            match self.advance_auction(place, rules) {
+                Standing::Ready(proposal) => return Some(proposal),
+                Standing::Outbid(proposal) => outbid = outbid.or(Some(proposal)),
+                Standing::Open => open += 1,
+                Standing::NoBid => {}
+            }
+            // These auctions can give each free contractor a job. Any further bids would be outdated by then.
+            if open >= self.free.len() {
+                break;
+            }
+        }
+        // Busy contractors would do all these jobs for less. To do one is still better than to be idle.
+        outbid
+    }
+
+    /// Asks for the bids that an auction still needs.
+    fn advance_auction(&mut self, place: Place, rules: impl Rules) -> Standing {
+        self.bar_conflicting_bids(place);
+        let is_incomplete = self.invite_the_missing(place);
+        let Some(job) = self.backlog.waiting.get(&place) else { return Standing::NoBid };
+        if is_incomplete || self.awaits_answer(job) {
+            return Standing::Open;
+        }
+        let rivals = || self.bids(job).filter(|bid| bid.bidder.has_room_for(job));
+        // If there are jobs enough to fill everybody, a contractor that is pricing its next job need not hold up the others.
+        let is_excused =
+            |bid: &Bid<'_>| bid.is_outdated(rules) && bid.bidder.is_rebidding() && self.is_saturated();
+        // A contractor that would only queue the job comes last, because its running job may be a long one.
+        let rank = |bid: &Bid<'_>| {
+            let tie_break = (bid.bidder.load, bid.bidder.latest_award, bid.node);
+            (bid.bidder.is_busy(), is_excused(bid), bid.price, tie_break)
+        };
+        let Some(best) = rivals().min_by_key(rank) else { return Standing::NoBid };
+        if best.is_outdated(rules) {
+            let nodes: Vec<_> = rivals().filter(|bid| bid.is_outdated(rules)).map(|bid| bid.node).collect();
+            nodes.into_iter().for_each(|node| self.ask_again(node, place));
+            // A slow contractor's answer is not awaited, so the others may be able to end the auction.
+            return self.advance_auction(place, rules);
+        }
+        let proposal = Proposal { place, winner: best.node, price: best.price };
+        // With a costly offer, the winner has no later job that it could take instead.
+        let may_skip = best.bidder.may_skip(place) && !best.bidder.is_costly(job);
+        if may_skip && self.bids(job).any(|bid| bid.price < best.price && bid.bidder.is_busy()) {
+            Standing::Outbid(proposal)
+        } else {
+            Standing::Ready(proposal)
+        }
+    }
+
+    /// Whether enough jobs wait to fill every contractor.
+    fn is_saturated(&self) -> bool {
+        let mut free = self.free.iter().filter_map(|node| self.bidders.get(node));
+        let jobs = self.backlog.waiting.len();
+        free.try_fold(jobs, |jobs, bidder| {
+            jobs.checked_sub(bidder.capacity.saturating_sub(bidder.load) as usize)
+        })
+        .is_some()
+    }
+
+    /// In a small team, asks each contractor with room that has not seen this job. Returns whether there is one.
+    fn invite_the_missing(&mut self, place: Place) -> bool {
+        let Some(job) = self.backlog.waiting.get(&place).filter(|_| !self.is_large_team()) else {
+            return false;
+        };
+        let others = self.free.iter().filter(|node| !job.auction.offers.contains_key(node));
+        let missing: Vec<_> = others
+            .filter_map(|node| Some((*node, self.bidders.get(node)?)))
+            .filter(|(_, bidder)| bidder.has_room_for(job) && !bidder.is_slow && !bidder.is_costly(job))
+            .filter(|(_, bidder)| !bidder.has_passed(place))
+            // A withdrawn offer of the same job has to be answered first.
+            .map(|(node, bidder)| (!bidder.slots.contains_key(&place)).then_some(node))
+            .collect();
+        missing.iter().flatten().for_each(|node| self.ask(*node, place));
+        !missing.is_empty()
+    }
+
     fn ask_again(&mut self, node: NodeId, place: Place) {
-        let offer = self.backlog.waiting.get_mut(&place).and_then(|job| job.offers.get_mut(&node));
-        let (Some(offer), Some(bidder)) = (offer, self.bidders.get_mut(&node)) else { return };
-        offer.earlier = offer.bid.take().map(|bid| (bid, offer.load));
+        let (Some(bidder), Some(job)) = (self.bidders.get_mut(&node), self.backlog.waiting.get_mut(&place))
+        else {
+            return;
+        };
+        job.auction
+            .offers
+            .entry(node)
+            .and_modify(|offer| *offer = Offer { is_pending: true, load: bidder.load, ..*offer });
+        bidder.pending_rebid = Some(place);
         bidder.slots.entry(place).and_modify(|slot| slot.is_answered = false);
-        self.agenda.asked.push((node, place));
+        self.agenda.notices.push(Notice::AskAgain(node, place));
+    }
+
+    fn bids<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = Bid<'a>> {
+        let answered = job.auction.offers.iter().filter(|(_, offer)| !offer.is_pending);
+        answered.filter_map(|(&node, offer)| {
+            Some(Bid { price: offer.bid?, node, bidder: self.bidders.get(&node)?, offer })
+        })
+    }
+}
+
+impl Bid<'_> {
+    /// A bid from a lower load may be too low by now. A contractor with a disk bids for one job at a time, so its load cannot grow.
+    fn is_outdated(&self, rules: impl Rules) -> bool {
+        let slack = if self.bidder.pricing == Pricing::Fixed { u32::MAX } else { 0 };
+        !rules.is_current_bid(self.bidder.load.saturating_sub(self.offer.load), slack)
     }
 }

@@ -1,82 +1,170 @@
-//! The order of the jobs without a result.
+//! The jobs without a result, in order.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
+use core::time::Duration;
 
-use super::{Lot, MAX_DOUBLINGS, Offer, Place, Text};
+use super::{MAX_DOUBLINGS, Offer, Text};
 use crate::node::NodeId;
+
+/// A job's position in the backlog. No other job ever gets it, so it also names the job's offers.
+pub(in crate::contract_net::jobs) type Place = u64;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Backlog {
-    /// Each job is in `waiting`, in `sleeping`, or in neither while it is awarded.
-    entries: BTreeMap<Text, Entry>,
-    pub(super) waiting: BTreeMap<Place, Waiting>,
-    /// The jobs that back off.
-    sleeping: BTreeMap<Place, Waiting>,
+    /// Each job is in `waiting` or in `parked`.
+    places: BTreeMap<Text, Place>,
+    pub(super) waiting: BTreeMap<Place, Job>,
+    /// The jobs that sleep, or whose key has a worker.
+    parked: BTreeMap<Place, Job>,
+    /// The jobs that sleep, by the number of their timer.
+    sleepers: BTreeMap<u64, (Place, Sleep)>,
     last_place: Place,
+    /// The highest place at which a job has waited.
+    last_queued: Place,
+    /// Counts each time that a job begins to wait or to sleep. Stored traces have these numbers in their timers.
+    last_timer: u64,
 }
 
-/// A job and its auction.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Waiting {
+/// What the manager tells the market about a job.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub(in crate::contract_net::jobs) struct Lot {
+    pub(in crate::contract_net::jobs) task_bytes: usize,
+    /// How many attempts its limit still allows, if it has one.
+    pub(in crate::contract_net::jobs) attempts_left: Option<u32>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Job {
     pub(super) key: Text,
     pub(super) lot: Lot,
-    /// The contractors that were asked, and have not passed.
-    pub(super) offers: BTreeMap<NodeId, Offer>,
+    pub(super) auction: Auction,
+    /// The timer that ends its sleep.
+    alarm: Option<Alarm>,
+    /// How often it has backed off; at most `MAX_DOUBLINGS`.
+    backoffs: u8,
+    /// A contractor has died during an attempt at it, so it may be a poison job.
+    pub(super) is_suspect: bool,
+    /// The contractors whose work on it has asked for another attempt. Only a job with a limit has any.
+    pub(super) retried_by: BTreeSet<NodeId>,
+    /// The delay that its running attempt has asked for.
+    pub(super) delay: Option<Duration>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-struct Entry {
-    place: Place,
-    /// How often the job has backed off; at most `MAX_DOUBLINGS`.
-    setbacks: u8,
+/// A job has one while it waits.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Auction {
+    /// The contractors that were asked, and have not passed.
+    pub(super) offers: BTreeMap<NodeId, Offer>,
+    /// How many have passed, if the team is large.
+    pub(super) passes: u8,
+}
+
+/// Why a job sleeps.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(in crate::contract_net::jobs) enum Sleep {
+    /// All contractors have passed on it. It goes to the end of the backlog, so that such jobs cannot block the others.
+    Unwanted,
+    /// An attempt has brought no result. The job keeps its place.
+    Lost,
+    /// Its work has asked for another attempt after this delay. The job keeps its place.
+    Delayed(Duration),
+}
+
+/// The timer that ends a job's sleep.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(in crate::contract_net::jobs) enum Alarm {
+    Backoff { number: u64, doublings: u8 },
+    Delay { number: u64, delay: Duration },
 }
 
 impl Backlog {
-    pub(super) fn push(&mut self, key: Text, lot: Lot) {
+    /// Gives a job the last place, unless it has one. A new job does not wait yet.
+    pub(super) fn register(&mut self, key: &Text, lot: Lot) -> bool {
+        let is_new = !self.places.contains_key(key);
+        if is_new {
+            self.append(Job { key: key.clone(), ..Job::default() });
+        }
+        self.parked_mut(key).into_iter().for_each(|job| job.lot = lot);
+        is_new
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.places.len()
+    }
+
+    pub(super) fn place(&self, key: &str) -> Option<Place> {
+        self.places.get(key).copied()
+    }
+
+    pub(super) fn parked_mut(&mut self, key: &str) -> Option<&mut Job> {
+        self.parked.get_mut(self.places.get(key)?)
+    }
+
+    /// Lets a parked job wait. Returns whether it, or any later job, has waited before.
+    pub(super) fn unpark(&mut self, place: Place) -> bool {
+        let Some(job) = self.parked.remove(&place) else { return false };
+        self.last_timer += 1;
+        self.waiting.insert(place, job);
+        let is_return = place <= self.last_queued;
+        self.last_queued = self.last_queued.max(place);
+        is_return
+    }
+
+    /// Returns the job's auction, which is over.
+    pub(super) fn park(&mut self, place: Place) -> Option<Auction> {
+        let mut job = self.waiting.remove(&place)?;
+        let auction = core::mem::take(&mut job.auction);
+        self.parked.insert(place, job);
+        Some(auction)
+    }
+
+    /// Forgets a parked job, and returns the timer of its sleep.
+    pub(super) fn remove(&mut self, key: &str) -> Option<Alarm> {
+        let alarm = self.parked.remove(&self.places.remove(key)?)?.alarm?;
+        let (Alarm::Backoff { number, .. } | Alarm::Delay { number, .. }) = alarm;
+        self.sleepers.remove(&number);
+        Some(alarm)
+    }
+
+    /// Lets a parked job sleep.
+    pub(super) fn sleep(&mut self, place: Place, cause: Sleep) -> Option<Alarm> {
+        let job = self.parked.get_mut(&place)?;
+        self.last_timer += 1;
+        let number = self.last_timer;
+        let cause = job.delay.take().map_or(cause, Sleep::Delayed);
+        self.sleepers.insert(number, (place, cause));
+        job.alarm = Some(if let Sleep::Delayed(delay) = cause {
+            Alarm::Delay { number, delay }
+        } else {
+            let doublings = job.backoffs;
+            job.backoffs = MAX_DOUBLINGS.min(doublings + 1);
+            Alarm::Backoff { number, doublings }
+        });
+        job.alarm
+    }
+
+    /// Ends the sleep that has this timer, and returns the job's place. The job is still parked.
+    pub(super) fn wake(&mut self, timer: u64) -> Option<Place> {
+        let (place, cause) = self.sleepers.remove(&timer)?;
+        self.parked.get_mut(&place)?.alarm = None;
+        if cause != Sleep::Unwanted {
+            return Some(place);
+        }
+        let job = self.parked.remove(&place)?;
+        // Nobody else wants it, so even its last attempt may go to those that have asked for a retry.
+        self.append(Job { retried_by: BTreeSet::new(), ..job });
+        Some(self.last_place)
+    }
+
+    /// The timers of the jobs that back off.
+    pub(super) fn backoffs(&self) -> impl Iterator<Item = u64> {
+        let backoffs = self.sleepers.iter().filter(|(_, (_, cause))| !matches!(cause, Sleep::Delayed(_)));
+        backoffs.map(|(timer, _)| *timer)
+    }
+
+    fn append(&mut self, job: Job) {
         self.last_place += 1;
-        self.entries.entry(key.clone()).or_default().place = self.last_place;
-        self.waiting.insert(self.last_place, Waiting { key, lot, offers: BTreeMap::new() });
-    }
-
-    /// Returns a job to the place that it had before its award, if it had one.
-    pub(super) fn put_back(&mut self, key: &Text, lot: Lot) -> Option<Place> {
-        let place = self.entries.get(key)?.place;
-        self.waiting.insert(place, Waiting { key: key.clone(), lot, offers: BTreeMap::new() });
-        Some(place)
-    }
-
-    /// Takes a job out of the queue, and keeps its count of backoffs.
-    pub(super) fn take(&mut self, key: &str) -> Option<(Place, Waiting)> {
-        self.waiting.remove_entry(&self.entries.get(key)?.place)
-    }
-
-    /// Forgets a job that does not wait.
-    pub(super) fn remove(&mut self, key: &str) {
-        if let Some(entry) = self.entries.remove(key) {
-            self.sleeping.remove(&entry.place);
-        }
-    }
-
-    /// Lets a job back off that does not wait. Returns its place, and how often it has backed off before.
-    pub(super) fn sleep(&mut self, key: Text, lot: Lot) -> (Place, u8) {
-        let entry = self.entries.entry(key.clone()).or_default();
-        let setbacks = entry.setbacks;
-        self.last_place += 1;
-        *entry = Entry { place: self.last_place, setbacks: MAX_DOUBLINGS.min(setbacks + 1) };
-        self.sleeping.insert(entry.place, Waiting { key, lot, offers: BTreeMap::new() });
-        (entry.place, setbacks)
-    }
-
-    /// Places are never reused, so the timer of a job that was removed or woken finds nothing.
-    pub(super) fn wake(&mut self, place: Place) {
-        if let Some(job) = self.sleeping.remove(&place) {
-            self.push(job.key, job.lot);
-        }
-    }
-
-    pub(super) fn wake_all(&mut self) {
-        while let Some((_, job)) = self.sleeping.pop_first() {
-            self.push(job.key, job.lot);
-        }
+        self.places.insert(job.key.clone(), self.last_place);
+        self.parked.insert(self.last_place, job);
     }
 }

@@ -58,7 +58,7 @@ pub enum Order {
 pub enum Reply {
     /// It has a lease, and can work on this many jobs at once. It queues as many more awards as the second number says.
     Capacity(u32, u32),
-    /// It bids this cost for an offer, or passes.
+    /// It bids this cost for an offer, or passes. Without a question, this says why it gives that award back.
     Bid(u64, Option<Money>),
     /// An attempt has ended.
     Report(TaskId, Report),
@@ -78,6 +78,8 @@ pub enum Report {
     Failed,
     /// The contractor gives the job back, which is no setback for the job.
     Returned { is_stopping: bool },
+    /// Like `Failed`, but the work asks for another attempt after this delay.
+    Retry { delay: Duration },
 }
 
 /// A timer of a session.
@@ -93,7 +95,7 @@ pub enum Timer {
     Expiry(NodeId, u64),
     /// The manager stops waiting for this contractor's bids.
     Bids(NodeId),
-    /// The contractor's queue has not moved, so it gives those awards back.
+    /// The contractor's queue has not moved, so it gives back the awards beyond its capacity.
     Queue,
 }
 

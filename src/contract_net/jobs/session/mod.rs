@@ -22,11 +22,15 @@
 //! 3. **Batches count only in order, once, and on their link.** After a gap, a restart of the manager or the end of a lease,
 //!    the contractor joins again. It repeats its reports, and gives back the awards that it never got. Nothing else is ever
 //!    repeated, so a slow connection carries each task and result once.
+//! 4. **An award starts only if its bid is still true.** If other work has started since the bid, the contractor first asks its
+//!    application again. After a pass or a higher bid, it gives the award back.
 //!
 //! Messages may be lost, repeated and reordered. That costs a new link, so use a connection such as TCP.
 
 mod contractor;
 mod message;
+
+use core::time::Duration;
 
 pub use contractor::{Input, SessionContractor};
 pub(super) use message::Sequence;
@@ -34,3 +38,6 @@ pub use message::{Message, Order, Reply, Report, Timer};
 
 /// The limit of [`Input::Prefetch`].
 pub const MAX_PREFETCH: u32 = 8;
+
+/// The longest delay of [`Input::Retry`]: a year.
+pub const MAX_DELAY: Duration = Duration::from_secs(365 * 24 * 60 * 60);

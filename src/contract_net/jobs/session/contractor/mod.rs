@@ -1,15 +1,17 @@
 //! The contractor's side of a session.
 
+mod queue;
 mod work;
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use super::{Message, Reply, Report, Sequence, Timer};
 use crate::clock::Timing;
 use crate::contract_net::jobs::{self, ContractorInput, ContractorOutput, Rules, Text};
-use crate::contract_net::{Published, TaskId, contractor};
+use crate::contract_net::{Money, Published, TaskId, contractor};
 use crate::machine::{Event, Machine};
 use crate::outbox::Outbox;
 
@@ -46,11 +48,24 @@ struct Link {
     is_bidding: bool,
     is_dismissed: bool,
     /// The tasks that it may still win.
-    offers: BTreeMap<u64, Text>,
+    offers: BTreeMap<u64, Offer>,
     /// The offer of each question that the application has not answered.
     questions: BTreeMap<TaskId, u64>,
-    /// The awards that wait for room. [`Timer::Queue`] runs if and only if there are any.
-    queue: VecDeque<(TaskId, Text)>,
+    /// The awards that wait for room, or for the check of their bid.
+    queue: VecDeque<(TaskId, Offer)>,
+    /// The question that checks the bid for the first award in `queue`, with that award.
+    check: Option<(TaskId, TaskId)>,
+    /// Whether [`Timer::Queue`] runs. It does while the queue has awards beyond the capacity.
+    is_queue_timed: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Offer {
+    number: u64,
+    task: Text,
+    bid: Option<Money>,
+    /// The newest work at the time of the latest question. The bid has not taken any newer work into account.
+    newest_work: Option<TaskId>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -81,6 +96,10 @@ pub enum Input {
     /// Holds up to this many awards beyond the capacity, so that short jobs follow each other without a round trip. If they do
     /// not start within 20 ms of each other, they are given back, and this returns to 0.
     Prefetch(u32),
+    /// The work has ended without a result, and asks for another attempt after this delay, which is at most
+    /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. If the link or the manager fails before the
+    /// delay is over, the job may be offered sooner.
+    Retry(TaskId, Duration),
 }
 
 impl<R: Rules> Machine for SessionContractor<R> {
@@ -127,12 +146,16 @@ impl<R: Rules> Machine for SessionContractor<R> {
             }
             Event::Input(Input::Answer(ContractorInput::Ended(attempt, result))) => {
                 let is_stopping = result.is_none();
-                self.end_work(attempt, result, is_stopping, out);
+                let report = result.map_or(Report::Failed, |result| Report::Done { result, is_stopping });
+                self.end_work(attempt, report, is_stopping, out);
             }
             Event::Input(Input::Answer(ContractorInput::Stopping(attempt, result))) => {
-                self.end_work(attempt, Some(result), true, out);
+                self.end_work(attempt, Report::Done { result, is_stopping: true }, true, out);
             }
-            Event::Input(Input::Stopped(attempt)) => self.end_work(attempt, None, false, out),
+            Event::Input(Input::Stopped(attempt)) => self.end_work(attempt, Report::Failed, false, out),
+            Event::Input(Input::Retry(attempt, delay)) => {
+                self.end_work(attempt, Report::Retry { delay }, true, out)
+            }
             Event::Input(Input::Leave) => self.leave(out),
             Event::Input(Input::GiveBack) => {
                 self.leave(out);
@@ -200,8 +223,8 @@ impl<R: Rules> SessionContractor<R> {
     /// Leaves the link for good. Work goes on under the lease that it has.
     fn rejoin(&mut self, out: &mut Outbox<Self>) {
         // The next link gives the queued awards back, like any others that have not started.
-        if let Some(Link { timing, pending, queue, .. }) = self.link.take() {
-            let queued = queue.front().map(|_| Timer::Queue);
+        if let Some(Link { timing, pending, is_queue_timed, .. }) = self.link.take() {
+            let queued = is_queue_timed.then_some(Timer::Queue);
             for timer in [Some(Timer::Renew), pending.map(Timer::Lease), queued].into_iter().flatten() {
                 out.disarm(jobs::Timer::Session(timer, timing));
             }
@@ -227,6 +250,8 @@ impl<R: Rules> SessionContractor<R> {
             offers: BTreeMap::new(),
             questions: BTreeMap::new(),
             queue: VecDeque::new(),
+            check: None,
+            is_queue_timed: false,
         });
         in_force.sort_unstable();
         let is_over = |attempt: &TaskId| in_force.binary_search(attempt).is_err();

@@ -1,0 +1,101 @@
+//! Jobs that lose attempts, and work that asks for another one.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use althing::NodeId;
+use althing::contract_net::jobs::session::Input;
+use althing::contract_net::jobs::{JobState, ManagerInput};
+
+use super::net::{Net, Node};
+
+const HOUR: u64 = 3_600_000;
+
+fn submit_with_limit(net: &mut Net, job: u64, limit: u32) {
+    let text = job.to_string();
+    let limit = NonZeroU32::new(limit).expect("it is positive");
+    net.ask(ManagerInput::SubmitWithLimit(text.as_str().into(), text.as_str().into(), limit));
+}
+
+/// Runs for a while, in which these contractors ask for a retry of each job at once.
+fn run_with_broken(net: &mut Net, broken: &[usize], delay: Duration, millis: u64) {
+    for _ in 0..millis {
+        net.run(1);
+        let attempts: Vec<_> =
+            net.running.keys().filter(|(node, _)| broken.contains(node)).copied().collect();
+        for (node, attempt) in attempts {
+            net.running.remove(&(node, attempt));
+            net.tell(node, Input::Retry(attempt, delay));
+        }
+    }
+}
+
+fn counts(net: &Net) -> (usize, usize) {
+    let counts = net.manager().counts();
+    (counts.waiting, counts.running)
+}
+
+#[test]
+fn a_retry_comes_after_its_delay_and_within_the_limit() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
+    submit_with_limit(&mut net, 0, 3);
+    run_with_broken(&mut net, &[1], Duration::from_secs(2), 1_000);
+    // A new contractor ends backoffs, but no delay.
+    let newcomer = net.add(Node::Session, 1);
+    run_with_broken(&mut net, &[1, newcomer], Duration::from_secs(2), 10_000);
+    let gaps: Vec<_> = net.starts.windows(2).map(|pair| (pair[1].0 - pair[0].0) / 100).collect();
+    assert_eq!(gaps, [23, 23], "each waits for 0.3 leases and the delay");
+    assert_eq!(net.manager().state("0"), Some(JobState::Abandoned));
+}
+
+#[test]
+fn one_broken_contractor_fails_no_job() {
+    for limit in [2, 3] {
+        let mut net = Net::with_sessions(4, 1, |_, _| Some(200));
+        (0..100).for_each(|job| submit_with_limit(&mut net, job, limit));
+        run_with_broken(&mut net, &[1], Duration::ZERO, 12_000);
+        assert_eq!((0..100).filter(|job| net.result(*job).is_some()).count(), 100);
+    }
+}
+
+#[test]
+fn a_last_attempt_returns_to_its_contractor_if_no_other_wants_it() {
+    let mut net = Net::with_sessions(2, 1, |node, _| (node == 1).then_some(50));
+    submit_with_limit(&mut net, 0, 2);
+    run_with_broken(&mut net, &[1], Duration::ZERO, 10);
+    net.run(1_000);
+    assert_eq!((net.starts.len(), net.result(0)), (2, Some("0 by 1")));
+}
+
+#[test]
+fn the_jobs_of_a_dead_contractor_come_before_the_backlog() {
+    let mut net = Net::with_sessions(2, 2, |_, _| Some(100));
+    net.submit(1_000);
+    net.run(50);
+    net.dead.insert(1);
+    net.ask(ManagerInput::Disconnected(NodeId::outside(1)));
+    net.run(2_200);
+    assert_eq!((0..4).filter(|job| net.result(*job).is_some()).count(), 4);
+}
+
+#[test]
+fn the_counts_agree_with_the_states_of_the_jobs() {
+    let mut net = Net::with_sessions(2, 2, |_, task| (task != "5").then_some(400));
+    (0..8).for_each(|job| submit_with_limit(&mut net, job, 1 + job as u32 % 2));
+    assert_eq!(counts(&net), (8, 0));
+    for round in 0..60 {
+        match round {
+            2 => net.ask(ManagerInput::Remove("0".into())),
+            3 => net.submit_one("0", "again"),
+            4 => run_with_broken(&mut net, &[1], Duration::from_secs(1), 5),
+            5 => net.crash(0),
+            _ => {}
+        }
+        net.run(70);
+        let states: Vec<_> = net.manager().keys().filter_map(|key| net.manager().state(key)).collect();
+        let waiting = states.iter().filter(|state| **state == JobState::Waiting).count();
+        let running = states.iter().filter(|state| matches!(state, JobState::Running { .. })).count();
+        assert_eq!(counts(&net), (waiting, running), "round {round}");
+    }
+    assert_eq!(counts(&net), (1, 0));
+}

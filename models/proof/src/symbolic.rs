@@ -40,6 +40,13 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
             Ok(format!("all {paths} paths of {what} keep to the specification"))
         })
     };
+    // These harnesses have assertions in place of records, so any specification will do.
+    let asserts = |name, subject, what: &'a str| {
+        Job::new(name, "proved", move || match check(election, subject, 0, backend)? {
+            Verdict::Proved { paths, .. } => Ok(format!("on all {paths} paths, {what}")),
+            Verdict::Rejected(why) => bail!(why),
+        })
+    };
     let rejects = |name, spec: &'a Spec, subject, variants: BTreeSet<(usize, String)>| {
         Job::new(name, "rejected", move || {
             let lines = variants.iter().map(|(variant, name)| {
@@ -66,13 +73,8 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
         Job::new("executor/refusals", "tested", || {
             Ok(format!("it stops at {} programs that it cannot decide", test_refusals(backend)?))
         }),
-        // Its harness has assertions in place of records, so any specification will do.
-        Job::new("outbox/paths", "proved", || match check(election, Subject::Outbox, 0, backend)? {
-            Verdict::Proved { paths, .. } => {
-                Ok(format!("on all {paths} paths, an outbox of any length keeps its order and its syncs"))
-            }
-            Verdict::Rejected(why) => bail!(why),
-        }),
+        asserts("outbox/paths", Subject::Outbox, "an outbox of any length keeps its order and its syncs"),
+        asserts("jobs/workers", Subject::Workers, "a key gets a worker only while it has none"),
         proves("election/calls", election, Subject::ElectionInRaft, "the calls from Raft", &[]),
         proves("leases/paths", &specs.leadership, Subject::Leadership, "Leadership::step and restart", &[]),
         proves("award/record", award, Subject::LedgerRecord, "a change to any one record", &MESSAGES),

@@ -21,6 +21,7 @@ mod synod;
 #[allow(dead_code, reason = "the explorations use the rest")]
 #[path = "../../src/ties/mod.rs"]
 mod ties;
+mod workers;
 
 macro_rules! library {
     ($($name:ident $path:literal)*) => {$(
@@ -97,5 +98,6 @@ fn symbolic_entry(input: Input, record: Record) {
         Subject::Acceptor => synod::step(paxos::Published, any),
         Subject::AcceptorBug => synod::step(Truncating, any),
         Subject::Leadership => _ = leases::harness::run(any),
+        Subject::Workers => workers::call(any),
     }
 }

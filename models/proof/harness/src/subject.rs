@@ -14,10 +14,11 @@ pub(crate) enum Subject {
     Acceptor,
     AcceptorBug,
     Leadership,
+    Workers,
 }
 
 impl Subject {
-    pub(crate) const ALL: [Self; 12] = [
+    pub(crate) const ALL: [Self; 13] = [
         Self::Outbox,
         Self::Election,
         Self::ElectionInRaft,
@@ -30,5 +31,6 @@ impl Subject {
         Self::Acceptor,
         Self::AcceptorBug,
         Self::Leadership,
+        Self::Workers,
     ];
 }

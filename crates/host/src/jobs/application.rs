@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinSet, yield_now};
 use tokio::time::{Instant, Sleep, sleep};
 
-use super::attempt::{Attempt, perform};
+use super::attempt::{Attempt, Conclusion, perform};
 use super::payload::decode;
 use super::publisher::Requests;
 use super::warnings::Warnings;
@@ -64,17 +64,17 @@ impl<B, W> Application<B, W> {
     }
 
     /// Answers a machine until it ends. Then any work is cancelled.
-    pub(super) async fn serve<T, R, F>(
+    pub(super) async fn serve<T, F>(
         &mut self,
         Machine { mut requests, mut control }: Machine,
         departure: &mut Departure<'_, impl Future>,
+        conclude: fn(F::Output) -> Conclusion,
     ) -> Result<Ending, Error>
     where
         B: FnMut(&T) -> Option<u64>,
         W: FnMut(T, Lease) -> F,
         T: Portable,
-        R: Portable + PartialEq,
-        F: Future<Output = R> + Send + 'static,
+        F: Future + Send + 'static,
     {
         let mut running = JoinSet::new();
         let mut attempts = BTreeMap::<_, Attempt>::new();
@@ -94,7 +94,7 @@ impl<B, W> Application<B, W> {
                     let attempt = Attempt::new(self.group.clone(), lease.clone());
                     let task = decode(&task).ok().filter(|_| lease.is_valid());
                     let work = task.map(|task| catch_unwind(AssertUnwindSafe(|| (self.work)(task, lease.clone()))));
-                    attempts.insert(running.spawn(perform(lease, work)).id(), attempt);
+                    attempts.insert(running.spawn(perform(lease, work, conclude)).id(), attempt);
                     has_new_work = true;
                 }
                 input = departure.next() => answers.push(input),

@@ -10,20 +10,29 @@ use althing::contract_net::jobs::session::Input;
 use metrics::counter;
 use tokio::task::JoinError;
 
+use super::Retry;
 use super::payload::{Outcome, encode};
 use crate::Lease;
 use crate::round_trip::Portable;
 
-/// The result as JSON, or an error message. `None` means that the lease ended before the work did.
-type Ending = Option<Outcome<Arc<str>>>;
+/// The result as JSON or an error message, unless the work asks for a retry.
+pub(super) type Conclusion = Result<Outcome<Arc<str>>, Retry>;
+
+/// `None` means that the lease ended before the work did.
+type Ending = Option<Conclusion>;
 
 /// Runs the work. If creating the future has panicked, that panic resumes here.
-pub(super) async fn perform<F: Future<Output: Portable + PartialEq>>(
+pub(super) async fn perform<F: Future>(
     lease: Lease,
     work: Option<std::thread::Result<F>>,
+    conclude: fn(F::Output) -> Conclusion,
 ) -> Ending {
-    let result = lease.hold(work?.unwrap_or_else(|panic| resume_unwind(panic))).await?;
-    Some(encode("result", &result))
+    let output = lease.hold(work?.unwrap_or_else(|panic| resume_unwind(panic))).await?;
+    Some(conclude(output))
+}
+
+pub(super) fn conclude<R: Portable + PartialEq>(result: R) -> Conclusion {
+    Ok(encode("result", &result))
 }
 
 /// A running attempt. Dropping it before it has an outcome revokes its lease and logs a cancellation.
@@ -45,7 +54,7 @@ impl Attempt {
         let attempt = TaskId::new(token);
         // Threads may still be running if the work has panicked, or if a clone of the lease still exists.
         let lingers = ending.is_err() || self.lease.has_clones();
-        let ending = ending.unwrap_or_else(|error| Some(Err(describe(&*error.try_into_panic().ok()?))));
+        let ending = ending.unwrap_or_else(|error| Some(Ok(Err(describe(&*error.try_into_panic().ok()?)))));
         // This precedes the report, from which the manager counts the time to stop. A panic after the end of the lease may
         // be the work's way of giving up, so it counts no more than a value would.
         let has_held = self.lease.revoke();
@@ -61,11 +70,21 @@ impl Attempt {
         };
         self.cancellation = None;
         let json = match outcome {
-            Ok(json) => {
+            Err(Retry { delay, reason }) => {
+                tracing::warn!(
+                    group = &*self.group,
+                    token,
+                    ?delay,
+                    reason,
+                    "the work asks for another attempt"
+                );
+                return Input::Retry(attempt, delay);
+            }
+            Ok(Ok(json)) => {
                 counter!("althing_jobs_finished_total", "group" => self.group.clone()).increment(1);
                 format!("{{\"Ok\":{json}}}")
             }
-            Err(why) => {
+            Ok(Err(why)) => {
                 let why = format!("{why:.4096}"); // The message of a panic can have any length.
                 tracing::error!(group = &*self.group, token, why, "a job has failed");
                 counter!("althing_jobs_failed_total", "group" => self.group.clone()).increment(1);

@@ -12,7 +12,8 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::application::{Application, Departure, Ending};
-use super::{journalled, session};
+use super::attempt::{Conclusion, conclude};
+use super::{Retry, journalled, session};
 use crate::network::Tls;
 use crate::round_trip::Portable;
 use crate::simulation::Simulated;
@@ -38,8 +39,10 @@ impl Contractor {
         Self { has_journal: false, ..Self::new(Setup::new(name, 0, ""), manager) }
     }
 
-    /// A contractor with an id from 1 to 127, a port and a folder, in which finished results survive its restart. It is
-    /// several times slower than one from [`join`](Self::join), and cannot [leave](Self::run_until). One manager serves both kinds.
+    /// Use [`join`](Self::join) instead, unless finished results must survive a restart of the contractor.
+    ///
+    /// This contractor has an id from 1 to 127, a port, and a folder for those results. It is
+    /// several times slower than one from `join`, and cannot [leave](Self::run_until). One manager serves both kinds.
     ///
     /// - It bids for one job at a time, and only while it has spare capacity. A job takes three round trips, and three syncs of
     ///   the contractor's disk.
@@ -92,7 +95,8 @@ impl Contractor {
     /// - `work` returns the result. It is dropped when its lease ends, and the task is then offered again. If it panics, the job
     ///   [fails](Error::Failed). A value or a panic after the end of the lease does not count.
     ///
-    /// If your bids depend on the load, count a job in `work` itself, before its `async` block, so that the next bid sees it.
+    /// If other work has started since a bid, `bid` is called once more before the job starts. If your bids depend on the
+    /// load, count a job in `work` itself, before its `async` block, so that the next bid sees it.
     ///
     /// The lease also ends when the work returns. A thread that outlives the work gets a quarter of a lease to stop only if it
     /// keeps a clone of the lease. Otherwise, the job's key is free at once.
@@ -109,7 +113,7 @@ impl Contractor {
         R: Portable + PartialEq,
         F: Future<Output = R> + Send + 'static,
     {
-        self.serve(bid, work, pending::<()>()).await?;
+        self.serve(bid, work, conclude, pending::<()>()).await?;
         pending().await
     }
 
@@ -129,15 +133,19 @@ impl Contractor {
         R: Portable + PartialEq,
         F: Future<Output = R> + Send + 'static,
     {
-        if self.has_journal {
-            return Err(Error::Invalid(
-                "a contractor with a folder cannot leave: use `Contractor::join`".into(),
-            ));
-        }
-        self.serve(bid, work, leave).await
+        self.check_can_leave()?;
+        self.serve(bid, work, conclude, leave).await
     }
 
-    async fn serve<T, R, F>(
+    /// Like [`run_until`](Self::run_until), but the work can return a [`Retry`] to ask for another attempt. A panic is still
+    /// final. To stay for ever, pass `std::future::pending::<()>()` as `leave`.
+    ///
+    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). The last attempt goes to a contractor
+    /// that has not asked to retry this job, unless all of those pass on it. So one broken contractor cannot fail a job.
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn run_with_retries<T, R, F>(
         self,
         bid: impl FnMut(&T) -> Option<u64>,
         work: impl FnMut(T, Lease) -> F,
@@ -146,7 +154,31 @@ impl Contractor {
     where
         T: Portable,
         R: Portable + PartialEq,
-        F: Future<Output = R> + Send + 'static,
+        F: Future<Output = Result<R, Retry>> + Send + 'static,
+    {
+        self.check_can_leave()?;
+        self.serve(bid, work, |result| conclude(result?), leave).await
+    }
+
+    fn check_can_leave(&self) -> Result<(), Error> {
+        if self.has_journal {
+            return Err(Error::Invalid(
+                "a contractor with a folder cannot leave: use `Contractor::join`".into(),
+            ));
+        }
+        Ok(())
+    }
+
+    async fn serve<T, F>(
+        self,
+        bid: impl FnMut(&T) -> Option<u64>,
+        work: impl FnMut(T, Lease) -> F,
+        conclude: fn(F::Output) -> Conclusion,
+        leave: impl Future,
+    ) -> Result<(), Error>
+    where
+        T: Portable,
+        F: Future + Send + 'static,
     {
         let Self { setup, has_journal, manager, address, capacity, drain_timeout } = self;
         let capacity = NonZeroU32::new(capacity)
@@ -170,7 +202,7 @@ impl Contractor {
             } else {
                 session::start(&setup, manager.clone(), capacity)?
             };
-            match application.serve(machine, &mut departure).await? {
+            match application.serve(machine, &mut departure, conclude).await? {
                 Ending::Left { unreported: 0 } => return Ok(()),
                 Ending::Left { unreported } => return Err(Error::Unreported(unreported)),
                 Ending::OtherManager { unreported } => tracing::warn!(

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::NodeSet;
-use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput};
+use althing::contract_net::jobs::{JobCounts, JobManager, JobState, ManagerConfig, ManagerInput};
 
 use super::payload::{Outcome, decode, encode};
 use super::reception::{Reception, Waiters};
@@ -90,7 +90,10 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     }
 
     /// Like [`submit`](Self::submit), but the job [fails](Error::Failed) once this many attempts have ended without a result,
-    /// because their contractors died or lost their leases. An attempt that was given back does not count.
+    /// because their contractors died, lost their leases or asked for a [retry](super::Retry). An attempt that was given back does not count.
+    ///
+    /// The last attempt does not share its contractor with a job that has been on a dying contractor before. So a job that
+    /// kills its contractors fails alone, if the limit is at least 2.
     ///
     /// # Errors
     /// The same, and if the limit is 0 or the job exists with another one.
@@ -190,6 +193,14 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         Ok(self.runner.inspect(|manager| manager.keys().map(String::from).collect()).await?)
     }
 
+    /// How many jobs wait, and how many run.
+    ///
+    /// # Errors
+    /// If the manager has stopped.
+    pub async fn counts(&self) -> Result<JobCounts, Error> {
+        Ok(self.runner.inspect(JobManager::counts).await?)
+    }
+
     /// Stops the manager, and waits until its port and its folder are free again.
     ///
     /// # Errors
@@ -206,7 +217,7 @@ fn outcome(manager: &JobManager, key: &str) -> Option<Outcome<Arc<str>>> {
     }
     let limit = manager.attempt_limit(key).filter(|_| manager.state(key) == Some(JobState::Abandoned))?;
     Some(Err(format!(
-        "it has reached its limit of attempts ({limit}): their contractors died or lost their leases"
+        "it has reached its limit of attempts ({limit}): their contractors died, lost their leases or asked for a retry"
     )))
 }
 

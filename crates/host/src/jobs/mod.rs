@@ -30,18 +30,19 @@
 //! | what happens | then |
 //! |---|---|
 //! | all contractors are busy | the jobs wait, without writes or messages |
-//! | a contractor passes, panics in its bid, or cannot read the task | it is asked about that job again after a backoff |
-//! | all contractors have passed | the job backs off for a quarter of a lease, doubling up to 64 leases. A new contractor is asked at once |
+//! | a contractor passes, panics in its bid, or cannot read the task | it is asked about that job again when its load has fallen, or after a backoff |
+//! | all contractors have passed while they were idle | the job goes to the end of the backlog, and backs off for a quarter of a lease, doubling up to 64 leases. A new contractor is asked at once |
 //! | the idle contractors have passed, and others are busy | the job keeps its place for the busy ones, and the idle ones are asked again after a backoff |
 //! | a contractor exits or loses its connection | no auction waits for it. The manager forgets each contractor that has gone |
-//! | it dies, is dropped or is cut off while it has jobs | after one and a half leases those jobs back off in the same way, and are offered again. Each has lost an attempt |
+//! | it dies, is dropped or is cut off while it has jobs | after one and a half leases those jobs back off in the same way, and are offered again at their old places. Each has lost an attempt |
 //! | it [gives a job back](Contractor::drain_timeout) | the job keeps its place and its attempts. It is offered at once, or after 0.3 leases if the work has kept a clone of its lease |
 //! | the manager is down for about a lease | running work is cancelled, and loses an attempt. Finished results wait in the contractors' memory |
 //! | a contractor leaves while the manager is down | it waits until its lease ends. If results are left, it returns [`Unreported`](crate::Error::Unreported), and their jobs are done again |
 //! | the manager loses its folder | the contractors cancel their work and join again, and tokens begin at 1 |
 //! | the manager has the name of another group | the contractor returns [`Refused`](crate::Error::Refused) |
 //! | the manager is [full](crate::Error::Full) | it refuses new jobs, but still takes results |
-//! | your work returns an error in its result | that is the job's result. To try again, remove the job and submit it anew |
+//! | your work returns an error in its result | that is the job's result |
+//! | your work returns a [`Retry`] | the job keeps its place, loses an attempt, and is offered again after the delay |
 //! | your work panics, or its result cannot be sent or has another type | [`Manager::result`] returns [`Failed`](crate::Error::Failed) with the cause, and the job is not retried. So keep result types compatible during an upgrade |
 //! | you remove a job in progress | its work is cancelled within a lease. A new job with its key waits for 0.3 leases more |
 //!
@@ -54,8 +55,8 @@
 //! # Very short jobs
 //!
 //! After a series of jobs under 2 ms, a contractor *prefetches*: it accepts up to eight awards beyond its capacity. It still
-//! runs only its capacity at once, and gives the other jobs back if none starts for 20 ms. A job with a limit of attempts is
-//! never prefetched.
+//! runs only its capacity at once, and gives the other jobs back if none starts for 20 ms. It prefetches only jobs that no
+//! contractor can start at once, and never one with a limit of attempts.
 //!
 //! # Logs and metrics
 //!
@@ -81,6 +82,7 @@ mod payload;
 mod prefetch;
 mod publisher;
 mod reception;
+mod retry;
 mod session;
 mod warnings;
 
@@ -89,8 +91,10 @@ use std::time::Duration;
 
 use althing::contract_net::jobs::Timer;
 
+pub use althing::contract_net::jobs::JobCounts;
 pub use contractor::Contractor;
 pub use manager::{Manager, State};
+pub use retry::Retry;
 
 const KIND: &str = "jobs";
 const MANAGER_ID: u8 = 0;

@@ -146,7 +146,8 @@ impl Session {
 
     fn obey(&mut self, input: Input) {
         if let Input::Answer(ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _))
-        | Input::Stopped(attempt) = input
+        | Input::Stopped(attempt)
+        | Input::Retry(attempt, _) = input
         {
             self.publisher.forget(attempt);
             let prefetch = self.prefetch.end(attempt, self.timers.clock.now());

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use althing::NodeId;
-use althing_host::jobs::{Contractor, Manager, State};
+use althing_host::jobs::{Contractor, Manager, Retry, State};
 use althing_host::network::simulated::Wires;
 use althing_host::{Error, Lease, Setup, Timing};
 use althing_test_support::sized;
@@ -265,5 +265,25 @@ async fn mistakes_are_errors_that_name_their_cause() -> Result<(), Error> {
             timeout(A_WHILE, group.spawn(contractor).1).await.expect("it ends").expect("it does not panic");
         assert!(error.as_ref().is_err_and(|error| error.to_string().contains(cause)), "{error:?}");
     }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_broken_contractor_of_four_fails_no_job_if_its_work_asks_for_retries() -> Result<(), Error> {
+    let group = Group::new().await?;
+    let _healthy = [1, 2, 3].map(|computer| group.spawn(group.contractor(computer)));
+    let broken = |_: String, _| ready(Err::<String, _>(Retry::after(SECOND, "the disk is full")));
+    tokio::spawn(group.contractor(1).run_with_retries(|_| Some(0), broken, pending::<()>()));
+    sleep(SECOND).await;
+    for job in 0..100 {
+        group.manager.submit_with_limit(&job.to_string(), &"5000".into(), 3).await?;
+    }
+    sleep(SECOND).await;
+    let counts = group.manager.counts().await?;
+    assert!(counts.running >= 3 && counts.waiting + counts.running == 100, "{counts:?}");
+    for job in 0..100 {
+        group.manager.result(&job.to_string()).await?;
+    }
+    assert_eq!(group.starts.load(Ordering::Relaxed), 100);
     Ok(())
 }

@@ -40,6 +40,9 @@ TEAMS = [1, 2, 3, 5, 10, 20, 30, 60]
 # What a specialist needs for a job, as in workers/src/work.rs.
 SKILLED_SECONDS = 0.010
 SKILLED_JOBS = 900
+# A contractor with a capacity of 1 holds this many short jobs, because it prefetches eight.
+HELD = 9
+PACED_JOBS = 200
 
 
 class Case(NamedTuple):
@@ -57,8 +60,17 @@ CASES = {
     "far": Case("30, with round trips of 10 ms", 30, delay_millis=5),
     "slow-disk": Case("30, each sync 2 ms slower", 30, has_slow_syncs=True),
     "slow-one": Case("3, one takes 50 ms to bid (theirs: to work)", 3, "one-slow"),
+    "short": Case("10, with jobs of 10 ms", 10, "short"),
+    "long": Case("10, with jobs of 100 ms", 10, "long"),
 }
-SYSTEMS = {"althing": "althing", "beanstalkd": "beanstalkd", "bullmq": "BullMQ", "folders": "althing with folders"}
+SYSTEMS = {
+    "althing": "althing",
+    "beanstalkd": "beanstalkd",
+    "beanstalkd-held": f"beanstalkd, {HELD} held",
+    "bullmq": "BullMQ",
+    "bullmq-held": f"BullMQ, {HELD} held",
+    "folders": "althing with folders",
+}
 
 
 class Failure(Exception):
@@ -120,15 +132,15 @@ class Run(contextlib.ExitStack):
             time.sleep(0.02)
         raise Failure(f"no server listens on {self.address}")
 
-    def submit(self, system: str, jobs: int, seconds: float) -> subprocess.Popen[bytes]:
+    def submit(self, system: str, jobs: int, seconds: float, *options: str) -> subprocess.Popen[bytes]:
         """Starts the server, and a producer that is always next to it."""
-        limits = (self.address, jobs, seconds)
+        limits = (self.address, jobs, seconds, *options)
         port = self.ports[0]
-        if system == "beanstalkd":
+        if system.startswith("beanstalkd"):
             self.start("beanstalkd", "-l", "127.0.0.1", "-p", port, "-b", self.folder, "-f0")
             self.await_server()
             return self.start(self.program, "beanstalkd-producer", *limits)
-        if system == "bullmq":
+        if system.startswith("bullmq"):
             durable = ("--appendonly", "yes", "--appendfsync", "always", "--save", "", "--logfile", "redis.log")
             self.start("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", self.folder, *durable)
             self.await_server()
@@ -142,10 +154,11 @@ class Run(contextlib.ExitStack):
             routes = [f"{self.proxy}={self.address}", *(f"{outer}={inner}" for inner, outer in pairs)]
             self.read(self.start(self.program, "proxy", case.delay_millis, *routes))
         team = (self.proxy if case.delay_millis else self.address, jobs, seconds, case.workers, case.workload)
-        if system == "bullmq":
-            return self.start("node", HERE / "bullmq/bench.js", "workers", *team)
-        if system == "beanstalkd":
-            return self.start(self.program, "beanstalkd-workers", *team)
+        held = ("--capacity", HELD if system.endswith("-held") else 1)
+        if system.startswith("bullmq"):
+            return self.start("node", HERE / "bullmq/bench.js", "workers", *team, *held)
+        if system.startswith("beanstalkd"):
+            return self.start(self.program, "beanstalkd-workers", *team, *held)
         routes = [f"{inner}={outer if case.delay_millis else inner}" for inner, outer in pairs]
         journals = ("--folder", self.folder, "--routes", *routes) if pairs else ()
         return self.start(self.program, "contractors", *team, "--capacity", case.capacity, *journals)
@@ -154,9 +167,9 @@ class Run(contextlib.ExitStack):
         producer = self.submit(system, jobs, seconds)
         submitted, submitting = self.read(producer)
         done, working = self.read(self.work(system, submitted, seconds))
-        # Each worker may have ended with a job that the server has not heard of.
+        # Each worker may have ended with jobs that the server has not heard of.
         stored, _ = self.read(producer, asks=True)
-        if not done - 2 * self.case.workers <= stored <= done + self.case.workers * 100:
+        if not done - 2 * HELD * self.case.workers <= stored <= done + self.case.workers * 100:
             raise Failure(f"{system}: the workers have counted {done} jobs, but the server has {stored}")
         return Sample(done / working, 1 / (working / done + submitting / submitted))
 
@@ -215,6 +228,22 @@ def skills(bench: Bench, options: argparse.Namespace) -> dict[str, Any]:
     return report
 
 
+def latency(bench: Bench, options: argparse.Namespace) -> dict[str, Any]:
+    samples: dict[str, list[float]] = {system: [] for system in ("althing", "beanstalkd", "bullmq")}
+    for _ in range(options.rounds):
+        for system, so_far in samples.items():
+            with bench(Case("", 3, "paced")) as run:
+                producer = run.submit(system, PACED_JOBS, TIMEOUT, "--paced")
+                run.await_server()
+                workers = run.work(system, PACED_JOBS, TIMEOUT)
+                time.sleep(1.5)
+                assert producer.stdin
+                producer.stdin.write(b"\n")
+                so_far.append(run.read(workers)[1] * 1e3)
+            print(f"{system}: a job starts after {so_far[-1]:.2f} ms", file=sys.stderr)
+    return samples
+
+
 def running(bench: Bench, options: argparse.Namespace) -> dict[str, Any]:
     report: dict[str, Any] = {}
     for jobs in (1_000, 10_000):
@@ -236,7 +265,7 @@ def processor_seconds(process: subprocess.Popen[bytes]) -> float:
     return sum(int((thread / "schedstat").read_text().split()[0]) for thread in threads) / 1e9
 
 
-PARTS = {"queues": queues, "scale": scale, "skills": skills, "running": running}
+PARTS = {"queues": queues, "scale": scale, "skills": skills, "latency": latency, "running": running}
 
 
 def main() -> None:
@@ -256,7 +285,10 @@ def main() -> None:
 
 def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parts = "queues: beside the peers; scale: 1 to 60 contractors; skills: specialists; running: sleeping jobs"
+    parts = (
+        "queues: beside the peers; scale: 1 to 60 contractors; skills: specialists; latency: one job at a time; "
+        "running: sleeping jobs"
+    )
     parser.add_argument("parts", nargs="*", metavar="PART", help=parts)
     parser.add_argument("--rounds", type=int, default=3, help="samples of each figure (default: 3)")
     parser.add_argument("--seconds", type=float, default=3, help="the time to submit, and to work (default: 3)")
@@ -297,7 +329,7 @@ def print_tables(report: dict[str, Any]) -> None:
         if rows := report.get("queues"):
             columns = [SYSTEMS[system] for system in next(iter(rows.values()))]
             cells = {CASES[name].label: [spread(it[field]) for it in row.values()] for name, row in rows.items()}
-            print_table(f"Empty jobs a second, {title}", ["contractors", *columns], cells)
+            print_table(f"Jobs a second, {title}", ["contractors", *columns], cells)
     if rows := report.get("scale"):
         cells = {workers: [spread(rates)] for workers, rates in rows.items()}
         print_table("Jobs a second that are submitted, done and removed", ["contractors", "althing"], cells)
@@ -305,6 +337,10 @@ def print_tables(report: dict[str, Any]) -> None:
         cells = {workers: [spread(seconds, 2) for seconds in row.values()] for workers, row in rows.items()}
         columns = ["specialists", "lower bound", "althing", "althing, equal bids", "beanstalkd"]
         print_table(f"Seconds for {SKILLED_JOBS} jobs", columns, cells)
+    if rows := report.get("latency"):
+        cells = {"3": [spread(millis, 2) for millis in rows.values()]}
+        columns = [SYSTEMS[system] for system in rows]
+        print_table("Milliseconds from a submission to its start", ["contractors", *columns], cells)
     if rows := report.get("running"):
         cells = {jobs: [f"{row['cores']:.1%}", str(row["starts"])] for jobs, row in rows.items()}
         print_table("Sleeping jobs on one contractor", ["jobs", "of a core, both sides", "starts"], cells)

@@ -13,7 +13,7 @@ use anyhow::{Result, ensure};
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
-use crate::work::{Tally, Workload};
+use crate::work::{Tally, Workload, paced_task};
 use crate::{Run, Team, report};
 
 const GROUP: &str = "bench";
@@ -24,8 +24,14 @@ pub(crate) fn manage(folder: &Path, run: Run, stream: Option<u64>) -> Result<()>
     let runtime = Builder::new_current_thread().build()?;
     let start = Manager::<u64, u64>::start(Setup::new(GROUP, 0, folder), &run.address, Timing::default());
     let manager = runtime.block_on(start)?;
-    if stream.is_some() {
+    if stream.is_some() || run.paced {
         stdin().read_line(&mut String::new())?;
+    }
+    if run.paced {
+        loop {
+            let task = paced_task();
+            runtime.block_on(manager.submit(&task.to_string(), &task))?;
+        }
     }
     let begin = Instant::now();
     let next = Arc::new(AtomicU64::new(0));
@@ -114,7 +120,7 @@ fn serve(contractor: Contractor, worker: u8, workload: Workload, tally: &Tally) 
     let work = |task: u64, _| {
         let tally = tally.clone();
         async move {
-            tally.start();
+            tally.start(workload, task);
             match workload.work_time(worker, task) {
                 Duration::MAX => std::future::pending().await,
                 // As exact as the sleep of the other systems' workers, which tokio's is not.

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 
 use crate::althing::PIPELINE;
-use crate::work::{Tally, Workload};
+use crate::work::{Tally, Workload, paced_task};
 use crate::{Run, Team, report};
 
 struct Client(BufReader<TcpStream>);
@@ -43,11 +43,18 @@ impl Client {
 
 pub(crate) fn produce(run: &Run) -> Result<()> {
     let mut client = Client::connect(&run.address)?;
+    let put = |task: u64| format!("put 0 0 60 {}\r\n{task}\r\n", task.to_string().len());
+    if run.paced {
+        stdin().read_line(&mut String::new())?;
+        loop {
+            client.send(&put(paced_task()))?;
+            client.expect("INSERTED")?;
+        }
+    }
     let begin = Instant::now();
     let mut jobs = 0;
     while jobs < run.jobs && begin.elapsed() < run.duration() {
         let tasks = jobs..run.jobs.min(jobs + PIPELINE);
-        let put = |task: u64| format!("put 0 0 60 {}\r\n{task}\r\n", task.to_string().len());
         client.send(&tasks.clone().map(put).collect::<String>())?;
         for _ in tasks {
             client.expect("INSERTED")?;
@@ -69,24 +76,29 @@ pub(crate) fn work(team: &Team) -> Result<()> {
     let tally = Tally::default();
     let mut threads = Vec::new();
     for worker in 0..team.workers {
-        let client = Client::connect(&team.run.address)?;
+        let mut client = Client::connect(&team.run.address)?;
+        client.send(&"reserve\r\n".repeat(team.capacity as usize))?;
+        let held = team.capacity;
         let workload = team.workload;
         let tally = tally.clone();
-        threads.push(thread::spawn(move || serve(client, worker, workload, &tally)));
+        threads.push(thread::spawn(move || serve(client, worker, workload, held, &tally)));
     }
     tally.conclude(&team.run, team.workload, threads)
 }
 
 /// The next reservation travels with the deletion, so a job takes one round trip. Most clients take two.
-fn serve(mut client: Client, worker: u8, workload: Workload, tally: &Tally) -> Result<()> {
-    client.send("reserve\r\n")?;
-    loop {
+fn serve(mut client: Client, worker: u8, workload: Workload, held: u32, tally: &Tally) -> Result<()> {
+    for turn in 0_u64.. {
+        // The answers come in order: the first reservations, and then a deletion before each further one.
+        if turn >= held.into() {
+            client.expect("DELETED")?;
+        }
         let words = client.expect("RESERVED")?;
         let task = client.body(&words)?.parse()?;
-        tally.start();
+        tally.start(workload, task);
         thread::sleep(workload.stall(worker) + workload.work_time(worker, task));
         tally.finish();
         client.send(&format!("delete {}\r\nreserve\r\n", words[0]))?;
-        client.expect("DELETED")?;
     }
+    Ok(())
 }

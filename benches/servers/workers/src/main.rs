@@ -54,6 +54,9 @@ struct Run {
     address: String,
     jobs: u64,
     seconds: f64,
+    /// For a producer: submit one job every 10 ms, starting at the first line of input
+    #[arg(long)]
+    paced: bool,
 }
 
 #[derive(Args, Clone)]
@@ -62,6 +65,7 @@ struct Team {
     run: Run,
     workers: u8,
     workload: Workload,
+    /// For althing, how many jobs a contractor runs at once. For beanstalkd, how many a worker holds
     #[arg(long, default_value_t = 1)]
     capacity: u32,
 }

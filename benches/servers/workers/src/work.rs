@@ -1,9 +1,9 @@
 //! What the jobs cost, and the clock that both systems' workers share.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Result, anyhow};
 use clap::ValueEnum;
@@ -14,10 +14,18 @@ const SLOW: Duration = Duration::from_millis(50);
 /// jobs.py needs the time of a specialist for the lower bound.
 const SKILLED: Duration = Duration::from_millis(10);
 const KINDS: u64 = 3;
+/// A paced producer waits this long before each job, so that the system is idle again.
+const PACE: Duration = Duration::from_millis(10);
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Workload {
     Empty,
+    /// Each job takes 10 ms
+    Short,
+    /// Each job takes 100 ms
+    Long,
+    /// Each task is the time of its submission, and the workers report the median time until they start one
+    Paced,
     /// The first contractor takes 50 ms to bid, or the first worker to work
     OneSlow,
     /// There are three kinds of tasks. Each worker needs 10 ms for one kind, and 50 ms for the others
@@ -34,7 +42,9 @@ impl Workload {
         let mixed = (task + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let kind = ((mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) % KINDS;
         match self {
-            Self::Empty | Self::OneSlow => Duration::ZERO,
+            Self::Empty | Self::OneSlow | Self::Paced => Duration::ZERO,
+            Self::Short => Duration::from_millis(10),
+            Self::Long => Duration::from_millis(100),
             Self::Skilled | Self::SkilledFlat if kind == u64::from(worker) % KINDS => SKILLED,
             Self::Skilled | Self::SkilledFlat => SLOW,
             Self::Sleep => Duration::MAX,
@@ -47,6 +57,16 @@ impl Workload {
     }
 }
 
+/// Waits for the next turn of a paced producer, and returns its task.
+pub(crate) fn paced_task() -> u64 {
+    thread::sleep(PACE);
+    micros_now()
+}
+
+fn micros_now() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64
+}
+
 /// Counts jobs from the start of the first one.
 #[derive(Clone, Default)]
 pub(crate) struct Tally(Arc<Counts>);
@@ -57,10 +77,14 @@ struct Counts {
     started: AtomicU64,
     finished: AtomicU64,
     latest_nanos: AtomicU64,
+    latencies: Mutex<Vec<Duration>>,
 }
 
 impl Tally {
-    pub(crate) fn start(&self) {
+    pub(crate) fn start(&self, workload: Workload, task: u64) {
+        if let (Workload::Paced, Ok(mut latencies)) = (workload, self.0.latencies.lock()) {
+            latencies.push(Duration::from_micros(micros_now().saturating_sub(task)));
+        }
         self.0.begin.get_or_init(Instant::now);
         self.0.started.fetch_add(1, Ordering::Relaxed);
     }
@@ -84,10 +108,12 @@ impl Tally {
             }
             thread::sleep(Duration::from_millis(20));
         }
-        if workload == Workload::Sleep {
+        if workload == Workload::Paced {
+            let mut latencies = self.0.latencies.lock().map_err(|_| anyhow!("a worker has panicked"))?;
+            latencies.sort_unstable();
+            report(finished(), latencies.get(latencies.len() / 2).copied().unwrap_or_default());
+        } else if workload == Workload::Sleep {
             report(self.0.started.load(Ordering::Relaxed), self.elapsed());
-        } else if finished() < run.jobs {
-            report(finished(), self.elapsed());
         } else {
             report(finished(), Duration::from_nanos(self.0.latest_nanos.load(Ordering::Relaxed)));
         }

@@ -2,7 +2,7 @@
 //! backlog costs nothing while they are busy. `althing_host::jobs` runs it for you.
 //!
 //! [`JobManager`] contains a [`Manager`](super::Manager), whose ledger records each *attempt* at a job as a task with a single
-//! round. Its number is the fencing token. One manager serves two kinds of contractors:
+//! round. The number of that task is the fencing token. One manager serves two kinds of contractors:
 //!
 //! | | [`SessionContractor`](session::SessionContractor) | [`JobContractor`] |
 //! |---|---|---|
@@ -15,9 +15,9 @@
 //!   [`Timing`](crate::clock::Timing). Only the manager has a `Timing`: it stores that with each attempt, and announces it.
 //!   An attempt lasts until its work has had a quarter of a lease to stop.
 //! - A job gets one result, whatever the clocks do.
-//! - A job whose attempt has failed backs off, and keeps its place in the backlog. If all contractors have passed on a job while
-//!   they were idle, it backs off and goes to the end. Any other pass stands until its contractor's load falls, or until a
-//!   backoff of the same kind is over.
+//! - A job whose attempt has failed backs off, and keeps its place in the backlog.
+//! - A contractor *passes* on a job if it makes no bid. It is asked again when its load falls, or after a delay that doubles each
+//!   time. If all contractors have passed while they were idle, the job backs off and goes to the end of the backlog.
 //! - Both sides forget an attempt when it is over, and the manager forgets a session.
 //!
 //! # Who wins
@@ -29,29 +29,30 @@
 //! 2. **The lowest bid among those with room wins.** A tie goes to the fewest jobs, and then to the longest time without an award.
 //! 3. **A bid counts only while it is true.** If a contractor has won other jobs since it bid, it is asked again before the job
 //!    starts. If it has passed while it was loaded, it is asked again when its load falls.
-//! 4. **The oldest job comes first,** but a contractor leaves it to a busy one that bids less, if it can take a later job instead.
+//! 4. **The oldest job comes first,** unless a contractor without room has bid less for it. The winner then takes a later job for
+//!    which it is the cheapest, if there is one.
 //!
 //! For example, A and B each have room for two jobs. A bids 10 while it is idle and 30 with one job, and B always bids 20. Three
 //! jobs arrive. A wins the first at 10, and is asked again about the second. It now bids 30, so B wins the second and the third.
 //!
 //! ## Details
 //!
-//! - A contractor's *window* is the offers that it may hold: 32 for each job that it can hold, at most 512, and 16 if it bids
-//!   by load. Each further KiB of a task counts as one more offer.
+//! - An *offer* asks for a bid. A contractor's *window* limits its open offers: 32 for each job that it can hold, up to 512, or
+//!   16 in all if its bids have changed with its load. Each further KiB of a task counts as one more offer.
 //! - A task of 32 KiB or more goes only to contractors that have room and no other offer. It is not sent to one that gets room
 //!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it.
-//! - A contractor is *slow* if it owes a bid for a tenth of a lease, or at worst a fifth. No auction waits for it until it has
+//! - A contractor is *slow* once it has left an offer unanswered for 0.1 to 0.2 leases. No auction waits for it until it has
 //!   answered all its offers in time, but its bids still count.
-//! - Under rule 3, the manager asks again, which takes a round trip for each award. Once a contractor has repeated a bid, the
-//!   manager stops that until the backlog is over, and the contractor checks each bid itself before it starts the job. A
-//!   contractor of release 0.4.0 does not make that check.
-//! - While enough jobs wait to fill every contractor, the others need not wait for one that is asked again. They may then win a
-//!   job for which it would have bid less, and it gets a later one.
-//! - Under rule 4, a contractor looks at its 32 oldest offers. It stops leaving a job to others once it has won one that is 128
+//! - Under rule 3, the manager asks again, which takes a round trip for each award. Once a contractor has made the same bid at a
+//!   higher load, the manager stops asking it again until no job waits. The contractor still checks such a bid before it starts
+//!   the job, unless it is of release 0.4.0.
+//! - If enough jobs wait to fill all room of all contractors, only one auction waits for a contractor whose bids change with its
+//!   load. A higher bidder may then win the next job, and the cheaper one gets a later job.
+//! - Under rule 4, a contractor looks at its 32 oldest offers. It stops skipping a job once it has won one that is 128
 //!   places further back.
 //! - A contractor [prefetches](session::Input::Prefetch) a job only if no bidder can start it at once.
 //! - The last attempt that a job's limit allows is protected, and may have to wait for that. It does not share a contractor with
-//!   a job during which a contractor has died. It avoids the contractors that have asked to [retry](session::Input::Retry) the
+//!   a job whose earlier contractor has died. It avoids the contractors that have asked to [retry](session::Input::Retry) the
 //!   job, unless all others pass.
 //!
 //! The model `jobs` checks these types, and `tests/jobs/laws` judges the scheduler on generated workloads.

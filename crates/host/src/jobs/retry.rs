@@ -12,10 +12,11 @@ pub struct Retry {
 }
 
 impl Retry {
-    /// The job is offered again after this delay, plus 0.3 leases in which the work's threads can stop. The contractor takes
+    /// The job is offered again after this delay, plus 0.3 leases: a quarter for the work's threads to stop, and a margin.
+    /// The contractor takes
     /// other jobs in the meantime, and logs the reason. A delay of over a year counts as a year.
     ///
-    /// The manager keeps the delay only in memory. If it restarts, or the connection breaks just then, the job comes sooner.
+    /// The manager keeps the delay only in memory. If it restarts, or the contractor's report is lost, the job may be offered sooner.
     pub fn after(delay: Duration, reason: impl Display) -> Self {
         Self { delay, reason: reason.to_string() }
     }

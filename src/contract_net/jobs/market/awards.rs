@@ -90,7 +90,7 @@ impl Market {
                 Standing::Open => open += 1,
                 Standing::NoBid => {}
             }
-            // These auctions can give each free contractor a job. Any further bids would be outdated by then.
+            // One open auction for each contractor with room is enough: their awards would outdate any further bids.
             if open >= self.free.len() {
                 break;
             }

@@ -14,7 +14,7 @@ pub(super) struct Backlog {
     /// Each job is in `waiting` or in `parked`.
     places: BTreeMap<Text, Place>,
     pub(super) waiting: BTreeMap<Place, Job>,
-    /// The jobs that sleep, or whose key has a worker.
+    /// The jobs that are not up for auction: they *sleep* until a backoff or a delay ends, or an attempt holds their key.
     parked: BTreeMap<Place, Job>,
     /// The jobs that sleep, by the number of their timer.
     sleepers: BTreeMap<u64, (Place, Sleep)>,

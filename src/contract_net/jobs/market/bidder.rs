@@ -30,7 +30,7 @@ pub(super) struct Bidder {
     /// The sum of the weights in `slots`.
     pub(super) used: u32,
     pub(super) passes: Passes,
-    /// Some of its passes only keep a [last attempt](super::last_attempt) and a suspect apart. They end with any of its jobs.
+    /// Some of its bids count as passes, to protect a [last attempt](super::last_attempt). Those expire when any of its jobs ends.
     pub(super) has_conflicts: bool,
     /// The search for its next offers goes on after this place.
     pub(super) frontier: Place,

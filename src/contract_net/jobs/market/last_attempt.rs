@@ -1,6 +1,6 @@
 //! Protects a job's last attempt from the faults of others. A bid that would put it at risk counts as a pass.
 //!
-//! 1. It does not share a contractor with a *suspect*: a job during which a contractor has died. Otherwise, the jobs that were
+//! 1. It does not share a contractor with a *suspect*: a job whose earlier contractor has died. Otherwise, the jobs that were
 //!    lost with a poison job would be retried with it, until all of them reach their limits.
 //! 2. It does not return to a contractor whose work has asked to retry it, while another one may still want it. A broken
 //!    contractor fails at once, and so is always the one with room.

@@ -42,7 +42,7 @@ pub(super) struct Market {
     /// The bidders that have room.
     free: BTreeSet<NodeId>,
     risks: Risks,
-    /// The timer runs after which passes expire, and this was the last waiting job at its start.
+    /// While the timer for the expiry of passes runs: the last job that was waiting when that timer started.
     reoffer: Option<Place>,
     /// How often passes have expired since no job was left waiting; at most `MAX_DOUBLINGS`.
     reoffers: u8,
@@ -236,7 +236,7 @@ impl Market {
         let is_barred = self.is_barred(node, place);
         let Some(bidder) = self.bidders.get_mut(&node) else { return };
         let Some(slot) = bidder.slots.get_mut(&place).filter(|slot| !slot.is_answered) else {
-            // Nobody has asked, so the contractor takes back a bid that was no longer true at its award.
+            // An answer that nobody has asked for means that the contractor's bid had changed by the time of its award.
             bidder.pricing = Pricing::ByLoad;
             return;
         };
@@ -256,7 +256,7 @@ impl Market {
             bidder.pricing =
                 bidder.pricing.max(if offer.bid == bid { Pricing::Fixed } else { Pricing::ByLoad });
         }
-        // The load may have changed while it thought, so each answer is taken at the load at which it says the least.
+        // The load may have changed since the question. To be safe, a bid counts for the lower load and a pass for the higher.
         let highest_load = offer.load.max(bidder.load);
         *offer = Offer { bid, is_pending: false, load: offer.load.min(bidder.load) };
         match bid {

@@ -13,9 +13,9 @@ use crate::node::NodeId;
 
 /// With up to this many contractors, everyone with room is asked about a job before it is awarded.
 const SMALL_TEAM: usize = 16;
-/// In a larger team, this many are asked. While none has bid, each pass adds one, which doubles them in each round trip.
+/// In a larger team, this many are asked. Until one of them bids, each pass is replaced by two new offers.
 const FAN_OUT: usize = 4;
-/// A window has this weight for each job that the contractor can hold. An offer weighs one for each KiB that it begins.
+/// A window has this weight for each job that the contractor can hold. An offer weighs 1, and 1 more for each full KiB of its task.
 const WINDOW_PER_JOB: u32 = 32;
 const MAX_WINDOW: u32 = 512;
 /// Each change of load outdates the bids of a contractor that bids by load, so it makes only this many ahead.
@@ -51,7 +51,7 @@ impl Bidder {
 }
 
 impl Market {
-    /// Makes all offers that are due. If the timer must start after which passes expire, returns how often that has doubled.
+    /// Makes all offers that are due. If the timer for the expiry of passes must start, returns how often its delay has doubled.
     pub(in crate::contract_net::jobs) fn make_offers(&mut self) -> Option<u8> {
         let winners = take(&mut self.agenda.winners);
         let reviewed = take(&mut self.agenda.to_refill);
@@ -91,8 +91,8 @@ impl Market {
         Some(self.reoffers)
     }
 
-    /// A job does not back off while a loaded contractor may still want it. That can take for ever, so passes expire instead.
-    /// Only the contractors that had got to the end of the backlog begin again, so that a slow one gets there, too.
+    /// A job backs off only once all contractors have passed while idle. Some may never be idle, so passes also expire.
+    /// This resets only the contractors that have seen the whole backlog, or a slow one would never reach its end.
     pub(in crate::contract_net::jobs) fn expire_passes(&mut self) {
         let Some(end) = self.reoffer.take() else { return };
         self.reoffers = MAX_DOUBLINGS.min(self.reoffers + 1);
@@ -128,8 +128,8 @@ impl Market {
     fn refill(&mut self, node: NodeId, opened: &mut BTreeSet<Place>) {
         let Some(bidder) = self.bidders.get(&node) else { return };
         let unpassed = |after| bidder.passes.others(bidder.load, after, &self.backlog.waiting);
-        // The jobs before the frontier may be stuck with contractors that are busy for hours. So everyone looks at the
-        // oldest job that it has not been offered, and a starved contractor at all of them.
+        // A job that this contractor has scanned before may be stuck with others that are busy for hours. So the oldest job that
+        // it has not been offered is *urgent*, and is scanned again. For a starved contractor, all jobs are urgent.
         let oldest = unpassed(0).take(HORIZON).find(|(place, _)| !bidder.slots.contains_key(place));
         let oldest_place = oldest.map_or(0, |(place, _)| place);
         let after = if bidder.is_starved() { oldest_place } else { bidder.frontier.max(oldest_place) };

@@ -8,7 +8,8 @@ use super::{Job, Place};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Passes {
-    /// With this load or less, it has passed on all waiting jobs up to this place. The places grow with the loads.
+    /// For some loads, a place: it has passed on every waiting job up to there, each at that load or a lower one. Higher
+    /// loads have later places.
     cursors: BTreeMap<u32, Place>,
     /// Its other passes, each with its load at the time.
     scattered: BTreeMap<Place, u32>,

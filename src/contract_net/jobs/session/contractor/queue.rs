@@ -44,7 +44,7 @@ impl<R: Rules> SessionContractor<R> {
         self.time_queue(out);
     }
 
-    /// Takes the application's answer, if this question checks a bid.
+    /// Takes the application's new bid, if that was asked for to check the first queued award.
     pub(super) fn end_check(&mut self, question: TaskId, cost: Option<Money>, out: &mut Outbox<Self>) {
         let Some(link) = &mut self.link else { return };
         let Some((_, attempt)) = link.check.take_if(|(check, _)| *check == question) else { return };
@@ -93,7 +93,7 @@ impl<R: Rules> SessionContractor<R> {
     fn start_first(&mut self, out: &mut Outbox<Self>) {
         let Some(link) = &mut self.link else { return };
         let Some((attempt, offer)) = link.queue.pop_front() else { return };
-        // The queue has moved, so its time begins again.
+        // The queue has advanced, so its timeout must restart.
         if take(&mut link.is_queue_timed) {
             out.disarm(jobs::Timer::Session(Timer::Queue, link.timing));
         }

@@ -15,16 +15,20 @@ use super::voter::{Timer, Voter};
 use super::{Bounds, NO_RENEWAL, RESIGNS_ALONE, TWO_MEET};
 use crate::effects::{armed, event, sent, try_step};
 
+const HEARTBEAT: leadership::Timer = leadership::Timer::Election(election::Timer::Heartbeat);
+
 /// What a server should know, by its events alone.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Expected {
     /// The term and the number of its latest grant.
     granted: (Term, u64),
     is_vacant: bool,
-    /// As the winner: whether it has asked for a lease, who reported a vacancy before that, and the latest volunteer.
+    /// As the winner: whether it has asked for a lease, who reported a vacancy before that, and its successor.
     has_waited: bool,
     reporters: NodeSet,
     volunteer: Option<NodeId>,
+    /// Whether somebody has volunteered since the latest heartbeat.
+    has_fresh_volunteer: bool,
     handed_over: Option<Term>,
 }
 
@@ -36,6 +40,7 @@ impl Expected {
             has_waited: false,
             reporters: NodeSet::EMPTY,
             volunteer: None,
+            has_fresh_volunteer: false,
             handed_over: None,
         }
     }
@@ -55,10 +60,14 @@ impl Expected {
                 Message::Vacant(term) if term == now && !self.has_waited => {
                     self.reporters = self.reporters.with(from)
                 }
-                Message::Volunteer(term) if term == now => self.volunteer = Some(from),
+                Message::Volunteer(term) if term == now && !self.has_fresh_volunteer => {
+                    self.volunteer = Some(from);
+                    self.has_fresh_volunteer = true;
+                }
                 Message::Stopped(term) => self.is_vacant |= self.awaits(term),
                 _ => {}
             },
+            Event::Timer(HEARTBEAT) => self.has_fresh_volunteer = false,
             Event::Timer(Silence(it)) => self.is_vacant |= self.granted == (it.term, it.number),
             Event::Timer(Grace(term)) => self.is_vacant |= self.awaits(term),
             Event::Input(Input::Resign) if self.has_waited => self.handed_over = Some(now),
@@ -68,7 +77,13 @@ impl Expected {
             _ => {}
         }
         if !after.election().is_leader() {
-            *self = Self { has_waited: false, reporters: NodeSet::EMPTY, volunteer: None, ..*self };
+            *self = Self {
+                has_waited: false,
+                reporters: NodeSet::EMPTY,
+                volunteer: None,
+                has_fresh_volunteer: false,
+                ..*self
+            };
         }
     }
 
@@ -147,7 +162,7 @@ fn vacancy_ends_wait<R: Rules>(Cell { machine: it, timers, .. }: &Cell<Voter<R>>
         && (has_waited || !is_majority(reporters, voters))
 }
 
-/// All peers hear of a resignation and of the end of its work. Nothing else confirms that end.
+/// All peers hear of a resignation or a step-down, and of the end of a resigned leader's work. Nothing else confirms that end.
 fn leader_hands_over<R: Rules>(
     step: &Step<'_, Voter<R>>,
     event: &Event<Voter<R>>,
@@ -158,10 +173,14 @@ fn leader_hands_over<R: Rules>(
     let term = before.term();
     let resigns =
         before.has_won() && matches!(event, Event::Input(Input::Resign) | Event::Timer(Timer::Work));
+    let steps_down = before.has_won()
+        && !after.has_won()
+        && matches!(event, Event::Timer(Timer::Server(_)))
+        && after.announces_step_down();
     let stopped =
         handed_over.filter(|it| *event == Event::Timer(Timer::Stop) && before.stopping == Some(*it));
-    let news = resigns
-        .then_some(Message::Resigned { term, successor, has_waited })
+    let news = (resigns || steps_down)
+        .then_some(Message::Resigned { term, successor, has_waited: resigns && has_waited })
         .or(stopped.map(Message::Stopped));
     let peers = NodeSet::first(after.settings.voters).without(step.node).iter();
     let told =
@@ -171,18 +190,22 @@ fn leader_hands_over<R: Rules>(
         && (!resigns || arms(step, Standby(term)) && arms(step, Grace(term)) == has_waited)
         && ignores(term)
         && ignores(Term::default())
-        && (!resigns || names_latest_volunteer(before))
+        && (!resigns || names_first_volunteer(before))
 }
 
-/// No quick profile has two volunteers and a resignation, so this lets all peers volunteer in turn on a copy.
-fn names_latest_volunteer<R: Rules>(winner: &Voter<R>) -> bool {
+/// No quick profile has two volunteers and a resignation, so this runs heartbeats on a copy. Each peer in turn answers first.
+fn names_first_volunteer<R: Rules>(winner: &Voter<R>) -> bool {
     let message = Message::Volunteer(winner.term());
     let mut copy = winner.server.clone();
-    NodeSet::first(winner.settings.voters).without(winner.id()).iter().all(|from| {
-        (copy, _) = try_step(&copy, Event::Message { from, message });
+    let peers = NodeSet::first(winner.settings.voters).without(winner.id());
+    peers.iter().all(|first| {
+        (copy, _) = try_step(&copy, Event::Timer(HEARTBEAT));
+        for from in [first].into_iter().chain(peers) {
+            (copy, _) = try_step(&copy, Event::Message { from, message });
+        }
         let (_, ops) = try_step(&copy, Event::Input(Input::Resign));
         sent(&ops)
-            .any(|(_, it)| matches!(*it, Message::Resigned { successor, .. } if successor == Some(from)))
+            .any(|(_, it)| matches!(*it, Message::Resigned { successor, .. } if successor == Some(first)))
     })
 }
 

@@ -14,6 +14,7 @@
 //! # What it leaves out
 //!
 //! - **A hand-over among three connected voters**, in the quick profiles. Only a full profile and random walks have one.
+//! - **The news of a step-down in the last term.** It is lost, so that no successor begins a further term.
 //!
 //! # Liveness
 //!
@@ -42,6 +43,7 @@ use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings}
 
 use crate::lease_clocks;
 use mutants::Broken;
+pub(crate) use voter::lose_step_down;
 use voter::{ELECTION, HEARTBEAT, QUORUM, Timer, Voter};
 
 bounds! {

@@ -86,8 +86,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "LeaderHandsOver",
-        "A resigning leader tells all peers, names the latest volunteer as its successor, and tells them \
-         again when its application confirms that its work has stopped.",
+        "A leader that resigns or loses its majority tells all peers, names the first volunteer since a \
+         heartbeat as its successor, and passes on its application's word that the work has stopped.",
     ),
     (
         "SuccessorStands",

@@ -171,7 +171,14 @@ impl<R: Rules> Voter<R> {
             expected.follow(&before, &event, &self.server);
             self.is_yielding &= self.server.election().leader().is_none() || self.has_won();
         }
+        if matches!(event, Event::Timer(_)) && !self.announces_step_down() {
+            lose_step_down(&mut ops);
+        }
         self.pass_on(ops, out);
+    }
+
+    pub(super) fn announces_step_down(&self) -> bool {
+        self.bounds.endless || self.term().get() < self.bounds.terms.into()
     }
 
     fn pass_on(&mut self, mut ops: Outbox<Leadership<R>>, out: &mut Outbox<Self>) {
@@ -215,6 +222,12 @@ impl<R: Rules> Voter<R> {
             _ => {}
         }
     }
+}
+
+/// In the last term, the news of a step-down is lost. Otherwise each successor could step down in turn, without end.
+pub(crate) fn lose_step_down<R: Rules>(ops: &mut Outbox<Leadership<R>>) {
+    let is_kept = |op: &Op<_>| !matches!(op, Op::Send { message: Message::Resigned { .. }, .. });
+    std::mem::take(ops).drain().filter(is_kept).for_each(|op| ops.push(op));
 }
 
 impl Settings {

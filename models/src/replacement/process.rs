@@ -222,7 +222,11 @@ impl<R: Rules> Process<R> {
 
     fn drive(&mut self, event: Event<Leadership<R>>, out: &mut Outbox<Self>) {
         let mut ops = Outbox::new();
+        let is_timer = matches!(event, Event::Timer(_));
         self.server.step(event, &mut ops);
+        if is_timer && !self.bounds.endless && self.term().get() >= self.bounds.terms.into() {
+            crate::leadership::lose_step_down(&mut ops);
+        }
         self.pass_on(ops, out);
     }
 

@@ -98,7 +98,9 @@ impl<R: Rules> Leadership<R> {
     }
 
     pub(super) fn note_volunteer(&mut self, voter: NodeId, term: Term) {
-        if let Some(tenure) = self.tenure.as_mut().filter(|it| it.latest.term == term) {
+        if let Some(tenure) = self.tenure.as_mut().filter(|it| it.latest.term == term)
+            && (core::mem::take(&mut tenure.is_successor_stale) || tenure.successor.is_none())
+        {
             tenure.successor = Some(voter);
         }
     }
@@ -114,6 +116,15 @@ impl<R: Rules> Leadership<R> {
         }
         out.arm(Timer::Standby(term));
         self.broadcast(Message::Resigned { term, successor, has_waited }, out);
+    }
+
+    /// The tenure has ended for lack of answers. The others may still hear this server, and would wait for their election
+    /// timers. The application has not chosen this moment, so its work keeps the whole wait.
+    pub(super) fn announce_step_down(&self, tenure: &Tenure, out: &mut Outbox<Self>) {
+        if self.failover.is_some() {
+            let Tenure { latest, successor, .. } = *tenure;
+            self.broadcast(Message::Resigned { term: latest.term, successor, has_waited: false }, out);
+        }
     }
 
     pub(super) fn hear_resignation(

@@ -34,13 +34,13 @@ pub enum Message {
     Vacant(Term),
     /// The sender would succeed the leader of this term.
     Volunteer(Term),
-    /// The winner of a term has resigned.
+    /// The winner of a term has resigned, or has stepped down because it no longer hears a majority.
     Resigned {
         /// Its term.
         term: Term,
         /// The voter that should stand at once.
         successor: Option<NodeId>,
-        /// Whether it had finished its wait, so that only its own work can still run.
+        /// Whether it has resigned after its wait, so that only its own work can still run, and that work is stopping.
         has_waited: bool,
     },
     /// All work up to this term has stopped.

@@ -27,7 +27,8 @@
 //! 4. **Silence counts towards the wait.** Each voter runs a wait of its own from its latest grant, and from its start. Then
 //!    it tells the winner that the lead is vacant. A majority of such reports ends the winner's wait.
 //! 5. **A leader that resigns hands over.** It names a successor, which stands at once. If it had finished its own wait, the
-//!    voters need only give its work the time to stop, and not even that after [`Input::Stopped`].
+//!    voters need only give its work the time to stop, and not even that after [`Input::Stopped`]. A leader that no longer hears
+//!    a majority names a successor too, but shortens nobody's wait.
 //!
 //! # Replace a disk
 //!
@@ -89,8 +90,10 @@ struct Tenure {
     granted: Option<Renewal>,
     /// Who has reported a vacancy during the wait.
     vacant: NodeSet,
-    /// The latest volunteer, which is the most likely to be alive.
+    /// The first volunteer after a heartbeat. It is alive, and the nearest.
     successor: Option<NodeId>,
+    /// Whether `successor` is from before the latest heartbeat, so that the next volunteer replaces it.
+    is_successor_stale: bool,
 }
 
 impl<R: Rules> Machine for Leadership<R> {
@@ -179,6 +182,11 @@ impl<R: Rules> Leadership<R> {
     /// The input which says that the work of this term has stopped, unless nobody waits for that. Give it before any other event.
     pub fn confirmation(&self, stopped: Term) -> Option<Input> {
         (self.failover?.handed_over == Some(stopped)).then_some(Input::Stopped)
+    }
+
+    /// Whether this server votes. A new disk does not until it has heard from all other voters.
+    pub fn takes_part(&self) -> bool {
+        self.phase == Phase::Running
     }
 
     /// The election within. Its leader may have no lease.
@@ -294,11 +302,18 @@ impl<R: Rules> Leadership<R> {
         {
             return out.arm(Timer::Election(timer));
         }
+        if let (election::Timer::Heartbeat, Some(tenure)) = (timer, &mut self.tenure) {
+            tenure.is_successor_stale = tenure.successor.is_some();
+        }
         let may_renew = self.tenure.as_ref().is_some_and(|it| it.latest.number > 0 && it.grants.is_none());
         if timer == election::Timer::Heartbeat && may_renew {
             return self.renew(out);
         }
+        let tenure = self.tenure.clone();
         self.drive(None, out, |election, ops| election.step(Event::Timer(timer), ops));
+        if let (Some(tenure), None) = (tenure, &self.tenure) {
+            self.announce_step_down(&tenure, out);
+        }
         if self.peers().is_empty() {
             self.skip_wait(out); // A single voter wins without a message, and gets no reports.
         }
@@ -347,7 +362,9 @@ impl<R: Rules> Leadership<R> {
     fn end_lease(&mut self, renewal: Renewal, out: &mut Outbox<Self>) {
         let Some(tenure) = &mut self.tenure else { return };
         if tenure.granted == Some(renewal) {
+            let tenure = tenure.clone();
             self.drive(None, out, Election::resign);
+            self.announce_step_down(&tenure, out);
         } else if tenure.latest == renewal {
             tenure.grants = None;
         }
@@ -386,8 +403,14 @@ impl<R: Rules> Leadership<R> {
         }
         if self.election.is_leader() && self.tenure.is_none() {
             let latest = Renewal { term, number: 0 };
-            self.tenure =
-                Some(Tenure { latest, grants: None, granted: None, vacant: NodeSet::EMPTY, successor: None });
+            self.tenure = Some(Tenure {
+                latest,
+                grants: None,
+                granted: None,
+                vacant: NodeSet::EMPTY,
+                successor: None,
+                is_successor_stale: false,
+            });
             out.arm(Timer::Wait(term));
         }
     }

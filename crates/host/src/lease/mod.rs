@@ -1,5 +1,8 @@
 //! Ends the application's work with its lease.
 
+mod pace;
+mod panics;
+
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -11,6 +14,11 @@ use tokio::time::sleep_until;
 
 use crate::clock::Clock;
 use crate::lock;
+use pace::Pace;
+use panics::Unwinding;
+
+/// A poll of the work is quick if the rest of the lease has room for this many like it.
+const QUICK_POLLS: u32 = 64;
 
 /// The right to act, for as long as it is renewed in time.
 ///
@@ -33,11 +41,17 @@ struct State {
     /// too late.
     deadline: Mutex<Duration>,
     revoked: Notify,
+    unwinding: Unwinding,
 }
 
 impl Lease {
     pub(crate) fn new(token: u64, deadline: Duration, clock: Clock) -> (Grant, Self) {
-        let state = Arc::new(State { clock, deadline: Mutex::new(deadline), revoked: Notify::new() });
+        let state = Arc::new(State {
+            clock,
+            deadline: Mutex::new(deadline),
+            revoked: Notify::new(),
+            unwinding: Unwinding::default(),
+        });
         (Grant(state.clone()), Self { token: Arc::new(token), state })
     }
 
@@ -53,22 +67,38 @@ impl Lease {
         self.state.deadline().is_some()
     }
 
+    /// How much longer the lease holds unless it is renewed or revoked. It is zero once the lease has ended.
+    pub fn remaining(&self) -> Duration {
+        lock(&self.state.deadline).saturating_sub(self.state.clock.now())
+    }
+
     /// Runs the work while the lease holds. If the lease ends first, drops the work and returns `None`. It also returns `None`
     /// if the lease ends during the work's last step, because the work may have seen that and given up.
     ///
-    /// Work can stop only at an `await`. Tasks, threads and processes that it has spawned go on, unless dropping it stops them.
+    /// - Work can stop only at an `await` that yields. One on a channel, socket or timer of tokio yields even if it is ready: each
+    ///   time while the work's steps are slow, and otherwise at least every eighth time. Other ready futures never yield, so
+    ///   ask [`is_valid`](Self::is_valid) in a loop over those.
+    /// - Tasks, threads and processes that the work has spawned go on, unless dropping it stops them. That includes
+    ///   `spawn_blocking`, and each call of `tokio::fs`.
+    /// - The lease is not renewed while a panic of the work unwinds, so a destructor may wait for a thread that watches the lease.
+    ///   For that, the first call adds to the process's panic hook. A hook that you set later must call the earlier one.
     ///
     /// # Panics
     /// Outside a tokio runtime with timers.
     pub async fn hold<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let panics = self.state.unwinding.watch();
         let mut work = pin!(work);
         let mut end = pin!(self.end());
+        let mut pace = Pace::new();
         // After a pause, the runtime may wake the work before it has noticed the deadline. So each poll reads the clock.
         poll_fn(|context| {
             if end.as_mut().poll(context).is_ready() || !self.is_valid() {
                 return Poll::Ready(None);
             }
-            work.as_mut().poll(context).map(|value| self.is_valid().then_some(value))
+            let began = self.state.clock.now();
+            let was_quick = || self.state.clock.now().saturating_sub(began) < self.remaining() / QUICK_POLLS;
+            let polled = panics.during(|| pace.poll(work.as_mut(), context, was_quick));
+            polled.map(|value| self.is_valid().then_some(value))
         })
         .await
     }
@@ -97,9 +127,9 @@ impl Lease {
 }
 
 impl Grant {
-    /// Moves the deadline. Returns `false` if the lease has ended.
+    /// Moves the deadline, unless the work has panicked. Returns `false` if the lease has ended.
     pub(crate) fn renew(&self, deadline: Duration) -> bool {
-        self.0.replace(deadline)
+        if self.0.unwinding.is_set() { self.0.deadline().is_some() } else { self.0.replace(deadline) }
     }
 
     /// Whether the lease was ended before its deadline.
@@ -145,41 +175,4 @@ impl State {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::future::pending;
-
-    use tokio::time::{Instant, sleep};
-
-    use super::*;
-
-    const SECOND: Duration = Duration::from_secs(1);
-
-    #[tokio::test(start_paused = true)]
-    async fn work_ends_at_the_last_deadline_although_the_machine_is_stuck() {
-        let start = Instant::now();
-        let (grant, lease) = Lease::new(1, 2 * SECOND, Clock::Runtime(start));
-        let work = async {
-            sleep(SECOND).await;
-            grant.renew(3 * SECOND);
-            pending::<()>().await;
-        };
-        assert_eq!((lease.hold(work).await, start.elapsed()), (None, 3 * SECOND));
-        assert!(!grant.renew(9 * SECOND));
-        assert_eq!(lease.hold(async {}).await, None);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn work_ends_at_once_when_the_machine_ends_the_lease() {
-        let start = Instant::now();
-        let (grant, lease) = Lease::new(1, SECOND, Clock::Runtime(start));
-        assert_eq!(lease.hold(async { 7 }).await, Some(7));
-        let (held, ()) = tokio::join!(lease.hold(pending::<()>()), async { drop(grant) });
-        assert_eq!((held, start.elapsed()), (None, Duration::ZERO));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_value_does_not_count_if_the_lease_ends_in_the_last_step() {
-        let (grant, lease) = Lease::new(1, SECOND, Clock::Runtime(Instant::now()));
-        assert_eq!(lease.hold(async { drop(grant) }).await, None);
-    }
-}
+mod tests;

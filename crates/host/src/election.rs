@@ -24,7 +24,7 @@
 //!
 //! # Handing over
 //!
-//! A leader that resigns names as its successor the candidate that it has heard last. If there is none, or that one is gone,
+//! A leader that resigns names as its successor the candidate that has answered its latest heartbeat first. If there is none, or that one is gone,
 //! another candidate stands within 0.2 times the lease. The old leader may stand again after 0.2 to 0.4 times the lease.
 //!
 //! # Voters with different settings
@@ -37,6 +37,9 @@
 //! - A peer with another [name](Setup::name), or with the list of peers in another order, is refused. That is logged, and the
 //!   peer counts as down.
 //! - A voter that was replaced, or a second process with a voter's id, never takes part and stops nobody.
+//! - A folder that a peer has refused stores that, and gives the same error at each later start.
+//! - A group from [`Election::join_above`] waits while a voter of the earlier group answers at one of its addresses. If that voter
+//!   runs release 0.4.0 or an earlier one, or the number is not higher than that group's, the new folders are refused as lost.
 //!
 //! # Addresses
 //!
@@ -66,14 +69,14 @@ use althing::raft::Term;
 use althing::raft::leadership::{Config, Leadership, Timer};
 use tokio::sync::watch;
 
-use crate::network::Trust;
+use crate::network::{Trust, VoterSettings};
 use crate::{Error, Lease, Runner, Setup, Timing};
-pub use leader::{Leader, LeaderWatch};
+pub use leader::{Leader, LeaderWatch, Status};
 use publisher::{Channels, Publisher};
 use requests::Requests;
 
-/// Version 1 has no messages for a fast failover or a replacement.
-const NETWORK_VERSION: u16 = 2;
+/// Version 3 only adds to the handshake.
+const NETWORK_VERSION: u16 = 3;
 /// How long a voter waits for its own name to resolve.
 const NAME_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -84,7 +87,7 @@ type Standing = Option<Result<Lease, Error>>;
 pub struct Election {
     runner: Runner<Leadership>,
     standing: watch::Receiver<Standing>,
-    leader: watch::Receiver<Option<Leader>>,
+    watch: LeaderWatch,
     requests: Arc<Requests>,
 }
 
@@ -110,6 +113,8 @@ impl Election {
 
     /// Like [`Election::join`], with tokens above `token`. Use it on all voters of a cluster that replaces another one.
     ///
+    /// Stop all of the old voters before you choose `token`, because a leader that stops hands over, which uses another token.
+    ///
     /// # Errors
     /// The same.
     pub async fn join_above(
@@ -130,10 +135,11 @@ impl Election {
         let channels = Channels::default();
         let standing = channels.standing.subscribe();
         let leader = channels.leader.subscribe();
+        let activity = channels.activity.subscribe();
         let requests = channels.requests.clone();
         let group = setup.name.clone();
-        let trust =
-            Trust { configured: Some(voters), is_contractor: false, generation: Some(setup.generation) };
+        let voter = VoterSettings { generation: setup.generation, base_token: token };
+        let trust = Trust { configured: Some(voters), is_contractor: false, voter: Some(voter) };
         let machine = machine.with_terms_above(Term::new(token)).with_fast_failover();
         let duration = move |timer: Timer| timer.duration(timing);
         let observer = move || Publisher::new(group.clone(), id, timing, channels.clone());
@@ -141,7 +147,11 @@ impl Election {
         runner.inspect(|_| ()).await?; // Now the machine has compared the settings with its disk.
         let refusal = standing.borrow().clone().and_then(Result::err);
         match refusal {
-            None => Ok(Self { runner, standing, leader, requests }),
+            None => {
+                let watch =
+                    LeaderWatch { leader, activity, standing: standing.clone(), ending: runner.ending() };
+                Ok(Self { runner, standing, watch, requests })
+            }
             Some(refusal) => {
                 runner.shutdown().await?;
                 Err(refusal)
@@ -164,7 +174,7 @@ impl Election {
         let terms = pin!(async {
             loop {
                 let lease = self.campaign().await?;
-                if let Some(value) = lease.hold(work(lease.clone())).await {
+                if let Some(value) = lease.hold(async { work(lease.clone()).await }).await {
                     return Ok(value);
                 }
             }
@@ -172,6 +182,47 @@ impl Election {
         // This is dropped before the work, whose destructor may wait for a thread that watches the lease.
         let _candidacy = Candidacy(self);
         terms.await
+    }
+
+    /// Like [`lead`](Self::lead), but for one lease: it resigns and returns `None` if that lease ends first. So the work can
+    /// borrow mutably, which a closure for `lead` cannot:
+    ///
+    /// ```
+    /// # use althing_host::{Error, Lease, election::Election};
+    /// struct Planner {
+    ///     rounds: u32,
+    /// }
+    ///
+    /// impl Planner {
+    ///     async fn run(&mut self, mut election: Election) -> Result<(), Error> {
+    ///         while election.lead_once(|lease| self.plan(lease)).await?.is_none() {}
+    ///         election.shutdown().await
+    ///     }
+    ///
+    ///     async fn plan(&mut self, _lease: Lease) {
+    ///         self.rounds += 1;
+    ///     }
+    /// }
+    /// # fn spawn(mut planner: Planner, election: Election) {
+    /// #     tokio::spawn(async move { planner.run(election).await });
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// The same.
+    ///
+    /// # Panics
+    /// Outside a tokio runtime with timers.
+    pub async fn lead_once<F: Future>(
+        &mut self,
+        work: impl FnOnce(Lease) -> F,
+    ) -> Result<Option<F::Output>, Error> {
+        let term = pin!(async {
+            let lease = self.campaign().await?;
+            Ok(lease.hold(async { work(lease.clone()).await }).await)
+        });
+        let _candidacy = Candidacy(self); // As in `lead`, this is dropped before the work.
+        term.await
     }
 
     /// Stands for election, and waits until this process leads. If it leads already, returns the same lease.
@@ -197,7 +248,8 @@ impl Election {
     }
 
     /// Says that all work under this process's leases has stopped, so that the successor begins at once. That includes every
-    /// task, thread and process that the work has spawned. If this process still leads or campaigns, it resigns.
+    /// task, thread and process that the work has spawned, and each call of `tokio::fs`, which goes on when it is dropped. If
+    /// this process still leads or campaigns, it resigns.
     ///
     /// # Errors
     /// If the voter had to stop.
@@ -208,9 +260,9 @@ impl Election {
         Ok(self.runner.inspect(|_| ()).await?)
     }
 
-    /// Tells you who leads, in any task, and also while [`lead`](Self::lead) runs.
+    /// Tells you who leads and whether this voter [takes part](LeaderWatch::status), in any task, and also while [`lead`](Self::lead) runs.
     pub fn watch(&self) -> LeaderWatch {
-        LeaderWatch { leader: self.leader.clone(), ending: self.runner.ending() }
+        self.watch.clone()
     }
 
     /// The id of the latest winner that this voter hears, for example to redirect clients. It may be outdated.

@@ -26,7 +26,7 @@ pub struct Setup {
     pub name: String,
     /// The number of this process in the group, from 0 to 127.
     pub id: u8,
-    /// The folder of its journal. A process that has lost it is refused by all that knew it.
+    /// The folder of its journal. A process that has lost it is refused by all that knew it. A voter stores that refusal.
     pub folder: PathBuf,
     /// Replaces a voter's lost folder while the other voters run. Start it with an empty folder, and with a higher number than
     /// this id ever had. It takes part once all others have answered, and they refuse the old folder from then on.
@@ -71,8 +71,8 @@ pub enum Error {
     /// The voters of an election have different settings.
     #[cfg(feature = "election")]
     #[error(
-        "{0}. Correct the one that is wrong. To change the settings of a group, stop all voters, give them new folders, and \
-         call `Election::join_above`, so that tokens keep growing"
+        "{0}. Correct the one that is wrong, and empty all folders if the group has never had a leader. To change the settings of \
+         a group, stop all voters, wait until their work has stopped, give them new folders, and call `Election::join_above`, so that tokens keep growing"
     )]
     Disagreement(Box<althing::raft::leadership::Disagreement>),
     /// The manager has no room for another job.
@@ -158,13 +158,27 @@ impl Setup {
         let checked = check_addresses(Some(self.id), &peers)?;
         let listen = match self.listen {
             Some(listen) => listen,
-            None => self.resolve(own, patience).await?,
+            None => self.resolve(own, patience).await.inspect(|listen| self.warn_if_hidden(own, *listen))?,
         };
         let mut network = network::Config::new(&format!("{kind} {}", self.name), node(self.id)?, listen);
         network.tls = self.tls.clone();
         network.allow_remote = self.allow_remote;
         network.peers = checked;
         Ok(network)
+    }
+
+    /// Debian and Ubuntu give a computer's own name the address 127.0.1.1. That works if all processes share the computer, so it
+    /// is no error.
+    fn warn_if_hidden(&self, own: &str, listen: SocketAddr) {
+        if listen.ip().is_loopback() && has_name(own) && !own.starts_with("localhost:") {
+            tracing::warn!(
+                group = self.name,
+                "this process's own name {own:?} resolves to {}, which other computers cannot reach. Correct /etc/hosts, or set \
+                 `Setup::listen` to 0.0.0.0:{}",
+                listen.ip(),
+                listen.port()
+            );
+        }
     }
 
     /// A new pod often starts before its name is in the DNS.
@@ -218,7 +232,7 @@ impl Setup {
         timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Copy + Send + 'static,
         observer: impl Fn() -> O + Send + 'static,
     ) -> Result<Runner<M>, Error> {
-        let is_replaceable = trust.generation.is_some() && network.peers.len() >= 3;
+        let is_replaceable = trust.voter.is_some() && network.peers.len() >= 3;
         if self.generation > 0 && !is_replaceable {
             return Err(Error::Invalid(
                 "only an election of three or more voters can replace a folder: leave the generation at 0"

@@ -4,25 +4,33 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::raft::Term;
-use althing::raft::leadership::{Config, Leadership, Message, Output, Timer};
+use althing::raft::leadership::{Config, Disagreement, Leadership, Message, Output, Timer};
 use althing::{NodeId, NodeSet};
 use metrics::{counter, gauge};
 use tokio::sync::watch;
 
+use super::leader::Activity;
 use super::requests::Requests;
-use super::{Leader, NETWORK_VERSION, Standing};
+use super::{Leader, Standing};
 use crate::lease::{Grant, Lease};
 use crate::runner::{Core, Observer, Timers};
 use crate::{Error, Timing};
 
 /// An election that takes this many leases is logged, and again each time that it has taken twice as long.
 const SLOW_ELECTION: u32 = 10;
+/// Version 1 has no messages for a fast failover or a replacement.
+const FIRST_VERSION_WITH_FAILOVER: u16 = 2;
+/// A voter that has met other settings goes on greeting for this long before it reports them. Its process will probably exit
+/// then, and the peer may be the one with the mistake.
+const PARTING: Duration = Duration::from_millis(300);
+const PARTING_GREETINGS: u32 = 10;
 
 /// The machine's end of an [`Election`](super::Election).
 #[derive(Clone, Default)]
 pub(super) struct Channels {
     pub(super) standing: watch::Sender<Standing>,
     pub(super) leader: watch::Sender<Option<Leader>>,
+    pub(super) activity: watch::Sender<Option<Activity>>,
     pub(super) requests: Arc<Requests>,
 }
 
@@ -39,6 +47,10 @@ pub(super) struct Publisher {
     vacancy: Option<(Duration, Duration)>,
     /// The voters that a recovery was last logged to wait for.
     awaited: NodeSet,
+    /// A disagreement that the application has not been told yet, and since when it is known.
+    parting: Option<(Disagreement, Option<Duration>)>,
+    /// The latest term that this voter has stored.
+    term: Term,
 }
 
 impl Publisher {
@@ -53,6 +65,8 @@ impl Publisher {
             winner: None,
             vacancy: None,
             awaited: NodeSet::EMPTY,
+            parting: None,
+            term: Term::default(),
         }
     }
 
@@ -78,6 +92,23 @@ impl Publisher {
             );
         }
         gauge!("althing_election_is_leader", "group" => self.group.clone()).decrement(1);
+    }
+
+    fn report_disagreement(&mut self, machine: &Leadership, timers: &mut Timers<Timer>) {
+        let Some((why, since)) = &mut self.parting else { return };
+        let now = timers.clock.now();
+        // A voter whose own folder has other settings greets nobody.
+        if let Some(greeting) = timers.deadline(Timer::Hello)
+            && now < *since.get_or_insert(now) + PARTING
+        {
+            return timers.set(Timer::Hello, greeting.min(now + PARTING / PARTING_GREETINGS));
+        }
+        if !machine.takes_part() {
+            // A process that only votes may never ask for this error.
+            tracing::error!(group = self.group, node = %self.id, "{why}");
+            self.channels.standing.send_replace(Some(Err(Error::Disagreement((*why).into()))));
+        }
+        self.parting = None;
     }
 
     fn report_recovery(&mut self, awaited: NodeSet) {
@@ -126,12 +157,8 @@ impl Publisher {
 impl Observer<Leadership> for Publisher {
     fn output(&mut self, output: Output) {
         match output {
-            Output::Refused(why) => {
-                let earlier = self.channels.standing.send_replace(Some(Err(Error::Disagreement(why.into()))));
-                // A process that only votes never asks for this error.
-                if earlier.is_none() {
-                    tracing::error!(group = self.group, node = %self.id, "{why}");
-                }
+            Output::Refused(why) if self.channels.standing.borrow().is_none() => {
+                self.parting.get_or_insert((why, None));
             }
             Output::Deposed(_) => self.end_lease(),
             _ => {}
@@ -151,11 +178,15 @@ impl Observer<Leadership> for Publisher {
 
     fn min_version(&self, message: &Message) -> Option<u16> {
         (!matches!(message, Message::Hello(_) | Message::Bootstrapped(_) | Message::Election(..)))
-            .then_some(NETWORK_VERSION)
+            .then_some(FIRST_VERSION_WITH_FAILOVER)
     }
 
     fn settled(&mut self, machine: &Leadership, timers: &mut Timers<Timer>) {
         let now = timers.clock.now();
+        self.term = machine.election().term();
+        let activity = Activity { clock: timers.clock.clone(), fresh_until: now + self.timing.lease() };
+        self.channels.activity.send_replace(machine.takes_part().then_some(activity));
+        self.report_disagreement(machine, timers);
         self.report_recovery(machine.awaited());
         self.report_leader(machine, now);
         let Some(renewal) = machine.lease() else { return };
@@ -176,6 +207,9 @@ impl Observer<Leadership> for Publisher {
 impl Drop for Publisher {
     fn drop(&mut self) {
         self.end_lease();
+        if self.channels.activity.send_replace(None).is_some() {
+            tracing::info!(group = self.group, node = %self.id, "this voter has stopped, and the highest token that it knows is {}", self.term.get());
+        }
         self.channels.leader.send_if_modified(|told| told.take().is_some());
     }
 }

@@ -13,13 +13,14 @@ use althing::contract_net::jobs::session::Input;
 use althing::contract_net::jobs::{ContractorInput, JobContractor};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinSet, yield_now};
-use tokio::time::{Instant, Sleep, sleep};
+use tokio::time::{Instant, sleep};
 
 use super::attempt::{Attempt, Conclusion, perform};
 use super::payload::decode;
 use super::publisher::Requests;
 use super::warnings::Warnings;
 use crate::round_trip::Portable;
+use crate::signals::another_interrupt;
 use crate::{Error, Lease, Runner, runner};
 
 /// A bid that takes longer is logged.
@@ -47,7 +48,8 @@ pub(super) enum Ending {
 /// How far a contractor is with leaving.
 pub(super) enum Departure<'a, L> {
     Staying(Pin<&'a mut L>, Duration),
-    Draining(Pin<Box<Sleep>>),
+    /// The future ends when the contractor should give its jobs back.
+    Draining(Pin<Box<dyn Future<Output = ()> + Send + Sync>>),
     GivingBack,
 }
 
@@ -97,7 +99,7 @@ impl<B, W> Application<B, W> {
                     attempts.insert(running.spawn(perform(lease, work, conclude)).id(), attempt);
                     has_new_work = true;
                 }
-                input = departure.next() => answers.push(input),
+                input = departure.next(&self.group, attempts.len()) => answers.push(input),
                 // A bid by load should see the work that has just been awarded.
                 () = ready(()), if has_new_work => {
                     has_new_work = false;
@@ -159,15 +161,31 @@ impl<'a, L: Future> Departure<'a, L> {
     }
 
     /// Waits for the next stage. Nothing is lost if you stop waiting.
-    async fn next(&mut self) -> Input {
+    async fn next(&mut self, group: &str, running: usize) -> Input {
         match self {
             Self::Staying(leave, drain_timeout) => {
                 leave.await;
-                *self = Self::Draining(Box::pin(sleep(*drain_timeout)));
+                let interrupt = another_interrupt();
+                let hint = if interrupt.is_some() { ". Press Ctrl-C to give them back now" } else { "" };
+                tracing::info!(
+                    group,
+                    running,
+                    "leaving: this contractor finishes its jobs, and takes no more{hint}"
+                );
+                let deadline = sleep(*drain_timeout);
+                *self = Self::Draining(Box::pin(async {
+                    let Some(interrupt) = interrupt else { return deadline.await };
+                    tokio::select! {
+                        biased;
+                        () = deadline => {}
+                        () = interrupt => {}
+                    }
+                }));
                 Input::Leave
             }
             Self::Draining(deadline) => {
                 deadline.await;
+                tracing::info!(group, running, "leaving: this contractor gives its jobs back");
                 *self = Self::GivingBack;
                 Input::GiveBack
             }

@@ -32,8 +32,7 @@ pub(super) async fn start(
     }
     let network =
         setup.network(KIND, vec![(MANAGER_ID, manager), (setup.id, address)], Duration::ZERO).await?;
-    let trust =
-        Trust { configured: Some(NodeSet::only(node(MANAGER_ID))), is_contractor: true, generation: None };
+    let trust = Trust { configured: Some(NodeSet::only(node(MANAGER_ID))), is_contractor: true, voter: None };
     let (publisher, requests) = publisher::channel();
     let observer = move || Leases { publisher: publisher(), touched: Vec::new() };
     let runner = setup.start(network, trust, machine, duration, observer).await?;

@@ -64,7 +64,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         let network = setup.network(KIND, vec![(MANAGER_ID, address.to_string())], Duration::ZERO).await?;
         let machine = ManagerConfig::new(network.id, timing).with_setback_reports(true);
         // Any process can connect as a contractor, so none may stop the manager.
-        let trust = Trust { configured: Some(NodeSet::EMPTY), is_contractor: false, generation: None };
+        let trust = Trust { configured: Some(NodeSet::EMPTY), is_contractor: false, voter: None };
         let waiters = Waiters::default();
         let woken = waiters.clone();
         let group = setup.name.clone();

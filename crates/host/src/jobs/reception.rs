@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use althing::contract_net::jobs::{JobManager, ManagerInput, ManagerOutput, Message, Timer};
 use althing::machine::WriteOf;
@@ -9,6 +10,8 @@ use althing::{Capabilities, Event, Machine, NodeId};
 use metrics::counter;
 use tokio::sync::watch;
 
+use super::intake::Intake;
+use super::reprieve::Reprieve;
 use super::warnings::Warnings;
 use crate::journal::Migrations;
 use crate::lock;
@@ -26,6 +29,8 @@ pub(super) struct Reception {
     guests: Arc<Guests<Message>>,
     /// The latest greeting of each contractor with a port that the manager has not reached yet.
     greetings: BTreeMap<NodeId, Message>,
+    intake: Intake,
+    reprieve: Reprieve,
     /// As it was last logged.
     has_contractors: Option<bool>,
     unanswered: Warnings,
@@ -39,9 +44,17 @@ impl Reception {
             waiters,
             guests: Arc::new(Guests::new(Message::is_urgent)),
             greetings: BTreeMap::new(),
+            intake: Intake::default(),
+            reprieve: Reprieve::default(),
             has_contractors: None,
             unanswered: Warnings::new(group),
             unwanted: Warnings::new(group),
+        }
+    }
+
+    fn deliver_waiting(&mut self, core: &mut Core<JobManager, Message>) {
+        while let Some((from, message)) = self.intake.next() {
+            core.step(Event::Message { from, message });
         }
     }
 }
@@ -72,8 +85,34 @@ impl Observer<JobManager> for Reception {
             {
                 self.greetings.extend(from.server().ok().map(|from| (from, message)));
             }
-            event => core.step(event),
+            Event::Message { from, message } => match self.intake.queue(from, message) {
+                Some(message) => core.step(Event::Message { from, message }),
+                None => self.deliver_waiting(core),
+            },
+            event => {
+                if let Event::Input(input) = &event {
+                    self.intake.count_input(input);
+                }
+                core.step(event);
+            }
         }
+    }
+
+    fn takes_orders(&self) -> bool {
+        self.intake.takes_tasks()
+    }
+
+    fn close_batch(&mut self, core: &mut Core<JobManager, Message>, _: bool) {
+        self.deliver_waiting(core);
+        self.intake.end_turn();
+    }
+
+    fn has_backlog(&self) -> bool {
+        self.intake.has_backlog()
+    }
+
+    fn postpone(&mut self, timer: Timer, due: Duration, now: Duration) -> Option<Duration> {
+        self.reprieve.postpone(timer, due, now)
     }
 
     fn connection_changed(&mut self, node: NodeId, core: &mut Core<JobManager, Message>) {
@@ -81,6 +120,9 @@ impl Observer<JobManager> for Reception {
             return core.step(Event::Input(ManagerInput::Enrol));
         }
         if !core.network.is_connected(node) {
+            for message in self.intake.take_all_from(node) {
+                core.step(Event::Message { from: node, message });
+            }
             core.step(Event::Input(ManagerInput::Disconnected(node)));
         } else if let Some(message) = self.greetings.remove(&node) {
             core.step(Event::Message { from: node, message });
@@ -109,7 +151,8 @@ impl Observer<JobManager> for Reception {
         }
     }
 
-    fn settled(&mut self, machine: &JobManager, _: &mut Timers<Timer>) {
+    fn settled(&mut self, machine: &JobManager, timers: &mut Timers<Timer>) {
+        self.reprieve.note_start(timers.clock.now());
         let has_contractors = machine.manager().ledger().able(Capabilities::NONE).next().is_some();
         if self.has_contractors.replace(has_contractors) != Some(has_contractors) {
             let news = if has_contractors {

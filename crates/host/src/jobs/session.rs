@@ -32,7 +32,8 @@ type Inputs = mpsc::UnboundedReceiver<Vec<Input>>;
 
 pub(super) fn start(setup: &Setup, manager: String, capacity: NonZeroU32) -> Result<Machine, Error> {
     check_addresses(None, &[(MANAGER_ID, manager.clone())])?;
-    let visitor = Visitor::new(format!("{KIND} {}", setup.name), MANAGER, manager, setup.tls.as_ref())
+    let seed = setup.simulation.as_ref().map_or_else(|| fastrand::u64(..), |simulated| simulated.0.seed());
+    let visitor = Visitor::new(format!("{KIND} {}", setup.name), MANAGER, manager, setup.tls.as_ref(), seed)
         .map_err(|error| Arc::new(runner::Error::from(error)))?;
     let (publisher, requests) = publisher::channel();
     let publisher = publisher();

@@ -1,6 +1,8 @@
 //! The file with the ids of this node's disk and of its peers' disks: a head and one frame. It is replaced atomically.
 //!
 //! Version 2 adds the generations. It is written only after a replacement, which release 0.3.0 would not honour.
+//!
+//! A second file of the same form appears when a peer has refused a voter's disk.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -8,9 +10,10 @@ use std::sync::Weak;
 
 use althing::NodeId;
 use althing::roster::Folder;
+use serde::{Deserialize, Serialize};
 
 use crate::journal::error::Error;
-use crate::journal::files::DISK_IDS;
+use crate::journal::files::{DISK_IDS, REFUSED};
 use crate::journal::format::{Frame, Frames, Head};
 use crate::journal::output::Output;
 use crate::journal::shared::Shared;
@@ -20,20 +23,61 @@ const WITH_GENERATIONS: u32 = 2;
 
 pub(crate) type Folders = BTreeMap<NodeId, Folder>;
 
-/// The file in a journal's folder. It doesn't keep the folder locked, and fails once the journal is gone.
+/// A peer knows this voter with another folder, which has this generation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Refusal {
+    pub(crate) peer: NodeId,
+    pub(crate) generation: u32,
+}
+
+/// The files in a journal's folder. This doesn't keep the folder locked, and fails once the journal is gone.
 pub(crate) struct DiskIdFile<S: Storage>(pub(super) Weak<Shared<S>>);
 
 impl<S: Storage> DiskIdFile<S> {
     /// The stored ids. A new folder has none, nor has one that only older programs have used.
     pub(crate) fn read(&self) -> Result<Folders, Error> {
+        let folders = self.read_file(DISK_IDS, WITH_GENERATIONS, |version, content| {
+            if version == WITH_GENERATIONS {
+                return postcard::from_bytes(content);
+            }
+            let ids = postcard::from_bytes::<BTreeMap<NodeId, u64>>(content)?;
+            Ok(ids.into_iter().map(|(node, id)| (node, Folder::new(id, 0))).collect())
+        });
+        Ok(folders?.unwrap_or_default())
+    }
+
+    /// Makes these ids durable. An error stops the journal.
+    pub(crate) fn write(&self, folders: &Folders) -> Result<(), Error> {
+        if folders.values().any(|folder| folder.generation > 0) {
+            return self.write_file(DISK_IDS, WITH_GENERATIONS, folders);
+        }
+        let ids: BTreeMap<_, _> = folders.iter().map(|(node, folder)| (node, folder.id)).collect();
+        self.write_file(DISK_IDS, 1, &ids)
+    }
+
+    pub(crate) fn read_refusal(&self) -> Result<Option<Refusal>, Error> {
+        self.read_file(REFUSED, 1, |_, content| postcard::from_bytes(content))
+    }
+
+    pub(crate) fn write_refusal(&self, refusal: Refusal) -> Result<(), Error> {
+        self.write_file(REFUSED, 1, &refusal)
+    }
+
+    /// `decode` gets the file's version and the content of its frame.
+    fn read_file<T>(
+        &self,
+        name: &str,
+        newest: u32,
+        decode: impl FnOnce(u32, &[u8]) -> postcard::Result<T>,
+    ) -> Result<Option<T>, Error> {
         let storage = &self.0.upgrade().ok_or(Error::Stopped)?.storage;
-        let file = storage.describe(DISK_IDS);
-        let bytes = match storage.open(DISK_IDS).and_then(|mut file| file.read()) {
+        let file = storage.describe(name);
+        let bytes = match storage.open(name).and_then(|mut file| file.read()) {
             Ok(bytes) => bytes,
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(BTreeMap::new()),
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(source) => return Err(Error::Io { file, source }),
         };
-        let (head, start) = Head::decode_up_to(WITH_GENERATIONS, &bytes, &file, DISK_IDS)?;
+        let (head, start) = Head::decode_up_to(newest, &bytes, &file, name)?;
         let offset = start as u64;
         let Some(frame) = (Frames { bytes: &bytes, offset: start, salt: head.salt, number: 0 }).next() else {
             return Err(Error::Damaged {
@@ -42,32 +86,23 @@ impl<S: Storage> DiskIdFile<S> {
                 problem: "the disk ids are not as they were written",
             });
         };
-        let content = &bytes[frame.content];
-        let folders = if head.version == WITH_GENERATIONS {
-            postcard::from_bytes(content)
-        } else {
-            let ids = postcard::from_bytes::<BTreeMap<NodeId, u64>>(content);
-            ids.map(|ids| ids.into_iter().map(|(node, id)| (node, Folder::new(id, 0))).collect())
-        };
-        folders.map_err(|source| Error::Unreadable { file, offset, source })
+        decode(head.version, &bytes[frame.content]).map(Some).map_err(|source| Error::Unreadable {
+            file,
+            offset,
+            source,
+        })
     }
 
-    /// Makes these ids durable. An error stops the journal.
-    pub(crate) fn write(&self, folders: &Folders) -> Result<(), Error> {
+    fn write_file(&self, name: &str, version: u32, content: &impl Serialize) -> Result<(), Error> {
         let shared = self.0.upgrade().ok_or(Error::Stopped)?;
         shared.attempt(|| {
             let mut frame = Frame::new();
-            let mut head = Head::new("disk ids", DISK_IDS, 0);
-            if folders.values().any(|folder| folder.generation > 0) {
-                head.version = WITH_GENERATIONS;
-                postcard::serialize_with_flavor(folders, &mut frame).map_err(Error::Encode)?;
-            } else {
-                let ids: BTreeMap<_, _> = folders.iter().map(|(node, folder)| (node, folder.id)).collect();
-                postcard::serialize_with_flavor(&ids, &mut frame).map_err(Error::Encode)?;
-            }
+            let mut head = Head::new("disk ids", name, 0);
+            head.version = version;
+            postcard::serialize_with_flavor(content, &mut frame).map_err(Error::Encode)?;
             let mut output = Output::create(&shared.storage, &head, 0)?;
             output.append(&mut frame, 1, 0)?;
-            output.publish(&shared.storage, DISK_IDS).map(drop)
+            output.publish(&shared.storage, name).map(drop)
         })
     }
 }

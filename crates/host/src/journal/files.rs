@@ -10,6 +10,8 @@ const SEGMENT: &str = ".journal";
 const CHECKPOINT: &str = ".checkpoint";
 /// The name of the file with the disk ids.
 pub(super) const DISK_IDS: &str = "disk-ids";
+/// The name of the file which says that a peer has refused this disk for good.
+pub(super) const REFUSED: &str = "refused";
 /// An empty file that is there for as long as a restore is incomplete.
 pub(super) const RESTORING: &str = "restoring";
 
@@ -29,7 +31,8 @@ pub(super) struct Files {
     pub checkpoints: BTreeSet<u64>,
     /// Files that were not completed.
     unfinished: Vec<String>,
-    has_disk_ids: bool,
+    /// The files about the identity of the disk.
+    identity: Vec<String>,
     pub is_restoring: bool,
 }
 
@@ -41,7 +44,9 @@ impl Files {
         let is_unfinished = |name: &&String| {
             let name = name.strip_suffix(TEMPORARY);
             name.is_some_and(|name| {
-                name == DISK_IDS || number(name, SEGMENT).or(number(name, CHECKPOINT)).is_some()
+                name == DISK_IDS
+                    || name == REFUSED
+                    || number(name, SEGMENT).or(number(name, CHECKPOINT)).is_some()
             })
         };
         let unfinished = names.iter().filter(is_unfinished).cloned().collect();
@@ -50,7 +55,7 @@ impl Files {
             checkpoints,
             unfinished,
             is_restoring: names.iter().any(|name| name == RESTORING),
-            has_disk_ids: names.iter().any(|name| name == DISK_IDS),
+            identity: names.iter().filter(|name| *name == DISK_IDS || *name == REFUSED).cloned().collect(),
         })
     }
 
@@ -61,9 +66,9 @@ impl Files {
         segments.chain(checkpoints).try_for_each(|name| remove(storage, &name))
     }
 
-    /// Removes the disk ids. If they outlived their journal, an empty one would pass for it.
+    /// Removes the disk ids, and their refusal. If they outlived their journal, an empty one would pass for it.
     pub(super) fn remove_disk_ids(&self, storage: &impl Storage) -> Result<(), Error> {
-        if self.has_disk_ids { remove(storage, DISK_IDS) } else { Ok(()) }
+        self.identity.iter().try_for_each(|name| remove(storage, name))
     }
 
     /// Removes the files that an earlier process has not completed.

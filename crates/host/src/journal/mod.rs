@@ -108,7 +108,7 @@ use serde::de::DeserializeOwned;
 
 pub use checkpoint::Checkpoint;
 use checkpoint::{ReadsBack, Running};
-pub(crate) use disk_ids::{DiskIdFile, Folders};
+pub(crate) use disk_ids::{DiskIdFile, Folders, Refusal};
 pub use error::Error;
 use format::Place;
 pub use group::Group;

@@ -46,7 +46,12 @@ pub trait StoredFile: Send + 'static {
 
 /// A folder of the real file system.
 #[derive(Clone, Debug)]
-pub struct Folder(PathBuf);
+pub struct Folder {
+    /// It is absolute, so that a change of the working directory does not move the journal.
+    path: PathBuf,
+    /// The path as the user has given it, for messages.
+    name: PathBuf,
+}
 
 impl Folder {
     /// Opens the folder, and creates it if necessary.
@@ -54,8 +59,9 @@ impl Folder {
     /// # Errors
     /// What the file system answers.
     pub fn open(path: impl AsRef<Path>) -> io::Result<Self> {
-        create_durably(path.as_ref())?;
-        Ok(Self(path.as_ref().to_path_buf()))
+        let name = path.as_ref().to_path_buf();
+        create_durably(&name)?;
+        Ok(Self { path: std::path::absolute(&name)?, name })
     }
 }
 
@@ -96,7 +102,7 @@ impl Storage for Folder {
     type Lock = File;
 
     fn lock(&self) -> io::Result<Option<File>> {
-        let file = File::options().create(true).write(true).truncate(false).open(self.0.join("lock"))?;
+        let file = File::options().create(true).write(true).truncate(false).open(self.path.join("lock"))?;
         match file.try_lock() {
             Ok(()) => Ok(Some(file)),
             Err(TryLockError::WouldBlock) => Ok(None),
@@ -106,32 +112,32 @@ impl Storage for Folder {
 
     fn list(&self) -> io::Result<Vec<String>> {
         // Names that are not Unicode are not ours.
-        let names = fs::read_dir(&self.0)?.map(|entry| Ok(entry?.file_name().into_string().ok()));
+        let names = fs::read_dir(&self.path)?.map(|entry| Ok(entry?.file_name().into_string().ok()));
         names.filter_map(Result::transpose).collect()
     }
 
     fn create(&self, name: &str) -> io::Result<File> {
-        File::options().read(true).write(true).create(true).truncate(true).open(self.0.join(name))
+        File::options().read(true).write(true).create(true).truncate(true).open(self.path.join(name))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        File::options().read(true).write(true).open(self.0.join(name))
+        File::options().read(true).write(true).open(self.path.join(name))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        fs::rename(self.0.join(from), self.0.join(to))
+        fs::rename(self.path.join(from), self.path.join(to))
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
-        fs::remove_file(self.0.join(name))
+        fs::remove_file(self.path.join(name))
     }
 
     fn sync(&self) -> io::Result<()> {
-        sync_folder(&self.0)
+        sync_folder(&self.path)
     }
 
     fn describe(&self, name: &str) -> String {
-        self.0.join(name).display().to_string()
+        self.name.join(name).display().to_string()
     }
 }
 

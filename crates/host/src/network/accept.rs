@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
+use super::expiry::warn_of_expiry;
 use super::guests::{Guests, NEWCOMER};
 use super::handshake::{Failure, Hello, Host};
 use super::inbox::Batch;
@@ -22,6 +24,8 @@ use crate::round_trip::Portable;
 /// How many connections may be in their handshake. A further one takes the place of the oldest, so there is room for all 127
 /// peers at once.
 const HALF_OPEN: usize = 160;
+/// The same for a node with guests, of which hundreds may come back at once.
+const HALF_OPEN_WITH_GUESTS: usize = 512;
 /// After this many different failures, they are logged again.
 const REPORTED: usize = 64;
 
@@ -78,9 +82,13 @@ impl<T: Portable + Send + 'static> Door<T> {
         mut listener: impl Listener<Stream = S>,
         mut stop: oneshot::Receiver<()>,
     ) {
+        let identity = self.shared.identity.clone();
+        let mut expiry =
+            pin!(warn_of_expiry(identity.as_ref().and_then(|identity| identity.validity.as_ref())));
         loop {
             tokio::select! {
                 biased;
+                () = &mut expiry => {}
                 _ = &mut stop => break,
                 Some(greeted) = self.handshakes.join_next() => {
                     // One that was aborted had to make room.
@@ -106,14 +114,14 @@ impl<T: Portable + Send + 'static> Door<T> {
     /// Starts the handshake.
     fn greet(&mut self, stream: impl Stream + 'static, address: SocketAddr) {
         self.half_open.retain(|handshake| !handshake.is_finished());
-        if self.half_open.len() >= HALF_OPEN
+        let takes_guests = self.guests.is_some();
+        if self.half_open.len() >= if takes_guests { HALF_OPEN_WITH_GUESTS } else { HALF_OPEN }
             && let Some(oldest) = self.half_open.pop_front()
         {
             oldest.abort();
         }
         self.accepted += 1;
         let (number, shared) = (self.accepted, self.shared.clone());
-        let takes_guests = self.guests.is_some();
         self.half_open.push_back(self.handshakes.spawn(async move {
             let outcome = timeout(MAX_HANDSHAKE, welcome(stream, &shared, takes_guests))
                 .await

@@ -7,10 +7,13 @@ use tokio::sync::mpsc;
 
 use super::dial::Peer;
 use super::disks::{Alarm, Disks, Store, Trust};
-use super::handshake::Failure;
+use super::handshake::{Failure, Versions};
 use super::sockets::Stream;
-use super::voters::{Pass, Voters};
-use crate::journal::Folders;
+use super::voters::{Pass, Refusals, Voters};
+use crate::journal::{self, Folders, Refusal};
+
+/// Makes a voter's refusal durable.
+pub(super) type StoreRefusal = Box<dyn Fn(Refusal) -> Result<(), journal::Error> + Send + Sync>;
 
 pub(crate) enum Admission {
     /// Each id keeps its first folder.
@@ -25,13 +28,33 @@ impl Admission {
         trust: Trust,
         known: Folders,
         store: Store,
+        store_refusal: StoreRefusal,
     ) -> (Self, mpsc::Receiver<Alarm>) {
         let (alarm, alarms) = mpsc::channel(1);
-        let admission = match trust.generation.and(trust.configured) {
-            Some(voters) => Self::Replaceable(Voters::new(node, voters, known, store, alarm)),
+        let admission = match trust.voter.zip(trust.configured) {
+            Some((voter, voters)) => {
+                let refusals = Refusals { base_token: voter.base_token, store: store_refusal, alarm };
+                Self::Replaceable(Voters::new(node, voters, known, store, refusals))
+            }
             None => Self::Fixed(Disks::new(node, trust, known, store, alarm)),
         };
         (admission, alarms)
+    }
+
+    /// Whether the node is of no use unless it can connect to a peer.
+    pub(super) fn must_dial(&self) -> bool {
+        match self {
+            Self::Fixed(disks) => disks.trust.is_contractor,
+            Self::Replaceable(voters) => voters.voters.len() > 1,
+        }
+    }
+
+    /// What a node of this version speaks. Voters speak with those of every release.
+    pub(super) fn versions(&self, newest: u16) -> Versions {
+        match self {
+            Self::Fixed(_) => Versions::of(newest),
+            Self::Replaceable(_) => Versions { oldest: 1, newest },
+        }
     }
 
     /// The listener's side. Also returns the bytes that were read from the peer's first frame.

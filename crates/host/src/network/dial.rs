@@ -17,6 +17,7 @@ use super::connector::{Connector, silent};
 use super::handshake::{Failure, Hello, greet};
 use super::inbox::Losses;
 use super::queue::Queue;
+use super::receive::read_within;
 use super::sockets::{Sockets, Stream};
 use super::tls::Identity;
 use super::{BEAT, BEAT_EVERY, MAX_HANDSHAKE, SILENCE};
@@ -25,6 +26,9 @@ use super::{BEAT, BEAT_EVERY, MAX_HANDSHAKE, SILENCE};
 const MIN_HANDSHAKE: Duration = Duration::from_secs(2);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
 pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+/// A dialler reaches a node that is back within this time, apart from round trips.
+#[cfg(feature = "jobs")]
+pub(crate) const RECONNECT_TIME: Duration = Duration::from_secs(1);
 /// The pause after a refusal. Somebody has to change something first.
 pub(super) const REFUSED_PAUSE: Duration = Duration::from_secs(5);
 
@@ -123,7 +127,7 @@ pub(super) async fn keep_connected(
             | Failure::Encrypted
             | Failure::LostDisk(_)
             | Failure::OtherFolder(_) => REFUSED_PAUSE,
-            _ => pause(&hello, attempt),
+            _ => pause(&[hello.from, hello.to].map(|node| node.get() as u8), attempt),
         };
         attempt += 1;
         tokio::select! {
@@ -135,11 +139,10 @@ pub(super) async fn keep_connected(
 }
 
 /// Twice as long after each attempt, minus up to a half, so that not all nodes try at the same time. The pauses differ
-/// between pairs of nodes, but not between runs.
-pub(super) fn pause(hello: &Hello, attempt: u32) -> Duration {
+/// between seeds, but not between runs.
+pub(super) fn pause(seed: &[u8], attempt: u32) -> Duration {
     let longest = SHORTEST_PAUSE.saturating_mul(1 << attempt.min(16)).min(LONGEST_PAUSE);
-    let pair = [hello.from, hello.to].map(|node| node.get() as u8);
-    let jitter = XxHash3_64::oneshot_with_seed(attempt.into(), &pair) % 512;
+    let jitter = XxHash3_64::oneshot_with_seed(attempt.into(), seed) % 512;
     longest - longest * jitter as u32 / 1024
 }
 
@@ -251,7 +254,7 @@ async fn hear(
     let mut beats = [0; 64];
     let mut patience = SILENCE.max(round_trip);
     loop {
-        match timeout(patience, from_peer.read(&mut beats)).await {
+        match read_within(patience, from_peer.read(&mut beats)).await {
             Ok(Ok(1..)) => patience = SILENCE,
             Ok(Err(error)) if error.kind() != io::ErrorKind::UnexpectedEof => return Err(error),
             // With TLS, the end of a peer that was killed is an error.

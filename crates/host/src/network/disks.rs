@@ -23,7 +23,7 @@ use tokio::sync::{Notify, mpsc};
 
 use super::handshake::Failure;
 use super::sockets::Stream;
-use crate::journal::{self, Folders};
+use crate::journal::{self, Folders, Refusal};
 
 /// In place of a beat: the listener's ids follow.
 pub(super) const OFFER: u8 = 1;
@@ -38,7 +38,7 @@ pub(super) type Store = Box<dyn Fn(&Folders) -> Result<(), journal::Error> + Sen
 pub(crate) struct Disks {
     node: NodeId,
     own: u64,
-    trust: Trust,
+    pub(super) trust: Trust,
     known: Mutex<Folders>,
     /// Wakes those who wait for `known` to grow.
     met: Notify,
@@ -56,13 +56,21 @@ pub(crate) struct Trust {
     pub(crate) configured: Option<NodeSet>,
     /// A contractor stops if, on its first connection, the manager's disk id differs from the stored one.
     pub(crate) is_contractor: bool,
-    /// Only for the [voters](super::voters) of an election: the generation that the operator has given.
-    pub(crate) generation: Option<u32>,
+    /// Only for the [voters](super::voters) of an election.
+    pub(crate) voter: Option<VoterSettings>,
+}
+
+/// What the operator has told a voter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct VoterSettings {
+    pub(crate) generation: u32,
+    /// The tokens of its group are above this one.
+    pub(crate) base_token: u64,
 }
 
 impl Trust {
     /// For a cluster whose members change: a node may not have been told of the only peer that knows its lost disk.
-    pub(crate) const ANYBODY: Self = Self { configured: None, is_contractor: false, generation: None };
+    pub(crate) const ANYBODY: Self = Self { configured: None, is_contractor: false, voter: None };
 
     fn is_configured(self, peer: NodeId) -> bool {
         self.configured.is_some_and(|peers| peers.contains(peer))
@@ -73,8 +81,8 @@ impl Trust {
 pub(crate) enum Alarm {
     /// This peer knew the node with another disk.
     LostDisk(NodeId),
-    /// This peer knows the voter with another folder, which is a replacement.
-    Replaced { peer: NodeId, generation: u32 },
+    /// A peer knows the voter with another folder.
+    Refused(Refusal),
     /// The manager's disk id differs from the one that this contractor has stored.
     OtherManager,
     /// A peer's id cannot be stored.

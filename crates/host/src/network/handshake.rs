@@ -108,6 +108,12 @@ pub(super) enum Failure {
         peer.get()
     )]
     OtherVoters { peer: NodeId, ours: NodeSet, theirs: NodeSet },
+    #[error(
+        "voter {} belongs to an earlier group, whose tokens began above {base_token}. This group waits until that voter has a \
+         new folder, too",
+        peer.get()
+    )]
+    EarlierGroup { peer: NodeId, base_token: u64 },
     #[error("voter {} runs release 0.3.0, which cannot admit a replacement: upgrade it", .0.get())]
     CannotReplace(NodeId),
 }

@@ -73,6 +73,7 @@ mod decode;
 mod dial;
 mod disks;
 mod error;
+mod expiry;
 #[doc(hidden)]
 pub mod fuzzing;
 #[cfg_attr(not(feature = "jobs"), expect(dead_code, unused_imports))]
@@ -105,6 +106,10 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
 pub(crate) use admission::Admission;
+#[cfg(feature = "jobs")]
+pub(crate) use dial::RECONNECT_TIME;
+#[cfg(feature = "election")]
+pub(crate) use disks::VoterSettings;
 pub(crate) use disks::{Alarm, Trust};
 pub use error::{Error, SendError};
 pub use inbox::{Inbox, Incoming};
@@ -266,7 +271,8 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         if !allow_remote && tls.is_none() && !listen.ip().is_loopback() {
             return Err(Error::NotLoopback(listen));
         }
-        let identity = tls.map(|tls| tls.load(Some(id))).transpose()?.map(Arc::new);
+        let must_dial = disks.as_ref().is_some_and(|disks| disks.must_dial());
+        let identity = tls.map(|tls| identify(&tls, id, must_dial)).transpose()?;
         let refused = |source: io::Error| match source.kind() {
             io::ErrorKind::AddrInUse => Error::InUse(listen),
             _ => Error::Listen { address: listen, source },
@@ -276,7 +282,9 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         let losses = Arc::new(Losses::new(guests.is_some()));
         let (sockets, name, ours, lost) =
             (Arc::new(sockets), cluster.clone(), (identity.clone(), disks.clone()), losses.clone());
-        let versions = Arc::new(Mutex::new(Versions::of(version)));
+        let versions = Arc::new(Mutex::new(
+            disks.as_ref().map_or(Versions::of(version), |disks| disks.versions(version)),
+        ));
         let spoken = versions.clone();
         let introduction = peers.get(&id).map(|own| match own.strip_suffix(":0") {
             Some(host) => format!("{host}:{}", address.port()),
@@ -392,6 +400,17 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         let _ = self.stop.send(());
         let _ = self.door.await;
     }
+}
+
+/// Reads a node's certificate. A node that others only call can do with one that is only for listening.
+fn identify(tls: &Tls, id: NodeId, must_dial: bool) -> Result<Arc<Identity>, Error> {
+    let mut identity = tls.load(Some(id))?;
+    match identity.cannot_dial.take() {
+        Some(error) if must_dial => return Err(error),
+        Some(error) => tracing::warn!(node = %id, "{error}. This process can only accept connections"),
+        None => {}
+    }
+    Ok(Arc::new(identity))
 }
 
 impl<T> fmt::Debug for Network<T> {

@@ -1,11 +1,14 @@
 //! Receives the messages of a peer.
 
 use std::io;
+use std::pin::pin;
+use std::time::Duration;
 
 use althing::NodeId;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
+use tokio::time::error::Elapsed;
 use tokio::time::{sleep, timeout};
 
 use super::decode::{Undecodable, decode, decode_begin};
@@ -74,7 +77,7 @@ async fn read<T: DeserializeOwned>(
     loop {
         buffer.reserve(READ);
         let mut part = (&mut from_peer).take(READ as u64);
-        match timeout(SILENCE, part.read_buf(&mut buffer)).await.map_err(|_| Broken::Silent)? {
+        match read_within(SILENCE, part.read_buf(&mut buffer)).await.map_err(|_| Broken::Silent)? {
             Ok(0) => return Ok(()),
             Ok(_) => {}
             // With TLS, this is the end of a peer that was killed.
@@ -88,6 +91,16 @@ async fn read<T: DeserializeOwned>(
         if buffer.is_empty() && buffer.capacity() > 4 * READ {
             buffer = Vec::new();
         }
+    }
+}
+
+/// Like `timeout`, with a last look at the socket. When a paused process goes on, its timers expire before the runtime has
+/// noticed what has arrived meanwhile.
+pub(super) async fn read_within<T>(patience: Duration, read: impl Future<Output = T>) -> Result<T, Elapsed> {
+    let mut read = pin!(read);
+    match timeout(patience, &mut read).await {
+        Err(_) => timeout(Duration::from_millis(1), read).await,
+        in_time => in_time,
     }
 }
 

@@ -5,7 +5,13 @@ use std::io;
 use std::net::SocketAddr;
 
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
+/// How many connections may wait to be accepted, as when all contractors come back at once. The system may allow fewer.
+const BACKLOG: u32 = 4_096;
+/// Incoming connections leave this many open files to the journal and the application, or a quarter of a lower limit.
+#[cfg(unix)]
+const RESERVED_FILES: u64 = 64;
 
 /// Opens connections. [`Tcp`] is the real one; a simulation has its own.
 pub trait Sockets: Send + Sync + 'static {
@@ -50,7 +56,11 @@ impl Sockets for Tcp {
     type Listener = TcpListener;
 
     async fn listen(&self, address: SocketAddr) -> io::Result<TcpListener> {
-        TcpListener::bind(address).await
+        let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+        // On Windows, this would let another program take the port.
+        socket.set_reuseaddr(!cfg!(windows))?;
+        socket.bind(address)?;
+        socket.listen(BACKLOG)
     }
 
     async fn connect(&self, address: &str) -> io::Result<TcpStream> {
@@ -73,8 +83,25 @@ impl Listener for TcpListener {
 
     async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
         let (stream, address) = Self::accept(self).await?;
+        #[cfg(unix)]
+        check_reserve(&stream)?;
         // A guest's connection carries messages both ways. If it has ended already, its first read says so.
         let _ = stream.set_nodelay(true);
         Ok((stream, address))
     }
+}
+
+/// The system gives out the lowest free descriptor, so a high one shows that few are left.
+#[cfg(unix)]
+fn check_reserve(connection: &impl std::os::fd::AsRawFd) -> io::Result<()> {
+    let Some(limit) = rustix::process::getrlimit(rustix::process::Resource::Nofile).current else {
+        return Ok(());
+    };
+    if u64::from(connection.as_raw_fd().unsigned_abs()) < limit - RESERVED_FILES.min(limit / 4) {
+        return Ok(());
+    }
+    Err(io::Error::other(format!(
+        "this process may open only {limit} files, and keeps the last ones for its journal. Raise the limit with `ulimit -n`, \
+         or with `LimitNOFILE` under systemd"
+    )))
 }

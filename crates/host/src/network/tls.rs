@@ -20,6 +20,7 @@ use tokio_rustls::server::TlsStream as FromPeer;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::Error;
+use super::expiry::Validity;
 use super::sockets::Stream;
 
 const DOMAIN: &str = ".althing";
@@ -27,9 +28,11 @@ const DOMAIN: &str = ".althing";
 /// The certificate of a node, and what it needs to judge those of others: files in the PEM format.
 ///
 /// A cluster has an authority of its own. It signs a certificate for each node, and nothing else. One of its DNS names is
-/// the [name](Tls::name) of the node. It is used to connect, and to listen.
+/// the [name](Tls::name) of the node. It is used to connect and to listen, so it needs the extended key usages `clientAuth`
+/// and `serverAuth`.
 ///
-/// The files are read when the node starts. So restart it after you have renewed its certificate.
+/// The files are read when the node starts. So restart it after you have renewed its certificate. It logs a warning
+/// each day in the certificate's last 30 days, or in the last third of a shorter life.
 ///
 /// The feature `certificates` brings the cryptography of `aws-lc-rs`. To use another provider, call
 /// `CryptoProvider::install_default` of `rustls` before you start a node.
@@ -47,6 +50,9 @@ pub struct Tls {
 pub(super) struct Identity {
     acceptor: TlsAcceptor,
     connector: TlsConnector,
+    pub(super) validity: Option<Validity>,
+    /// Why peers will refuse the connections that this node makes, if they will.
+    pub(super) cannot_dial: Option<Error>,
 }
 
 impl Tls {
@@ -80,13 +86,14 @@ impl Tls {
         let to_peers = to_peers.build().map_err(no_authority)?;
         let from_peers = WebPkiClientVerifier::builder_with_provider(authorities, provider.clone());
         let from_peers = from_peers.build().map_err(no_authority)?;
-        match id {
-            Some(id) => {
-                to_peers.verify_server_cert(&chain[0], &chain[1..], &name(id), &[], UnixTime::now()).map(drop)
-            }
-            None => from_peers.verify_client_cert(&chain[0], &chain[1..], UnixTime::now()).map(drop),
-        }
-        .map_err(|error| unusable(&self.certificate, error))?;
+        let as_client = |time| from_peers.verify_client_cert(&chain[0], &chain[1..], time).map(drop);
+        let verify = |time| match id {
+            Some(id) => to_peers.verify_server_cert(&chain[0], &chain[1..], &name(id), &[], time).map(drop),
+            None => as_client(time),
+        };
+        verify(UnixTime::now()).map_err(|error| unusable(&self.certificate, error))?;
+        let cannot_dial = as_client(UnixTime::now()).err().map(|error| unusable(&self.certificate, error));
+        let validity = Validity::of(self.certificate.clone(), verify);
 
         let build = || -> Result<_, rustls::Error> {
             let server = ServerConfig::builder_with_provider(provider.clone());
@@ -100,7 +107,12 @@ impl Tls {
         // Each new connection needs a certificate that is still valid.
         server.send_tls13_tickets = 0;
         client.resumption = Resumption::disabled();
-        Ok(Identity { acceptor: Arc::new(server).into(), connector: Arc::new(client).into() })
+        Ok(Identity {
+            acceptor: Arc::new(server).into(),
+            connector: Arc::new(client).into(),
+            validity,
+            cannot_dial,
+        })
     }
 }
 
@@ -219,6 +231,9 @@ fn problem(error: &CertificateError) -> String {
                 Some(owner) => format!("belongs to {owner}, not to {}", expected.trim_end_matches(DOMAIN)),
                 None => format!("lacks the DNS name {expected}"),
             }
+        }
+        CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
+            "lacks an extended key usage: it needs `clientAuth` to connect, and `serverAuth` to listen".into()
         }
         error => format!("cannot be used: {error}"),
     }

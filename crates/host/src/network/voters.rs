@@ -1,7 +1,8 @@
 //! The handshake of an election's voters, whose folders can be replaced. A [`Roster`] makes the decisions.
 //!
 //! From version 2 on, the listener and then the dialler send their rosters, framed like the greeting. With a peer of version 1,
-//! they exchange [disk ids](super::disks), which count as folders of generation 0.
+//! they exchange [disk ids](super::disks), which count as folders of generation 0. From version 3 on, a second frame has the
+//! number above which the sender's tokens began. It tells a voter of an earlier group from one that remembers a lost folder.
 //!
 //! Only a peer's dialling task admits its replacement, between two connections. So nothing is sent to a retired folder. What
 //! comes from one is dropped when it leaves the inbox, because its [`Pass`] has expired.
@@ -13,25 +14,42 @@ use althing::{NodeId, NodeSet};
 use tokio::io::AsyncReadExt;
 use tokio::sync::{Notify, mpsc};
 
+use super::admission::StoreRefusal;
 use super::dial::Peer;
 use super::disks::{Alarm, OFFER, REPLY, Store, UNKNOWN, send_ids};
 use super::handshake::{self, Failure};
 use super::sockets::Stream;
-use crate::journal::Folders;
+use crate::journal::{Folders, Refusal};
 use crate::lock;
 
 const ROSTER: [u8; 8] = *b"althing=";
 const FIRST_VERSION_WITH_ROSTERS: u16 = 2;
+const FIRST_VERSION_WITH_BASE_TOKENS: u16 = 3;
 
 pub(crate) struct Voters {
     node: NodeId,
-    voters: NodeSet,
+    pub(super) voters: NodeSet,
     own: Folder,
     /// Its known folders are always durable.
     roster: Arc<Mutex<Roster>>,
     changed: Notify,
     store: Store,
-    alarm: mpsc::Sender<Alarm>,
+    refusals: Refusals,
+}
+
+/// What a voter needs when a peer knows it with another folder.
+pub(super) struct Refusals {
+    pub(super) base_token: u64,
+    pub(super) store: StoreRefusal,
+    pub(super) alarm: mpsc::Sender<Alarm>,
+}
+
+/// What a peer has said about itself in a handshake.
+struct Shown {
+    folder: Folder,
+    roster: Folders,
+    /// Only from version 3 on.
+    base_token: Option<u64>,
 }
 
 /// The folder behind an incoming connection.
@@ -55,11 +73,11 @@ impl Voters {
         voters: NodeSet,
         known: Folders,
         store: Store,
-        alarm: mpsc::Sender<Alarm>,
+        refusals: Refusals,
     ) -> Self {
         let own = known[&node];
         let roster = Arc::new(Mutex::new(Roster::new(node, voters, known)));
-        Self { node, voters, own, roster, changed: Notify::new(), store, alarm }
+        Self { node, voters, own, roster, changed: Notify::new(), store, refusals }
     }
 
     /// The listener's side. `link` is this node's own connection to the peer.
@@ -71,10 +89,11 @@ impl Voters {
         mut link: Option<Arc<Peer>>,
     ) -> Result<Pass, Failure> {
         self.send(stream, &[OFFER], peer, version).await?;
-        let (folder, theirs) = self.read(stream, REPLY, peer, version).await?;
+        let shown = self.read(stream, REPLY, peer, version).await?;
+        let folder = shown.folder;
         loop {
             let changed = self.changed.notified();
-            if self.meet(peer, &theirs, false)? {
+            if self.meet(peer, &shown, false)? {
                 return Ok(Pass { roster: self.roster.clone(), peer, folder });
             }
             // A new folder dials often anyway, and two of them would wake each other without a pause.
@@ -98,11 +117,11 @@ impl Voters {
         peer: NodeId,
         version: u16,
     ) -> Result<(), Failure> {
-        let (_, theirs) = self.read(stream, [OFFER], peer, version).await?;
+        let shown = self.read(stream, [OFFER], peer, version).await?;
         // First, so that a peer that is refused learns why.
         self.send(stream, &REPLY, peer, version).await?;
-        let known: NodeSet = theirs.keys().copied().collect();
-        if self.meet(peer, &theirs, true)? {
+        let known: NodeSet = shown.roster.keys().copied().collect();
+        if self.meet(peer, &shown, true)? {
             Ok(())
         } else if known != self.voters && known.without(self.node).len() > 1 {
             // A peer that knows no third voter may be a replacement too, so its roster says nothing about its list.
@@ -119,7 +138,7 @@ impl Voters {
         peer: NodeId,
         version: u16,
     ) -> Result<bool, Failure> {
-        let (folder, theirs) = self.read(stream, [OFFER], peer, version).await?;
+        let Shown { folder, roster: theirs, .. } = self.read(stream, [OFFER], peer, version).await?;
         let mut copy = lock(&self.roster).clone();
         Ok(!copy.admits(peer, folder) && copy.meet(peer, &theirs, true) == Verdict::Admitted)
     }
@@ -133,7 +152,11 @@ impl Voters {
     ) -> Result<(), Failure> {
         let ours = lock(&self.roster).show(peer);
         if version >= FIRST_VERSION_WITH_ROSTERS {
-            handshake::write(stream, ROSTER, &ours).await
+            handshake::write(stream, ROSTER, &ours).await?;
+            if version >= FIRST_VERSION_WITH_BASE_TOKENS {
+                handshake::write(stream, ROSTER, &self.refusals.base_token).await?;
+            }
+            Ok(())
         } else if self.own.generation > 0 {
             Err(Failure::CannotReplace(peer))
         } else {
@@ -141,17 +164,20 @@ impl Voters {
         }
     }
 
-    /// Returns the peer's folder and its roster.
     async fn read<const N: usize>(
         &self,
         stream: &mut impl Stream,
         start: [u8; N],
         peer: NodeId,
         version: u16,
-    ) -> Result<(Folder, Folders), Failure> {
+    ) -> Result<Shown, Failure> {
         let mut theirs = Folders::new();
+        let mut base_token = None;
         if version >= FIRST_VERSION_WITH_ROSTERS {
             theirs = handshake::read(stream, ROSTER).await?;
+            if version >= FIRST_VERSION_WITH_BASE_TOKENS {
+                base_token = Some(handshake::read(stream, ROSTER).await?);
+            }
         } else {
             let mut found = [0; N];
             stream.read_exact(&mut found).await?;
@@ -163,17 +189,18 @@ impl Voters {
                 theirs.extend((id != UNKNOWN).then_some((node, Folder::new(id, 0))));
             }
         }
-        Ok((*theirs.get(&peer).ok_or(Failure::NotANode)?, theirs))
+        Ok(Shown { folder: *theirs.get(&peer).ok_or(Failure::NotANode)?, roster: theirs, base_token })
     }
 
     /// Returns whether the peer is admitted, or else may still be.
-    fn meet(&self, peer: NodeId, theirs: &Folders, has_dialled: bool) -> Result<bool, Failure> {
+    fn meet(&self, peer: NodeId, shown: &Shown, has_dialled: bool) -> Result<bool, Failure> {
+        let theirs = &shown.roster;
         let mut roster = lock(&self.roster);
         let mut next = roster.clone();
         let verdict = next.meet(peer, theirs, has_dialled);
         if next.known() != roster.known() {
             (self.store)(next.known())
-                .map_err(|error| Alarm::Journal(error).raise(&self.alarm, Failure::NotStored))?;
+                .map_err(|error| Alarm::Journal(error).raise(&self.refusals.alarm, Failure::NotStored))?;
             self.changed.notify_waiters();
             if let (Some(_), Some(Folder { generation, .. })) = (roster.known().get(&peer), theirs.get(&peer))
             {
@@ -181,18 +208,27 @@ impl Voters {
             }
         }
         *roster = next;
-        let refusal = Failure::OtherFolder(peer);
         match verdict {
             Verdict::Admitted => Ok(true),
             Verdict::Pending => Ok(false),
-            Verdict::Displaced(Folder { generation: 0, .. }) => {
-                Err(Alarm::LostDisk(peer).raise(&self.alarm, refusal))
-            }
             Verdict::Displaced(Folder { generation, .. }) => {
-                Err(Alarm::Replaced { peer, generation }.raise(&self.alarm, refusal))
+                Err(self.refusals.accept(Refusal { peer, generation }, shown.base_token))
             }
-            _ => Err(refusal),
+            _ => Err(Failure::OtherFolder(peer)),
         }
+    }
+}
+
+impl Refusals {
+    /// Stops this voter for good, unless the peer's tokens began lower. Then the operator has begun a new group.
+    fn accept(&self, refusal: Refusal, their_base_token: Option<u64>) -> Failure {
+        let peer = refusal.peer;
+        if let Some(base_token) = their_base_token.filter(|theirs| *theirs < self.base_token) {
+            return Failure::EarlierGroup { peer, base_token };
+        }
+        // If a restart forgot this, folders that are lost one after another would form a new group, and tokens would repeat.
+        let alarm = (self.store)(refusal).map_or_else(Alarm::Journal, |()| Alarm::Refused(refusal));
+        alarm.raise(&self.alarm, Failure::OtherFolder(peer))
     }
 }
 

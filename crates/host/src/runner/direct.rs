@@ -1,6 +1,7 @@
 //! The layer of a [`Runner`](super::Runner): inputs go straight in, and outputs straight out.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use althing::{Event, Machine, NodeId};
 use tokio::time::Instant;
@@ -43,6 +44,21 @@ pub(crate) trait Observer<M: Machine>: Send + 'static {
 
     /// Ends the batch with the inputs of callers that cannot wait for room in the queue of orders.
     fn close_batch(&mut self, _: &mut Core<M, M::Message>, _is_last: bool) {}
+
+    /// See [`Layer::takes_orders`].
+    fn takes_orders(&self) -> bool {
+        true
+    }
+
+    /// See [`Layer::has_backlog`].
+    fn has_backlog(&self) -> bool {
+        false
+    }
+
+    /// See [`Layer::postpone`].
+    fn postpone(&mut self, _: M::Timer, _due: Duration, _now: Duration) -> Option<Duration> {
+        None
+    }
 
     /// See [`Layer::configure`].
     fn configure(&self, machine: M::Config, _generation: u32) -> M::Config {
@@ -134,6 +150,18 @@ impl<M: Serializable> Layer<M> for Direct<M> {
             }
             Some(Order::Stop) | None => self.stop_by = Some(Instant::now()),
         }
+    }
+
+    fn takes_orders(&self) -> bool {
+        self.observer.takes_orders()
+    }
+
+    fn has_backlog(&self) -> bool {
+        self.observer.has_backlog()
+    }
+
+    fn postpone(&mut self, timer: M::Timer, due: Duration, now: Duration) -> Option<Duration> {
+        self.observer.postpone(timer, due, now)
     }
 
     fn close_batch(&mut self, core: &mut Core<M, M::Message>) {

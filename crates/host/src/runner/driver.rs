@@ -75,7 +75,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             biased;
             Some(alarm) = alarms.recv() => Err(match alarm {
                 Alarm::LostDisk(peer) => Error::LostDisk { node, peer },
-                Alarm::Replaced { peer, generation } => Error::Replaced { peer, generation },
+                Alarm::Refused(refusal) => Error::refused(node, refusal),
                 Alarm::OtherManager => Error::OtherManager,
                 Alarm::Journal(error) => error.into(),
             }),
@@ -133,7 +133,8 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             }
             self.receive_waiting(inbox);
             if self.layer.stop_by().is_none() {
-                for order in (0..ORDERS).map_while(|_| orders.try_recv().ok()) {
+                for _ in 0..ORDERS {
+                    let Some(Ok(order)) = self.layer.takes_orders().then(|| orders.try_recv()) else { break };
                     self.layer.obey(Some(order), &mut self.core);
                 }
             }
@@ -169,6 +170,10 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         let began = Instant::now();
         for (at, timer) in self.core.timers.expired() {
             if self.core.timers.deadline(timer) == Some(at) {
+                if let Some(later) = self.layer.postpone(timer, at, self.core.timers.clock.now()) {
+                    self.core.timers.set(timer, later);
+                    continue;
+                }
                 self.core.timers.disarm(timer);
                 self.core.step(Event::Timer(timer));
             }

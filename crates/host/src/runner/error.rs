@@ -67,6 +67,12 @@ pub enum Error {
     },
 }
 
+impl Error {
+    pub(super) fn refused(node: NodeId, journal::Refusal { peer, generation }: journal::Refusal) -> Self {
+        if generation == 0 { Self::LostDisk { node, peer } } else { Self::Replaced { peer, generation } }
+    }
+}
+
 pub(crate) fn replaced(peer: u32, generation: u32) -> String {
     format!(
         "voter {peer} knows this id with another folder, of generation {generation}, so this one is refused for good. If that \

@@ -84,11 +84,17 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
         let file = opened.journal.disk_id_file();
-        let known =
-            identify(&file, id, trust.generation.unwrap_or(0), || opened.state == M::Durable::default())?;
+        let generation = trust.voter.map_or(0, |voter| voter.generation);
+        let known = identify(&file, id, generation, || opened.state == M::Durable::default())?;
+        if let Some(refusal) = file.read_refusal()? {
+            return Err(Error::refused(id, refusal));
+        }
         let machine = layer.configure(machine, known[&id].generation);
         let guests = layer.guests().map(|guests| (guests, known[&id].id));
-        let (disks, alarms) = Admission::new(id, trust, known, Box::new(move |ids| file.write(ids)));
+        let refusals = opened.journal.disk_id_file();
+        let store_refusal = Box::new(move |refusal| refusals.write_refusal(refusal));
+        let (disks, alarms) =
+            Admission::new(id, trust, known, Box::new(move |ids| file.write(ids)), store_refusal);
         let (network, inbox) =
             Network::start_with_disks(sockets, network, Some(disks.into()), guests).await?;
         if extends && !opened.journal.is_in_earlier_version() {

@@ -87,6 +87,16 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
     /// `None` means that all handles were dropped.
     fn obey(&mut self, order: Option<Self::Order>, core: &mut Core<M, Self::Packet>);
 
+    /// Whether the current batch has room for another order.
+    fn takes_orders(&self) -> bool {
+        true
+    }
+
+    /// A later deadline for a timer that was `due`, if it must not expire yet.
+    fn postpone(&mut self, _: M::Timer, _due: Duration, _now: Duration) -> Option<Duration> {
+        None
+    }
+
     /// Everything that had arrived was handled, and the effects are about to be performed.
     fn close_batch(&mut self, _: &mut Core<M, Self::Packet>) {}
 

@@ -1,16 +1,15 @@
 //! Nodes with certificates of one authority trust each other. If something is wrong, both sides say what.
 
 use std::fs;
-use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use althing_host::network::simulated::Wires;
 use althing_host::network::{Config, Error, MAX_MESSAGE, Network, Tls};
-use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use time::OffsetDateTime;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
@@ -20,12 +19,10 @@ use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
-use tracing::Dispatch;
-use tracing::subscriber::{DefaultGuard, NoSubscriber};
 
 use super::Message::{self, Bytes, Number};
 use super::{Node, loopback, next_message, node, reach};
-use crate::support::ignore_stalls;
+use crate::support::{Log, ignore_stalls};
 
 const DAY: i64 = 24 * 60 * 60;
 
@@ -53,10 +50,15 @@ impl Authority {
 
     /// A certificate for this node that is valid for so many seconds.
     fn sign(&self, id: u8, seconds: i64) -> Tls {
+        self.sign_with(id, seconds, |_| ())
+    }
+
+    fn sign_with(&self, id: u8, seconds: i64, change: impl FnOnce(&mut CertificateParams)) -> Tls {
         let key = KeyPair::generate().expect("there is randomness");
         let mut params = CertificateParams::new([Tls::name(node(id))]).expect("the name is right");
         params.not_before = OffsetDateTime::now_utc() - time::Duration::days(2);
         params.not_after = OffsetDateTime::now_utc() + time::Duration::seconds(seconds);
+        change(&mut params);
         let file = |name: &str| self.folder.join(format!("node-{id}.{name}"));
         let tls = Tls { authority: self.folder.join("ca.pem"), certificate: file("pem"), key: file("key") };
         fs::write(&tls.certificate, params.signed_by(&key, &self.issuer).expect("it can be signed").pem())
@@ -69,49 +71,6 @@ impl Authority {
 impl Drop for Authority {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.folder);
-    }
-}
-
-/// What all nodes of this test have logged.
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
-
-impl Log {
-    fn start() -> (Self, DefaultGuard) {
-        // While there is only one subscriber, `tracing` lets the first thread that reaches an event decide for all threads
-        // whether it is logged. That may be the thread of another test, which has none.
-        static SECOND: OnceLock<Dispatch> = OnceLock::new();
-        SECOND.get_or_init(|| Dispatch::new(NoSubscriber::default()));
-        let log = Self::default();
-        let writer = log.clone();
-        let subscriber =
-            tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
-        (log, tracing::subscriber::set_default(subscriber))
-    }
-
-    fn text(&self) -> String {
-        String::from_utf8_lossy(&self.0.lock().expect("no thread has panicked")).into_owned()
-    }
-
-    /// Waits for a line in which a node says this.
-    async fn expect(&self, node: u8, what: &str) {
-        for _ in 0..1_000 {
-            if self.text().lines().any(|line| line.contains(&format!("{what} node=n{node}"))) {
-                return;
-            }
-            sleep(Duration::from_millis(10)).await;
-        }
-        panic!("n{node} does not say {what:?}, but:\n{}", self.text());
-    }
-}
-
-impl Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().expect("no thread has panicked").write(bytes)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
     }
 }
 
@@ -308,6 +267,54 @@ async fn a_certificate_that_peers_would_refuse_is_an_error_at_once() {
         refused(expired.clone()).await,
         (expired.certificate, "this certificate has expired".to_string())
     );
+}
+
+#[tokio::test]
+async fn the_end_of_a_certificate_is_announced_in_its_last_30_days_or_its_last_third() {
+    let authority = Authority::new();
+    for (days_used, seconds_left, warning) in [
+        (300, 31 * DAY, None),
+        (300, 29 * DAY + 60, Some("expires in 29 days")),
+        (1, DAY, None),
+        (5, DAY - 60, Some("expires within 24 hours")),
+    ] {
+        let (log, _guard) = Log::start();
+        let begin = OffsetDateTime::now_utc() - time::Duration::days(days_used);
+        let (network, _) =
+            start(0, Some(authority.sign_with(0, seconds_left, |params| params.not_before = begin))).await;
+        network.shutdown().await;
+        let text = log.text();
+        assert!(
+            warning.map_or(!text.contains("expire"), |warning| text.contains(warning)),
+            "{warning:?}: {text}"
+        );
+    }
+}
+
+#[cfg(all(feature = "election", feature = "jobs"))]
+#[tokio::test]
+async fn a_certificate_without_client_auth_is_refused_only_where_it_can_never_work() {
+    use althing_host::election::Election;
+    use althing_host::jobs::Manager;
+    use althing_host::{Setup, Timing};
+
+    let authority = Authority::new();
+    let setup = |name: &str| {
+        let mut setup = Setup::new("test", 0, authority.folder.join(name));
+        let usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        setup.tls = Some(authority.sign_with(0, 9 * DAY, |params| params.extended_key_usages = usages));
+        setup
+    };
+    let refusal =
+        Election::join(setup("pair"), ["127.0.0.1:0", "127.0.0.1:1"], Timing::default()).await.err();
+    assert!(
+        refusal.as_ref().is_some_and(|error| error.to_string().contains("needs `clientAuth`")),
+        "{refusal:?}"
+    );
+    Election::join(setup("alone"), ["127.0.0.1:0"], Timing::default()).await.expect("it calls nobody");
+    Manager::<u8, u8>::start(setup("manager"), "127.0.0.1:0", Timing::default())
+        .await
+        .expect("it calls nobody");
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use althing_host::election::Election;
 use althing_host::journal::simulated::Disk;
 use althing_host::network::simulated::{Sockets, Wires};
 use althing_host::{Error, Lease, Setup, Simulation, Timing};
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
 use super::address;
@@ -20,6 +21,9 @@ pub(super) struct Computer {
     pub(super) wires: Wires,
     pub(super) number: NodeId,
     pub(super) disk: Disk,
+    pub(super) seed: u64,
+    /// Stops the machine's loop, though not the tasks of its network.
+    pub(super) is_paused: watch::Sender<bool>,
     booted: Instant,
 }
 
@@ -29,6 +33,8 @@ impl Computer {
             wires: wires.clone(),
             number: NodeId::outside(number),
             disk: Disk::default(),
+            seed: number.into(),
+            is_paused: watch::Sender::new(false),
             booted: Instant::now(),
         }
     }
@@ -59,11 +65,22 @@ impl Simulation for Computer {
     }
 
     fn seed(&self) -> u64 {
-        self.number.get().into()
+        self.seed
     }
 
-    fn spawn(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
-        tokio::spawn(task);
+    fn spawn(&self, mut task: Pin<Box<dyn Future<Output = ()> + Send>>) {
+        let pauses = self.is_paused.clone();
+        tokio::spawn(async move {
+            let mut is_paused = pauses.subscribe();
+            loop {
+                tokio::select! {
+                    biased;
+                    _ = is_paused.wait_for(|is_paused| *is_paused) => {}
+                    () = &mut task => return,
+                }
+                drop(is_paused.wait_for(|is_paused| !is_paused).await);
+            }
+        });
     }
 
     fn now(&self) -> Duration {

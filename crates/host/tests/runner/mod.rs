@@ -8,14 +8,22 @@ mod election;
 mod encoding;
 #[cfg(feature = "election")]
 mod failover;
+#[cfg(feature = "election")]
+mod failover_times;
 #[cfg(all(feature = "election", feature = "jobs"))]
 mod fixtures;
 #[cfg(feature = "jobs")]
 mod jobs;
 #[cfg(feature = "election")]
+mod new_groups;
+#[cfg(all(unix, feature = "jobs"))]
+mod process;
+#[cfg(feature = "election")]
 mod replacement;
 #[cfg(all(feature = "election", feature = "jobs"))]
 mod sessions;
+#[cfg(all(feature = "election", feature = "jobs"))]
+mod stalls;
 
 use std::net::SocketAddr;
 

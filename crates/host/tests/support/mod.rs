@@ -1,9 +1,12 @@
 //! Makes tests on real sockets independent of the machine's speed, and of each other.
 
+mod log;
+
 use std::thread;
 use std::time::Duration;
 
 pub(crate) use althing_test_support::process::Port;
+pub(crate) use log::Log;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio::time::{advance, pause};

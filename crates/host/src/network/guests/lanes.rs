@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use super::window::{CHUNK, Window};
 use crate::lock;
-use crate::network::receive::{Broken, READ, take_messages};
+use crate::network::receive::{Broken, READ, read_within, take_messages};
 use crate::network::{BEAT_EVERY, HEAD, MAX_HANDSHAKE, SILENCE};
 use crate::round_trip::Portable;
 
@@ -158,7 +158,10 @@ impl<T: Portable> Lanes<T> {
         loop {
             // The buffer grows only for a peer that fills it, so thousands of idle ones stay small.
             segments.reserve(CHUNK);
-            match timeout(patience, from_peer.read_buf(&mut segments)).await.map_err(|_| Broken::Silent)? {
+            match read_within(patience, from_peer.read_buf(&mut segments))
+                .await
+                .map_err(|_| Broken::Silent)?
+            {
                 Ok(1..) => patience = SILENCE,
                 Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => return Err(error.into()),
                 Ok(0) | Err(_) => return Err(closed().into()),

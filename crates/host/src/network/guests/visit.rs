@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::{Badge, Lanes, MAGIC, NEWCOMER};
 use crate::network::dial::{Dialler, LONGEST_PAUSE, Peer, REFUSED_PAUSE, pause};
+use crate::network::expiry::warn_of_expiry;
 use crate::network::handshake::{self, Failure, Hello, Versions};
 use crate::network::sockets::Stream;
 use crate::network::tls::Identity;
@@ -30,6 +31,8 @@ pub(crate) struct Visitor {
     host: Peer,
     hello: Hello,
     identity: Option<Arc<Identity>>,
+    /// For the pauses between dials. All guests have the same greeting, so that cannot keep them apart.
+    seed: u64,
 }
 
 impl Visitor {
@@ -38,6 +41,7 @@ impl Visitor {
         host: NodeId,
         address: String,
         tls: Option<&Tls>,
+        seed: u64,
     ) -> Result<Self, Error> {
         if cluster.len() > MAX_CLUSTER_NAME {
             return Err(Error::LongName(cluster.len()));
@@ -46,11 +50,26 @@ impl Visitor {
             host: Peer::new(host, address, false),
             hello: Hello { versions: Versions::of(1), cluster, from: NEWCOMER, to: host, address: None },
             identity: tls.map(|tls| tls.load(None)).transpose()?.map(Arc::new),
+            seed,
         })
     }
 
     pub(crate) async fn visit<T: Portable>(
         self,
+        sockets: impl Sockets,
+        is_urgent: fn(&T) -> bool,
+        visits: mpsc::Sender<Visit<T>>,
+    ) {
+        let validity = self.identity.as_ref().and_then(|identity| identity.validity.as_ref());
+        tokio::select! {
+            biased;
+            () = warn_of_expiry(validity) => {}
+            () = self.stay_connected(sockets, is_urgent, visits) => {}
+        }
+    }
+
+    async fn stay_connected<T: Portable>(
+        &self,
         sockets: impl Sockets,
         is_urgent: fn(&T) -> bool,
         visits: mpsc::Sender<Visit<T>>,
@@ -89,7 +108,7 @@ impl Visitor {
                 tracing::warn!(address = self.host.address, "not connected to the manager: {reason}");
                 logged = reason;
             }
-            sleep(if is_refusal { REFUSED_PAUSE } else { pause(&self.hello, attempt) }).await;
+            sleep(if is_refusal { REFUSED_PAUSE } else { pause(&self.seed.to_le_bytes(), attempt) }).await;
             attempt += 1;
         };
         let _ = visits.send(end).await; // The guest may have stopped.

@@ -14,8 +14,17 @@ fn folders(known: &[(u32, u64, u32)]) -> Folders {
     known.iter().map(|&(node, id, generation)| (NodeId::outside(node), Folder::new(id, generation))).collect()
 }
 
+fn refusals() -> Refusals {
+    Refusals { base_token: 0, store: Box::new(|_| Ok(())), alarm: mpsc::channel(1).0 }
+}
+
+fn replacement() -> Shown {
+    let roster = folders(&[REPLACEMENT]);
+    Shown { folder: roster[&LAST], roster, base_token: None }
+}
+
 fn voter(node: u32, known: &[(u32, u64, u32)]) -> Voters {
-    Voters::new(NodeId::outside(node), VOTERS, folders(known), Box::new(|_| Ok(())), mpsc::channel(1).0)
+    Voters::new(NodeId::outside(node), VOTERS, folders(known), Box::new(|_| Ok(())), refusals())
 }
 
 /// The voter dials a released one, and is then dialled by it. Returns its own results, and whether the other one stops.
@@ -57,8 +66,7 @@ async fn a_replacement_with_another_list_of_peers_names_both_lists() {
         [(3, "waits for the voters {n1}"), (4, "{n0, n1, n2, n3}, but voter 0 knows {n0, n1, n2}")]
     {
         let store = Box::new(|_: &Folders| Ok(()));
-        let new =
-            Voters::new(LAST, NodeSet::first(count), folders(&[REPLACEMENT]), store, mpsc::channel(1).0);
+        let new = Voters::new(LAST, NodeSet::first(count), folders(&[REPLACEMENT]), store, refusals());
         let (mut near, mut far) = tokio::io::duplex(256);
         let (dialled, _) =
             tokio::join!(new.reply(&mut near, witness.node, 2), witness.offer(&mut far, LAST, 2, None));
@@ -70,7 +78,7 @@ async fn a_replacement_with_another_list_of_peers_names_both_lists() {
 #[test]
 fn a_replacement_that_cannot_be_stored_is_not_admitted() {
     let full = Voters { store: Box::new(|_| Err(journal::Error::Stopped)), ..voter(0, &FIRST) };
-    assert!(matches!(full.meet(LAST, &folders(&[REPLACEMENT]), true), Err(Failure::NotStored)));
+    assert!(matches!(full.meet(LAST, &replacement(), true), Err(Failure::NotStored)));
     assert_eq!(*lock(&full.roster).known(), folders(&FIRST));
 }
 
@@ -84,6 +92,6 @@ fn the_inbox_drops_what_a_folder_sent_before_it_was_replaced() {
         batches.try_send((LAST, Some(pass.clone()), batch)).unwrap();
     }
     assert!(inbox.try_next().is_some());
-    assert!(witness.meet(LAST, &folders(&[REPLACEMENT]), true).unwrap());
+    assert!(witness.meet(LAST, &replacement(), true).unwrap());
     assert_eq!(inbox.try_next(), None);
 }

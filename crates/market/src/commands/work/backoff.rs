@@ -1,5 +1,6 @@
 //! Slows an agent down while its program keeps failing, so that a broken program doesn't use up the attempts of all tasks.
 
+use althing_guard::now;
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -7,7 +8,6 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tracing::info;
 
 use super::attempt::Verdict;
-use crate::guard::now;
 
 /// The pause after one setback. It doubles with each further one.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);

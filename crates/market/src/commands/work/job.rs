@@ -1,5 +1,6 @@
 //! What `work` does with a task: it runs the program, and then delivers, merges or splits.
 
+use althing_guard::now;
 use std::path::Path;
 use std::time::Duration;
 
@@ -19,7 +20,6 @@ use super::program::{self, Ended, Program};
 use super::streams::Output;
 use super::task::{Task, with_next};
 use super::{bids, next, subtasks, warn};
-use crate::guard::now;
 
 /// The exit code with which a program says "later": `EX_TEMPFAIL` of `sysexits.h`.
 const LATER: i32 = 75;

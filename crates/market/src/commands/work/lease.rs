@@ -10,6 +10,7 @@ use althing::contract_net::Published;
 use althing::contract_net::ids::Claim;
 use althing::task_market::worker::{Ending, Input, Output, Stateless, Timer, Worker};
 use althing::{Event, Machine, Op, Outbox};
+use althing_guard::{Deadline, now};
 use anyhow::{Context, Result, bail, ensure};
 use axum::http::Method;
 use serde_json::{Value, json};
@@ -19,7 +20,6 @@ use tokio::time::sleep;
 use super::link::Link;
 use super::warn;
 use crate::client::Unavailable;
-use crate::guard::{Deadline, now};
 
 /// How long a server may take to answer a renewal, at first.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -151,7 +151,7 @@ impl Lease<'_> {
 
 /// Runs a job that belongs to no task, and revokes its permit when `stop` completes.
 pub(super) async fn run_until<T>(stop: impl Future<Output = ()>, job: impl AsyncFnOnce(&Permit) -> T) -> T {
-    let deadline = Deadline { terminate: Duration::MAX, kill: Duration::MAX };
+    let deadline = Deadline::new(Duration::MAX, Duration::MAX);
     let (grant, permit) = watch::channel(Grant { deadline, is_revoked: false });
     let permit = Permit(permit);
     let mut job = pin!(job(&permit));
@@ -228,7 +228,7 @@ impl Host {
         let end = |timer| self.timers.get(&timer).copied().unwrap_or_default();
         let warning = |timer| end(timer).saturating_sub(timer.grace());
         let limit = limit.unwrap_or(lease);
-        Deadline { terminate: warning(lease).min(warning(limit)), kill: end(lease).min(end(limit)) }
+        Deadline::new(warning(lease).min(warning(limit)), end(lease).min(end(limit)))
     }
 
     fn next_expiry(&self) -> Duration {

@@ -8,6 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 
 use althing::task_market::worker::Ending;
+use althing_guard::now;
 use althing_table::text::escaped_lines;
 use anyhow::{Result, bail, ensure};
 use tracing::info;
@@ -21,7 +22,6 @@ use super::link::Link;
 use super::proposal::Proposal;
 use super::streams::{Output, Tails};
 use super::warn;
-use crate::guard::now;
 use crate::wire::{MergeReport, TaskView};
 
 /// The note of an attempt that lost time to other merges, and then reached its time limit in its own check.

@@ -8,7 +8,7 @@
 //! | `bids` | reads bids, and the costs that the program reports |
 //! | `attempt`, `link` | tell the server |
 //! | `lease` | renews a lease, as the host of the checked `Worker` |
-//! | `program`, `streams`, `children` | processes and their output |
+//! | `program`, `streams` | processes and their output |
 //! | `merge`, `proposal`, `git` | from a worktree to the integration branch |
 //! | `check`, `cache` | run `--setup` and `--check`, each with a build cache of its own |
 //! | `steps` | the commands `worktree` and `merge` |
@@ -19,7 +19,6 @@ mod backoff;
 mod bids;
 mod cache;
 mod check;
-mod children;
 mod clients;
 mod git;
 mod job;
@@ -42,6 +41,7 @@ use std::path::Path;
 use std::process::{self, ExitCode};
 use std::time::Duration;
 
+use althing_guard::children;
 use althing_host::told_to_stop;
 use althing_table::text::escaped;
 use anyhow::{Context, Result, ensure};

@@ -1,28 +1,21 @@
-//! Runs a program below a [guard].
+//! Runs a program below a [guard](althing_guard).
 
-use std::os::fd::OwnedFd;
 use std::os::unix::fs::PermissionsExt;
-use std::os::unix::net;
 use std::path::{self, Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 use std::{env, fs, io};
 
-use althing::task_market::worker::Ending;
+use althing::task_market::worker::{Ending, MAX_GRACE};
+use althing_guard::{End, Guarded, Orders};
 use anyhow::{Context, Result, bail};
 use rustix::io::Errno;
-use rustix::process::{Pid, Signal, kill_process};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::UnixStream;
-use tokio::net::unix::OwnedWriteHalf;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::children;
 use super::lease::{Permit, Stopped};
 use super::streams::{self, Output, Tails};
-use crate::guard::{self, End, reach};
 
 /// Interpreters, and the extensions of their scripts.
 const INTERPRETERS: [(&str, &str); 5] =
@@ -41,9 +34,8 @@ pub(super) struct Ended {
 
 impl Program {
     pub(super) fn new(words: &[impl AsRef<str>]) -> Result<Self> {
-        let mut command =
-            Command::new(reach::this_program().context("cannot find althing-market's own file")?);
-        command.arg0("althing-guard").arg("guard").arg("--").args(words.iter().map(AsRef::as_ref));
+        let mut command = althing_guard::command().context("cannot find althing-market's own file")?;
+        command.arg("guard").arg("--").args(words.iter().map(AsRef::as_ref));
         Ok(Self(command))
     }
 
@@ -56,33 +48,20 @@ impl Program {
         limit: Duration,
     ) -> Result<Ended> {
         let Self(mut command) = self;
-        let (ours, theirs) = net::UnixStream::pair()?;
-        ours.set_nonblocking(true)?;
-        let (mut answers, orders) = UnixStream::from_std(ours)?.into_split();
-        command.stdin(OwnedFd::from(theirs)).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let (mut guard, spared) =
-            children::spawn(&mut command).context("cannot start a process for the program")?;
-        drop(command); // It holds the guard's end of the socket.
-        let (stdout, stderr) = guard.stdout.take().zip(guard.stderr.take()).context("it has no output")?;
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        let (mut guard, orders) =
+            Guarded::spawn(command).context("cannot start a process for the program")?;
+        let (stdout, stderr) = guard.take_output().context("it has no output")?;
         let (alive, is_alive) = watch::channel(());
-        let supervise = async {
+        let instruct = async {
             tokio::select! {
                 biased;
-                _ = guard.wait() => {}
                 () = permit.revoked() => {}
                 _ = timeout(limit, instruct(orders, input, permit.clone())) => {}
             }
-            // The socket is closed for writing now, which tells the guard to stop the program.
-            wait(&mut guard, spared.0).await;
-            drop(spared);
-            let mut said = Vec::new();
-            let _ = answers.read_to_end(&mut said).await; // The lines before an error count.
-            let said = String::from_utf8_lossy(&said);
-            let end = said.lines().find_map(|line| serde_json::from_str(line).ok());
-            if end.is_none() {
-                let group = said.lines().next().and_then(|line| line.parse().ok()).filter(|id| *id > 1);
-                children::stop_orphans(group.and_then(Pid::from_raw), permit.deadline()).await;
-            }
+        };
+        let supervise = async {
+            let end = guard.wait(instruct, || permit.deadline(), MAX_GRACE).await;
             drop(alive);
             end
         };
@@ -97,27 +76,17 @@ impl Ended {
         match &self.end {
             Some(End::Exited(code)) => Ok(*code),
             Some(End::NotStarted(why)) => bail!("{why}"),
-            Some(End::Killed) | None => bail!(Stopped(Ending::Expired)),
+            _ => bail!(Stopped(Ending::Expired)),
         }
     }
 }
 
 /// Sends the guard the input, and then each new deadline.
-async fn instruct(mut guard: OwnedWriteHalf, input: &str, mut permit: Permit) -> io::Result<()> {
-    guard.write_all(input.as_bytes()).await?;
-    guard.write_all(b"\n").await?;
+async fn instruct(mut guard: Orders, input: &str, mut permit: Permit) -> io::Result<()> {
+    guard.send_input(input).await?;
     loop {
-        guard.write_all(permit.deadline().line().as_bytes()).await?;
+        guard.send_deadline(permit.deadline()).await?;
         permit.changed().await;
-    }
-}
-
-/// Waits for the end of a guard, and keeps waking it up in case somebody has paused it.
-async fn wait(guard: &mut Child, id: Pid) {
-    let mut patience = Duration::ZERO;
-    while timeout(patience, guard.wait()).await.is_err() {
-        let _ = kill_process(id, Signal::CONT); // It may have ended just now.
-        patience = guard::PAUSE;
     }
 }
 

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use althing::task_market::worker::Ending;
+use althing_guard::children;
 use althing_table::text::{escaped, escaped_lines};
 use anyhow::{Context, Result, ensure};
 use axum::http::{Method, StatusCode};
@@ -21,7 +22,7 @@ use super::lease::{self, Lease, Permit, Stopped};
 use super::link::{Link, is_refused};
 use super::merge::Integration;
 use super::streams::Output;
-use super::{INTERRUPTED, bids, children, stop_on_signal, warn};
+use super::{INTERRUPTED, bids, stop_on_signal, warn};
 use crate::client::Client;
 use crate::commands::print;
 

@@ -6,13 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
+use althing_guard::children::{self, Spared};
+use althing_guard::terminate_group;
 use anyhow::{Context, Result, anyhow};
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 use tokio::time::sleep;
-
-use crate::commands::work::children::{self, Spared};
-use crate::guard::reach::terminate_group;
 
 /// These variables would point git at the user's checkout. Git sets them for its hooks, for example.
 const LOCATIONS: [&str; 8] = [
@@ -200,7 +199,7 @@ impl Git {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        self.0.iter().for_each(|Spared(group)| terminate_group(*group));
+        self.0.iter().for_each(|group| terminate_group(group.id()));
     }
 }
 

@@ -7,6 +7,7 @@ use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::Stdio;
 
+use althing_guard::children;
 use anyhow::{Result, bail, ensure};
 use tokio::process::Command;
 
@@ -14,7 +15,6 @@ use super::command::retry;
 use super::worktree::link;
 use super::{Holder, Repository, Worktree, listed, missing_is_fine};
 use crate::commands::work::attempt::Failed;
-use crate::commands::work::children;
 
 /// The files of a worktree as a commit in the shared repository.
 pub(crate) struct Snapshot {

@@ -6,7 +6,7 @@ use std::{env, io, thread};
 
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, waitpgid};
 
-use super::{descendants, now};
+use crate::{descendants, now};
 
 /// If this variable is set, Linux is treated like other Unix systems, so that tests can cover them.
 const GROUPS_ONLY: &str = "ALTHING_TEST_PROCESS_GROUPS";
@@ -22,7 +22,7 @@ pub(crate) enum Reach<'a> {
 }
 
 /// Whether this system lets a process find all its descendants.
-pub(crate) fn finds_descendants() -> bool {
+pub fn finds_descendants() -> bool {
     cfg!(target_os = "linux") && env::var_os(GROUPS_ONLY).is_none()
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn this_program() -> io::Result<PathBuf> {
 }
 
 /// Asks a process group to end, and wakes its stopped members so that they can.
-pub(crate) fn terminate_group(group: Pid) {
+pub fn terminate_group(group: Pid) {
     for signal in [Signal::TERM, Signal::CONT] {
         let _ = kill_process_group(group, signal); // It may have ended.
     }

@@ -2,29 +2,39 @@
 
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use rustix::process::Pid;
 use tokio::process::{Child, Command};
 use tokio::time::sleep;
 
-use crate::guard::reach::{self, Reach};
-use crate::guard::{self, Deadline, now};
+use crate::reach::{self, Reach};
+use crate::{Deadline, PAUSE, now};
+
+pub use crate::descendants::children as list;
 
 /// The children that belong to no program: guards, git, and those of a shell that has replaced itself with this process.
 static SPARED: Mutex<Vec<Pid>> = Mutex::new(Vec::new());
 
-/// Protects a child from [`stop_orphans`] until it is dropped.
-pub(super) struct Spared(pub(super) Pid);
+/// Until this is dropped, its child is not taken for the program of a killed guard.
+pub struct Spared(Pid);
 
 /// Makes this process inherit the program of a guard that is killed. Call it before the first guard starts.
-pub(super) fn adopt_orphans() -> io::Result<()> {
+///
+/// # Errors
+/// If the system does not allow that.
+pub fn adopt_orphans() -> io::Result<()> {
     if reach::finds_descendants() {
-        spared().extend(guard::children());
+        spared().extend(list());
     }
     reach::adopt_orphans()
 }
 
-pub(super) fn spawn(command: &mut Command) -> io::Result<(Child, Spared)> {
+/// Starts a child that belongs to no program.
+///
+/// # Errors
+/// If it cannot be started.
+pub fn spawn(command: &mut Command) -> io::Result<(Child, Spared)> {
     let mut spared = spared();
     let child = command.spawn()?;
     let id = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
@@ -34,13 +44,21 @@ pub(super) fn spawn(command: &mut Command) -> io::Result<(Child, Spared)> {
 }
 
 /// Does the job of a guard that was killed. `group` is the process group of its program.
-pub(super) async fn stop_orphans(group: Option<Pid>, deadline: Deadline) {
-    let end = deadline.end_of_grace();
+pub(crate) async fn stop_orphans(group: Option<Pid>, deadline: impl Fn() -> Deadline, max_grace: Duration) {
+    let end_of_grace = now().saturating_add(max_grace);
+    let left = || end_of_grace.min(deadline().kill).saturating_sub(now());
     Reach::new(group, &spared()).iter().for_each(Reach::terminate);
-    while now() < end && Reach::new(group, &spared()).iter().any(Reach::is_alive) {
-        sleep(guard::PAUSE.min(end.saturating_sub(now()))).await;
+    while !left().is_zero() && Reach::new(group, &spared()).iter().any(Reach::is_alive) {
+        sleep(PAUSE.min(left())).await;
     }
     Reach::new(group, &spared()).iter().for_each(Reach::kill);
+}
+
+impl Spared {
+    /// The child's process ID.
+    pub fn id(&self) -> Pid {
+        self.0
+    }
 }
 
 impl Drop for Spared {

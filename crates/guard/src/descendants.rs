@@ -6,8 +6,8 @@ use std::{fs, thread};
 
 use rustix::process::{Pid, Signal, WaitOptions, getpgrp, getpid, kill_process, kill_process_group, waitpid};
 
-use super::PAUSE;
-use super::reach::terminate_group;
+use crate::PAUSE;
+use crate::reach::terminate_group;
 
 /// Kills all that this process has started, except for these children and what is below them, and waits until it is dead.
 ///
@@ -22,13 +22,13 @@ pub fn kill_all(spared: &[Pid]) {
 }
 
 /// The descendants of this process that still live, except for these children and what is below them.
-pub(super) fn living(spared: &[Pid]) -> Vec<Pid> {
+pub(crate) fn living(spared: &[Pid]) -> Vec<Pid> {
     let is_reaped = |process| matches!(waitpid(Some(process), WaitOptions::NOHANG), Ok(Some(_)));
     processes().into_iter().filter(|it| is_below(*it, getpid(), spared) && !is_reaped(*it)).collect()
 }
 
 /// Sends SIGTERM to the same processes, once each: a second one could interrupt their cleanup.
-pub(super) fn terminate_all(spared: &[Pid]) {
+pub(crate) fn terminate_all(spared: &[Pid]) {
     let mut signalled = HashSet::new();
     for process in living(spared) {
         match parent_and_group(process) {

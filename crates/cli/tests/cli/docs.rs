@@ -137,12 +137,13 @@ fn has_test(folder: &Path, name: &str) -> bool {
 }
 
 /// The folders of the packages that the documents name.
-const PACKAGES: [&str; 13] = [
+const PACKAGES: [&str; 14] = [
     "",
     "benches/",
     "crates/check/",
     "crates/cli/",
     "crates/host/",
+    "crates/lead/",
     "crates/market/",
     "examples/kv/",
     "examples/kv/simulate/",

@@ -1,0 +1,7 @@
+//! Runs `althing-lead` in real processes, with shell scripts as its programs.
+#![cfg(target_os = "linux")]
+
+mod commands;
+mod group;
+mod stopping;
+mod torture;

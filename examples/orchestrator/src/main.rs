@@ -10,10 +10,10 @@ async fn main() -> anyhow::Result<()> {
     let mut setup = Setup::new("orchestrator", agent.id, agent.folder());
     setup.generation = agent.generation;
     let mut election = Election::join(setup, &agent.peers, Timing::new(agent.lease)?).await?;
-    tokio::select! {
-        result = election.lead(|lease| agent.orchestrate(lease.token())) => result??,
-        signal = told_to_stop() => signal?,
-    }
-    election.confirm_stopped().await?; // The work has no threads, so the successor need not wait.
-    Ok(election.shutdown().await?)
+    let result = tokio::select! {
+        result = election.lead(|lease| agent.orchestrate(lease.token())) => result.unwrap_or_else(|error| Err(error.into())),
+        signal = told_to_stop() => signal.map_err(Into::into),
+    };
+    election.shutdown().await?; // This hands over, also after an error.
+    result
 }

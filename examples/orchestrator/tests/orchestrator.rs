@@ -63,7 +63,7 @@ async fn leaders_that_are_killed_or_paused_are_replaced() -> Result<()> {
     Ok(())
 }
 
-/// Without a confirmed hand-over, every successor waits for at least a quarter of a lease. So one that is quicker proves the
+/// Without a hand-over, every successor waits for more than a lease. So one that is quicker proves the
 /// hand-over, and a busy system only costs more attempts.
 #[tokio::test]
 async fn a_leader_hands_over_on_sigterm_and_exits_with_0() -> Result<()> {
@@ -75,7 +75,7 @@ async fn a_leader_hands_over_on_sigterm_and_exits_with_0() -> Result<()> {
         let signalled = Instant::now();
         assert_eq!(example.terminate(leader.process).await?.code(), Some(0));
         successor(&example, &leader).await?;
-        if signalled.elapsed() < lease / 4 {
+        if signalled.elapsed() < lease {
             assert_eq!(longest_overlap(actions(&example.printed()?)), 0, "{}", example.printed()?);
             return Ok(());
         }

@@ -234,10 +234,17 @@ impl<R: Rules> Leadership<R> {
     /// Answers a leader's heartbeat, and so grants its request.
     fn follow(&mut self, leader: NodeId, term: Term, renewal: Option<Renewal>, out: &mut Outbox<Self>) {
         let heartbeat = Event::Message { from: leader, message: election::Message::Heartbeat { term } };
+        let is_repeat = self.failover.is_some_and(|failover| Some(failover.granted) == renewal)
+            && (self.election.term(), self.election.leader()) == (term, Some(leader));
         if let Some(renewal) = renewal {
             self.note_grant(renewal, out);
         }
-        self.drive(renewal, out, |election, ops| election.step(heartbeat, ops));
+        if is_repeat {
+            // A leader that cannot receive repeats its request until its lease ends. That must not restart the election timer.
+            out.send(leader, Message::Election(election::Message::HeartbeatReply { term }, renewal));
+        } else {
+            self.drive(renewal, out, |election, ops| election.step(heartbeat, ops));
+        }
         self.report_to(leader, out);
     }
 

@@ -14,7 +14,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The head start of each address over the next one, as in Happy Eyeballs (RFC 8305).
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 /// After a cut, the system's own retransmissions become rare, so a new attempt is better than a long wait.
-const RETRY_AFTER: Duration = Duration::from_secs(1);
+pub(super) const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// An address, and the connection to it.
 type Attempt<S> = (String, io::Result<<S as Sockets>::Stream>);

@@ -28,7 +28,7 @@ const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
 pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 /// A dialler reaches a node that is back within this time, apart from round trips.
 #[cfg(feature = "jobs")]
-pub(crate) const RECONNECT_TIME: Duration = Duration::from_secs(1);
+pub(crate) const RECONNECT_TIME: Duration = super::connector::RETRY_AFTER.saturating_add(LONGEST_PAUSE);
 /// The pause after a refusal. Somebody has to change something first.
 pub(super) const REFUSED_PAUSE: Duration = Duration::from_secs(5);
 

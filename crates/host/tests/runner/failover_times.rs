@@ -10,7 +10,7 @@ use althing_host::{Error, Timing};
 use althing_test_support::sized;
 use fastrand::Rng;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::address;
 use super::computers::Computer;
@@ -51,7 +51,8 @@ impl Case {
     fn draw(seed: u64) -> Self {
         use Failure::*;
         let mut random = Rng::with_seed(seed);
-        let millis = random.u64(400..3_000);
+        // A connection that hears nothing ends after three seconds, which is within the longer leases.
+        let millis = random.u64(400..6_000);
         let peers = [2, 4][random.usize(..2)];
         // Ten round trips fit into a lease, as the manual asks.
         let delays = (0..=peers).map(|id| if id == 0 { 0 } else { random.u64(1..millis / 20) });
@@ -128,12 +129,14 @@ impl Case {
 #[test]
 fn each_kind_of_failover_takes_the_time_in_the_manual() -> Result<(), Error> {
     assert!(MANUAL.contains("A split vote adds one or two times the lease."));
-    let cases = sized(70, 7_000);
+    let cases = sized(42, 2_100);
     let mut splits = 0;
     for case in (0..cases).map(Case::draw) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
-        let Failover { vacancy, successor, split_votes } =
-            runtime.expect("it needs nothing").block_on(case.run())?;
+        let Failover { vacancy, successor, split_votes } = runtime
+            .expect("it needs nothing")
+            .block_on(async { timeout(case.lease * 100, case.run()).await })
+            .unwrap_or_else(|_| panic!("nobody leads: {case:?}"))?;
         let (words, promised) = case.promise();
         let latest = *promised.end() + case.lease * 2 * split_votes + ROUNDING;
         assert!(

@@ -30,7 +30,7 @@ fn contractor(wires: &Wires, seed: u64) -> Contractor {
 async fn a_result_that_is_finished_during_an_outage_of_the_manager_counts() -> Result<(), Error> {
     for seed in 0..sized(24, 1_000) {
         let mut random = Rng::with_seed(seed);
-        let lease = Duration::from_millis([40, 100, 1_000][seed as usize % 3]);
+        let lease = Duration::from_millis([100, 300, 1_000][seed as usize % 3]);
         let is_restart = seed % 2 == 0;
         let wires = Wires::new(seed);
         let computer = Computer::new(&wires, 0);

@@ -122,8 +122,8 @@ async fn the_voter_with_another_lease_always_gets_the_error() {
         let voters = [(0, other), (1, usual), (2, usual)].map(|(id, seconds)| {
             let computer = Computer::new(&wires, id.into());
             computer.take_name(id);
-            // The voter with the mistake starts first, and each process exits after its error.
-            let delay = Duration::from_millis(if id == 0 { 0 } else { random.u64(..2_000) });
+            // Each process exits after its error.
+            let delay = Duration::from_millis(random.u64(..2_000));
             tokio::spawn(async move {
                 sleep(delay).await;
                 let timing = Timing::new(SECOND * seconds).expect("it is in range");

@@ -47,7 +47,8 @@ const MACHINES: [Machine; 3] = [
         others: "Disk::apply Leadership::start_failover Leadership::note_grant Leadership::report_to \
                  Leadership::end_silence Leadership::count_vacancy Leadership::skip_wait Leadership::volunteer \
                  Leadership::note_volunteer Leadership::hand_over Leadership::hear_resignation Leadership::stand_in \
-                 Leadership::announce_stop Leadership::end_grace Leadership::help_recover Leadership::recover",
+                 Leadership::announce_stop Leadership::announce_step_down Leadership::end_grace Leadership::help_recover \
+                 Leadership::recover",
     },
     Machine {
         check: "award/methods",

@@ -48,8 +48,9 @@ notices one-waiting-winner-hands-over leases/paths resign/has-waited $lease_rule
     "latest.number > 0 || latest.term.get() == 1 << 40"
 notices hand-overs-alias leases/paths accept-hand-over/granted-nothing-later $lease_rules "granted <= resigned" \
     "granted.get() as u32 <= resigned.get() as u32"
+# The bug takes the nanosecond off directly. With a second division of the lease, the check fails too, but by a timeout.
 notices grace-rounded-down leases/paths "the code panics" src/raft/leadership/message.rs "timing.grace()..=timing.grace()" \
-    "timing.lease() * 3 / 10..=timing.grace()"
+    "timing.grace().saturating_sub(Duration::from_nanos(1))..=timing.grace()"
 
 # The theorem needs the lemma on clocks, and the lemma needs its numbers.
 notices too-much-drift leases/induction '`wait-outlasts-work` is false' models/proof/spec/leases.lisp \

@@ -83,7 +83,7 @@ fn every_step_out_of_every_state_keeps_the_invariant(bounds: &Bounds) {
 fn sample(bounds: &Bounds) -> Vec<World<Published>> {
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let draw = |number: u32| {
-        let mut choices = Choices::given((0..DIGITS).map(|_| random.random()).collect());
+        let mut choices = Choices::given((0..DIGITS).map(|_| random.random::<u16>()).collect());
         let world = World::build(&mut choices, bounds, Published);
         let stands = matches!(world.servers[0].role(), Role::Candidate { .. } | Role::Leader { .. });
         (stands || number.is_multiple_of(10)).then_some(world)

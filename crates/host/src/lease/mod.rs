@@ -75,9 +75,9 @@ impl Lease {
     /// Runs the work while the lease holds. If the lease ends first, drops the work and returns `None`. It also returns `None`
     /// if the lease ends during the work's last step, because the work may have seen that and given up.
     ///
-    /// - Work can stop only at an `await` that yields. One on a channel, socket or timer of tokio yields even if it is ready: each
-    ///   time while the work's steps are slow, and otherwise at least every eighth time. Other ready futures never yield, so
-    ///   ask [`is_valid`](Self::is_valid) in a loop over those.
+    /// - Work can be cancelled only at an `await` that yields. Awaiting a tokio channel, socket or timer yields even if it is
+    ///   ready: every time if the work computes for long in between, and otherwise every eighth time. After thousands of quick
+    ///   `await`s in a row, up to 128 can pass. Other futures may never yield, so check [`is_valid`](Self::is_valid) in a loop over those.
     /// - Tasks, threads and processes that the work has spawned go on, unless dropping it stops them. That includes
     ///   `spawn_blocking`, and each call of `tokio::fs`.
     /// - The lease is not renewed while a panic of the work unwinds, so a destructor may wait for a thread that watches the lease.

@@ -12,15 +12,18 @@ use tokio::task::coop::{has_budget_remaining, poll_proceed};
 const UNLIMITED: u32 = 256;
 /// More than one, because some futures need several ready operations in one poll to make any progress.
 const MAX_ALLOWANCE: u32 = 8;
+/// A future that needs even more would spin for ever. So after this many quick polls in a row, one poll gets the whole budget.
+const POLLS_BEFORE_WHOLE_BUDGET: u32 = 1_000;
 
-/// The share of the task's budget that the next poll gets.
+/// Decides how much of the task's budget each poll gets.
 pub(super) struct Pace {
-    allowance: u32,
+    /// The polls in a row that have used up their allowance quickly.
+    quick_polls: u32,
 }
 
 impl Pace {
     pub(super) fn new() -> Self {
-        Self { allowance: 1 }
+        Self { quick_polls: 0 }
     }
 
     /// Polls the work. The allowance doubles while the work uses all of it quickly, and otherwise returns to one.
@@ -30,7 +33,8 @@ impl Pace {
         context: &mut Context<'_>,
         was_quick: impl FnOnce() -> bool,
     ) -> Poll<T> {
-        let withheld = budget(context).saturating_sub(self.allowance);
+        let allowance = self.allowance();
+        let withheld = budget(context).saturating_sub(allowance);
         // Dropping this restores the budget, also after a panic.
         let restore = (withheld > 0).then(|| poll_proceed(context));
         spend(withheld.saturating_sub(1), context);
@@ -38,10 +42,18 @@ impl Pace {
         let is_used_up = !has_budget_remaining();
         drop(restore);
         if is_used_up {
-            spend(self.allowance, context);
+            spend(allowance, context);
         }
-        self.allowance = if is_used_up && was_quick() { MAX_ALLOWANCE.min(2 * self.allowance) } else { 1 };
+        let goes_on = is_used_up && was_quick() && self.quick_polls < POLLS_BEFORE_WHOLE_BUDGET;
+        self.quick_polls = if goes_on { self.quick_polls + 1 } else { 0 };
         polled
+    }
+
+    fn allowance(&self) -> u32 {
+        if self.quick_polls == POLLS_BEFORE_WHOLE_BUDGET {
+            return UNLIMITED;
+        }
+        MAX_ALLOWANCE.min(2_u32.saturating_pow(self.quick_polls))
     }
 }
 

@@ -72,6 +72,23 @@ async fn work_that_needs_several_ready_operations_in_one_poll_ends() {
     assert_eq!(lease.hold(work).await, Some(()));
 }
 
+/// Without a lease, tokio allows 128 ready operations in one poll.
+#[tokio::test(start_paused = true)]
+async fn work_that_needs_most_of_tokios_budget_in_one_poll_ends() {
+    let (_grant, lease) = Lease::new(1, SECOND, Clock::Runtime(Instant::now()));
+    let permits = Semaphore::new(1);
+    for operations in [9, 120] {
+        let mut polls = 0;
+        let work = poll_fn(|context| {
+            polls += 1;
+            assert!(polls < 10_000, "{operations} operations never fit into a poll");
+            let is_ready = (0..operations).all(|_| pin!(permits.acquire()).poll(context).is_ready());
+            if is_ready { Poll::Ready(()) } else { Poll::Pending }
+        });
+        assert_eq!(lease.hold(work).await, Some(()));
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn work_that_waits_takes_nothing_from_its_task() {
     let (_grant, lease) = Lease::new(1, SECOND, Clock::Runtime(Instant::now()));

@@ -16,7 +16,7 @@ pub use crate::descendants::children as list;
 /// The children that belong to no program: guards, git, and those of a shell that has replaced itself with this process.
 static SPARED: Mutex<Vec<Pid>> = Mutex::new(Vec::new());
 
-/// Until this is dropped, its child is not taken for the program of a killed guard.
+/// Until this is dropped, its child is not mistaken for an orphan and killed.
 pub struct Spared(Pid);
 
 /// Makes this process inherit the program of a guard that is killed. Call it before the first guard starts.

@@ -40,15 +40,15 @@ struct Guard {
     code: Option<i32>,
 }
 
-/// Runs a program with its arguments, and returns once everything that it has started is dead. SIGKILL comes at most `max_grace`
-/// after SIGTERM.
+/// Runs a program, and returns when the program and all its descendants have exited. SIGKILL follows SIGTERM after at most
+/// `max_grace`.
 ///
 /// # Errors
 /// If there is no owner to talk to.
 pub fn run(program: &[impl AsRef<OsStr>], max_grace: Duration) -> io::Result<()> {
     let mut owner = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     let (input, deadlines) = listen(owner.try_clone()?)?;
-    // The program must not begin before it is known until when it may run.
+    // The program must not start before it has a deadline.
     let Ok(deadline) = deadlines.recv() else { return Ok(()) };
     let mut guard = Guard { deadline, deadlines, program: None, code: None };
     let end = match (now() < deadline.terminate).then(|| guard.start(program, input)) {
@@ -96,7 +96,7 @@ impl Guard {
         Ok(id)
     }
 
-    /// Waits for the end of the program, of its time, or of the owner. Returns the exit code in the first case.
+    /// Waits until the program exits, its deadline passes, or the owner disconnects. Returns the exit code, if there is one.
     fn watch(&mut self) -> Option<i32> {
         while now() < self.deadline.terminate && self.code.is_none() {
             let message =
@@ -137,7 +137,7 @@ impl Guard {
         }
     }
 
-    /// Collects the children that have ended, and returns whether any may be left. A stream of them must not delay SIGKILL.
+    /// Reaps exited children, and returns whether any may be left. It stops at the deadline, so that it cannot delay SIGKILL.
     fn reap(&mut self) -> bool {
         loop {
             let (child, status) = match wait(WaitOptions::NOHANG) {

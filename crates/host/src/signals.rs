@@ -1,4 +1,4 @@
-//! Counts Ctrl-C and SIGTERM, so that none is lost while nobody waits for it.
+//! Handles SIGINT and SIGTERM. A signal that arrives between two calls of `told_to_stop` is kept for the next one.
 
 use std::io;
 use std::sync::{Mutex, OnceLock};

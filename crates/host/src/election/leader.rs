@@ -29,7 +29,8 @@ pub struct Status {
     pub leader: Option<Leader>,
 }
 
-/// A voter that takes part has run recently. If it stands still, as on a disk that hangs, its leader is outdated after this time.
+/// Each turn of a voter's event loop moves `fresh_until`. If the loop blocks, for example on the disk, `status` stops
+/// reporting a leader at that time.
 #[derive(Clone, Debug)]
 pub(super) struct Activity {
     pub(super) clock: Clock,

@@ -20,8 +20,8 @@ use crate::{Error, Timing};
 const SLOW_ELECTION: u32 = 10;
 /// Version 1 has no messages for a fast failover or a replacement.
 const FIRST_VERSION_WITH_FAILOVER: u16 = 2;
-/// A voter that has met other settings goes on greeting for this long before it reports them. Its process will probably exit
-/// then, and the peer may be the one with the mistake.
+/// After a mismatch of settings, a voter keeps sending `Hello` for this long before it returns the error. Its process usually
+/// exits then, and the misconfigured peer needs a `Hello` to get the error too.
 const PARTING: Duration = Duration::from_millis(300);
 const PARTING_GREETINGS: u32 = 10;
 

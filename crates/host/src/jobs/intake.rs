@@ -28,7 +28,7 @@ impl Intake {
         }
     }
 
-    /// Otherwise, further submissions stay in their queue.
+    /// Whether this turn has room for another submission.
     pub(super) fn takes_tasks(&self) -> bool {
         self.task_bytes < BYTES_PER_TURN
     }
@@ -54,7 +54,7 @@ impl Intake {
         Some((from, message))
     }
 
-    /// Removes the waiting messages of a contractor whose connection has ended. They count only before that news.
+    /// Removes the waiting messages of a contractor whose connection has ended. The machine ignores them after `Disconnected`.
     pub(super) fn take_all_from(&mut self, node: NodeId) -> Vec<Message> {
         let (theirs, others) = self.waiting.drain(..).partition(|(from, _)| *from == node);
         self.waiting = others;

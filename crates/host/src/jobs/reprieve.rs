@@ -10,12 +10,12 @@ use althing::contract_net::manager;
 
 use crate::network::RECONNECT_TIME;
 
-/// A timer that is handled this much too late shows that the manager has stood still.
+/// A timer that is handled this much too late shows that the manager was paused or blocked.
 const STALL: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(super) struct Reprieve {
-    /// When the manager has started, or has last gone on after a stall.
+    /// When the manager has started, or last resumed after a stall.
     resumed: Option<Duration>,
     /// The latest time to which a timer was moved.
     end: Duration,

@@ -13,8 +13,7 @@ pub struct Retry {
 
 impl Retry {
     /// The job is offered again after this delay, plus 0.3 leases: a quarter for the work's threads to stop, and a margin.
-    /// The contractor takes
-    /// other jobs in the meantime, and logs the reason. A delay of over a year counts as a year.
+    /// The contractor takes other jobs in the meantime, and logs the reason. A delay of over a year counts as a year.
     ///
     /// The manager keeps the delay only in memory. If it restarts, or the contractor's report is lost, the job may be offered sooner.
     pub fn after(delay: Duration, reason: impl Display) -> Self {

@@ -402,7 +402,7 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     }
 }
 
-/// Reads a node's certificate. A node that others only call can do with one that is only for listening.
+/// Reads a node's certificate. A node that only accepts connections does not need `clientAuth`.
 fn identify(tls: &Tls, id: NodeId, must_dial: bool) -> Result<Arc<Identity>, Error> {
     let mut identity = tls.load(Some(id))?;
     match identity.cannot_dial.take() {

@@ -104,7 +104,7 @@ impl Auctions {
         }
     }
 
-    /// Whether every contractor has passed on this job while it was idle.
+    /// Whether every contractor has declined this job at a load of zero.
     pub(super) fn is_unwanted(&self, job: &Job) -> bool {
         self.members().next().is_some() && self.members().all(|(node, _)| job.has_pass(node, 0))
     }

@@ -1,4 +1,4 @@
-//! Judges the awards and the offers of a step by the rules of "Who wins".
+//! Checks each step's awards and offers against the section "Who wins" in the docs of `contract_net::jobs`.
 
 use std::collections::BTreeSet;
 

@@ -24,7 +24,7 @@ pub(super) struct Job {
     pub(super) task: &'static str,
     /// Who has passed on it, and at which load.
     pub(super) passes: BTreeMap<NodeId, u32>,
-    /// The manager may have forgotten some of these passes, as it does when an older job returns.
+    /// Whether the manager may have dropped some of these passes. It does that when an older job is requeued.
     pub(super) are_passes_doubtful: bool,
     /// The number of its offers in sessions, once one was seen.
     pub(super) number: Option<u64>,

@@ -232,7 +232,7 @@ impl<R: Rules> JobManager<R> {
         }
         let has_worker = self.workers.of(key).is_some();
         if self.market.register(key, self.lot(key)) && self.lost_attempts(key) > 0 {
-            // The disk does not say how an attempt was lost before the restart.
+            // The journal does not record why an attempt failed, so assume that the job killed its contractor.
             self.market.suspect(key);
         }
         if self.rules().may_offer(has_worker) {

@@ -163,7 +163,7 @@ impl Market {
         self.agenda.refills_all = true;
     }
 
-    /// Whether every contractor has passed on this job while it was idle.
+    /// Whether every contractor has declined this job at a load of zero.
     fn is_unwanted(&self, place: Place) -> bool {
         let mut members = self.bidders.values().filter(|bidder| bidder.capacity > 0).peekable();
         self.backlog.waiting.contains_key(&place)
@@ -210,7 +210,7 @@ impl Market {
         self.bidders.remove(&node);
     }
 
-    /// Notes that an award is no longer in force, and the contractor's load without it.
+    /// Records the end of an award. `load` is the contractor's remaining load.
     pub(super) fn end_award(&mut self, node: NodeId, attempt: TaskId, load: u32) {
         self.risks.end(node, attempt);
         if let Some(bidder) = self.bidders.get_mut(&node).filter(|bidder| bidder.has_conflicts) {

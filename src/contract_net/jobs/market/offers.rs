@@ -18,7 +18,7 @@ const FAN_OUT: usize = 4;
 /// A window has this weight for each job that the contractor can hold. An offer weighs 1, and 1 more for each full KiB of its task.
 const WINDOW_PER_JOB: u32 = 32;
 const MAX_WINDOW: u32 = 512;
-/// Each change of load outdates the bids of a contractor that bids by load, so it makes only this many ahead.
+/// The window of a contractor whose bids depend on its load. It is small, because each award makes the other bids stale.
 const WINDOW_BY_LOAD: u32 = 16;
 
 impl Job {

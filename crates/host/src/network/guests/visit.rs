@@ -31,7 +31,7 @@ pub(crate) struct Visitor {
     host: Peer,
     hello: Hello,
     identity: Option<Arc<Identity>>,
-    /// For the pauses between dials. All guests have the same greeting, so that cannot keep them apart.
+    /// Seeds the jitter of the reconnect backoff. Guests have no node id that could do that.
     seed: u64,
 }
 

@@ -15,7 +15,7 @@
 //! | [`tokens`] | who may come in |
 //! | `serve`, `policy`, `award_rule`, `connections` | the command `serve` |
 //! | [`commands`] | the other commands. Those for operators come from [`althing_host::operator`] |
-//! | `guard` | kills programs in time, for the command `work` |
+//! | `guard`, `detach` | start programs for the command `work`: with a deadline, or without a terminal |
 #![forbid(unsafe_code)]
 
 mod award_rule;
@@ -23,6 +23,8 @@ mod backend;
 pub mod client;
 pub mod commands;
 mod connections;
+#[cfg(unix)]
+mod detach;
 mod feed;
 #[cfg(unix)]
 pub mod guard;
@@ -101,6 +103,9 @@ enum Command {
     #[cfg(unix)]
     #[command(hide = true)]
     Guard(guard::Guard),
+    #[cfg(unix)]
+    #[command(hide = true)]
+    Detach(detach::Detach),
     /// Show where a run's time went, and what to expect with more or fewer agents
     Report(commands::Measure),
     /// Watch a scripted team work on a temporary server, and see its report. Needs no API key
@@ -143,6 +148,8 @@ impl Arguments {
             ),
             #[cfg(unix)]
             Command::Guard(guard) => guard.run()?,
+            #[cfg(unix)]
+            Command::Detach(detach) => detach.run()?,
             Command::Report(report) => report.run().await?,
             Command::Demo(demo) => return demo.run().await,
             Command::Token(token) => token.run()?,

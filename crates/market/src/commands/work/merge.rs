@@ -44,9 +44,13 @@ pub(super) struct Integration {
 }
 
 impl Integration {
-    pub(super) async fn new(repository: Repository, commands: Commands) -> Result<Self> {
+    pub(super) async fn new(repository: Repository, commands: Commands, link: &Link) -> Result<Self> {
         commands.validate().await?;
-        repository.try_signing().await?;
+        // A dialog for a passphrase can stay open for any length of time.
+        tokio::select! {
+            () = link.stopped() => {}
+            tried = repository.try_signing() => tried?,
+        }
         let setup_tries = Cell::new((MAX_FIRST_SETUP_FAILURES, None));
         Ok(Self { repository, commands, is_failing: Cell::default(), setup_tries })
     }

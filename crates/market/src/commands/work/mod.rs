@@ -180,8 +180,8 @@ impl Work {
         let mut integration = None;
         if worktree {
             let commands = Commands { setup: self.setup, check, time_limit: self.check_time_limit };
-            let Integration { repository, .. } =
-                integration.insert(Integration::new(Repository::open(&branch).await?, commands).await?);
+            let Integration { repository, .. } = integration
+                .insert(Integration::new(Repository::open(&branch).await?, commands, &link).await?);
             repository.advise().await;
             tokio::select! {
                 biased;

@@ -176,9 +176,10 @@ impl Holding {
             "--name is missing: use the name under which you got the task"
         );
         let holder = Holder { task, token, agent: name.clone() };
-        let integration =
-            Integration::new(Repository::open(&branch).await?, Commands { setup, check, time_limit }).await?;
-        Ok((Link { client, name, stopping: stop.subscribe() }, holder, integration))
+        let link = Link { client, name, stopping: stop.subscribe() };
+        let commands = Commands { setup, check, time_limit };
+        let integration = Integration::new(Repository::open(&branch).await?, commands, &link).await?;
+        Ok((link, holder, integration))
     }
 }
 

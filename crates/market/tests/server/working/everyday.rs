@@ -138,6 +138,28 @@ fn commits_name_the_agent_carry_its_summary_and_are_signed() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_key_cannot_ask_for_its_passphrase_on_the_terminal() {
+    let repository = Repository::start(&[]);
+    repository.bench.post(&json!({ "title": "a" }));
+    repository.sh(r#"printf '#!/bin/sh\nread passphrase </dev/tty' >../gpg; chmod +x ../gpg
+        git config commit.gpgSign true; git config gpg.program "$SHARED/gpg"
+        timeout 60 script -qec '"$MARKET" work --worktree --until-idle -- touch new' /dev/null"#);
+    assert_eq!(repository.files(), ".gitignore new");
+}
+
+#[test]
+fn ctrl_c_ends_the_wait_for_a_signature() {
+    let repository = Repository::start(&[]);
+    repository.sh(r#"printf '#!/bin/sh\ntouch "$SHARED/asking"; sleep 600' >../gpg; chmod +x ../gpg
+        git config commit.gpgSign true; git config gpg.program "$SHARED/gpg""#);
+    let work = spawn(&mut repository.command(&[], WRITE));
+    repository.bench.await_mark("asking");
+    repository.sh(&format!("kill -INT {}", work.0.id()));
+    assert_eq!(finish(work), Some(0));
+}
+
+#[test]
 fn the_data_folder_ignores_itself() {
     let repository = Repository::start(&[]);
     let folder = repository.bench.server.folder.path().display();

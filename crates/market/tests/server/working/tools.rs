@@ -40,6 +40,17 @@ fn settings_mean_the_same_as_in_the_users_checkout() {
     assert!(repository.git(&["log", "-1", "--encoding=UTF-8", "althing", "--"]).contains('\u{df}'));
 }
 
+#[test]
+fn a_linked_global_configuration_keeps_its_relative_include() {
+    let repository = Repository::start(&[]);
+    repository.sh(r#"mkdir ../dotfiles; printf '[include]\npath = identity\n' >../dotfiles/config
+        ln -s dotfiles/config ../config; printf '[alias]\nmine = version\n' >../identity"#);
+    repository.bench.post(&json!({ "title": "a", "attempts": 1 }));
+    let mut work = repository.command(&["--until-idle"], "git mine");
+    work.env("GIT_CONFIG_GLOBAL", repository.bench.path("config")).output().expect("it runs");
+    assert_eq!(repository.bench.task(1)["state"], "done");
+}
+
 /// `pre-commit install` refuses to run if `core.hooksPath` is set, and git-lfs needs an absolute path to the objects.
 #[test]
 fn tools_find_the_hooks_and_the_objects() {

@@ -39,10 +39,15 @@ impl Repository {
         self.checkout.path.as_deref()
     }
 
+    /// That folder and git for it, unless the user has removed it.
+    pub(super) fn users_git(&self) -> Option<(&Path, Git)> {
+        let top = self.checkout().filter(|top| top.join(".git").exists())?;
+        Some((top, self.git.at(top.join(".git"), top)))
+    }
+
     /// Warns of uncommitted files and of hooks. This is only advice, so errors don't stop the work.
     pub(crate) async fn advise(&self) {
-        let Some(top) = self.checkout() else { return };
-        let git = self.git.at(top.join(".git"), top);
+        let Some((top, git)) = self.users_git() else { return };
         let status =
             git.list(&["status", "--porcelain", "-z", "--no-renames", "-unormal"]).await.unwrap_or_default();
         let files =
@@ -69,8 +74,7 @@ impl Repository {
         if let Some(commit) = self.git.resolve(&name).await? {
             return Ok(Some(Head { name, commit }));
         }
-        let Some(top) = self.checkout().filter(|top| top.join(".git").exists()) else { return Ok(None) };
-        let git = self.git.at(top.join(".git"), top);
+        let Some((_, git)) = self.users_git() else { return Ok(None) };
         let name = git.query(&["symbolic-ref", "--quiet", "HEAD"]).await?;
         let commit = git.resolve("HEAD").await?;
         Ok(commit.map(|commit| Head { name: name.unwrap_or_else(|| commit.clone()), commit }))

@@ -13,6 +13,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 use tokio::time::sleep;
 
+use crate::detach;
+
 /// These variables would point git at the user's checkout. Git sets them for its hooks, for example.
 const LOCATIONS: [&str; 8] = [
     "GIT_DIR",
@@ -54,6 +56,7 @@ pub(super) struct Git {
     /// Variables for the author and the committer, if the user has configured none.
     identity: Vec<(String, &'static str)>,
     variables: Vec<(&'static str, OsString)>,
+    is_detached: bool,
 }
 
 /// A git process. If its caller stops waiting, it gets SIGTERM, on which git removes its lock files.
@@ -77,7 +80,7 @@ impl Git {
 
     /// Git for a worktree. It names both directories: an agent may have removed or replaced the file `.git`.
     pub(super) fn at(&self, directory: PathBuf, tree: &Path) -> Self {
-        Self { directory, tree: Some(tree.into()), identity: self.identity.clone(), variables: Vec::new() }
+        Self { directory, tree: Some(tree.into()), identity: self.identity.clone(), ..Self::default() }
     }
 
     /// Adds an environment variable.
@@ -85,6 +88,11 @@ impl Git {
         let mut git = self.clone();
         git.variables.push((name, value.into()));
         git
+    }
+
+    /// Git without a terminal. In the background of one, a prompt for a passphrase would stop it for ever.
+    pub(super) fn detached(&self) -> Self {
+        Self { is_detached: true, ..self.clone() }
     }
 
     /// Gives a process an environment in which git works on the worktree around it, and can commit.
@@ -169,7 +177,11 @@ impl Git {
     }
 
     pub(super) async fn execute(&self, arguments: &[&str], paths: &[&Path], input: &[u8]) -> Result<Output> {
-        let mut command = Command::new("git");
+        // In a process group of its own, it doesn't get the Ctrl-C that is meant for this process.
+        let mut command = if self.is_detached { detach::command("git")? } else { Command::new("git") };
+        if !self.is_detached {
+            command.process_group(0);
+        }
         if !self.directory.as_os_str().is_empty() {
             self.isolate(&mut command);
             command
@@ -184,8 +196,7 @@ impl Git {
         command.args(paths.first().map(|_| "--")).args(paths);
         // Otherwise, `git status` would write to the user's index.
         command.env("GIT_OPTIONAL_LOCKS", "0").envs(self.variables.iter().cloned());
-        // In a process group of its own, it doesn't get the Ctrl-C that is meant for this process.
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let (mut child, spared) = children::spawn(&mut command).context("cannot start git")?;
         let mut running = Running(Some(spared));
         let mut stdin = child.stdin.take().context("git has no input")?;

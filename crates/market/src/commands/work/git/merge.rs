@@ -133,7 +133,8 @@ impl Repository {
         let create = async |signature| {
             let mut arguments = vec!["commit-tree", signature, tree];
             arguments.extend(parents.iter().flat_map(|parent| ["-p", parent]));
-            anyhow::Ok(text(&self.git.pipe(&arguments, format!("{message}\n").as_bytes()).await?))
+            let git = if signature == "-S" { self.git.detached() } else { self.git.clone() };
+            anyhow::Ok(text(&git.pipe(&arguments, format!("{message}\n").as_bytes()).await?))
         };
         if self.signing.get() == Signing::Off {
             return create("--no-gpg-sign").await;

@@ -2,7 +2,7 @@
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, symlink};
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
 use std::{env, io};
 
 use anyhow::Result;
@@ -37,9 +37,7 @@ impl Repository {
     }
 
     async fn resolved_settings(&self, directory: &Path) -> Result<String> {
-        let top = self.checkout().filter(|top| top.join(".git").exists());
-        let git = top.map_or_else(|| self.git.clone(), |top| self.git.at(top.join(".git"), top));
-        let top = top.unwrap_or(&self.git.directory);
+        let (top, git) = self.users_git().unwrap_or_else(|| (&self.git.directory, self.git.clone()));
         let settings = git.query(&["config", "-z", "--get-regexp", RESOLVED]).await?.unwrap_or_default();
         let mut settings: Vec<_> = settings.split('\0').filter_map(|it| it.split_once('\n')).collect();
         // Our own command line comes last, and disables the hooks.
@@ -92,7 +90,8 @@ pub(super) fn global_config() -> String {
         None => [folder.map(|it| it.join("git/config")), home(".gitconfig")],
         file => [file, None],
     };
-    let files = files.into_iter().filter_map(|file| fs::canonicalize(file?).ok());
+    // Links stay unresolved: git looks for a relative include next to the link.
+    let files = files.into_iter().filter_map(|file| path::absolute(file?).ok());
     files.map(|file| format!("[include]\npath = {}\n", quoted(&file))).collect()
 }
 

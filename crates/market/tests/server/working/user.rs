@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::repository::Repository;
 use super::worktrees::WRITE;
-use super::{assert_contains, assert_fails, finish, spawn};
+use super::{assert_contains, finish, spawn};
 
 impl Repository {
     /// Runs the user's script while an agent has written its file and is still at work.
@@ -48,8 +48,8 @@ fn the_branch_takes_the_users_commits_only_with_accepted_work() {
         ("Task 2: a, .gitignore".into(), ".gitignore file-2".into())
     );
     let kept = failed["note"].as_str().and_then(|note| note.rsplit(' ').next()).expect("it names a ref");
-    let (attempt, _) = repository.attempt(&[], &format!("git merge --no-edit {kept}"));
-    assert_contains(&attempt["note"], "which the user has removed");
+    let (_, log) = repository.attempt(&[], &format!("git merge --no-edit {kept}"));
+    assert_contains(&log, "once had, and lacks now");
 }
 
 #[test]
@@ -64,29 +64,50 @@ fn tasks_that_changed_nothing_dont_hold_a_removed_commit() {
 }
 
 #[test]
-fn work_stops_if_accepted_work_builds_on_a_removed_commit_and_its_advice_works() {
+fn work_warns_if_accepted_work_builds_on_a_removed_commit_and_the_manuals_advice_works() {
     let repository = Repository::start(&[]);
     repository.do_one_task();
     repository.sh("git merge althing");
     repository.commit("mistake", "");
     repository.do_one_task();
     let mistake = repository.git(&["rev-parse", "--short=12", "HEAD"]);
-    for harmless in [
-        "git commit --amend -m reworded".into(),
-        format!("git reset --hard HEAD~; git branch kept {mistake}"),
-    ] {
-        repository.sh(&harmless);
+    for removal in ["git commit --amend -m reworded", "git reset --hard HEAD~"] {
+        repository.sh(removal);
         let (_, log) = repository.attempt(&[], ":");
-        assert_contains(&log, &format!("once had, and lacks now: {:.7} mistake", mistake));
+        assert_contains(&log, &format!("once had, and lacks now: {mistake:.7} mistake"));
     }
-    repository.sh("git branch -D kept");
     let advice = "git cherry-pick -m 1 --keep-redundant-commits \
         $(git rev-list --reverse --topo-order --merges --grep=Althing-Task: HEAD..althing)";
-    assert_fails(&mut repository.command(&[], WRITE), advice);
     repository.sh("git reset --hard HEAD~");
     assert_eq!(repository.sh(&format!("{advice} >&2; git ls-files")), ".gitignore\nfile-1\nfile-2");
-    let (attempt, _) = repository.attempt(&["--branch", "second"], "test -e file-1 && test ! -e mistake");
+    repository.sh("git branch -D althing");
+    let (attempt, _) = repository.attempt(&[], "test -e file-1 && test ! -e mistake");
     assert_eq!(attempt["outcome"], "done");
+}
+
+#[test]
+fn amending_a_commit_stops_no_agent() {
+    let repository = Repository::start(&[]);
+    repository.commit("draft", "1");
+    repository.do_one_task();
+    repository.interrupt("echo 2 >draft; git commit -a --amend -m final");
+    assert_eq!(repository.merged(), [1, 2]);
+}
+
+#[test]
+fn after_a_squash_with_a_fix_work_goes_on_and_a_deleted_branch_starts_afresh() {
+    let repository = Repository::start(&[]);
+    repository.git(&["switch", "-c", "feature"]);
+    repository.commit("draft", "1");
+    repository.do_one_task();
+    repository.sh("git merge althing; echo fixed | tee draft >file-1; git commit -am review
+        git switch main; git merge --squash feature; git commit -m squash; git branch -D feature");
+    assert_contains(&repository.attempt(&[], WRITE).1, "or delete that branch to start afresh");
+    repository.sh("git branch -D althing");
+    assert_contains(&repository.attempt(&[], WRITE).1, "starts afresh");
+    let (_, log) = repository.attempt(&[], WRITE);
+    assert!(!log.to_string().contains("WARN"), "{log}");
+    assert_eq!(repository.subjects(), "Task 4: a, Task 3: a, squash, .gitignore");
 }
 
 #[test]
@@ -113,7 +134,7 @@ fn a_squash_that_the_user_undoes_stays_on_the_branch() {
     repository.sh("git merge --squash althing; git commit -m squash");
     repository.attempt(&[], ":");
     repository.sh("git reset --hard HEAD~");
-    assert_fails(&mut repository.command(&[], WRITE), "would bring them back");
+    assert_contains(&repository.attempt(&[], ":").1, "once had, and lacks now");
     assert_eq!(repository.files(), ".gitignore file-1");
 }
 

@@ -114,13 +114,17 @@ fn a_users_conflicting_commit_stops_the_worker_and_uses_no_attempt() {
 }
 
 #[test]
-fn a_deleted_branch_comes_back_even_after_garbage_collection() {
+fn the_work_on_a_deleted_branch_is_set_aside_even_after_garbage_collection() {
     let repository = Repository::start(&[]);
     repository.do_one_task();
+    let kept = format!("refs/althing/deleted/althing/{:.12}", repository.git(&["rev-parse", "althing"]));
     repository.git(&["branch", "-D", "althing"]);
     repository.git(&["gc", "--quiet", "--prune=now"]);
+    assert_contains(&repository.attempt(&[], WRITE).1, &kept);
+    assert_eq!(repository.merged(), [2]);
+    repository.git(&["branch", "-f", "althing", &kept]);
     repository.do_one_task();
-    assert_eq!(repository.merged(), [1, 2]);
+    assert_eq!(repository.files(), ".gitignore file-1 file-2 file-3");
 }
 
 #[test]

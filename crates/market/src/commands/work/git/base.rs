@@ -2,11 +2,9 @@
 //!
 //! The user's next merge brings in every commit of the branch. So the branch takes the user's commits only together
 //! with accepted work, and a ref remembers the latest one. If the user later removes such a commit, the branch starts again
-//! without it, unless accepted work builds on it.
+//! without it. If accepted work builds on it, the user gets a warning.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use anyhow::{Result, ensure};
+use anyhow::Result;
 
 use super::branch::{Replacement, Tip};
 use super::checkout::Head;
@@ -22,22 +20,13 @@ pub(crate) struct Base {
     is_users: bool,
 }
 
-/// The commits of the branch that the user lacks.
-struct Ahead {
-    /// Each commit, and its parents.
-    parents: BTreeMap<String, Vec<String>>,
-    accepted: BTreeSet<String>,
-    /// Whether these commits include accepted work, merged or squashed.
-    has_work: bool,
-}
-
 impl Repository {
     /// The commit at which an attempt starts.
     pub(crate) async fn latest(&self, link: &Link) -> Result<String> {
         Ok(self.base(&self.update(link).await?).await?.commit)
     }
 
-    /// A commit with all accepted work. Fails if more work would bring back changes that the user has removed.
+    /// A commit with all accepted work.
     pub(crate) async fn base(&self, tip: &Tip) -> Result<Base> {
         let commit = self.combine(tip).await?;
         let Some(head) = self.users_head().await?.filter(|head| head.name != self.branch_ref()) else {
@@ -58,7 +47,7 @@ impl Repository {
             let branch = &self.branch;
             let text = format!(
                 "your HEAD ({users:.12}) has commits that `{branch}` lacks, so agents work without them. Merge them into \
-                 `{branch}`, or choose a new --branch"
+                 `{branch}`, or delete that branch to start afresh"
             );
             self.warn_once("HEAD", text);
         }
@@ -90,11 +79,11 @@ impl Repository {
         if former.is_empty() && fork == Some(users) && !is_replaced {
             return Ok(false);
         }
-        let ahead = self.ahead(users, commit).await?;
-        if is_ours && !ahead.has_work && (is_replaced || former.iter().any(|it| it == commit)) {
+        let was_users = is_replaced || former.iter().any(|known| known == commit);
+        if is_ours && was_users && !self.has_work(commit, users).await? {
             self.replace(commit, users, Replacement::Reset).await?;
             if !self.rewind(tip, fork.unwrap_or(users)).await? {
-                self.warn_removed(&ahead.users_commits(&[commit.into()]), true).await?;
+                self.warn_removed(&[commit.into()], users, true).await?;
             }
             return Ok(true);
         }
@@ -105,14 +94,7 @@ impl Repository {
             self.replace(commit, &squash, Replacement::Squash).await?;
             is_replaced = true;
         }
-        let removed = ahead.users_commits(&former);
-        // The user may have created a branch in order to move commits there.
-        if is_ours && !is_replaced {
-            self.refuse_removed(&removed, users).await?;
-        }
-        // If the user has only undone a merge of the branch, the warning names that.
-        former.retain(|it| !is_replaced && ahead.parents.contains_key(it));
-        self.warn_removed(if removed.is_empty() { &former } else { &removed }, is_replaced).await?;
+        self.warn_removed(&former, users, is_replaced).await?;
         Ok(is_replaced)
     }
 
@@ -128,91 +110,39 @@ impl Repository {
         {
             self.keep(&self.followed_ref(), taken.insert(fork.into())).await?;
         }
-        let mut former: Vec<_> = self.fork_point(head, commit).await.into_iter().chain(taken).collect();
+        // This searches the reflog of the user's branch, and fails for a detached head.
+        let fork_point = self.git.run(&["merge-base", "--fork-point", &head.name, commit]).await;
+        let mut former: Vec<_> = fork_point.into_iter().chain(taken).collect();
         former.dedup();
         Ok(former)
     }
 
-    /// The latest ancestor of `commit` in the reflog of the user's branch.
-    pub(super) async fn fork_point(&self, head: &Head, commit: &str) -> Option<String> {
-        // This also fails for a detached head.
-        self.git.run(&["merge-base", "--fork-point", &head.name, commit]).await.ok()
-    }
-
-    /// Whether a commit is on none of the user's branches.
-    pub(super) async fn is_abandoned(&self, commit: &str) -> Result<bool> {
-        let branches = self
-            .git
-            .run(&["for-each-ref", "--format=%(refname)", "--contains", commit, "refs/heads"])
-            .await?;
-        Ok(branches.lines().all(|name| name == self.branch_ref()))
-    }
-
-    async fn ahead(&self, users: &str, commit: &str) -> Result<Ahead> {
+    /// Whether the commits that the user lacks include accepted work, merged or squashed.
+    async fn has_work(&self, commit: &str, users: &str) -> Result<bool> {
         let range = format!("{users}..{commit}");
-        let graph = self.git.run(&["rev-list", "--parents", &range]).await?;
-        let accepted = self.git.run(&["rev-list", "--merges", ACCEPTED, &range]).await?;
-        let node = |line: &str| {
-            let mut commits = line.split(' ').map(String::from);
-            Some((commits.next()?, commits.collect()))
-        };
-        let parents: BTreeMap<_, _> = graph.lines().filter_map(node).collect();
-        let has_work =
-            !accepted.is_empty() || self.squashes().await?.iter().any(|it| parents.contains_key(it));
-        Ok(Ahead { parents, accepted: accepted.lines().map(String::from).collect(), has_work })
+        let commits = self.git.run(&["rev-list", &range]).await?;
+        Ok(self.squashes().await?.iter().any(|squash| commits.contains(squash))
+            || !self.git.run(&["rev-list", "-1", "--merges", ACCEPTED, &range]).await?.is_empty())
     }
 
-    /// Commits that are on another branch, or that were only reworded or rebased, are no reason to stop.
-    async fn refuse_removed(&self, removed: &[String], users: &str) -> Result<()> {
-        let Some(latest) = removed.first() else { return Ok(()) };
-        let branch = &self.branch;
-        ensure!(
-            !self.is_abandoned(latest).await? || self.find_changes(latest, users).await?.is_some(),
-            "accepted work builds on commits that you have removed from your branch, so `git merge {branch}` would bring \
-             them back: {}. Either merge `{branch}` and revert them, or go on with a new --branch. To take the merged \
-             tasks without these commits, run `git cherry-pick -m 1 --keep-redundant-commits $(git rev-list --reverse \
-             --topo-order --merges --grep=Althing-Task: HEAD..{branch})`",
-            self.describe(removed).await?
-        );
-        Ok(())
-    }
-
-    async fn warn_removed(&self, removed: &[String], is_replaced: bool) -> Result<()> {
+    /// Names the `former` commits of the user, and their ancestors, that the user lacks now.
+    async fn warn_removed(&self, former: &[String], users: &str, is_replaced: bool) -> Result<()> {
+        let former = former.iter().map(String::as_str);
+        let arguments: Vec<_> =
+            ["rev-list", "--oneline"].into_iter().chain(former).chain(["--not", users]).collect();
+        let removed = listed(self.git.run(&arguments).await?.lines());
         if !removed.is_empty() {
+            let when = if is_replaced { "until a task merges a change, " } else { "" };
             let text = format!(
-                "{}`git merge {}` would bring commits that your HEAD once had, and lacks now: {}",
-                if is_replaced { "until a task merges a change, " } else { "" },
-                self.branch,
-                self.describe(removed).await?
+                "{when}`git merge {}` would bring commits that your HEAD once had, and lacks now: {removed}",
+                self.branch
             );
             self.warn_once("removed", text);
         }
         Ok(())
     }
 
-    async fn describe(&self, commits: &[String]) -> Result<String> {
-        let arguments = ["rev-list", "--no-walk=unsorted", "--oneline", "--stdin"];
-        let lines = self.git.pipe(&arguments, (commits.join("\n") + "\n").as_bytes()).await?;
-        Ok(listed(String::from_utf8_lossy(&lines).lines()))
-    }
-
     fn followed_ref(&self) -> String {
         format!("refs/althing/followed/{}", self.branch)
-    }
-}
-
-impl Ahead {
-    /// The user's own commits among these and their ancestors, each before its parents. Merges change nothing themselves.
-    fn users_commits(&self, former: &[String]) -> Vec<String> {
-        let mut found = Vec::new();
-        let mut seen = BTreeSet::new();
-        let mut pending: Vec<_> = former.iter().collect();
-        while let Some(commit) = pending.pop() {
-            let Some(parents) = self.parents.get(commit).filter(|_| seen.insert(commit)) else { continue };
-            // The second parent of an accepted merge is an agent's work.
-            pending.extend(parents.iter().take(if self.accepted.contains(commit) { 1 } else { usize::MAX }));
-            found.extend((parents.len() < 2).then(|| commit.clone()));
-        }
-        found
     }
 }

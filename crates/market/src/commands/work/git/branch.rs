@@ -50,6 +50,7 @@ impl Repository {
             &name,
             &self.head_ref(),
             &self.accepted_refs(),
+            &self.deleted_refs(),
         ];
         let refs = self.git.run(&refs).await?;
         let refs = || refs.lines().filter_map(|line| line.split_once(' '));
@@ -60,10 +61,14 @@ impl Repository {
             retry(async || self.pin(head).await).await?;
         }
         let mut commits: Vec<_> = head.as_deref().into_iter().chain(pinned).collect();
-        commits.extend(refs().filter(|it| it.0.starts_with(&self.accepted_refs())).map(|it| it.1));
-        let branch = match find(&name) {
-            Some(commit) => commit.into(),
-            None => retry(async || self.find_or_create(&name, commits.first().copied()).await).await?,
+        let below = |prefix: String| {
+            refs().filter(move |(name, _)| name.starts_with(&prefix)).map(|(_, commit)| commit)
+        };
+        commits.extend(below(self.accepted_refs()));
+        commits.retain(|commit| !below(self.deleted_refs()).any(|deleted| deleted == *commit));
+        let Some(branch) = find(&name).map(String::from) else {
+            retry(async || self.create_branch(&commits).await).await?;
+            return Box::pin(self.update(link)).await;
         };
         let heads = commits.iter().map(|it| String::from(*it)).collect();
         commits.push(&branch);
@@ -168,6 +173,10 @@ impl Repository {
         format!("refs/althing/accepted/{}/", self.branch)
     }
 
+    fn deleted_refs(&self) -> String {
+        format!("refs/althing/deleted/{}/", self.branch)
+    }
+
     pub(super) fn head_ref(&self) -> String {
         format!("refs/althing/heads/{}", self.branch)
     }
@@ -211,22 +220,28 @@ impl Repository {
         self.swap(&name, pinned.as_deref(), head).await
     }
 
-    /// A missing branch starts at the user's commit, unless that lacks some of the accepted work.
-    async fn find_or_create(&self, name: &str, head: Option<&str>) -> Result<String> {
-        if let Some(commit) = self.git.resolve(name).await? {
-            return Ok(commit);
+    /// A missing branch starts at the user's commit. The accepted `heads` that this lacks are set aside.
+    async fn create_branch(&self, heads: &[&str]) -> Result<()> {
+        let (name, branch) = (self.branch_ref(), &self.branch);
+        if self.git.resolve(&name).await?.is_some() {
+            return Ok(());
         }
-        let origin = self.users_commit().await?;
-        let start = match (origin.as_deref(), head) {
-            (Some(origin), Some(head)) if !self.git.is_ancestor(head, origin).await? => head,
-            (origin, head) => {
-                origin.or(head).context("the integration branch needs a commit to start from")?
+        let users = self.users_commit().await?;
+        let start = users.as_deref().or(heads.first().copied());
+        let start = start.context("the integration branch needs a commit to start from")?;
+        for head in heads {
+            if !self.git.is_ancestor(head, start).await? {
+                let kept = format!("{}{head:.12}", self.deleted_refs());
+                self.keep(&kept, head).await?;
+                if self.find_changes(head, start).await?.is_none() {
+                    self.warn_once(
+                        "deleted",
+                        format!("`{branch}` starts afresh, without the accepted work in {kept}"),
+                    );
+                }
             }
-        };
-        self.swap(name, None, start)
-            .await
-            .with_context(|| format!("cannot create the branch `{}`", self.branch))?;
-        Ok(start.into())
+        }
+        self.swap(&name, None, start).await.with_context(|| format!("cannot create the branch `{branch}`"))
     }
 
     async fn move_branch(&self, old: &str, head: &str) -> Result<()> {

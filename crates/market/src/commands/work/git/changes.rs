@@ -80,23 +80,10 @@ impl Repository {
     /// Inspects the commits that `work` has in addition to its start and the user's commit.
     async fn review_history(&self, worktree: &Worktree, work: &str, changes: &[Change]) -> Result<()> {
         let start = &worktree.record.start;
-        let head = self.users_head().await?;
-        let users = head.as_ref().map_or(start, |head| &head.commit);
+        let users = &self.users_commit().await?.unwrap_or_else(|| start.clone());
         let commits = self.git.run(&["rev-list", work, "--not", start, users]).await?;
         self.refuse_ignored(worktree, &commits, changes).await?;
         self.refuse_copies(worktree, &[work, "--not", start, users]).await?;
-        // The unmerged work of an earlier attempt may build on a commit that the user has removed since.
-        if commits.lines().count() > 1
-            && let Some(head) = &head
-            && let Some(removed) = self.fork_point(head, work).await.filter(|it| commits.contains(it))
-        {
-            ensure!(
-                !self.is_abandoned(&removed).await?,
-                Failed(format!(
-                    "it has merged commit {removed:.12}, which the user has removed. Use `git cherry-pick` for earlier work"
-                ))
-            );
-        }
         Ok(())
     }
 

@@ -48,7 +48,7 @@ impl World {
             "checked: the branch is at a commit that nobody accepted",
         );
         let reachable =
-            self.sh("git rev-list althing --glob=refs/althing/heads --glob=refs/althing/replaced --");
+            self.sh("git rev-list althing --glob=refs/althing/heads --glob=refs/althing/replaced --glob=refs/althing/deleted --");
         require(
             self.accepted.iter().all(|it| reachable.contains(it)),
             "nothing lost: accepted work is unreachable",

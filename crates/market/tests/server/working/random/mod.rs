@@ -202,18 +202,7 @@ impl World {
             let history = self.sh("git rev-list main~ --");
             self.user.commits.retain(|it| !history.contains(&it.0));
         }
-        if !self.read("round/log").contains("would bring them back") {
-            return self.judge(&Evidence { agent, task, previous, expected_start, belongings });
-        }
-        let violations =
-            Vec::from_iter((!self.may_refuse()).then(|| "work has stopped without a reason".into()));
-        // `merge` leaves the task with its agent, and a cancelled task would keep its files locked.
-        let give_back = json!({ "agent": "ada", "token": 1, "failed": true });
-        self.bench.server.post(&format!("/v1/tasks/{number}/give-back"), &give_back);
-        self.bench.server.run(&["cancel", &number.to_string(), &(number + 1).to_string()]);
-        self.sh("git reset --hard; git merge --no-edit -X ours althing || git merge --abort");
-        self.user.heads.push(self.sh("git rev-parse HEAD"));
-        violations
+        self.judge(&Evidence { agent, task, previous, expected_start, belongings })
     }
 
     /// Returns the user's belongings, as the user has last left them.
@@ -236,11 +225,7 @@ impl World {
         until("the agent has finished", || {
             self.path("round/finished").exists() || worker.0.try_wait().is_ok_and(|it| it.is_some())
         });
-        let is_refused = |world: &Self| world.read("round/log").contains("would bring them back");
-        if !self.path("round/finished").exists() {
-            assert!(is_refused(self), "{agent:?}\n{}", self.read("round/log"));
-            return belongings;
-        }
+        assert!(self.path("round/finished").exists(), "{agent:?}\n{}", self.read("round/log"));
         if let Mishap::User(action) = agent.mishap {
             // The first check runs next to the attempt, and `git gc --prune=now` may take any object that is being written.
             until("the first check has ended", || {
@@ -267,11 +252,7 @@ impl World {
             });
         } else {
             let code = finish(worker);
-            assert!(
-                code == Some(0) || code == Some(1) || is_refused(self),
-                "{agent:?}\n{}",
-                self.read("round/log")
-            );
+            assert!(code == Some(0) || code == Some(1), "{agent:?}\n{}", self.read("round/log"));
         }
         if matches!(agent.mishap, Mishap::Kill(_)) || self.bench.task(task)["state"] == "open" {
             self.sh(r#""$MARKET" work --worktree --until-idle -- false 2>>../round/log"#);

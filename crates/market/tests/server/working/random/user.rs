@@ -117,16 +117,6 @@ impl World {
         self.sh(&merges).is_empty() || self.holds(&format!("git diff --quiet {base}...{accepted}"))
     }
 
-    /// Whether `work` has a reason to stop: accepted work builds on a commit that is on none of the user's branches.
-    pub(super) fn may_refuse(&self) -> bool {
-        let is_stranded = |(commit, is_built_on): &(String, bool)| {
-            *is_built_on
-                && self.sh(&format!("git branch --format='%(refname)' --contains {commit}"))
-                    == "refs/heads/althing"
-        };
-        self.user.commits.iter().any(is_stranded)
-    }
-
     fn has_all_work(&self, commit: &str) -> bool {
         self.accepted
             .last()

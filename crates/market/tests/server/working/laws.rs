@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::repository::Repository;
 use super::worktrees::WRITE;
@@ -36,6 +36,46 @@ fn the_result_is_what_the_agent_has_changed_wherever_it_leaves_head() {
         repository.sh("git show $(git for-each-ref --format='%(refname)' refs/althing/unmerged):a"),
         "stashed"
     );
+}
+
+/// The user commits while the agent has a worktree, and the agent then fetches that commit as `ahead`.
+fn with_a_colleague(change: &str, script: &str) -> (Repository, Value) {
+    let repository = Repository::start(&[]);
+    repository.commit("both", "1\n2\n3\n");
+    let colleague = format!(r#"(cd "$SHARED/repository"; {change}; git add -A; git commit -m colleague)"#);
+    let fetch = r#"git fetch "$SHARED/repository" main:ahead"#;
+    let (attempt, _) =
+        repository.attempt(&[], &format!("set -e; {colleague}; {fetch}; touch mine; {script}"));
+    (repository, attempt)
+}
+
+#[test]
+fn work_that_undoes_a_foreign_commit_by_a_reset_fails() {
+    for (change, script) in [
+        ("echo 1 >theirs", "git add -A; git commit -m a; git reset --soft ahead; git commit -m squash"),
+        ("echo 1 >theirs", "git reset ahead"),
+        ("rm both", "git update-ref HEAD ahead; git add -A; git commit -m a; echo 1 >mine; git commit -am b"),
+        ("echo theirs >>both", "echo mine >>both; git reset --soft ahead"),
+        ("echo theirs >both", "echo mine >both; git add -A; git commit -m a; git reset --soft ahead"),
+    ] {
+        let (repository, attempt) = with_a_colleague(change, script);
+        assert_contains(&attempt["note"], "so its work would undo them");
+        assert!(repository.merged().is_empty(), "{script}");
+    }
+}
+
+#[test]
+fn an_agent_may_take_a_foreign_commit_and_undo_it_on_purpose() {
+    for (script, files) in [
+        ("git add -A; git commit -m a; git rebase ahead; git reset --soft ahead", "mine theirs"),
+        ("git merge --no-edit ahead; git rm theirs", "mine"),
+        ("git reset --hard ahead; echo 2 >>theirs", "mine theirs"),
+        ("git reset --hard ahead; git revert --no-edit HEAD", "mine"),
+        ("git reset --soft ahead; git add -A; git commit -m oops; git checkout ahead theirs", "mine theirs"),
+    ] {
+        let (repository, attempt) = with_a_colleague("echo 1 >theirs", script);
+        assert_eq!(repository.files(), format!(".gitignore both {files}"), "{script}: {attempt}");
+    }
 }
 
 #[test]

@@ -50,6 +50,12 @@ impl Git {
         };
         items.chunks_exact(2).map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
     }
+
+    /// The number of files and lines in which two commits differ.
+    pub(super) async fn distance(&self, one: &str, other: &str) -> Result<u64> {
+        let counts = self.run(&["diff-tree", "-r", "--shortstat", one, other]).await?;
+        Ok(counts.split(' ').filter_map(|word| word.parse::<u64>().ok()).sum())
+    }
 }
 
 impl Repository {

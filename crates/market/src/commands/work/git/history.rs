@@ -8,6 +8,7 @@ use std::fs;
 
 use anyhow::{Result, bail, ensure};
 
+use super::command::Git;
 use super::private::FIRST_REFS;
 use super::{Repository, Snapshot, Worktree};
 use crate::commands::work::attempt::Failed;
@@ -42,6 +43,12 @@ impl Repository {
         snapshot: &Snapshot,
         message: &str,
     ) -> Result<String> {
+        let work = self.onto_start(worktree, snapshot, message).await?;
+        self.refuse_blind_resets(worktree, &work).await?;
+        Ok(work)
+    }
+
+    async fn onto_start(&self, worktree: &Worktree, snapshot: &Snapshot, message: &str) -> Result<String> {
         let Snapshot { commit, tree, head, flaw, .. } = snapshot;
         let start = &worktree.record.start;
         if let Some(flaw) = flaw {
@@ -70,6 +77,51 @@ impl Repository {
             ensure!(self.git.tree_of(&merged).await? == *tree, refusal("its files lack some of that work"));
         }
         self.commit(tree, &[start], message).await
+    }
+
+    /// `git reset --soft main` takes the commits of `main` without their changes, so the next commit undoes them.
+    /// The reflog does not say which kind of reset it was, but the files do.
+    async fn refuse_blind_resets(&self, worktree: &Worktree, work: &str) -> Result<()> {
+        let git = &worktree.git;
+        let moves = worktree.reflog("HEAD");
+        for (index, reset) in moves.iter().enumerate().filter(|(_, entry)| entry.is_reset()) {
+            let next = moves[index..].iter().find(|entry| entry.is_commit());
+            ensure!(
+                !git.is_ancestor(&reset.to, work).await.unwrap_or(false)
+                    || next.is_some_and(|next| next.reason.starts_with("revert"))
+                    || !reset.is_undone_in(git, next.map_or(work, |next| &next.to)).await?
+                    || !reset.is_undone_in(git, work).await?,
+                Failed(format!(
+                    "it has reset HEAD to {:.12} without taking the changes of that commit, so its work would undo them. \
+                     Use `git rebase` or `git merge`, and `git revert` to undo a commit",
+                    reset.to
+                ))
+            );
+        }
+        Ok(())
+    }
+}
+
+impl Move {
+    fn is_commit(&self) -> bool {
+        COMMITS.iter().any(|reason| self.reason.starts_with(reason))
+    }
+
+    /// `git update-ref` gives no reason.
+    fn is_reset(&self) -> bool {
+        self.from != self.to && (self.reason.starts_with("reset:") || self.reason.is_empty())
+    }
+
+    /// Whether `commit` is closer to the files without the commits that this move has gained than to those with them.
+    async fn is_undone_in(&self, git: &Git, commit: &str) -> Result<bool> {
+        let Some(fork) = git.merge_base(&self.from, &self.to).await? else { return Ok(false) };
+        let without = git.distance(&fork, commit).await?;
+        let with = git.distance(&self.to, commit).await?;
+        // If both sides have changed the same lines, the agent's unchanged files break the tie.
+        Ok(without < with
+            || without == with
+                && git.distance(&self.from, commit).await? == 0
+                && git.distance(&fork, &self.to).await? > 0)
     }
 }
 
@@ -101,8 +153,7 @@ impl Worktree {
 
     async fn departure(&self, head: &str) -> Result<Departure> {
         let start = &self.record.start;
-        let is_jump =
-            |it: &Move| it.from != it.to && !COMMITS.iter().any(|reason| it.reason.starts_with(reason));
+        let is_jump = |it: &Move| it.from != it.to && !it.is_commit();
         let Some(Move { to, reason, .. }) = self.reflog("HEAD").into_iter().rfind(is_jump) else {
             return Ok(Departure::Unclear);
         };

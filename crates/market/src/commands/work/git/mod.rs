@@ -6,7 +6,7 @@
 //! | `base`, `squash` | choose what new work builds on, after the user has merged, squashed or removed commits |
 //! | `worktree`, `private`, `settings`, `record` | create a worktree and its repository, and find them after a crash |
 //! | `snapshot`, `index`, `submodules` | save all that an agent has left |
-//! | `history`, `changes`, `ignored` | turn a snapshot into a commit to merge, and inspect it |
+//! | `history`, `changes`, `local` | turn a snapshot into a commit to merge, and inspect it |
 //! | `merge`, `queue` | merge commits, one worker at a time |
 //! | `tidy` | removes worktrees, after saving them |
 //!
@@ -32,8 +32,8 @@ mod changes;
 mod checkout;
 mod command;
 mod history;
-mod ignored;
 mod index;
+mod local;
 mod merge;
 mod private;
 mod queue;

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use althing_test_support::sized;
 use serde_json::{Value, json};
 
 use super::repository::Repository;
@@ -49,18 +50,23 @@ fn with_a_colleague(change: &str, script: &str) -> (Repository, Value) {
     (repository, attempt)
 }
 
+/// The law: whatever the colleague has changed, and however `HEAD` gets there without the files, nothing is merged.
 #[test]
 fn work_that_undoes_a_foreign_commit_by_a_reset_fails() {
-    for (change, script) in [
-        ("echo 1 >theirs", "git add -A; git commit -m a; git reset --soft ahead; git commit -m squash"),
-        ("echo 1 >theirs", "git reset ahead"),
-        ("rm both", "git update-ref HEAD ahead; git add -A; git commit -m a; echo 1 >mine; git commit -am b"),
-        ("echo theirs >>both", "echo mine >>both; git reset --soft ahead"),
-        ("echo theirs >both", "echo mine >both; git add -A; git commit -m a; git reset --soft ahead"),
-    ] {
-        let (repository, attempt) = with_a_colleague(change, script);
+    const CHANGES: [&str; 4] = ["echo 1 >theirs", "rm both", "echo theirs >>both", "chmod +x both"];
+    const BEFORE: [&str; 2] = ["git add -A; git commit -m a", "echo mine >>both"];
+    const RESETS: [&str; 3] = ["git reset --soft ahead", "git reset ahead", "git update-ref HEAD ahead"];
+    const AFTER: [&str; 2] = [":", "git add -A; git commit -m squash; echo 1 >mine; git commit -am more"];
+    let mut cases = vec![("echo theirs >both", format!("echo mine >both; {}; {}", BEFORE[0], RESETS[0]))];
+    for change in CHANGES {
+        for (before, reset) in BEFORE.iter().flat_map(|before| RESETS.map(|reset| (before, reset))) {
+            cases.extend(AFTER.map(|after| (change, format!("{before}; {reset}; {after}"))));
+        }
+    }
+    for (change, script) in cases.into_iter().step_by(sized(11, 1)) {
+        let (repository, attempt) = with_a_colleague(change, &script);
+        assert!(repository.merged().is_empty(), "{change}: {script}");
         assert_contains(&attempt["note"], "so its work would undo them");
-        assert!(repository.merged().is_empty(), "{script}");
     }
 }
 

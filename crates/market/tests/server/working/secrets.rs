@@ -1,5 +1,8 @@
 //! Ignored files of the user and of `--setup` stay off the branch.
 
+use althing_test_support::sized;
+use serde_json::json;
+
 use super::assert_contains;
 use super::repository::Repository;
 
@@ -12,43 +15,92 @@ fn with_secret() -> Repository {
     repository
 }
 
+/// The law: wherever the setup's secret is and whatever the agent does with it, the task is done without it.
 #[test]
-fn no_commit_gets_an_ignored_file_of_the_setup() {
+fn no_secret_of_the_setup_reaches_the_branch() {
+    const SETUPS: [(&str, &str); 5] = [
+        ("api/.env", r#"cp "$ALTHING_CHECKOUT/.env" $F; echo more >>$F"#),
+        (".npmrc", "echo swordfish >$F"),
+        ("api/keys/key", "mkdir api/keys; echo swordfish >$F"),
+        ("api/settings", r#"cp "$ALTHING_CHECKOUT/.env" $F"#),
+        ("api/token", "echo swordfish >$F"),
+    ];
+    const ACTIONS: [&str; 7] = [
+        "git mv api server",
+        "chmod -R u+w .; touch $F",
+        "cp $F copy; git add copy; git commit -m oops; echo harmless >copy",
+        "echo more >>$F; git add -f $F",
+        "cp $F api/code",
+        "echo dist/ >.gitignore",
+        "git mv api server; echo more >>server/${F#api/}",
+    ];
+    const ENDINGS: [&str; 2] = ["", "git add -A; git commit -m all"];
+    let cases = SETUPS.iter().flat_map(|setup| {
+        ACTIONS.iter().flat_map(move |action| ENDINGS.map(|ending| (setup, action, ending)))
+    });
     let repository = with_secret();
-    for script in ["echo dist/ >.gitignore", "echo '!.env' >>.gitignore", "echo more >>.env; git add -f .env"]
-    {
-        let (attempt, _) = repository.attempt(&SETUP, script);
-        assert_contains(&attempt["note"], "local files of --setup, which may hold secrets: .env");
+    repository.sh("mkdir api; echo code >api/code; printf '/.env\n/api/.env\n/api/keys\n' >.gitignore; git add -A; git commit -m api");
+    for ((file, setup), action, ending) in cases.step_by(sized(9, 1)) {
+        // The manual names these limits: a change to a file that is not local, and one to a file in a moved, untracked folder.
+        if *file == "api/token" && action.contains(">>$F")
+            || *file == "api/keys/key" && action.contains(">>server")
+        {
+            continue;
+        }
+        let script = format!("F={file}; {action}; touch new; {ending}");
+        let (attempt, _) = repository.attempt(&["--setup", &format!("F={file}; {setup}")], &script);
+        assert_eq!(attempt["outcome"], "done", "{script}: {attempt}");
+        assert!(repository.files().contains(" new"), "{script}");
+        assert!(!repository.git(&["log", "--all", "-m", "--patch"]).contains("swordfish"), "{script}");
+        repository.sh("git branch -D althing");
     }
-    assert!(!repository.git(&["log", "--all", "--patch"]).contains("swordfish"));
-    let (attempt, _) =
-        repository.attempt(&SETUP, "git add -f .env; git commit -m oops; git rm --cached .env");
-    assert_contains(&attempt["note"], "may hold secrets: .env");
-    let (attempt, _) =
-        repository.attempt(&SETUP, "echo dist/ >>.gitignore; echo more >>.env; touch conf/new");
-    assert_eq!((attempt.get("note"), repository.files()), (None, ".gitignore conf/new".into()));
 }
 
 #[test]
-fn a_copy_of_a_file_that_nothing_ignores_is_not_merged_either() {
+fn a_changed_copy_of_an_untracked_file_is_left_out_and_kept() {
     let repository = Repository::start(&[]);
-    repository.sh("echo swordfish >.env");
-    let (attempt, _) = repository.attempt(&SETUP, "echo more >>.env");
-    assert_contains(&attempt["note"], "may hold secrets: .env");
+    repository.sh("echo '- [ ] a' >PLAN.md; echo version 1 >lock");
+    let setup = ["--setup", r#"cp "$ALTHING_CHECKOUT/PLAN.md" .; echo version 2 >lock"#];
+    let (attempt, _) = repository.attempt(&setup, "echo version 2 >lock; touch first");
+    assert_eq!(attempt.get("note"), None);
+    let (attempt, _) =
+        repository.attempt(&setup, "echo version 3 >lock; echo '- [x] a' >PLAN.md; touch second");
+    assert_contains(&attempt["note"], "are not merged: PLAN.md, lock");
+    assert_eq!(repository.files(), ".gitignore first second");
+    let folder =
+        attempt["note"].as_str().and_then(|note| note.split("kept in ").nth(1)).expect("it names one");
+    assert_eq!(repository.sh(&format!("cd '{folder}'; cat PLAN.md lock")), "- [x] a\nversion 3");
 }
 
 #[test]
-fn a_copy_is_recognised_under_another_name() {
+fn ordinary_work_with_the_setups_files_is_merged_with_its_commits() {
     let repository = with_secret();
-    for (setup, script) in [
-        (SETUP[1], "mv .env moved"),
-        (SETUP[1], "cp .env copy; git add copy; git commit -m oops; git rm copy; touch new"),
-        (r#"cp "$ALTHING_CHECKOUT/.env" settings"#, "echo more >>settings"),
-    ] {
-        assert_contains(&repository.attempt(&["--setup", setup], script).0["note"], "may hold secrets");
-    }
     repository.commit("example", "swordfish\n");
-    assert_eq!(repository.attempt(&SETUP, "git mv example template").0["outcome"], "done");
+    let setup = format!(
+        "{}; echo generated | tee unused >edited; mkdir packages; seq 101 | sed 's/^/package-/' | \
+        (cd packages; split -l 1)",
+        SETUP[1]
+    );
+    let script = "git mv example template; echo more >>.env; echo more >>edited; touch conf/new; cp packages/xaa vendored
+        chmod -R +x unused; git add -A; git commit -m 'By the agent'";
+    let (attempt, _) = repository.attempt(&["--setup", &setup], script);
+    assert_eq!(repository.files(), ".gitignore conf/new edited template vendored");
+    assert!(!attempt.to_string().contains("not merged"), "{attempt}");
+    assert!(repository.git(&["log", "althing", "--"]).contains("By the agent"));
+}
+
+#[test]
+fn the_number_of_git_processes_does_not_grow_with_the_setups_files() {
+    let repository = Repository::start(&[]);
+    let build = |files| format!("for file in $(seq {files}); do echo product $file >$file.o; done");
+    let processes = [2, 200].map(|files| {
+        repository.sh(&format!("{}; rm -f ../trace", build(files)));
+        repository.bench.post(&json!({ "title": "a" }));
+        let mut work = repository.command(&["--until-idle", "--setup", &build(files)], &build(files));
+        work.env("GIT_TRACE", repository.bench.path("trace")).output().expect("it runs");
+        repository.bench.read("trace").matches("built-in: git").count()
+    });
+    assert!(processes[0] > 0 && processes[1] < processes[0] + 50, "{processes:?}");
 }
 
 #[test]
@@ -68,13 +120,15 @@ fn no_merge_overwrites_a_file_that_the_user_ignores() {
     repository.sh("touch sub/ignored");
     for (script, file) in [
         ("echo x >.env; git add -f .env", ".env"),
-        ("echo x >.env; : >.gitignore", ".env"),
-        ("mkdir .env; touch .env/x; git add -f .env", ".env"),
-        ("touch sub", "sub/ignored"),
+        ("echo x >.env; echo ignored >.gitignore", ".env"),
+        ("mkdir .env; touch .env/x; git add -f .env", ".env/x"),
+        ("touch sub", "sub"),
     ] {
         let (attempt, _) = repository.attempt(&[], script);
-        assert_contains(&attempt["note"], &format!("ignores in the user's checkout: {file}."));
+        assert_contains(&attempt["note"], &format!("are not merged: {file}."));
     }
+    repository.attempt(&[], "echo x >.env; git add -f .env; git commit -m oops; git rm .env; touch new");
+    assert_eq!(repository.git(&["log", "--full-history", "althing", "--", ".env"]), "");
     let (attempt, _) = repository.attempt(&[], "touch ignored; git add -f ignored");
     assert_eq!(attempt["note"], "it added files that git ignores: ignored");
     assert_eq!(repository.sh("git merge -q althing; cat .env ignored sub/ignored"), "swordfish");

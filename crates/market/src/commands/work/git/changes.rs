@@ -19,7 +19,7 @@ pub(crate) struct Change {
     pub(super) old_mode: String,
     pub(super) mode: String,
     pub(super) old_object: String,
-    object: String,
+    pub(super) object: String,
 }
 
 impl Change {
@@ -33,7 +33,7 @@ impl Change {
 }
 
 impl Git {
-    /// Runs one of git's `diff-*` commands.
+    /// Runs `git log` or one of git's `diff-*` commands.
     pub(super) async fn changes(&self, arguments: &[&str]) -> Result<Vec<Change>> {
         let options = ["-r", "-z", "--raw", "--no-renames", "--ignore-submodules=none", "--"];
         let items = self.list(&[arguments, &options].concat()).await?;
@@ -51,10 +51,9 @@ impl Git {
         items.chunks_exact(2).map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
     }
 
-    /// The number of files and lines in which two commits differ.
-    pub(super) async fn distance(&self, one: &str, other: &str) -> Result<u64> {
-        let counts = self.run(&["diff-tree", "-r", "--shortstat", one, other]).await?;
-        Ok(counts.split(' ').filter_map(|word| word.parse::<u64>().ok()).sum())
+    /// The number of lines in the patch between two commits.
+    pub(super) async fn distance(&self, one: &str, other: &str) -> Result<i64> {
+        Ok(self.run(&["diff-tree", "-r", "--unified=0", one, other]).await?.lines().count() as i64)
     }
 }
 
@@ -77,20 +76,7 @@ impl Repository {
         if !changes.is_empty() {
             worktree.refuse_markers(work).await?;
         }
-        if work != worktree.record.start {
-            self.review_history(worktree, work, &changes).await?;
-        }
         Ok(changes)
-    }
-
-    /// Inspects the commits that `work` has in addition to its start and the user's commit.
-    async fn review_history(&self, worktree: &Worktree, work: &str, changes: &[Change]) -> Result<()> {
-        let start = &worktree.record.start;
-        let users = &self.users_commit().await?.unwrap_or_else(|| start.clone());
-        let commits = self.git.run(&["rev-list", work, "--not", start, users]).await?;
-        self.refuse_ignored(worktree, &commits, changes).await?;
-        self.refuse_copies(worktree, &[work, "--not", start, users]).await?;
-        Ok(())
     }
 
     /// Whether a link leaves the tree, and leads into the user's checkout or this worktree. After a merge, it would point

@@ -111,16 +111,6 @@ impl Git {
         Ok(items(&self.pipe(arguments, &[]).await?).collect())
     }
 
-    /// The same, for a command that is limited to these paths.
-    pub(super) async fn list_in(&self, arguments: &[&str], paths: &[&Path]) -> Result<Vec<PathBuf>> {
-        let output = self.with("GIT_LITERAL_PATHSPECS", "1").execute(arguments, paths, &[]).await?;
-        if output.status.success() {
-            Ok(items(&output.stdout).collect())
-        } else {
-            Err(failure(arguments, &output))
-        }
-    }
-
     /// Runs a command that takes `-z --stdin` on these files, if there are any.
     pub(super) async fn for_files(
         &self,
@@ -136,7 +126,7 @@ impl Git {
 
     /// The output of a command that must succeed on this input.
     pub(super) async fn pipe(&self, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>> {
-        let output = self.execute(arguments, &[], input).await?;
+        let output = self.execute(arguments, input).await?;
         if output.status.success() { Ok(output.stdout) } else { Err(failure(arguments, &output)) }
     }
 
@@ -173,10 +163,10 @@ impl Git {
     }
 
     pub(super) async fn output(&self, arguments: &[&str]) -> Result<Output> {
-        self.execute(arguments, &[], &[]).await
+        self.execute(arguments, &[]).await
     }
 
-    pub(super) async fn execute(&self, arguments: &[&str], paths: &[&Path], input: &[u8]) -> Result<Output> {
+    pub(super) async fn execute(&self, arguments: &[&str], input: &[u8]) -> Result<Output> {
         // In a process group of its own, it doesn't get the Ctrl-C that is meant for this process.
         let mut command = if self.is_detached { detach::command("git")? } else { Command::new("git") };
         if !self.is_detached {
@@ -193,7 +183,6 @@ impl Git {
             command.current_dir("/").args(self.tree.iter().flat_map(|tree| [Path::new("--work-tree"), tree]));
         }
         command.args(SETTINGS.iter().flat_map(|setting| ["-c", setting])).args(arguments).env("LC_ALL", "C");
-        command.args(paths.first().map(|_| "--")).args(paths);
         // Otherwise, `git status` would write to the user's index.
         command.env("GIT_OPTIONAL_LOCKS", "0").envs(self.variables.iter().cloned());
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());

@@ -24,17 +24,6 @@ struct Move {
     reason: String,
 }
 
-/// How `HEAD` came to lack the start.
-#[derive(PartialEq, Eq)]
-enum Departure {
-    /// The agent has amended the start. Its files are what it wants.
-    Amended,
-    /// It has switched to one of the user's commits. It has not changed the files that this has made older.
-    Switched,
-    /// It may or may not want to undo the start.
-    Unclear,
-}
-
 impl Repository {
     /// The commit to merge. It is the start itself if the agent has done nothing.
     pub(crate) async fn work(
@@ -44,8 +33,19 @@ impl Repository {
         message: &str,
     ) -> Result<String> {
         let work = self.onto_start(worktree, snapshot, message).await?;
-        self.refuse_blind_resets(worktree, &work).await?;
-        Ok(work)
+        let start = &worktree.record.start;
+        if work == *start {
+            return Ok(work);
+        }
+        worktree.refuse_blind_resets(&work).await?;
+        let log =
+            ["log", "--format=", "--no-show-signature", "--no-abbrev", "--root", "--diff-merges=separate"];
+        let history = self.git.changes(&[&log[..], &[&work, "--not", start]].concat()).await?;
+        if self.only_local(worktree, history).await?.is_empty() {
+            return Ok(work);
+        }
+        // The snapshot has no local file, but one of the agent's commits has. So the work becomes one commit.
+        self.commit(&format!("{work}^{{tree}}"), &[start], message).await
     }
 
     async fn onto_start(&self, worktree: &Worktree, snapshot: &Snapshot, message: &str) -> Result<String> {
@@ -59,46 +59,36 @@ impl Repository {
         if self.git.is_ancestor(start, head).await? {
             return Ok(work);
         }
-        let departure = worktree.departure(head).await?;
-        if departure != Departure::Amended {
-            let refusal = |what: &str| {
-                Failed(format!(
-                    "it has moved HEAD away from the accepted work in {start:.12}, and {what}. Build on that commit, and \
-                     use `git revert` to undo one"
-                ))
-            };
-            let merged = self.merge(start, &work, message).await?;
-            let merged = merged
-                .map_err(|conflict| refusal(&format!("cannot be merged: {}", conflict.summary)))?
-                .commit;
-            if departure == Departure::Switched {
-                return Ok(merged);
-            }
-            ensure!(self.git.tree_of(&merged).await? == *tree, refusal("its files lack some of that work"));
+        let jump =
+            worktree.reflog("HEAD").into_iter().rfind(|entry| entry.from != entry.to && !entry.is_commit());
+        // An agent that has amended the start wants its files as they are.
+        if let Some(jump) = &jump
+            && self.git.is_ancestor(start, &jump.to).await?
+        {
+            return self.commit(tree, &[start], message).await;
         }
+        let refusal = |what: &str| {
+            Failed(format!(
+                "it has moved HEAD away from the accepted work in {start:.12}, and {what}. Build on that commit, and use \
+                 `git revert` to undo one"
+            ))
+        };
+        let merged = self.merge(start, &work, message).await?;
+        let merged =
+            merged.map_err(|conflict| refusal(&format!("cannot be merged: {}", conflict.summary)))?;
+        // A switch to one of the user's commits makes files older, but that is not the agent's change.
+        if let Some(Move { to, .. }) = jump.filter(|jump| jump.reason.starts_with("checkout:"))
+            && (worktree.first_commits().is_ok_and(|known| known.contains(&to))
+                || self.git.is_ancestor(&to, start).await?)
+            && self.git.is_ancestor(&to, head).await?
+        {
+            return Ok(merged.commit);
+        }
+        ensure!(
+            self.git.tree_of(&merged.commit).await? == *tree,
+            refusal("its files lack some of that work")
+        );
         self.commit(tree, &[start], message).await
-    }
-
-    /// `git reset --soft main` takes the commits of `main` without their changes, so the next commit undoes them.
-    /// The reflog does not say which kind of reset it was, but the files do.
-    async fn refuse_blind_resets(&self, worktree: &Worktree, work: &str) -> Result<()> {
-        let git = &worktree.git;
-        let moves = worktree.reflog("HEAD");
-        for (index, reset) in moves.iter().enumerate().filter(|(_, entry)| entry.is_reset()) {
-            let next = moves[index..].iter().find(|entry| entry.is_commit());
-            ensure!(
-                !git.is_ancestor(&reset.to, work).await.unwrap_or(false)
-                    || next.is_some_and(|next| next.reason.starts_with("revert"))
-                    || !reset.is_undone_in(git, next.map_or(work, |next| &next.to)).await?
-                    || !reset.is_undone_in(git, work).await?,
-                Failed(format!(
-                    "it has reset HEAD to {:.12} without taking the changes of that commit, so its work would undo them. \
-                     Use `git rebase` or `git merge`, and `git revert` to undo a commit",
-                    reset.to
-                ))
-            );
-        }
-        Ok(())
     }
 }
 
@@ -107,21 +97,31 @@ impl Move {
         COMMITS.iter().any(|reason| self.reason.starts_with(reason))
     }
 
-    /// `git update-ref` gives no reason.
+    /// `git update-ref` gives no reason. A branch without commits is logged as zeros.
     fn is_reset(&self) -> bool {
-        self.from != self.to && (self.reason.starts_with("reset:") || self.reason.is_empty())
+        let are_commits = [&self.from, &self.to].iter().all(|commit| commit.contains(|digit| digit != '0'));
+        are_commits && self.from != self.to && (self.reason.starts_with("reset:") || self.reason.is_empty())
     }
 
-    /// Whether `commit` is closer to the files without the commits that this move has gained than to those with them.
-    async fn is_undone_in(&self, git: &Git, commit: &str) -> Result<bool> {
+    /// Whether the `next` commit lacks the changes of the commits that this reset has gained, and `work` still does.
+    async fn is_undone(&self, git: &Git, next: &str, work: &str) -> Result<bool> {
         let Some(fork) = git.merge_base(&self.from, &self.to).await? else { return Ok(false) };
-        let without = git.distance(&fork, commit).await?;
-        let with = git.distance(&self.to, commit).await?;
-        // If both sides have changed the same lines, the agent's unchanged files break the tie.
-        Ok(without < with
-            || without == with
-                && git.distance(&self.from, commit).await? == 0
-                && git.distance(&fork, &self.to).await? > 0)
+        // This is positive for files that are closer to those with the changes than to those without.
+        let closeness = async |commit| {
+            anyhow::Ok(git.distance(&fork, commit).await? - git.distance(&self.to, commit).await?)
+        };
+        let first = closeness(next).await?;
+        // Closeness says little if both sides have rewritten the same lines. Files that the reset left alone are certain.
+        let gained = [
+            "rev-list",
+            "--cherry-pick",
+            "--right-only",
+            "--no-merges",
+            &format!("{}...{}", self.from, self.to),
+        ];
+        let lacks =
+            first < 0 || git.distance(&self.from, next).await? == 0 && !git.run(&gained).await?.is_empty();
+        Ok(lacks && closeness(work).await? <= first.max(0))
     }
 }
 
@@ -151,20 +151,25 @@ impl Worktree {
         Ok(str::from_utf8(&new)?.lines().filter(|it| tips.contains(*it)).map(String::from).collect())
     }
 
-    async fn departure(&self, head: &str) -> Result<Departure> {
-        let start = &self.record.start;
-        let is_jump = |it: &Move| it.from != it.to && !it.is_commit();
-        let Some(Move { to, reason, .. }) = self.reflog("HEAD").into_iter().rfind(is_jump) else {
-            return Ok(Departure::Unclear);
-        };
-        if self.git.is_ancestor(start, &to).await? {
-            return Ok(Departure::Amended);
+    /// `git reset --soft main` takes the commits of `main` without their changes, so the next commit undoes them.
+    /// The reflog does not say which kind of reset it was, but the files do.
+    async fn refuse_blind_resets(&self, work: &str) -> Result<()> {
+        let git = &self.git;
+        let moves = self.reflog("HEAD");
+        for (index, reset) in moves.iter().enumerate().filter(|(_, entry)| entry.is_reset()) {
+            let next = moves[index..].iter().find(|entry| entry.is_commit());
+            ensure!(
+                !git.is_ancestor(&reset.to, work).await?
+                    || next.is_some_and(|next| next.reason.starts_with("revert"))
+                    || !reset.is_undone(git, next.map_or(work, |next| &next.to), work).await?,
+                Failed(format!(
+                    "it has reset HEAD to {:.12} without taking the changes of that commit, so its work would undo them. \
+                     Use `git rebase` or `git merge`, and `git revert` to undo a commit",
+                    reset.to
+                ))
+            );
         }
-        let is_users =
-            self.first_commits().is_ok_and(|it| it.contains(&to)) || self.git.is_ancestor(&to, start).await?;
-        let has_switched =
-            reason.starts_with("checkout:") && is_users && self.git.is_ancestor(&to, head).await?;
-        Ok(if has_switched { Departure::Switched } else { Departure::Unclear })
+        Ok(())
     }
 
     fn first_commits(&self) -> Result<BTreeSet<String>> {

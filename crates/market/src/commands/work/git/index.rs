@@ -70,9 +70,13 @@ impl Worktree {
         if !added.status.success() || text(&added.stderr).contains("Permission denied") {
             return Err(failure(&["add"], &added));
         }
-        let edited = (self.record.prepared.iter())
-            .filter(|(file, stamp)| Stamp::of(&top.join(file)).is_some_and(|now| now != **stamp));
-        git.for_files(&["update-index", "--add"], edited.map(|it| it.0)).await?;
+        let mut edited: Vec<_> = self.record.prepared.iter().collect();
+        edited.retain(|(file, stamp)| Stamp::of(&top.join(file)).is_some_and(|now| now != **stamp));
+        if !edited.is_empty() {
+            let unchanged = self.unchanged_setup().await?;
+            edited.retain(|(file, _)| !unchanged.contains(*file));
+        }
+        git.for_files(&["update-index", "--add"], edited.iter().map(|it| it.0)).await?;
         Ok(git)
     }
 }

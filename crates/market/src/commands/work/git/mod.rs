@@ -6,7 +6,8 @@
 //! | `base`, `squash` | choose what new work builds on, after the user has merged, squashed or removed commits |
 //! | `worktree`, `private`, `settings`, `record` | create a worktree and its repository, and find them after a crash |
 //! | `snapshot`, `index`, `submodules` | save all that an agent has left |
-//! | `history`, `changes`, `local` | turn a snapshot into a commit to merge, and inspect it |
+//! | `local` | keeps the setup's files and the user's ignored ones off the branch |
+//! | `history`, `changes` | turn a snapshot into a commit to merge, and inspect it |
 //! | `merge`, `queue` | merge commits, one worker at a time |
 //! | `tidy` | removes worktrees, after saving them |
 //!
@@ -24,7 +25,7 @@
 //! | `althing/id`, `althing/home` in the git directory | a random name for this repository, and where it was chosen |
 //! | `althing/attempts/`, `althing/queue/` | a file for each worktree and each waiting merge, locked while its owner lives |
 //! | `althing/repositories/` | the private repositories |
-//! | `althing/kept/` | worktrees that a commit cannot hold |
+//! | `althing/kept/` | worktrees that a commit cannot hold, and files that are left out |
 
 mod base;
 mod branch;

@@ -37,7 +37,7 @@ pub(super) struct Record {
     pub(super) checked_out: Option<SystemTime>,
     /// The files that `--setup` has created, and that git would not ignore.
     pub(super) prepared: BTreeMap<PathBuf, Stamp>,
-    /// The objects of the files that `--setup` has copied from the untracked ones of the user, and their names.
+    /// The objects of the setup's files that are recognised under any name, and their own names.
     pub(super) copies: BTreeMap<String, String>,
     /// The files in submodules that `--setup` has created, changed or deleted.
     pub(super) prepared_in_submodules: BTreeMap<PathBuf, Option<Stamp>>,
@@ -62,7 +62,7 @@ pub(super) struct Offer {
     pub(super) snapshot: Option<String>,
 }
 
-/// A file's size and the time of its last change.
+/// A file's size and the time of its last change. `chmod` changes that time, too.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stamp(u64, i64, i64);
 

@@ -13,7 +13,7 @@ use tokio::process::Command;
 
 use super::command::retry;
 use super::worktree::link;
-use super::{Holder, Repository, Worktree, listed, missing_is_fine};
+use super::{Change, Holder, Repository, Worktree, listed, missing_is_fine};
 use crate::commands::work::attempt::Failed;
 
 /// The files of a worktree as a commit in the shared repository.
@@ -27,8 +27,8 @@ pub(crate) struct Snapshot {
     pub(super) name: Option<String>,
     /// The refs that keep the agent's stashes, and its commits that `head` lacks.
     pub(super) others: Vec<String>,
-    /// The folder that keeps the new files that the agent has left in submodules.
-    in_submodules: Option<PathBuf>,
+    /// A remark on the local files and the new files in submodules that the agent has left. `tree` lacks them.
+    left_out: Option<String>,
     /// Why the work is incomplete.
     pub(super) flaw: Option<String>,
 }
@@ -73,9 +73,9 @@ impl Repository {
         }
         let entries = worktree.git.entries().await?;
         let git = worktree.stage_all(&entries).await?;
-        let exposure = worktree.unstage_local_files(&git).await?;
-        let new_files = worktree.check_submodules(&git).await?;
-        let in_submodules = self.keep_files(worktree, &new_files)?;
+        let local = self.unstage_local(worktree, &git).await?;
+        let in_submodules = worktree.check_submodules(&git).await?;
+        let left_out = self.keep_files(worktree, &local, &in_submodules)?;
         let tree = git.run(&["write-tree"]).await?;
         let head = git.resolve("HEAD").await?;
         let commit = match &head {
@@ -105,14 +105,12 @@ impl Repository {
                 "its worktree has vanished from the temporary directory, so its work may be incomplete"
                     .into(),
             )
-        } else if exposure.is_some() {
-            exposure
         } else if !conflicts.is_empty() {
             Some(format!("it has left an unresolved conflict in {}", listed(conflicts)))
         } else {
             is_unfinished.then(|| "it has left a rebase or a cherry-pick unfinished".into())
         };
-        Ok(Snapshot { commit, tree, head, name, others, in_submodules, flaw })
+        Ok(Snapshot { commit, tree, head, name, others, left_out, flaw })
     }
 
     /// Copies a commit from a private repository, and returns the ref that keeps it.
@@ -136,10 +134,18 @@ impl Repository {
         Ok(name)
     }
 
-    /// Copies files of a worktree to where nothing removes them, and returns the folder if there are any.
-    fn keep_files(&self, worktree: &mut Worktree, files: &[PathBuf]) -> Result<Option<PathBuf>> {
-        let folder = self.state("kept").join(format!("{}-submodules", worktree.name));
-        for file in files {
+    /// Copies the files that are left out to where nothing removes them, and returns a remark if there are any.
+    fn keep_files(
+        &self,
+        worktree: &mut Worktree,
+        local: &[Change],
+        in_submodules: &[PathBuf],
+    ) -> Result<Option<String>> {
+        let folder = self.state("kept").join(format!("{}-files", worktree.name));
+        // An unchanged secret needs no further copy.
+        let edited = local.iter().filter(|change| !worktree.record.copies.contains_key(&change.object));
+        let mut place = String::new();
+        for file in edited.map(|change| &change.path).chain(in_submodules) {
             let (original, copy) = (worktree.record.path.join(file), folder.join(file));
             fs::create_dir_all(copy.parent().unwrap_or(&folder))?;
             missing_is_fine(fs::remove_file(&copy))?;
@@ -148,8 +154,11 @@ impl Repository {
                 Err(_) => drop(fs::copy(original, copy)?),
             }
             worktree.record.kept.insert(folder.display().to_string());
+            place = format!(". Its versions are kept in {}", folder.display());
         }
-        Ok((!files.is_empty()).then_some(folder))
+        let files = listed(local.iter().map(|change| &change.path).chain(in_submodules));
+        let kinds = "files of --setup, files that the user ignores, and new files in submodules";
+        Ok((!files.is_empty()).then(|| format!("{kinds} are not merged: {files}{place}")))
     }
 
     /// Moves a worktree and its repository to where nothing removes them.
@@ -189,9 +198,9 @@ impl Snapshot {
         let names = listed(&self.others);
         let commits = (!names.is_empty())
             .then(|| format!("its stashes and other branches are not merged, but kept in {names}"));
-        let files = self.in_submodules.as_ref().map(|folder| {
-            format!("its new files in submodules are not merged, but kept in {}", folder.display())
-        });
-        commits.into_iter().chain(files).reduce(|commits, files| format!("{commits}; {files}"))
+        commits
+            .into_iter()
+            .chain(self.left_out.clone())
+            .reduce(|commits, files| format!("{commits}; {files}"))
     }
 }

@@ -102,7 +102,7 @@ impl Differences {
 async fn not_ignored(git: &Git, mut files: Vec<PathBuf>) -> Result<Vec<PathBuf>> {
     if !files.is_empty() {
         let arguments = ["check-ignore", "--no-index", "-z", "--stdin"];
-        let output = git.execute(&arguments, &[], &terminated(files.iter())).await?;
+        let output = git.execute(&arguments, &terminated(files.iter())).await?;
         ensure!(matches!(output.status.code(), Some(0 | 1)), failure(&arguments, &output));
         let ignored: BTreeSet<_> = items(&output.stdout).collect();
         files.retain(|file| !ignored.contains(file));

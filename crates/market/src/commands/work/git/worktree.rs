@@ -101,7 +101,7 @@ impl Repository {
             );
         }
         let others = git.list(&["ls-files", "-z", "--others", "--exclude-standard"]).await?;
-        self.remember_local_files(worktree, &others).await?;
+        self.remember_setup(worktree, &others).await?;
         worktree.remember_submodules().await?;
         let Worktree { git, record, .. } = worktree;
         let mut patterns = String::from("\n");

@@ -5,7 +5,7 @@ use fastrand::Rng;
 use super::user::Action;
 
 /// In these, `$F` is one of [`FILES`], and `$N` is a number that no other command has.
-const COMMANDS: [&str; 49] = [
+const COMMANDS: [&str; 51] = [
     "echo $N >\"$F\"",
     "echo $N >\"$F\"; git add -A; git commit -m $N",
     "echo $N >shared",
@@ -54,6 +54,8 @@ const COMMANDS: [&str; 49] = [
     "echo $N >>.env; git add -f .env",
     "git add -f .; git commit -m $N; git rm --cached .env",
     "mv dir Dir",
+    "chmod -R u+w .",
+    "git reset --soft side",
     "git submodule update --init; echo $N >lib/$N.log",
 ];
 const FILES: [&str; 5] = ["a", "b", "dir/c", "a \u{df} *", "recent"];

@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::World;
 use super::agent::Agent;
+use super::user::SECRET;
 
 /// Each file's kind and content, by its path.
 type Files = BTreeMap<String, String>;
@@ -165,7 +166,7 @@ impl World {
     }
 }
 
-/// Leaves out what the repository ignores, and the submodule's unchanged file.
+/// Leaves out what the repository ignores, the setup's secret, and the submodule's unchanged file.
 fn read(top: &Path) -> Files {
     let mut files = Files::new();
     let mut folders = vec![top.to_owned()];
@@ -186,6 +187,8 @@ fn read(top: &Path) -> Files {
             }
         }
     }
-    files.retain(|name, content| !name.ends_with(".log") && name != ".env" && content != "file upstream\n");
+    files.retain(|name, content| {
+        !name.ends_with(".log") && name != ".env" && !content.contains(SECRET) && content != "file upstream\n"
+    });
     files
 }

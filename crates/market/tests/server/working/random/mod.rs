@@ -23,7 +23,7 @@ use user::{Action, SECRET, User};
 
 const ATTEMPTS_PER_SEED: usize = 5;
 const CHECK: &str = r#"sh check.sh && cp -RPp . "$SHARED/round/checked/$$""#;
-const SETUP: &str = r#"--setup 'cp "$SHARED/repository/.env" .'"#;
+const SETUP: &str = r#"--setup 'cp "$SHARED/repository/.env" .; echo more | cat .env - >dir/.key; true'"#;
 const GLOBAL_CONFIG: &str =
     "[user]\nname = User\nemail = user@localhost\n[protocol \"file\"]\nallow = always\n";
 /// Faults of a release: what the agent, the user or the world does, and the violation that follows.

@@ -209,7 +209,7 @@ impl<'a> List<'a> {
 }
 
 /// Whether a line such as `Backend:` or `**Phase 2**` is a heading for the items after it.
-fn is_label(line: &str) -> bool {
+pub(super) fn is_label(line: &str) -> bool {
     line.trim_end().ends_with(':') || marks::is_bold(line.trim())
 }
 
@@ -225,7 +225,7 @@ fn is_field(text: &str) -> bool {
     })
 }
 
-fn begins_with_path(text: &str) -> bool {
+pub(super) fn begins_with_path(text: &str) -> bool {
     let word = text.split_whitespace().next().unwrap_or_default().trim_matches(['`', '*', ':', ',', '.']);
     word.ends_with('/') || word.rsplit_once('.').is_some_and(|(_, end)| end.starts_with(char::is_alphabetic))
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::marks::{self, Checkbox};
 use super::sections::Section;
-use super::{Plan, headings, lists, outline, place};
+use super::{Plan, context, headings, lists, outline, place};
 use crate::service::check_task;
 use crate::wire::{Changes, NewTask};
 
@@ -46,9 +46,11 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
         Some(pieces) => pieces,
         None => lists::pieces(&lines, &blocks)?,
     };
-    // A long list of notes gets one message.
     pieces.retain(|piece| !piece.lines.is_empty());
-    pieces.dedup_by(|next, piece| {
+    let contexts = context::assign(&lines, &blocks, &mut pieces);
+    let mut pieces: Vec<_> = pieces.into_iter().zip(contexts).collect();
+    // A long list of notes gets one message.
+    pieces.dedup_by(|(next, _), (piece, _)| {
         let joins = matches!(next.fate, Fate::Skipped(_)) && next.fate == piece.fate;
         if joins {
             piece.lines.end = next.lines.end;
@@ -58,10 +60,11 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
     let mut plan = Plan::default();
     let lowercase = text.to_lowercase();
     let mut implies_order = ORDERING_WORDS.iter().any(|words| lowercase.contains(words));
-    for Piece { lines: Range { start, end }, fate } in pieces {
+    for (Piece { lines: Range { start, end }, fate }, context) in pieces {
         match fate {
             Fate::Task { text, is_numbered } => {
-                let task = task(text, &lines[start + 1..end]);
+                let context: Vec<_> = context.into_iter().map(|range| &lines[range]).collect();
+                let task = task(text, &context, &lines[start + 1..end]);
                 plan.tasks.push(task.with_context(|| place(plan.tasks.len(), &marks::title(text), start))?);
                 implies_order |= is_numbered;
             }
@@ -72,7 +75,8 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
     Ok(plan)
 }
 
-fn task(text: &str, below: &[&str]) -> Result<NewTask> {
+/// Each part of the `context` is a title with the lines below it.
+fn task(text: &str, context: &[&[&str]], below: &[&str]) -> Result<NewTask> {
     ensure!(
         marks::checkbox(text).0 != Some(Checkbox::Unclear),
         "its checkbox is unclear: write `[ ]` or `[x]`"
@@ -82,7 +86,11 @@ fn task(text: &str, below: &[&str]) -> Result<NewTask> {
         !title.starts_with("title: "),
         "this looks like YAML, but a plan must be JSON or a Markdown list"
     );
-    let input = Value::from(dedented(below));
+    let part_of = context
+        .iter()
+        .map(|lines| format!("Part of: {}\n{}", context::plain(lines[0]), dedented(&lines[1..])));
+    let paragraphs: Vec<_> = part_of.map(|text| text.trim_end().into()).chain([dedented(below)]).collect();
+    let input = Value::from(paragraphs.join("\n\n").trim_end());
     let fields = Changes { title: Some(title.into()), input: Some(input.into()), ..Changes::default() };
     let task = fields.into_task(None).context("it has no title")?;
     check_task(&task)?;

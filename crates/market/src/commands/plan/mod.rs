@@ -1,5 +1,6 @@
 //! Reads a file of tasks, and cuts it into requests.
 
+mod context;
 mod headings;
 pub(super) mod json;
 mod lists;

@@ -40,6 +40,35 @@ fn a_heading_that_names_a_task_has_its_section_as_input() {
 }
 
 #[test]
+fn a_numbered_item_with_steps_is_only_their_context() {
+    let text =
+        "- [ ] 1. Tax\n  Use cents.\n- [ ] 1.1 Add it\n  - Round up\n\n- [ ] 1.2 Show it\n\n- [ ] 2. Print";
+    let expected = [
+        "1.1 Add it|Part of: 1. Tax\nUse cents.\n\n- Round up",
+        "1.2 Show it|Part of: 1. Tax\nUse cents.",
+        "2. Print|",
+    ];
+    assert_eq!(tasks(text), expected);
+    assert!(notes(text).contains("lines 1 to 2 (its steps are the tasks"), "{}", notes(text));
+    assert_eq!(
+        tasks("## Task 1: a\n### Task 1.1: b\n## Task 10: c"),
+        ["Task 1.1: b|Part of: Task 1: a", "Task 10: c|"]
+    );
+    assert_eq!(tasks("- [ ] 1. a\n- [x] 1.1 b\n- [ ] 1.2 c"), ["1.2 c|Part of: 1. a"]);
+    assert_eq!(tasks("- [ ] 1. a\n- [x] 1.1 b"), ["1. a|"]);
+    assert_eq!(tasks("- 2 tests fail\n- 2.5 s is too slow").len(), 2);
+}
+
+#[test]
+fn a_task_keeps_the_heading_or_label_that_names_its_file() {
+    let text = "# TODO.md\n## src/tax.py\n### Bugs\n- [ ] a\n  x\n## Other\n- [ ] b\n\n**`Makefile`**\n- [ ] c\n- [ ] d";
+    assert_eq!(
+        tasks(text),
+        ["a|Part of: src/tax.py\n\nx", "b|", "c|Part of: `Makefile`", "d|Part of: `Makefile`"]
+    );
+}
+
+#[test]
 fn lists_that_can_only_be_tasks_need_no_boxes() {
     for text in [
         "# Notes\n- a\n- b",

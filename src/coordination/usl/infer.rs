@@ -3,7 +3,7 @@
 use statrs::distribution::{ContinuousCDF, FisherSnedecor, StudentsT};
 
 use crate::coordination::numbers::Agents;
-use crate::coordination::usl::solve::{self, Known, Solution};
+use crate::coordination::usl::solve::{self, Known, Point, Solution};
 use crate::coordination::usl::{Fit, FitError, Interval};
 
 /// How often a 95% interval is wrong.
@@ -65,12 +65,21 @@ impl Fit {
     /// Predicts the throughput of `k` agents, with intervals for the true law and for a new measurement.
     /// The intervals use the covariance of the free coefficients (the delta method).
     pub fn predict(&self, k: Agents) -> Band {
+        self.rivals.iter().map(|rival| rival.own_band(k)).fold(self.own_band(k), |band, other| Band {
+            confidence: band.confidence.hull(other.confidence),
+            prediction: band.prediction.hull(other.prediction),
+            ..band
+        })
+    }
+
+    fn own_band(&self, k: Agents) -> Band {
         let (throughput, of_one, k) = (self.usl.throughput(k), self.usl.speedup.speedup(k), k.get());
         let slope = -throughput * of_one / k;
         let gradient = [of_one, slope * (k - 1.0), slope * k * (k - 1.0)];
         let along = |row: &[f64; 3]| row.iter().zip(gradient).map(|(entry, it)| entry * it).sum::<f64>();
         let variance: f64 = self.covariance.iter().zip(gradient).map(|(row, it)| along(row) * it).sum();
-        let left = self.ssr / self.degrees_of_freedom as f64;
+        let noise = self.noise.size(k, throughput, self.highest());
+        let left = self.ssr / self.degrees_of_freedom as f64 * noise * noise;
         let around = |variance: f64| {
             // If the variance overflows, the interval covers everything.
             let counted = variance.is_finite();
@@ -85,11 +94,26 @@ impl Fit {
     /// applications", 1988, section 6.1).
     ///
     /// Even if the best law has no peak, there may be one beyond some number of agents. `None` if no law
-    /// with a peak fits about as well. This takes about a hundred fits of two coefficients.
+    /// with a peak fits about as well. This takes up to four hundred fits of two coefficients.
     ///
     /// # Errors
     /// [`FitError::NoConvergence`] if one of these fits does not converge.
     pub fn peak_interval(&self) -> Result<Option<PeakInterval>, FitError> {
+        let mut hull = self.own_peak_interval()?;
+        for rival in &self.rivals {
+            hull = match (hull, rival.own_peak_interval()?) {
+                (Some(one), Some(other)) => Some(PeakInterval {
+                    low: one.low.min(other.low),
+                    high: one.high.zip(other.high).map(|(one, other)| one.max(other)),
+                }),
+                // One of the fits rules out every peak.
+                (one, other) => one.or(other).map(|interval| PeakInterval { high: None, ..interval }),
+            };
+        }
+        Ok(hull)
+    }
+
+    fn own_peak_interval(&self) -> Result<Option<PeakInterval>, FitError> {
         let limit = self.ssr * (1.0 + self.quantile * self.quantile / self.degrees_of_freedom as f64);
         let fits = |k: f64| Ok(solve::usl(&self.points, Known::Peak(k))?.ssr <= limit);
         let Some(inside) = self.some_peak(&fits)? else { return Ok(None) };
@@ -104,7 +128,7 @@ impl Fit {
         if let Some(peak) = self.usl.peak() {
             return Ok(Some(peak.k));
         }
-        let most = self.points.iter().map(|(k, _)| *k).fold(1.0, f64::max);
+        let most = self.points.iter().map(|point| point.k).fold(1.0, f64::max);
         let mut far = (0..=FARTHEST).map(|doublings| most * libm::exp2(f64::from(doublings)));
         far.find_map(|k| fits(k).map(|fits| fits.then_some(k)).transpose()).transpose()
     }
@@ -159,9 +183,9 @@ pub(super) fn aicc(rows: usize, coefficients: usize, ssr: f64) -> Option<f64> {
     Some(n * libm::log(ssr / n) + 2.0 * parameters + 2.0 * parameters * (parameters + 1.0) / spare)
 }
 
-pub(super) fn r_squared(points: &[(f64, f64)], ssr: f64) -> Option<f64> {
-    let mean = points.iter().map(|(_, throughput)| throughput / points.len() as f64).sum::<f64>();
-    let from_mean = points.iter().map(|(_, throughput)| throughput - mean);
+pub(super) fn r_squared(points: &[Point], ssr: f64) -> Option<f64> {
+    let mean = points.iter().map(|point| point.throughput / points.len() as f64).sum::<f64>();
+    let from_mean = points.iter().map(|point| point.throughput - mean);
     let total: f64 = from_mean.map(|it| it * it).sum();
     Some(1.0 - ssr / total).filter(|_| total > 0.0 && total.is_finite())
 }

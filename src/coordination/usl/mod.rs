@@ -15,26 +15,32 @@
 //! # How certain the results are
 //!
 //! Every result has a 95% interval, from Student's t distribution with `n - p` degrees of freedom. Here `n`
-//! is the number of measurements, and `p` the number of coefficients that are not at a bound. If the errors
-//! of the measurements are independent, normal and of equal variance, 95 of 100 such intervals contain the
-//! true value. This is exact only for a linear law, but close if the intervals are small.
+//! is the number of measurements, and `p` the number of coefficients that are not at a bound. The errors of the
+//! measurements are taken to be independent and normal.
 //!
-//! Near a bound, the intervals are too narrow. A coefficient at a bound, such as `kappa = 0`, has no
-//! interval, and the others are calculated as if that value were certain. For example, with a true `kappa`
-//! of 1e-4, 8 rows up to 32 agents and errors of 3%, four fits in ten find no `kappa`, and the interval of
-//! `sigma` is right in 91 of 100 fits instead of 95 (see `tests/coordination/usl/chance.rs`). The interval
-//! of the peak stays reliable, but may have no upper end.
+//! The values and their standard errors assume that all errors are of equal size. Timings seldom are like
+//! that. So each interval also contains those of three weighted fits, unless the measurements rule them out:
+//! for errors that are proportional to the throughput, for equal errors of the run time, and for equal errors
+//! of the latency. In simulations of all four kinds, at least 92 of 100 intervals contain the true value (see
+//! `tests/coordination/usl/coverage.rs`).
+//!
+//! A coefficient at a bound, such as `kappa = 0`, has no interval. The others are calculated as if that value
+//! were certain, so they may be too narrow. For example, with a true `kappa` of 1e-4, 8 rows up to 32 agents
+//! and errors of 3%, four fits in ten find no `kappa`. The interval of the peak stays reliable, but may have no
+//! upper end.
 
 mod data;
 mod infer;
 mod law;
+mod noise;
 mod solve;
 
 use alloc::vec::Vec;
 
 use crate::coordination::laws::Usl;
 use crate::coordination::numbers::OutOfDomain;
-use crate::coordination::usl::solve::{Known, Solution};
+use crate::coordination::usl::noise::Noise;
+use crate::coordination::usl::solve::{Known, Point, Solution};
 
 pub use data::{Field, FitError};
 pub use infer::{Band, Choice, Model, PeakInterval};
@@ -64,7 +70,10 @@ pub struct Fit {
     pub aicc: Option<f64>,
     /// Whether the measurements are better explained with coherency or without.
     pub choice: Choice,
-    points: Vec<(f64, f64)>,
+    points: Vec<Point>,
+    noise: Noise,
+    /// The fits for other kinds of noise that the measurements do not rule out.
+    rivals: Vec<Self>,
     covariance: [[f64; 3]; 3],
     /// Half the width of a 95% interval, in standard errors.
     quantile: f64,
@@ -116,6 +125,11 @@ pub struct Interval {
 /// [`FitError`] names the row, counted from 1, and the field that is wrong.
 pub fn fit(points: &[(f64, f64)]) -> Result<Fit, FitError> {
     data::check(points)?;
+    let points: Vec<_> = points.iter().map(|&(k, throughput)| Point { k, throughput, noise: 1.0 }).collect();
+    Ok(least_squares(&points)?.with_rivals())
+}
+
+fn least_squares(points: &[Point]) -> Result<Fit, FitError> {
     let best = solve::usl(points, Known::Nothing)?;
     // There may be a better minimum at the bound than the one the search found.
     let other = solve::usl(points, Known::NoContention).ok();
@@ -127,7 +141,7 @@ pub fn fit(points: &[(f64, f64)]) -> Result<Fit, FitError> {
 }
 
 impl Fit {
-    fn new(points: &[(f64, f64)], full: Solution, amdahl: &Solution) -> Result<Self, FitError> {
+    fn new(points: &[Point], full: Solution, amdahl: &Solution) -> Result<Self, FitError> {
         let degrees_of_freedom = points.len() - full.free_count();
         let quantile = infer::quantile(degrees_of_freedom).ok_or(FitError::NoConvergence)?;
         let variance = full.ssr / degrees_of_freedom as f64;
@@ -150,6 +164,8 @@ impl Fit {
             choice: infer::choose(points.len(), &full, amdahl),
             residuals: full.residuals,
             points: points.to_vec(),
+            noise: Noise::Equal,
+            rivals: Vec::new(),
             covariance,
             quantile,
         };

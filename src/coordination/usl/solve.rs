@@ -41,8 +41,16 @@ pub(super) enum Known {
 /// anything: if the throughput varies a lot, there can be a minimum on either side.
 const BEGINNINGS: [[f64; 3]; 2] = [[1.0, 0.5, 0.0], [0.01, 0.0, 0.0]];
 
-/// Fits the law. The measurements must have been checked.
-pub(super) fn usl(points: &[(f64, f64)], known: Known) -> Result<Solution, FitError> {
+/// A measurement whose error is assumed to be `noise` times that of the others.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) struct Point {
+    pub(super) k: f64,
+    pub(super) throughput: f64,
+    pub(super) noise: f64,
+}
+
+/// Fits the law, with each residual divided by its point's noise. The measurements must have been checked.
+pub(super) fn usl(points: &[Point], known: Known) -> Result<Solution, FitError> {
     // With a coefficient fixed, one starting point is enough.
     let beginnings = if known == Known::Nothing { 2 } else { 1 };
     let found = BEGINNINGS.into_iter().take(beginnings);
@@ -50,9 +58,9 @@ pub(super) fn usl(points: &[(f64, f64)], known: Known) -> Result<Solution, FitEr
     found.min_by(|one, other| one.ssr.total_cmp(&other.ssr)).ok_or(FitError::NoConvergence)
 }
 
-fn from(beginning: [f64; 3], points: &[(f64, f64)], known: Known) -> Result<Solution, FitError> {
+fn from(beginning: [f64; 3], points: &[Point], known: Known) -> Result<Solution, FitError> {
     // Scale the throughputs to about 1, so that their unit does not matter.
-    let unit = points.iter().map(|(_, throughput)| *throughput).fold(0.0, f64::max);
+    let unit = points.iter().map(|point| point.throughput).fold(0.0, f64::max);
     let [lambda, sigma, kappa] = beginning;
     let sigma = if known == Known::NoContention { 0.0 } else { sigma };
     let (mut fitter, mut values) = (Fitter::new(points, known, unit), [lambda, sigma, kappa]);
@@ -73,7 +81,7 @@ struct Fitter {
 }
 
 /// A measured throughput `y`, and the law in the form
-/// `lambda k / (fixed + sigma by_sigma + kappa by_kappa)`.
+/// `lambda k / (fixed + sigma by_sigma + kappa by_kappa)`. Both `y` and `k` are divided by the noise.
 struct Row {
     k: f64,
     y: f64,
@@ -83,14 +91,14 @@ struct Row {
 }
 
 impl Fitter {
-    fn new(points: &[(f64, f64)], known: Known, unit: f64) -> Self {
-        let row = |&(k, throughput): &(f64, f64)| {
+    fn new(points: &[Point], known: Known, unit: f64) -> Self {
+        let row = |&Point { k, throughput, noise }: &Point| {
             let (one, pairs) = (k - 1.0, k * (k - 1.0));
             let (fixed, by_sigma) = match known {
                 Known::Nothing | Known::NoContention | Known::NoCoherency => (1.0, one),
                 Known::Peak(peak) => (1.0 + pairs / peak / peak, one - pairs / peak / peak),
             };
-            Row { k, y: throughput / unit, fixed, by_sigma, by_kappa: pairs }
+            Row { k: k / noise, y: throughput / unit / noise, fixed, by_sigma, by_kappa: pairs }
         };
         let free = || MPPar { side: MPSide::User, ..MPPar::new() };
         let at_least_zero = || MPPar { limited_low: true, ..free() };

@@ -4,10 +4,20 @@ use althing::coordination::usl::{Fit, fit};
 
 use crate::usl::{SPECSDM91, agents, close, coefficients, read, ssr, tails};
 
+/// Each row of SPEC SDM91 eight times, with equal errors. That rules out other kinds of noise, which would widen the intervals.
+fn with_equal_errors() -> Vec<(f64, f64)> {
+    let law = fit(&read(SPECSDM91)).expect("the fit converges").usl;
+    let errors = [-80.0, -60.0, -40.0, -20.0, 20.0, 40.0, 60.0, 80.0];
+    read(SPECSDM91)
+        .into_iter()
+        .flat_map(|(k, _)| errors.map(|error| (k, law.throughput(agents(k)) + error)))
+        .collect()
+}
+
 /// At both ends of the interval, the best law with its peak there fits just well enough.
 #[test]
 fn the_interval_of_the_peak_ends_where_the_fit_gets_too_poor() {
-    let points = read(SPECSDM91);
+    let points = with_equal_errors();
     let fit = fit(&points).expect("the fit converges");
     let interval = fit.peak_interval().expect("it converges").expect("the law has a peak");
     let best = |peak: f64| {
@@ -19,11 +29,11 @@ fn the_interval_of_the_peak_ends_where_the_fit_gets_too_poor() {
             });
             ssr(&points, [both / one, sigma, kappa])
         };
-        (0..=100_000).map(|it| of(f64::from(it) * 1e-6)).fold(f64::MAX, f64::min)
+        (20_000..=40_000).map(|it| of(f64::from(it) * 1e-6)).fold(f64::MAX, f64::min)
     };
     for end in [interval.low, interval.high.expect("the interval has an upper end")] {
-        let f = (best(end) - fit.ssr) / (fit.ssr / 4.0);
-        close(tails(f.sqrt(), 4), 0.05, 1e-3);
+        let f = (best(end) - fit.ssr) / (fit.ssr / 53.0);
+        close(tails(f.sqrt(), 53), 0.05, 1e-3);
     }
     assert!(interval.low < 96.52 && interval.high.is_some_and(|high| high > 96.52));
 }
@@ -70,8 +80,8 @@ fn check_band(fit: &Fit, points: &[(f64, f64)], k: f64) {
 
 #[test]
 fn bands_match_the_delta_method() {
-    let points = read(SPECSDM91);
+    let points = with_equal_errors();
     let fit = fit(&points).expect("the fit converges");
     [1.0, 20.0, 96.5, 300.0].into_iter().for_each(|k| check_band(&fit, &points, k));
-    assert_eq!(fit.predict(agents(1.0)).prediction.low, 0.0, "64.9 and 190 more or less");
+    assert_eq!(fit.predict(agents(1.0)).prediction.low, 0.0, "90, and 115 more or less");
 }

@@ -2,6 +2,7 @@
 
 mod bands;
 mod chance;
+mod coverage;
 mod fits;
 mod law;
 mod refused;

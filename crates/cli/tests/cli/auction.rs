@@ -22,6 +22,18 @@ fn number(line: &Value, field: &str) -> i64 {
 }
 
 #[test]
+fn capabilities_that_look_alike_get_a_warning() {
+    let warning = |can: &str, needs: &str| {
+        let agents = json!([{"name": "a", "capabilities": [can], "cost": 1}]);
+        let tasks = json!([{"name": "t", "needs": [needs], "work": 1, "value": 2}]);
+        text(&auction(&json!({"agents": agents, "tasks": tasks}).to_string(), &[]).stderr)
+    };
+    assert!(warning("Haul", "haul").contains(r#"look alike: "Haul", "haul""#));
+    assert!(warning("code review ", "code_review").contains("look alike"));
+    assert_eq!(warning("C", "C++"), "");
+}
+
+#[test]
 fn every_task_of_the_article_is_done_and_the_totals_add_up() {
     for arguments in [["--json", "--rule", "first"], ["--json", "--rule", "second"]] {
         let output = article(&arguments);

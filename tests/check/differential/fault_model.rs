@@ -119,6 +119,42 @@ fn the_kit_reaches_what_an_outage_after_any_crash_does() {
     });
 }
 
+/// In few of the other cases does it matter that a crash empties the node's socket. Here node 0 sends three messages on a
+/// link without losses. A crash within a step loses one, so only an emptied socket lets node 1 see the third one first.
+#[test]
+fn the_kit_reaches_what_a_crash_with_messages_in_the_socket_does() {
+    use machine::Effect::{Broadcast, Output, Write};
+
+    for_random_cases(10, &["third one first"], |case, count| {
+        let mut case = crashing(case);
+        case.links = Some(case::Links { capacity: 3, breaks: false });
+        case.faults =
+            case::Faults { copies: Some(1), crashes: 1, losses: 0, duplicates: 0, cuts: 0, ..case.faults };
+        case.events.first = vec![(0, 0)];
+        case.events.prologue.clear();
+        case.events.repeats_prologue = false;
+        case.events.budgets = Some([0, 1]);
+        let rule = |phase, effects: &[_]| machine::Rule { phase, effects: effects.into() };
+        let table = &mut case.table;
+        table.nodes = 2;
+        table.observed = [false, true, false];
+        table.starts = [rule(0, &[]), rule(2, &[])];
+        // In phase 0: the input, and the two kinds of messages.
+        table.rules[0] = Some(rule(1, &[Broadcast(0), Broadcast(0), Broadcast(1)]));
+        table.rules[4] = Some(rule(2, &[Write(1)]));
+        table.rules[5] = Some(rule(3, &[Output(1)]));
+        let expected = naively_reached(&case)?;
+        let found = reached(&case);
+        prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
+        prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+        found
+            .iter()
+            .any(|(nodes, _)| nodes[1].0.phase == 3 && nodes[1].1 == 0)
+            .then(|| count("third one first"));
+        Ok(())
+    });
+}
+
 #[test]
 fn the_default_network_has_every_behaviour_of_the_others() {
     for_random_cases(30, &["in flight", "ordered", "fewer"], |case, count| {

@@ -14,7 +14,7 @@
 //! |---|---|
 //! | [`text`] | UTF-8, UTF-16 and Windows-1252, byte order marks, line ends, the limit on size |
 //! | [`Table::read`] | the separator, quotes, comments, Markdown; titles, the header and a row of units |
-//! | [`Table::numbers`] | decimal commas, thousands separators, units in cells |
+//! | [`Table::numbers`] | decimal commas, thousands separators, units in cells; ranges, deviations and remarks |
 //! | [`measurements`] | which columns have the agents and the measured value, and what the value means |
 //! | [`json`] | the other format of input: whole numbers such as `5.0`, and errors in the user's terms |
 //!
@@ -24,6 +24,7 @@
 
 mod error;
 mod header;
+mod informal;
 pub mod json;
 pub mod measurements;
 mod number;

@@ -1,5 +1,6 @@
 //! Reads the numbers of a column, with its decimal mark, thousands separators and unit.
 
+use crate::informal::{self, Quantity};
 use crate::text::{normalised, quoted};
 use crate::{Choice, Error, Note, Table, unit};
 
@@ -29,22 +30,28 @@ pub struct Numbers {
     pub values: Vec<f64>,
     /// Their unit, if the header or the cells have one.
     pub unit: Option<String>,
-    /// Says how the numbers were read, if that is in doubt.
+    /// Says how the numbers were read, if that is in doubt, or if cells have more than a number and a unit.
     pub note: Option<Note>,
 }
 
 /// A cell that is a number with at least one of the decimal marks.
-struct Reading {
-    with_point: Option<f64>,
-    with_comma: Option<f64>,
+pub(crate) struct Reading {
+    pub(crate) with_point: Option<f64>,
+    pub(crate) with_comma: Option<f64>,
     /// Empty if it has none. A unit of time is given by its symbol.
-    unit: String,
+    pub(crate) unit: String,
+    /// Whether it is the middle of a range.
+    pub(crate) is_range: bool,
 }
 
 impl Reading {
-    fn new(cell: &str) -> Option<Self> {
-        let plain =
-            |value, unit: &str| Self { with_point: Some(value), with_comma: Some(value), unit: unit.into() };
+    pub(crate) fn new(cell: &str) -> Option<Self> {
+        let plain = |value, unit: &str| Self {
+            with_point: Some(value),
+            with_comma: Some(value),
+            unit: unit.into(),
+            is_range: false,
+        };
         let cell = normalised(cell);
         let cell = if cell.is_ascii() {
             cell
@@ -60,7 +67,7 @@ impl Reading {
         let (digits, unit) = split_unit(&cell)?;
         let (with_point, with_comma) = (parse(digits, '.', ','), parse(digits, ',', '.'));
         let unit = if unit.is_empty() { unit } else { unit::time_unit(unit).unwrap_or(unit) }.into();
-        with_point.or(with_comma).map(|_| Self { with_point, with_comma, unit })
+        with_point.or(with_comma).map(|_| Self { with_point, with_comma, unit, is_range: false })
     }
 
     const fn with(&self, mark: DecimalMark) -> Option<f64> {
@@ -140,6 +147,8 @@ impl Table {
     /// cell of the `related` columns. Without proof, `1,234` is ambiguous. So is `1.234` among much larger
     /// whole numbers, unless commas separate the fields.
     ///
+    /// A range such as `3-5 s` is read as its middle. A deviation as in `80 ± 3` and a remark in brackets are ignored.
+    ///
     /// # Errors
     /// [`Error`] names the first cell that is empty, is not a number, is ambiguous or has another unit.
     pub fn numbers(
@@ -148,14 +157,56 @@ impl Table {
         related: &[usize],
         mark: Option<DecimalMark>,
     ) -> Result<Numbers, Error> {
-        let reading = |row: &crate::Row| match row.cell(column) {
-            "" => Err(Error::Missing { row: row.line(), role }),
-            text => {
-                Reading::new(text).ok_or_else(|| Error::NoNumber { row: row.line(), role, text: text.into() })
-            }
+        self.quantities((column, role), related, mark, Quantity::Measurement)
+    }
+
+    /// Reads estimates of work, as [`numbers`](Self::numbers) does. If units are mixed, a day has 8 hours and a week 5 days.
+    ///
+    /// # Errors
+    /// [`Error`] names the first cell that is empty, is not a number, is ambiguous or has another unit.
+    pub fn estimates(
+        &self,
+        column: (usize, &'static str),
+        mark: Option<DecimalMark>,
+    ) -> Result<Numbers, Error> {
+        self.quantities(column, &[], mark, Quantity::Work)
+    }
+
+    /// Only a column that is not plain is read informally. So `5k` in every cell is 5 in the unit `k`.
+    pub(crate) fn quantities(
+        &self,
+        (column, role): (usize, &'static str),
+        related: &[usize],
+        mark: Option<DecimalMark>,
+        quantity: Quantity,
+    ) -> Result<Numbers, Error> {
+        let read = |parse: &dyn Fn(&str) -> Option<Reading>| {
+            let reading = |row: &crate::Row| match row.cell(column) {
+                "" => Err(Error::Missing { row: row.line(), role }),
+                text => {
+                    parse(text).ok_or_else(|| Error::NoNumber { row: row.line(), role, text: text.into() })
+                }
+            };
+            let readings = self.rows().iter().map(reading).collect::<Result<Vec<_>, _>>()?;
+            self.in_one_unit((column, role), related, mark, quantity, &readings)
         };
-        let readings = self.rows().iter().map(reading).collect::<Result<Vec<_>, _>>()?;
-        let cells = || self.rows().iter().map(|row| (row.line(), row.cell(column))).zip(&readings);
+        match read(&Reading::new) {
+            Err(Error::NoNumber { .. } | Error::MixedUnits { .. }) => {
+                read(&|cell| informal::read(cell, quantity))
+            }
+            plain => plain,
+        }
+    }
+
+    fn in_one_unit(
+        &self,
+        (column, role): (usize, &'static str),
+        related: &[usize],
+        mark: Option<DecimalMark>,
+        quantity: Quantity,
+        readings: &[Reading],
+    ) -> Result<Numbers, Error> {
+        let cells = || self.rows().iter().map(|row| (row.line(), row.cell(column))).zip(readings);
         let own = || cells().find_map(|((row, _), it)| Some((it.mark()?, format!("row {row}"))));
         let proven = mark.map(|mark| (mark, "your choice".into())).or_else(own).or_else(|| {
             let cells = related.iter().flat_map(|column| self.rows().iter().map(|row| row.cell(*column)));
@@ -171,13 +222,38 @@ impl Table {
                 || Error::MixedMarks { row, text: text.into(), mark: mark.name(), origin: origin.clone() };
             let value = it.with(mark).ok_or_else(mixed)?;
             let converted =
-                if it.unit.is_empty() { Some(value) } else { unit::convert(value, &it.unit, unit) };
+                if it.unit.is_empty() { Some(value) } else { unit::convert(value, &it.unit, unit, quantity) };
             converted.ok_or_else(|| match unit.is_empty() && !unit::is_unit(&it.unit) {
                 true => Error::NoNumber { row, role, text: text.into() },
                 false => Error::MixedUnits { row, text: text.into(), unit: unit.into() },
             })
         };
-        let values = cells().map(value).collect::<Result<_, _>>()?;
+        let values: Vec<_> = cells().map(value).collect::<Result<_, _>>()?;
+        // One example stands for all ranges, and one for all other cells that are more than a number.
+        let example = |is_range: bool| {
+            let is_informal = |text, reading: &Reading| {
+                Reading::new(text).is_none_or(|plain| plain.with(mark) != reading.with(mark))
+            };
+            let mut all = cells().zip(&values);
+            let (((row, text), _), value) = all.find(|(((_, text), reading), _)| {
+                reading.is_range == is_range && is_informal(*text, reading)
+            })?;
+            let how = if is_range { ", because a range counts as its middle" } else { "" };
+            Some(format!(
+                "{} in row {row} was read as {}{how}",
+                quoted(text),
+                format!("{} {unit}", *value as f32).trim_end()
+            ))
+        };
+        let is_working_time = |reading: &Reading| {
+            !reading.unit.is_empty()
+                && unit::convert(1.0, &reading.unit, unit, Quantity::Measurement).is_none()
+        };
+        let working_time = readings.iter().any(is_working_time).then(|| unit::WORKING_TIME.to_owned());
+        let choice = note.as_ref().and_then(|note| note.choice);
+        let texts =
+            [example(true), example(false), working_time, note.map(|note| note.text)].into_iter().flatten();
+        let note = texts.reduce(|first, next| format!("{first}; {next}")).map(|text| Note::new(text, choice));
         Ok(Numbers { values, unit: (!unit.is_empty()).then(|| unit.into()), note })
     }
 

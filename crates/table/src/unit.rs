@@ -1,5 +1,6 @@
 //! Units of time, in the names of columns and in cells.
 
+use crate::informal::Quantity;
 use crate::text::{is_among, words};
 
 /// The symbol of each unit, its other names, and its length in seconds. Days and weeks have no fixed
@@ -15,6 +16,9 @@ const TIMES: [(&str, &str, Option<f64>); 8] = [
     ("weeks", "wk wks week weeks wochen", None),
 ];
 
+/// How [`convert`] counts work.
+pub(crate) const WORKING_TIME: &str = "a day was read as 8 hours, and a week as 5 days";
+
 /// The symbol of a unit of time, whichever way it is spelled.
 pub(crate) fn time_unit(word: &str) -> Option<&'static str> {
     let word = word.to_lowercase();
@@ -29,12 +33,16 @@ pub(crate) fn time_unit_of(name: &str) -> Option<&'static str> {
     words.last().filter(|_| !is_other).and_then(|word| time_unit(word))
 }
 
-/// Converts a value between two units, if they are the same or are both times of a fixed length.
-pub(crate) fn convert(value: f64, from: &str, to: &str) -> Option<f64> {
+/// Converts a value between two units, if they are the same or are both times of a known length.
+pub(crate) fn convert(value: f64, from: &str, to: &str, quantity: Quantity) -> Option<f64> {
     if from == to {
         return Some(value);
     }
-    let seconds = |unit| TIMES.iter().find(|(symbol, ..)| *symbol == unit)?.2;
+    let seconds = |unit| match (unit, quantity) {
+        ("days", Quantity::Work) => Some(8.0 * 3600.0),
+        ("weeks", Quantity::Work) => Some(5.0 * 8.0 * 3600.0),
+        _ => TIMES.iter().find(|(symbol, ..)| *symbol == unit)?.2,
+    };
     let (from, to) = (seconds(from)?, seconds(to)?);
     // The ratio of the larger unit to the smaller is a whole number, so this rounds only once.
     Some(if from > to { value * (from / to).round() } else { value / (to / from).round() })

@@ -36,7 +36,8 @@ fn specsdm91_has_its_published_fit() {
         assert_near(number(&it[name], "standard_error"), error, 2e-3);
         assert_eq!(it[name]["at_bound"], false);
     }
-    assert_near(it["sigma"]["interval"][0].as_f64().expect("a number"), 0.002402, 1e-3);
+    // The published interval assumes equal errors, and begins at 0.002402.
+    assert!((0.002..=0.002402).contains(&it["sigma"]["interval"][0].as_f64().expect("a number")));
     assert_near(it["sigma"]["interval"][1].as_f64().expect("a number"), 0.053054, 1e-4);
     assert_near(number(&it, "ssr"), 27453.7196, 1e-6);
     assert_near(number(&it["peak"], "k"), 96.52, 1e-4);
@@ -65,8 +66,8 @@ fn raytracer_has_its_published_fit_and_no_peak() {
         json!({"value": 0.0, "standard_error": null, "interval": null, "at_bound": true})
     );
     assert_eq!((&it["peak"], &it["choice"]["model"]), (&Value::Null, &json!("amdahl")));
-    // If there is a peak after all, it is beyond the measurements.
-    assert_near(it["peak_interval"][0].as_f64().expect("a number"), 89.8, 1e-3);
+    // If there is a peak after all, it is in the upper half of the measurements or beyond.
+    assert_near(it["peak_interval"][0].as_f64().expect("a number"), 33.13, 1e-3);
     assert_eq!(it["peak_interval"][1], Value::Null);
     let text = printed(&althing(&["fit", RAYTRACER], b""));
     for expected in
@@ -115,6 +116,24 @@ fn k_may_be_any_real_number_and_1_need_not_be_among_them() {
 }
 
 #[test]
+fn weak_scaling_gets_a_warning_and_its_work_can_be_fitted() {
+    let table = b"ranks,cells,elapsed_s\n1,500,20\n2,1000,20.4\n4,2000,21.2\n8,4000,22.8\n";
+    let warnings = fitted(&fit(table, &["--json"]))["warnings"].to_string();
+    assert!(warnings.contains("`cells` grows with k") && warnings.contains("--work-column"), "{warnings}");
+    assert!(warnings.contains("may be too narrow, because they assume that sigma"), "{warnings}");
+    let found = fitted(&fit(table, &["--json", "--work-column", "cells"]));
+    assert_near(number(&found["lambda"], "value"), 25.0, 1e-6);
+    assert_near(number(&found["sigma"], "value"), 0.02, 1e-6);
+    let text = printed(&fit(table, &["--work-column", "cells"]));
+    assert!(
+        text.contains(
+            "scaled speed-up at k = 8: 7.018, as by Gustafson's law with a serial fraction of 14.0%"
+        ),
+        "{text}"
+    );
+}
+
+#[test]
 fn conclusions_that_the_data_do_not_support_have_warnings() {
     let warnings = |text: &str| fitted(&fit(text.as_bytes(), &["--json"]))["warnings"].to_string();
     let beyond = warnings("1 1.00\n2 1.88\n3 2.67\n4 3.31\n5 3.92\n6 4.42\n7 4.83\n8 5.22\n");
@@ -154,7 +173,7 @@ fn errors_are_one_line_and_name_the_row() {
         ),
         ("1,2\n2,3\nfour,5\n6,7\n", "row 3: k must be a number, not `four`"),
         ("1,2\n2,3\n4,5\u{7}\n6,7\n", "row 3: throughput must be a number, not `5\\u{7}`"),
-        ("1,2x\n2,3\n4,5\n6,7\n", "row 1: throughput must be a number, not `2x`"),
+        ("1,2y\n2,3\n4,5\n6,7\n", "row 1: throughput must be a number, not `2y`"),
         ("k,throughput\nk,throughput\n", "the table has no rows of data"),
         ("throughput,k\n2,1\n", "1 rows are too few: at least 4 are needed"),
         (&large, "the input is too long: the limit is 16777216 bytes"),

@@ -13,6 +13,7 @@ mod liveness;
 mod overview;
 mod plan;
 mod plan_advice;
+mod plan_informal;
 mod plan_outlines;
 mod plan_rows;
 mod plan_tables;

@@ -94,7 +94,10 @@ fn errors_name_the_row_the_cause_and_the_flag() {
         ("a,soon,\nb,2,a\n", "row 2: duration must be a number, not `soon`"),
         ("a,-1,\n", "row 2: duration is -1"),
         ("a,0,\n", "at least one task must take some time"),
-        ("a,1 day,\nb,4 h,\n", "row 3: `4 h` cannot be converted to the unit of its column, `days`"),
+        (
+            "a,1 day,\nb,4 months,\n",
+            "row 3: `4 months` cannot be converted to the unit of its column, `days`",
+        ),
         (
             "a,\"1,234\",\n",
             "row 2: `1,234` is ambiguous: the comma may separate thousands or decimals; name the decimal mark with --decimal",

@@ -1,7 +1,8 @@
 //! Chooses the column with the number of agents and the column with the measured value.
 
 use super::names::{Kind, rank_of_statistic};
-use super::{AGENTS, Options, VALUE, hyperfine};
+use super::{AGENTS, Meaning, Options, VALUE, WORK, hyperfine};
+use crate::informal::{self, Quantity};
 use crate::number::is_quantity;
 use crate::text::is_among;
 use crate::{Error, Table};
@@ -9,17 +10,22 @@ use crate::{Error, Table};
 /// How many rows are looked at to see whether a column has numbers.
 const SAMPLE_ROWS: usize = 50;
 
-/// The two columns, with what their names say.
+/// The columns, with what their names say.
 pub(super) struct Columns {
     pub(super) agents: (usize, Kind),
     pub(super) value: (usize, Kind),
+    /// Only the user chooses this one.
+    pub(super) work: Option<usize>,
 }
 
 impl Columns {
     pub(super) fn choose(table: &Table, options: &Options) -> Result<Self, Error> {
-        let (all, is_hyperfine) = (table.columns(), hyperfine::is_export(table));
+        let (mut all, is_hyperfine) = (table.columns(), hyperfine::is_export(table));
         let sample = |column| table.rows().iter().take(SAMPLE_ROWS).map(move |row| row.cell(column));
-        let has_numbers = |column| sample(column).any(is_quantity);
+        let has_numbers = |column| {
+            sample(column)
+                .any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
+        };
         let kinds: Vec<_> =
             (0..=all.last().copied().unwrap_or(0)).map(|it| kind(table, it, is_hyperfine)).collect();
         let chosen =
@@ -28,11 +34,19 @@ impl Columns {
         if let Some(column) = agents.filter(|_| agents == value) {
             return Err(Error::SameColumn { role: VALUE, other: AGENTS, name: table.label(column) });
         }
+        let work = chosen(WORK, &options.work)?;
+        for (other, column) in [(AGENTS, agents), (VALUE, value)] {
+            if let Some(column) = column.filter(|_| column == work) {
+                return Err(Error::SameColumn { role: WORK, other, name: table.label(column) });
+            }
+        }
+        all.retain(|column| Some(*column) != work);
         let varies =
             |column| table.rows().windows(2).any(|pair| pair[0].cell(column) != pair[1].cell(column));
         if agents.is_none() {
             let rank = |it: usize| kinds[it].rank_as_agents().map(|rank| (has_numbers(it), varies(it), rank));
-            agents = match table.best(AGENTS, |it| rank(it).filter(|_| Some(it) != value)) {
+            agents = match table.best(AGENTS, |it| rank(it).filter(|_| Some(it) != value && Some(it) != work))
+            {
                 // As in a table without a header, the first of two columns has the agents.
                 Err(_) if all.len() == 2 => all.first().copied(),
                 found => found?,
@@ -47,8 +61,8 @@ impl Columns {
         if value.is_none() {
             let rank = |it: usize| {
                 let rank = kinds[it]
-                    .rank_as_value(options.meaning)
-                    .filter(|_| Some(it) != agents && !is_load(it))?;
+                    .rank_as_value(work.map(|_| Meaning::Time).or(options.meaning))
+                    .filter(|_| Some(it) != agents && Some(it) != work && !is_load(it))?;
                 Some((has_numbers(it), rank, rank_of_statistic(table.name(it))))
             };
             value = table.best(VALUE, rank)?;
@@ -68,14 +82,14 @@ impl Columns {
             (None, ..) => return Err(unknown(AGENTS)),
             (Some(_), None, _) => return Err(unknown(VALUE)),
         };
-        Ok(Self { agents: (agents, kinds[agents]), value: (value, kinds[value]) })
+        Ok(Self { agents: (agents, kinds[agents]), value: (value, kinds[value]), work })
     }
 }
 
 fn kind(table: &Table, column: usize, is_hyperfine: bool) -> Kind {
     let name = table.name(column).to_lowercase();
     match is_hyperfine {
-        true if hyperfine::TIMES.contains(&name.as_str()) => Kind::Value(super::Meaning::Time),
+        true if hyperfine::TIMES.contains(&name.as_str()) => Kind::Value(Meaning::Time),
         true if is_among(&name, "user system") => Kind::SideNote,
         _ => Kind::of(table.name(column)),
     }

@@ -7,7 +7,10 @@ mod columns;
 mod hyperfine;
 mod names;
 mod series;
+mod work;
 
+use crate::error::listed;
+use crate::informal::Quantity;
 use crate::number::is_number;
 use crate::text::{is_among, quoted, words};
 use crate::{Choice, DecimalMark, Error, Note, Row, Schema, Table, json, unit};
@@ -18,6 +21,11 @@ use names::Kind;
 pub const AGENTS: &str = "number of agents";
 /// The role of the column with the measured value.
 pub const VALUE: &str = "measured value";
+/// The role of the column with the amount of work, in a test of weak scaling.
+pub const WORK: &str = "amount of work";
+/// Words that stand in the place of a number of agents. Such a row may be for another program, or for any number.
+const NO_COUNT: &str =
+    "sequential seq serial baseline single reference original auto default all max unlimited";
 
 /// What was measured.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,6 +58,8 @@ pub struct Options {
     pub agents: Option<String>,
     /// The column with the measured value.
     pub value: Option<String>,
+    /// The column with the amount of work. The value is then a run time, and the throughput is their quotient.
+    pub work: Option<String>,
     /// What was measured.
     pub meaning: Option<Meaning>,
     /// The decimal mark.
@@ -69,13 +79,15 @@ pub struct Measurements {
     pub agents_column: String,
     /// The same for the column with the measured value.
     pub value_column: String,
-    /// How the value was read.
+    /// The same for the column with the amount of work, if the user has chosen one.
+    pub work_column: Option<String>,
+    /// How the value was read. A run time with an amount of work counts as a throughput.
     pub meaning: Meaning,
     /// The unit of the value, if the table has one.
     pub unit: Option<String>,
     /// What was left out or assumed.
     pub notes: Vec<Note>,
-    /// Reasons to doubt that the meaning is right, runs that have failed, and series that were pooled.
+    /// Reasons to doubt that the meaning is right, runs that were left out, series that were pooled, and work that grows.
     pub warnings: Vec<Note>,
 }
 
@@ -95,14 +107,17 @@ impl Measurements {
         if is_hyperfine {
             hyperfine::check_parameters(&table)?;
         }
-        let Columns { agents: (agents, agents_kind), value: (value, kind) } =
+        let Columns { agents: (agents, agents_kind), value: (value, kind), work } =
             Columns::choose(&table, options)?;
         if is_hyperfine {
             hyperfine::check_commands(&table, agents)?;
         }
         check_commas(&table, value)?;
-        let ks = table.numbers((agents, "k"), &[value], options.decimal_mark)?;
-        let role = match (options.meaning, kind) {
+        let uncounted = remove_uncounted(&mut table, agents);
+        let ks = table.quantities((agents, "k"), &[value], options.decimal_mark, Quantity::Count)?;
+        let used: Vec<_> = [agents, value].into_iter().chain(work).collect();
+        let chosen = work.map(|_| Meaning::Time).or(options.meaning);
+        let role = match (chosen, kind) {
             (Some(meaning), _) | (None, Kind::Value(meaning)) => meaning.name(),
             (None, Kind::SomeTime | Kind::TimePerItem) => "time",
             (None, _) => "throughput",
@@ -110,30 +125,55 @@ impl Measurements {
         let values = table.numbers((value, role), &[agents], options.decimal_mark)?;
         let pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
         // The other columns of hyperfine are statistics, and its commands have been checked.
-        let pooled = if is_hyperfine { Vec::new() } else { series::check(&table, [agents, value], &pairs)? };
+        let pooled = if is_hyperfine { Vec::new() } else { series::check(&table, &used, &pairs)? };
         // If the name says nothing, the unit in the cells may.
         let of_unit =
             values.unit.as_deref().filter(|it| kind == Kind::Unknown && unit::is_unit(it)).map(Kind::of);
         let kind = of_unit.map_or(kind, |it| if it == Kind::Unknown { Kind::SomeTime } else { it });
-        let (meaning, warning) = match options.meaning {
+        if work.is_some()
+            && matches!(kind, Kind::Value(Meaning::Throughput) | Kind::SpeedUp)
+            && options.value.is_none()
+        {
+            return Err(Error::AmbiguousMeaning {
+                name: table.label(value),
+                cause: "the work must be divided by a run time",
+            });
+        }
+        let is_time = chosen.map_or(matches!(kind, Kind::Value(Meaning::Time) | Kind::SomeTime), |chosen| {
+            chosen == Meaning::Time
+        });
+        let growth = (is_time && work.is_none() && !is_hyperfine)
+            .then(|| work::warning(&table, &used, &ks.values, options.decimal_mark))
+            .flatten();
+        let (meaning, warning) = match chosen {
             Some(meaning) => (meaning, None),
+            // Larger jobs explain why the times rise with k.
+            None if growth.is_some() && agents_kind != Kind::Clients => (Meaning::Time, None),
             None => meaning(&table, (value, kind), agents_kind, &pairs)?,
         };
         let lines: Vec<_> = table.rows().iter().map(Row::line).collect();
         let points = pairs.iter().zip(&lines).map(|(pair, row)| as_throughput(*pair, meaning, *row));
-        let points = points.collect::<Result<_, _>>()?;
-        let mut notes = table.notes(&[agents, value]);
-        notes.extend(ks.note.into_iter().chain(values.note));
-        Ok(Self {
-            points,
+        let mut read = Self {
+            points: points.collect::<Result<_, _>>()?,
             lines,
             agents_column: table.label(agents),
             value_column: table.label(value),
+            work_column: work.map(|column| table.label(column)),
             meaning,
             unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
-            notes,
-            warnings: warning.into_iter().chain(failures).chain(pooled).collect(),
-        })
+            notes: table.notes(&used).into_iter().chain(ks.note).chain(values.note).collect(),
+            warnings: [warning, failures, uncounted, growth].into_iter().flatten().chain(pooled).collect(),
+        };
+        if let Some(column) = work {
+            let amounts = table.numbers((column, WORK), &[value], options.decimal_mark)?;
+            read.points
+                .iter_mut()
+                .zip(amounts.values)
+                .for_each(|((_, throughput), amount)| *throughput *= amount);
+            read.notes.extend(amounts.note);
+            read.meaning = Meaning::Throughput;
+        }
+        Ok(read)
     }
 
     /// The largest number of agents, or 1 if that is more.
@@ -148,10 +188,11 @@ impl Measurements {
             .as_deref()
             .map(|unit| format!(" in {}", crate::text::one_line(unit)))
             .unwrap_or_default();
-        let meaning = match self.meaning {
-            Meaning::Throughput => format!("throughput{unit}"),
-            Meaning::Time => format!("run time{unit} (throughput = 1 / time)"),
-            Meaning::Latency => format!("latency{unit} (throughput = k / latency, by Little's law)"),
+        let meaning = match (self.meaning, &self.work_column) {
+            (_, Some(work)) => format!("run time{unit} (throughput = {} / time)", quoted(work)),
+            (Meaning::Throughput, None) => format!("throughput{unit}"),
+            (Meaning::Time, None) => format!("run time{unit} (throughput = 1 / time)"),
+            (Meaning::Latency, None) => format!("latency{unit} (throughput = k / latency, by Little's law)"),
         };
         let (agents, value) = (quoted(&self.agents_column), quoted(&self.value_column));
         format!("column {agents} as the number of agents k, and column {value} as {meaning}")
@@ -166,6 +207,27 @@ fn table(bytes: &[u8], options: &Options) -> Result<Table, Error> {
         !crate::number::is_quantity(name) && (chosen.contains(&words(name)) || name == "mean" || is_known())
     };
     Table::read(bytes, &Schema::new(&knows))
+}
+
+/// Whether a word such as `threads` names agents.
+pub(crate) fn names_agents(word: &str) -> bool {
+    word.len() > 1 && Kind::of(word).rank_as_agents().is_some()
+}
+
+/// Leaves out rows such as `Sequential`, and returns a warning if there are any.
+fn remove_uncounted(table: &mut Table, agents: usize) -> Option<Note> {
+    let is_uncounted = |row: &Row| {
+        let cell = row.cell(agents);
+        !cell.contains(char::is_numeric) && words(cell).iter().any(|word| is_among(word, NO_COUNT))
+    };
+    let is_left_out: Vec<_> = table.rows().iter().map(is_uncounted).collect();
+    let labels = table.rows().iter().filter(|row| is_uncounted(row)).map(|row| row.cell(agents).to_owned());
+    let labels: Vec<_> = labels.collect();
+    if labels.is_empty() || labels.len() == table.rows().len() {
+        return None;
+    }
+    table.retain(|row| !is_left_out[row]);
+    Some(Note::new(format!("rows without a number of agents were left out: {}", listed(&labels)), None))
 }
 
 /// Whether a row at the end is a total, an average, or a remark in a single cell.

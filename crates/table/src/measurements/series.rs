@@ -26,7 +26,7 @@ struct Gap {
 }
 
 /// Refuses series that differ, and warns of those that are pooled. `pairs` has each row's k and value.
-pub(super) fn check(table: &Table, used: [usize; 2], pairs: &[(f64, f64)]) -> Result<Vec<Note>, Error> {
+pub(super) fn check(table: &Table, used: &[usize], pairs: &[(f64, f64)]) -> Result<Vec<Note>, Error> {
     let mut warnings = Vec::new();
     for column in table.columns().into_iter().filter(|column| !used.contains(column)) {
         let mut series = BTreeMap::<&str, Series>::new();

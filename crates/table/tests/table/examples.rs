@@ -86,7 +86,7 @@ fn refusals_name_the_row_and_the_cause() {
         ("k,ops\n1,995\n2,1,775\n", "row 3: expected 2 fields, but found 3"),
         ("k,ops,note\n1,995,\n2,1,775,\n", "row 3: `1,775` may be one number"),
         ("k,ops,note\n1,995\n2,17,5\n", "row 3: `17,5` may be one number"),
-        ("k,ops\n1,900\n2,1.2k\n", "row 3: throughput must be a number, not `1.2k`"),
+        ("k,ops\n1,900\n2,1.2q\n", "row 3: throughput must be a number, not `1.2q`"),
         ("k,ops\n1,9 MB/s\n2,1 GB/s\n", "row 3: `1 GB/s` cannot be converted"),
         (
             "k,runtime\n1,9\n2,500 ms\n",

@@ -1,6 +1,7 @@
 //! Tests of the table reader.
 
 mod examples;
+mod informal;
 mod layouts;
 mod series;
 

@@ -20,7 +20,8 @@ impl Fitted {
     pub fn new(data: &Measurements) -> Result<Self, FitError> {
         let fit = usl::fit(&data.points).map_err(|error| error.in_rows(&data.lines))?;
         let peak_interval = fit.peak_interval().ok().flatten();
-        let warnings = [with_flags(&data.warnings, FLAGS), warnings(&fit, peak_interval, data)].concat();
+        let warnings =
+            [with_flags(&data.warnings, FLAGS), warnings(&fit, peak_interval, data), bounds(&fit)].concat();
         Ok(Self { fit, peak_interval, warnings })
     }
 }
@@ -56,4 +57,16 @@ fn warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Measurements) -> V
         warnings.push(format!("the peak, at k = {:.1}, is beyond the largest measured k, {most}", peak.k));
     }
     warnings
+}
+
+fn bounds(fit: &Fit) -> Vec<String> {
+    let at_bound = [("sigma", fit.sigma), ("kappa", fit.kappa)]
+        .into_iter()
+        .filter(|(_, found)| found.estimate.is_none());
+    let warning = |name| {
+        format!(
+            "the coefficients' intervals may be too narrow, because they assume that {name} is exactly at its bound"
+        )
+    };
+    at_bound.map(|(name, _)| warning(name)).collect()
 }

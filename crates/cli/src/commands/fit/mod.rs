@@ -16,7 +16,7 @@ mod tests;
 use std::path::PathBuf;
 
 use althing_check::cli::Verdict;
-use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE};
+use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE, WORK};
 use clap::{Args, ValueEnum};
 
 use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
@@ -24,7 +24,7 @@ use crate::error::CommandError;
 use crate::files;
 use fitted::Fitted;
 
-const FLAGS: ColumnFlags = &[(AGENTS, "--k-column"), (VALUE, "--value-column")];
+const FLAGS: ColumnFlags = &[(AGENTS, "--k-column"), (VALUE, "--value-column"), (WORK, "--work-column")];
 
 pub const HELP: &str = "\
 The law:
@@ -53,6 +53,8 @@ Measurements:
   For run times, the law is T(k) = W (s + (1 - s) / k) + c (k - 1): the work W, its serial fraction s, and the
   cost c of coordinating each further agent.
 
+  If the job grows with k (weak scaling), name its size with --work-column. X is then the work per unit of time.
+
   Rows with the same k are repetitions. If a column such as `version` divides them into series that differ,
   the table is refused: fit one series at a time.
 
@@ -61,8 +63,9 @@ Measurements:
 
 Statistics:
   If a coefficient is at its bound, the others are fitted again with it fixed there. Intervals are two-sided,
-  at 95%, by Student's t; the interval of the peak is by profile likelihood. An F test at 5% decides whether
-  kappa is needed. Warnings name conclusions that the measurements do not support.
+  at 95%, by Student's t; the interval of the peak is by profile likelihood. Each interval is widened for
+  errors that grow with the value, unless the rows rule those out. An F test at 5% decides whether kappa is
+  needed. Warnings name conclusions that the measurements do not support.
 
 Examples:
   althing fit examples/data/specsdm91.csv --plot law.svg     measurements with a peak
@@ -89,6 +92,9 @@ pub struct FitArgs {
     /// The column with the measured value
     #[arg(long, value_name = "COLUMN")]
     value_column: Option<String>,
+    /// The column with the amount of work, if the job grows with k (weak scaling). The value must be a run time
+    #[arg(long, value_name = "COLUMN", conflicts_with = "meaning")]
+    work_column: Option<String>,
     /// What was measured, if the header leaves it open
     #[arg(long = "as", value_name = "MEANING")]
     meaning: Option<Measured>,
@@ -111,6 +117,7 @@ impl FitArgs {
     fn options(&self) -> Options {
         let mut options = Options::default();
         (options.agents, options.value) = (self.k_column.clone(), self.value_column.clone());
+        options.work.clone_from(&self.work_column);
         options.decimal_mark = self.decimal.map(Into::into);
         options.meaning = self.meaning.map(|it| match it {
             Measured::Throughput => Meaning::Throughput,

@@ -40,7 +40,7 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
             "model": name(choice.model), "f": choice.f, "p": choice.p,
             "amdahl_ssr": choice.amdahl_ssr, "amdahl_aicc": choice.amdahl_aicc,
         },
-        "warnings": fitted.warnings, "notes": with_flags(&data.notes, FLAGS), "times": times,
+        "warnings": fitted.warnings, "notes": with_flags(&data.notes, FLAGS), "times": times, "work_column": data.work_column,
         "columns": {"k": data.agents_column, "value": data.value_column, "meaning": data.meaning.name(), "unit": data.unit},
     });
     print_json(&line)?;
@@ -111,7 +111,9 @@ fn in_measured_terms(data: &Measurements, fit: &Fit) -> Vec<String> {
     let unit = data.unit.as_deref().map(|unit| format!(" {}", one_line(unit))).unwrap_or_default();
     let (time, peak) = (|time| figure(time, 4) + &unit, fit.usl.peak());
     match data.meaning {
-        Meaning::Throughput => Vec::new(),
+        Meaning::Throughput => {
+            data.work_column.as_ref().and_then(|_| scaled_speedup(data, fit)).into_iter().collect()
+        }
         Meaning::Latency => {
             peak.iter().map(|it| format!("latency at the peak: {}", time(it.k / it.throughput))).collect()
         }
@@ -127,6 +129,18 @@ fn in_measured_terms(data: &Measurements, fit: &Fit) -> Vec<String> {
             shortest.into_iter().chain(parts).collect()
         }
     }
+}
+
+/// Gustafson's serial fraction is measured on the whole team, so it is larger than sigma.
+fn scaled_speedup(data: &Measurements, fit: &Fit) -> Option<String> {
+    let k = data.most();
+    let speedup = fit.usl.speedup.speedup(k.try_into().ok()?);
+    let serial = Some((k - speedup) / (k - 1.0)).filter(|serial| *serial <= 1.0)?;
+    Some(format!(
+        "scaled speed-up at k = {k}: {}, as by Gustafson's law with a serial fraction of {:.1}%",
+        figure(speedup, 4),
+        100.0 * serial
+    ))
 }
 
 fn choice(fit: &Fit) -> String {

@@ -4,7 +4,7 @@ use althing::coordination::laws::Load;
 use althing::coordination::numbers::Count;
 use althing::coordination::regimes::Job;
 use althing::coordination::{article, usl};
-use althing_table::measurements::{Meaning, Measurements, Options};
+use althing_table::measurements::{Meaning, Measurements, Options, WORK};
 use althing_table::{Choice, DecimalMark};
 use anyhow::{Result, anyhow, bail, ensure};
 use serde::Deserialize;
@@ -98,6 +98,7 @@ impl Pasted {
 /// The text, followed by what the visitor can do about it.
 fn with_hint(text: &str, choice: Option<Choice>) -> String {
     let hint = match choice {
+        Some(Choice::Column(WORK)) => "; paste that as the throughput",
         Some(Choice::Column(_)) => "; paste only two columns: the agents, and what you measured",
         Some(Choice::Meaning) => "; choose under \u{201c}Measured\u{201d}",
         Some(Choice::DecimalMark) => "; choose under \u{201c}Decimal mark\u{201d}",

@@ -20,6 +20,8 @@ const NAMES: [(&str, &[&str]); 4] = [
             "name title vorgangsname",
             "task tasks activity job step item aufgabe vorgang",
             "description summary",
+            "deliverable feature story ticket component module",
+            "phase stage milestone",
         ],
     ),
     (
@@ -93,7 +95,14 @@ impl Columns {
             let found = match chosen[at] {
                 Some(column) => Some(column),
                 None if table.has_header() => {
-                    table.best(role, |it| rank(role, table.name(it)).filter(|_| is_free(&it)))?
+                    // Of `Step` and `Task`, the one with words has the names.
+                    let has_words = |column| {
+                        role == NAME
+                            && table.rows().iter().any(|row| !row.cell(column).contains(char::is_numeric))
+                    };
+                    table.best(role, |it| {
+                        rank(role, table.name(it)).filter(|_| is_free(&it)).map(|rank| (rank, has_words(it)))
+                    })?
                 }
                 None if all.len() <= 3 && role != ID => all.iter().copied().find(is_free),
                 None => None,

@@ -47,7 +47,7 @@ struct Rollup {
 
 impl Hierarchy {
     pub fn read(table: &Table, columns: &Columns, args: &TableArgs) -> Result<Self, SpreadsheetError> {
-        let times = table.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into));
+        let times = table.estimates((columns.duration, DURATION), args.decimal.map(Into::into));
         let reader = Reader { table, columns, times: times.ok().map(|times| times.values) };
         let mut hierarchy = match args.outline_column.as_deref() {
             Some("none") => return Ok(reader.flat()),

@@ -1,5 +1,6 @@
 //! Reads tasks from a table with a name, a duration and predecessors in each row.
 
+mod codes;
 mod columns;
 mod hierarchy;
 mod numbering;
@@ -11,12 +12,13 @@ use std::num::NonZeroU64;
 
 use althing::coordination::dag::{GraphError, Task, TaskGraph};
 use althing_table::text::quoted;
-use althing_table::{Choice, Error, Row};
+use althing_table::{Choice, Error, Row, Table};
 use clap::Args;
 
 use super::problem::{PlanError, PlanProblem, Team};
 use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
 use crate::text::listed;
+use codes::Codes;
 use columns::{AFTER, Columns, DURATION, ID, NAME, OUTLINE};
 use hierarchy::Hierarchy;
 use outline::{MAX_DEPENDENCIES, Outline};
@@ -96,6 +98,10 @@ pub enum SpreadsheetError {
         "the summary rows stand for {0} dependencies, but the limit is {MAX_DEPENDENCIES}; link them through a milestone"
     )]
     TooManyDependencies(usize),
+    #[error(
+        "row {row}: there are more than {MAX_DEPENDENCIES} dependencies; link the tasks through a milestone"
+    )]
+    TooManyLinks { row: usize },
     #[error(transparent)]
     Graph(GraphError),
 }
@@ -126,15 +132,12 @@ impl Tasks {
         let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
         let mut work = table.clone();
         work.retain(|row| outline.is_task(row));
-        let durations = work.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into))?;
-        let is_numbered = numbering::is_used(&table, &columns);
+        let durations = work.estimates((columns.duration, DURATION), args.decimal.map(Into::into))?;
+        let codes = Codes::new(&table, &columns);
+        let is_numbered = numbering::is_used(&table, &columns, &codes);
         let references = References::new(&table, &columns, is_numbered)?;
-        let mut links = Vec::new();
-        for (to, row) in table.rows().iter().enumerate() {
-            let from = references.resolve(columns.after.map_or("", |it| row.cell(it)), row.line())?;
-            links.extend(from.into_iter().map(|from| (from, to)));
-        }
         let mut notes = vec![columns.reading(&table)];
+        let links = links(&table, &columns, &references, &codes, &mut notes)?;
         if is_numbered {
             let first_total = totals.lines.first().copied();
             notes.extend(numbering::check(&table, &columns, outline.column, first_total, &links)?);
@@ -165,6 +168,46 @@ impl Tasks {
         notes.extend(totals.notes);
         Ok(Self { graph, names, ticks, unit: durations.unit, notes })
     }
+}
+
+/// Each predecessor with its task. Adds notes on the first cells that have more than exact names and IDs.
+fn links(
+    table: &Table,
+    columns: &Columns,
+    references: &References<'_>,
+    codes: &Codes,
+    notes: &mut Vec<String>,
+) -> Result<Vec<(usize, usize)>, SpreadsheetError> {
+    const SHOWN: usize = 3;
+    let mut links = Vec::new();
+    let mut informal = 0;
+    for (to, row) in table.rows().iter().enumerate() {
+        let cell = columns.after.map_or("", |column| row.cell(column));
+        let from = match references.resolve(cell, row.line()) {
+            Err(unknown @ SpreadsheetError::Unknown { .. }) => {
+                let from = codes.resolve(cell, to, |name| references.find(name)).ok_or(unknown)?;
+                informal += 1;
+                if informal <= SHOWN {
+                    let names: Vec<_> =
+                        from.iter().map(|task| table.rows()[*task].cell(columns.name).to_owned()).collect();
+                    let names = if names.is_empty() { "no predecessors".into() } else { listed(&names) };
+                    notes.push(format!("{} in row {} was read as {names}", quoted(cell), row.line()));
+                }
+                from
+            }
+            exact => exact?,
+        };
+        links.extend(from.into_iter().map(|from| (from, to)));
+        // A short cell such as `all` can stand for many links.
+        if informal > 0 && links.len() > MAX_DEPENDENCIES {
+            return Err(SpreadsheetError::TooManyLinks { row: row.line() });
+        }
+    }
+    notes.extend(
+        (informal > SHOWN)
+            .then(|| format!("{} more cells of predecessors were read in such ways", informal - SHOWN)),
+    );
+    Ok(links)
 }
 
 /// Converts durations to ticks. A unit has 1,000 of them, or up to 10^9 if the durations have more decimals.

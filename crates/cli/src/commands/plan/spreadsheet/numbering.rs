@@ -6,19 +6,24 @@ use althing_table::text::quoted;
 use althing_table::{Row, Table};
 
 use super::SpreadsheetError;
+use super::codes::Codes;
 use super::columns::Columns;
 use super::references::{is_nothing, key, mentions};
 
 /// Whether a table without IDs lists its predecessors by number, although no task has such a name.
-pub fn is_used(table: &Table, columns: &Columns) -> bool {
+pub fn is_used(table: &Table, columns: &Columns, codes: &Codes) -> bool {
     let Some(after) = columns.after.filter(|_| columns.id.is_none()) else { return false };
     let names: HashSet<_> = table.rows().iter().map(|row| key(row.cell(columns.name))).collect();
     let is_numeric = |cell: &str| {
         cell.trim_start_matches(['#', '[', '\'', '"']).starts_with(|char: char| char.is_ascii_digit())
             && !mentions(cell).any(|part| names.contains(&key(part)))
     };
-    let mut cells = table.rows().iter().map(|row| row.cell(after)).filter(|it| !is_nothing(it)).peekable();
-    cells.peek().is_some() && cells.all(is_numeric)
+    let cells = || table.rows().iter().map(|row| row.cell(after)).filter(|it| !is_nothing(it));
+    let numbers = cells().flat_map(|cell| cell.split(|char: char| !char.is_ascii_digit() && char != '.'));
+    let numbers: Vec<_> = numbers.filter(|number| !number.is_empty()).collect();
+    cells().next().is_some()
+        && cells().all(is_numeric)
+        && !codes.replace_row_numbers(table.rows().len(), &numbers)
 }
 
 /// Refuses links whose numbers may have been counted in another way. Otherwise, says how they were read.

@@ -72,6 +72,12 @@ impl<'a> References<'a> {
         }
     }
 
+    /// The one task that has this ID or name.
+    pub fn find(&self, text: &str) -> Option<usize> {
+        let mut tasks = Vec::new();
+        self.add(text, &[], &mut tasks).ok().and(tasks.pop())
+    }
+
     /// Whether a column looks like a list of dependencies: most of its filled cells refer to other tasks.
     /// Numbers may refer to them by chance, so at least one task must have none.
     pub fn occur_in(&self, column: usize) -> bool {

@@ -119,7 +119,7 @@ fn times(work: &Table, labels: &[Option<Label>], columns: &Columns, args: &Table
     let read = |is_read: &dyn Fn(usize) -> bool| {
         let mut table = work.clone();
         table.retain(is_read);
-        let numbers = table.numbers((columns.duration, DURATION), &[], args.decimal.map(Into::into));
+        let numbers = table.estimates((columns.duration, DURATION), args.decimal.map(Into::into));
         let mut values = numbers.ok()?.values.into_iter();
         Some((0..labels.len()).map(|row| is_read(row).then(|| values.next()).flatten()).collect())
     };

@@ -1,0 +1,89 @@
+//! Estimates and predecessors as people type them.
+
+use serde_json::Value;
+
+use crate::command::{althing, lines, number, refused};
+
+fn run(header: &str, rows: &[String]) -> std::process::Output {
+    let table =
+        rows.iter().fold(format!("| {header} |\n|---|---|\n"), |table, row| format!("{table}| {row} |\n"));
+    althing(&["plan", "-", "--json"], table.as_bytes())
+}
+
+fn problem(header: &str, rows: &[String]) -> Value {
+    lines(&run(header, rows), "problem").remove(0)
+}
+
+#[test]
+fn a_range_counts_as_its_middle_and_a_note_says_so() {
+    let rows = ["T1: Dig | 3-5h | none", "T2: Sow | 2h | T1", "T3: Water | 1h | T1, T2"].map(String::from);
+    let problem = problem("Task | Estimate | Depends on", &rows);
+    assert_eq!(number(&problem, "span"), 7.0);
+    assert!(problem["notes"].to_string().contains("`3-5h` in row 3 was read as 4 h"), "{problem}");
+}
+
+#[test]
+fn mixed_estimates_are_in_working_time_and_a_note_says_so() {
+    let rows = ["a | 1h 30m", "b | ~30m", "c | Large (1\u{2013}2 days)", "d | 1w", "e | 2 person-days"]
+        .map(String::from);
+    let problem = problem("Task | Effort", &rows);
+    assert_eq!(number(&problem, "work"), 60.0 * (2.0 + 12.0 + 40.0 + 16.0));
+    assert!(problem["notes"].to_string().contains("a day was read as 8 hours"), "{problem}");
+}
+
+/// The law: wherever the codes are and however a cell lists them, the links are the same.
+#[test]
+fn the_style_of_predecessors_does_not_change_the_links() {
+    // The header, the start of a row, and a reference. `N` is the code, which is not the row's number.
+    let tables = [
+        ("Task", "TN: Work", "TN"),
+        ("Phase", "**Phase N** \u{2014} Work", "Phase N"),
+        ("Task", "2.N Work", "2.N"),
+        ("Phase | Name", "N | Work N", "N"),
+        ("Step | Task", "N | Work number", "step N"),
+        ("# | Task", "N | Work", "Task #N"),
+        ("ID | Task", "CP-N | Work", "cp-N"),
+    ];
+    // Each lists the tasks A to C.
+    let cells =
+        ["A, B and C", "A + B & C (review)", "A-C", "after A \u{2013} C complete", "All of the above"];
+    for ((header, row, reference), cell) in tables.iter().flat_map(|table| cells.map(|cell| (table, cell))) {
+        for longest in 0..3 {
+            let code = |task: usize, pattern: &str| {
+                pattern.replace('N', &(task + 4).to_string()).replace("number", ["a", "b", "c", "d"][task])
+            };
+            let cell: String = cell
+                .split_inclusive([' ', ',', '-'])
+                .map(|word| match "ABC".find(word.trim_end_matches([' ', ',', '-'])) {
+                    Some(task) if word.starts_with(['A', 'B', 'C']) => code(task, reference) + &word[1..],
+                    _ => word.into(),
+                })
+                .collect();
+            let line = |task| {
+                format!(
+                    "{} | {} | {}",
+                    code(task, row),
+                    if task == longest { 5 } else { 1 },
+                    if task == 3 { &cell } else { "None" }
+                )
+            };
+            let rows = [0, 1, 2, 3].map(line);
+            assert_eq!(
+                number(&problem(&format!("{header} | Days | Depends on"), &rows), "span"),
+                6.0,
+                "{rows:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_reference_that_may_mean_something_else_is_refused() {
+    for cell in ["T1 or T2", "T1 (and T2)", "Phase 1", "T2-T1", "T9", "All reviews"] {
+        let rows = ["T1: a | 1 | -".into(), "T2: b | 1 | -".into(), format!("T3: c | 1 | {cell}")];
+        assert!(
+            refused(&run("Task | Days | Depends on", &rows)).contains("row 5: the predecessor"),
+            "{cell}"
+        );
+    }
+}

@@ -1,0 +1,42 @@
+//! Finds the column with the amount of work in a test of weak scaling, where the job grows with the team.
+
+use super::WORK;
+use super::names::Kind;
+use crate::text::{is_among, quoted, words};
+use crate::{Choice, DecimalMark, Note, Table};
+
+/// A column with such a name only has to grow with k. Others must be proportional to k.
+const AMOUNTS: &str = "size problem work workload n cells elements items rows points particles atoms records files \
+    tasks jobs documents samples unknowns dofs input scale";
+/// These grow with the team, whatever the job.
+const RESOURCES: &str = "memory mem ram rss cost price usage utilization ideal linear expected theoretical";
+/// By this factor, the work per agent may vary in a column that is proportional to k.
+const MAX_SPREAD: f64 = 1.1;
+/// Two values may grow together by chance.
+const MIN_TEAM_SIZES: usize = 3;
+
+/// A warning if one of the columns that are not `used` grows with the `ks`.
+pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<DecimalMark>) -> Option<Note> {
+    let grows = |column: &usize| {
+        let name = table.name(*column);
+        let has = |list| words(name).iter().any(|word| is_among(word, list));
+        if used.contains(column) || has(RESOURCES) || !matches!(Kind::of(name), Kind::Count | Kind::Unknown) {
+            return false;
+        }
+        let Ok(amounts) = table.numbers((*column, WORK), &[], mark) else { return false };
+        let mut rows: Vec<_> = ks.iter().copied().zip(amounts.values).collect();
+        rows.sort_by(|one, other| one.0.total_cmp(&other.0));
+        rows.dedup();
+        let shares = || rows.iter().map(|(k, amount)| amount / k);
+        let is_proportional = shares().fold(0.0, f64::max) <= MAX_SPREAD * shares().fold(f64::MAX, f64::min);
+        rows.len() >= MIN_TEAM_SIZES
+            && rows.is_sorted_by(|one, next| one.0 < next.0 && one.1 < next.1)
+            && (is_proportional || has(AMOUNTS))
+    };
+    let text = format!(
+        "column {} grows with k. If it is the amount of work, this is weak scaling, and the fit \
+         needs the work per unit of time",
+        quoted(&table.label(table.columns().into_iter().find(grows)?))
+    );
+    Some(Note::new(text, Some(Choice::Column(WORK))))
+}

@@ -36,8 +36,8 @@ pub(crate) fn read(cell: &str, quantity: Quantity) -> Option<Reading> {
         let is_shared = value.unit.is_empty() && deviation.unit != "%";
         // In `1.2 ± 0.1k` the first number may or may not be in thousands too.
         let is_clear = !is_shared || !text.ends_with(['k', 'K', 'M']);
-        return is_clear
-            .then(|| Reading { unit: if is_shared { deviation.unit } else { value.unit }, ..value });
+        let unit = if is_shared { deviation.unit } else { value.unit };
+        return is_clear.then_some(Reading { unit, ..value });
     }
     single(text, quantity).or_else(|| middle(text, quantity))
 }

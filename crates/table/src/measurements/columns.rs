@@ -82,6 +82,11 @@ impl Columns {
             (None, ..) => return Err(unknown(AGENTS)),
             (Some(_), None, _) => return Err(unknown(VALUE)),
         };
+        // Work must be divided by a run time.
+        let is_rate = matches!(kinds[value], Kind::Value(Meaning::Throughput) | Kind::SpeedUp);
+        if work.is_some() && is_rate && options.value.is_none() {
+            return Err(Error::NoColumn { role: VALUE, columns: table.labels(&all) });
+        }
         Ok(Self { agents: (agents, kinds[agents]), value: (value, kinds[value]), work })
     }
 }

@@ -130,15 +130,6 @@ impl Measurements {
         let of_unit =
             values.unit.as_deref().filter(|it| kind == Kind::Unknown && unit::is_unit(it)).map(Kind::of);
         let kind = of_unit.map_or(kind, |it| if it == Kind::Unknown { Kind::SomeTime } else { it });
-        if work.is_some()
-            && matches!(kind, Kind::Value(Meaning::Throughput) | Kind::SpeedUp)
-            && options.value.is_none()
-        {
-            return Err(Error::AmbiguousMeaning {
-                name: table.label(value),
-                cause: "the work must be divided by a run time",
-            });
-        }
         let is_time = chosen.map_or(matches!(kind, Kind::Value(Meaning::Time) | Kind::SomeTime), |chosen| {
             chosen == Meaning::Time
         });
@@ -165,13 +156,7 @@ impl Measurements {
             warnings: [warning, failures, uncounted, growth].into_iter().flatten().chain(pooled).collect(),
         };
         if let Some(column) = work {
-            let amounts = table.numbers((column, WORK), &[value], options.decimal_mark)?;
-            read.points
-                .iter_mut()
-                .zip(amounts.values)
-                .for_each(|((_, throughput), amount)| *throughput *= amount);
-            read.notes.extend(amounts.note);
-            read.meaning = Meaning::Throughput;
+            read.count_work(&table, column, options.decimal_mark)?;
         }
         Ok(read)
     }

@@ -1,9 +1,9 @@
 //! Finds the column with the amount of work in a test of weak scaling, where the job grows with the team.
 
-use super::WORK;
 use super::names::Kind;
+use super::{Meaning, Measurements, WORK};
 use crate::text::{is_among, quoted, words};
-use crate::{Choice, DecimalMark, Note, Table};
+use crate::{Choice, DecimalMark, Error, Note, Table};
 
 /// A column with such a name only has to grow with k. Others must be proportional to k.
 const AMOUNTS: &str = "size problem work workload n cells elements items rows points particles atoms records files \
@@ -14,6 +14,25 @@ const RESOURCES: &str = "memory mem ram rss cost price usage utilization ideal l
 const MAX_SPREAD: f64 = 1.1;
 /// Two values may grow together by chance.
 const MIN_TEAM_SIZES: usize = 3;
+
+impl Measurements {
+    /// Turns jobs per unit of time into work per unit of time.
+    pub(super) fn count_work(
+        &mut self,
+        table: &Table,
+        column: usize,
+        mark: Option<DecimalMark>,
+    ) -> Result<(), Error> {
+        let amounts = table.numbers((column, WORK), &[], mark)?;
+        self.points
+            .iter_mut()
+            .zip(amounts.values)
+            .for_each(|((_, throughput), amount)| *throughput *= amount);
+        self.notes.extend(amounts.note);
+        self.meaning = Meaning::Throughput;
+        Ok(())
+    }
+}
 
 /// A warning if one of the columns that are not `used` grows with the `ks`.
 pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<DecimalMark>) -> Option<Note> {

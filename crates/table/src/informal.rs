@@ -1,7 +1,7 @@
 //! Reads a number as people type it into a README: `~2 s`, `80.0 ± 0.3`, `3-5h`, `1m 30s` or `4 threads (default)`.
 
-use crate::number::Reading;
-use crate::text::{is_among, normalised};
+use crate::number::{Reading, has_superscript};
+use crate::text::{is_among, normalised, words};
 use crate::unit;
 
 /// Longer cells are prose.
@@ -10,6 +10,9 @@ const HEDGES: [&str; 7] = ["~", "\u{2248}", "about ", "around ", "approx. ", "ap
 const DEVIATIONS: [&str; 3] = ["\u{b1}", "+/-", "+-"];
 const DASHES: [&str; 5] = ["-", "\u{2013}", "\u{2014}", " to ", "~"];
 const MULTIPLIERS: [(&str, f64); 3] = [("k", 1e3), ("K", 1e3), ("M", 1e6)];
+/// A cell with one of these words has no result, or not the one that it shows.
+const DOUBTS: &str =
+    "crash crashed timeout timed oom fail failed error killed aborted dnf thousand million billion each";
 /// These may come before a unit of work, as in `person-days`.
 const WORKING: [&str; 5] = ["working ", "business ", "person-", "man-", "dev-"];
 
@@ -25,7 +28,13 @@ pub(crate) enum Quantity {
 
 /// `None` if the cell has no single meaning.
 pub(crate) fn read(cell: &str, quantity: Quantity) -> Option<Reading> {
-    let cell = normalised(Some(cell).filter(|cell| cell.len() <= MAX_CELL_BYTES)?).replace(['*', '`'], "");
+    if cell.len() > MAX_CELL_BYTES
+        || has_superscript(cell)
+        || words(cell).iter().any(|word| is_among(word, DOUBTS))
+    {
+        return None;
+    }
+    let cell = normalised(cell).replace(['*', '`'], "");
     let mut text = without_remark(&cell);
     text = HEDGES.iter().find_map(|hedge| text.strip_prefix(hedge)).unwrap_or(text).trim();
     if quantity == Quantity::Count {
@@ -42,10 +51,11 @@ pub(crate) fn read(cell: &str, quantity: Quantity) -> Option<Reading> {
     single(text, quantity).or_else(|| middle(text, quantity))
 }
 
-/// Of `8 (default)` and of `auto (8)`, only the number. A unit in brackets is no remark, so such a cell stays as it is.
+/// Keeps the part with the number: `8` of `8 (default)` or `auto (8)`. Leaves `2 (days)` and `2 (x3)` as they are, so that
+/// they are refused.
 fn without_remark(cell: &str) -> &str {
     match cell.strip_suffix(')').and_then(|rest| rest.split_once('(')) {
-        Some((_, inside)) if unit::is_unit(inside) => cell,
+        Some((_, inside)) if unit::is_unit(inside) || inside.starts_with(['x', '\u{d7}', '+']) => cell,
         Some((before, _)) if before.contains(char::is_numeric) => before,
         Some((_, inside)) => inside,
         None => cell,
@@ -66,7 +76,7 @@ fn count(text: &str) -> Option<Reading> {
 fn single(text: &str, quantity: Quantity) -> Option<Reading> {
     let text = text.trim().trim_end_matches(['x', '\u{d7}']);
     let text = WORKING.iter().fold(text.to_owned(), |text, word| text.replace(word, ""));
-    // An estimate such as `1:30` is more likely in hours.
+    // A measured `1:30` is minutes and seconds. As an estimate it may mean hours, so it is refused.
     let in_minutes = || Reading::new(&format!("0:{text}")).filter(|_| quantity == Quantity::Measurement);
     if let Some(reading) = Reading::new(&text).or_else(in_minutes) {
         return Some(with_usual_unit(reading, quantity));

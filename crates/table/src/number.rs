@@ -1,7 +1,7 @@
 //! Reads the numbers of a column, with its decimal mark, thousands separators and unit.
 
 use crate::informal::{self, Quantity};
-use crate::text::{normalised, quoted};
+use crate::text::{is_among, normalised, quoted, words};
 use crate::{Choice, Error, Note, Table, unit};
 
 /// The character before the decimals. The other of the two may separate thousands.
@@ -52,6 +52,9 @@ impl Reading {
             unit: unit.into(),
             is_range: false,
         };
+        if has_superscript(cell) {
+            return None;
+        }
         let cell = normalised(cell);
         let cell = if cell.is_ascii() {
             cell
@@ -102,6 +105,11 @@ pub(crate) fn is_number(cell: &str) -> bool {
 /// Whether a cell has a number, with any unit.
 pub(crate) fn is_quantity(cell: &str) -> bool {
     Reading::new(cell).is_some()
+}
+
+/// Normalisation would turn a power or a footnote, as in `64²`, into one more digit.
+pub(crate) fn has_superscript(cell: &str) -> bool {
+    cell.contains(|char| matches!(char, '\u{b2}' | '\u{b3}' | '\u{b9}' | '\u{2070}'..='\u{2079}'))
 }
 
 /// The seconds of a time in the form `h:mm:ss`.
@@ -190,10 +198,14 @@ impl Table {
             let readings = self.rows().iter().map(reading).collect::<Result<Vec<_>, _>>()?;
             self.in_one_unit((column, role), related, mark, quantity, &readings)
         };
+        let is_in_hours =
+            words(self.name(column)).iter().any(|word| is_among(word, "h hh hr hrs hour hours"));
+        let read_informally = |cell: &str| {
+            let is_clock = is_in_hours && cell.matches(':').count() == 1;
+            informal::read(&format!("{cell}{}", if is_clock { ":00" } else { "" }), quantity)
+        };
         match read(&Reading::new) {
-            Err(Error::NoNumber { .. } | Error::MixedUnits { .. }) => {
-                read(&|cell| informal::read(cell, quantity))
-            }
+            Err(Error::NoNumber { .. } | Error::MixedUnits { .. }) => read(&read_informally),
             plain => plain,
         }
     }

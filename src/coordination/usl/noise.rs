@@ -9,7 +9,8 @@ use crate::coordination::usl::{Fit, Interval, least_squares};
 
 /// A kind of noise is ruled out if its log-likelihood is this far below that of equal errors.
 const MAX_SHORTFALL: f64 = 6.0;
-/// The weights come from the previous fit, and the first fit is poor where the throughput is small.
+/// How often the law is fitted with new weights. They come from the previous fit, and the unweighted one is poor at small
+/// throughputs.
 const ROUNDS: usize = 2;
 
 /// How the errors of the measurements compare.
@@ -37,7 +38,8 @@ impl Noise {
 }
 
 impl Fit {
-    /// Adds the fits for other kinds of noise to one with equal errors, and widens its intervals to contain theirs.
+    /// Fits the law again for each other kind of noise, keeps the plausible fits, and widens the intervals to contain
+    /// theirs. `self` must assume equal errors.
     pub(super) fn with_rivals(mut self) -> Self {
         let least = self.log_likelihood() - MAX_SHORTFALL;
         let others = [Noise::Proportional, Noise::EqualInTime, Noise::EqualInLatency];

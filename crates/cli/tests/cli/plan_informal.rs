@@ -78,8 +78,35 @@ fn the_style_of_predecessors_does_not_change_the_links() {
 }
 
 #[test]
+fn a_range_counts_its_codes_and_a_total_may_have_a_remark() {
+    for remark in ["Sequential", "(8 days)"] {
+        let total = format!("- | Total | 8 | {remark}");
+        let rows = [
+            "1 | a | 1 | -",
+            "3 | b | 1 | -",
+            "2 | c | 5 | None (parallel with 1)",
+            "4 | d | 1 | 1-3",
+            &total,
+        ]
+        .map(String::from);
+        let problem = problem("ID | Task | Est. | Deps", &rows);
+        assert_eq!((number(&problem, "work"), number(&problem, "span")), (8.0, 6.0));
+    }
+}
+
+#[test]
 fn a_reference_that_may_mean_something_else_is_refused() {
-    for cell in ["T1 or T2", "T1 (and T2)", "Phase 1", "T2-T1", "T9", "All reviews"] {
+    for cell in [
+        "T1 or T2",
+        "T1 (and T2)",
+        "T1 (SS)",
+        "T1 (+2 days)",
+        "(after T2, parallel with T1)",
+        "Phase 1",
+        "T2-T1",
+        "T9",
+        "All reviews",
+    ] {
         let rows = ["T1: a | 1 | -".into(), "T2: b | 1 | -".into(), format!("T3: c | 1 | {cell}")];
         assert!(
             refused(&run("Task | Days | Depends on", &rows)).contains("row 5: the predecessor"),

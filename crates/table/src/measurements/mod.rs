@@ -258,6 +258,13 @@ fn meaning(
     let (falls, rises) =
         (has_later && later().all(|it| it < first.1), has_later && later().all(|it| it > first.1));
     match kind {
+        Kind::Value(Meaning::Throughput) if names::is_per_agent(&name) => {
+            let text = format!(
+                "column {} is per agent, but was read as the throughput of all; multiply it by k",
+                quoted(&name)
+            );
+            Ok((Meaning::Throughput, Some(Note::new(text, None))))
+        }
         Kind::Value(meaning) => Ok((meaning, None)),
         Kind::SpeedUp => Ok((Meaning::Throughput, None)),
         Kind::TimePerItem => {

@@ -60,7 +60,7 @@ impl Kind {
         let joined = words.concat();
         match () {
             () if words.first().is_some_and(|word| word == "parameter") => Self::Workers,
-            () if has(SIDE_NOTES) => Self::SideNote,
+            () if has(SIDE_NOTES) || has("rate") && has("success pass hit miss") => Self::SideNote,
             () if has(LATENCIES) => Self::Value(Meaning::Latency),
             () if after.iter().any(is_time) && !is_timed => Self::Value(Meaning::Throughput),
             () if per.is_some() && is_timed && has_plural("request req query") => {
@@ -121,6 +121,13 @@ pub(super) fn rank_of_statistic(name: &str) -> u8 {
         }
         () => 2,
     }
+}
+
+/// Whether a name such as `ops/s per thread` divides by the agents.
+pub(super) fn is_per_agent(name: &str) -> bool {
+    words(name)
+        .windows(2)
+        .any(|pair| pair[0] == "per" && (is_among(&pair[1], WORKERS) || is_among(&pair[1], CLIENTS)))
 }
 
 /// Whether the name is the law's own symbol for throughput.

@@ -10,7 +10,7 @@ const AMOUNTS: &str = "size problem work workload n cells elements items rows po
     tasks jobs documents samples unknowns dofs input scale";
 /// These grow with the team, whatever the job.
 const RESOURCES: &str = "memory mem ram rss cost price usage utilization ideal linear expected theoretical";
-/// By this factor, the work per agent may vary in a column that is proportional to k.
+/// A column is proportional to k if its largest value per agent is at most this many times its smallest.
 const MAX_SPREAD: f64 = 1.1;
 /// Two values may grow together by chance.
 const MIN_TEAM_SIZES: usize = 3;
@@ -24,6 +24,13 @@ impl Measurements {
         mark: Option<DecimalMark>,
     ) -> Result<(), Error> {
         let amounts = table.numbers((column, WORK), &[], mark)?;
+        if !is_proportional(self.points.iter().map(|(k, _)| *k).zip(amounts.values.iter().copied())) {
+            let text = format!(
+                "column {} is not proportional to k. It must be the work of all agents together, not a share or a side length",
+                quoted(&table.label(column))
+            );
+            self.warnings.push(Note::new(text, None));
+        }
         self.points
             .iter_mut()
             .zip(amounts.values)
@@ -46,11 +53,9 @@ pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<De
         let mut rows: Vec<_> = ks.iter().copied().zip(amounts.values).collect();
         rows.sort_by(|one, other| one.0.total_cmp(&other.0));
         rows.dedup();
-        let shares = || rows.iter().map(|(k, amount)| amount / k);
-        let is_proportional = shares().fold(0.0, f64::max) <= MAX_SPREAD * shares().fold(f64::MAX, f64::min);
         rows.len() >= MIN_TEAM_SIZES
             && rows.is_sorted_by(|one, next| one.0 < next.0 && one.1 < next.1)
-            && (is_proportional || has(AMOUNTS))
+            && (is_proportional(rows.iter().copied()) || has(AMOUNTS))
     };
     let text = format!(
         "column {} grows with k. If it is the amount of work, this is weak scaling, and the fit \
@@ -58,4 +63,10 @@ pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<De
         quoted(&table.label(table.columns().into_iter().find(grows)?))
     );
     Some(Note::new(text, Some(Choice::Column(WORK))))
+}
+
+/// Each row is a number of agents and an amount.
+fn is_proportional(rows: impl Iterator<Item = (f64, f64)> + Clone) -> bool {
+    let shares = rows.map(|(k, amount)| amount / k);
+    shares.clone().fold(0.0, f64::max) <= MAX_SPREAD * shares.fold(f64::MAX, f64::min)
 }

@@ -54,6 +54,21 @@ fn multipliers_apply_and_rows_without_a_count_are_named() {
 }
 
 #[test]
+fn the_header_tells_hours_from_minutes_and_a_share_from_a_throughput() {
+    assert_eq!(
+        read("threads,time (hours)\n1,2:00\n2,0:30\n").expect("it is read").points,
+        [(1.0, 0.5), (2.0, 2.0)]
+    );
+    assert_eq!(
+        read("threads,seconds,success rate\n1,8,99\n2,4,98\n").expect("it is read").value_column,
+        "seconds"
+    );
+    assert!(
+        read("threads,ops/s/thread\n1,8\n2,7\n").expect("it is read").warnings[0].text.contains("per agent")
+    );
+}
+
+#[test]
 fn a_cell_without_a_single_meaning_is_refused() {
     for row in [
         "2-4 | 5",
@@ -65,6 +80,9 @@ fn a_cell_without_a_single_meaning_is_refused() {
         "2 | 5 (ms)",
         "2 | 3 / 4",
         "2 | 5s 2min",
+        "2 | 64\u{b2}",
+        "2 | crashed (139)",
+        "2 | 5 (x3)",
     ] {
         let refused = read(markdown("Threads | Time (s)", ["1 | 9".into(), row.into()]));
         assert!(matches!(refused, Err(Error::NoNumber { row: 4, .. })), "{row}: {refused:?}");
@@ -94,5 +112,7 @@ fn the_chosen_work_is_divided_by_the_run_time() {
     options.work = Some("size".into());
     let found = Measurements::read(b"size,p,time\n100,1,8\n200,2,10\n", &options).expect("it is read");
     assert_eq!((found.meaning, found.points), (Meaning::Throughput, vec![(1.0, 12.5), (2.0, 20.0)]));
+    let share = Measurements::read(b"size,p,time\n100,1,8\n100,2,10\n", &options).expect("it is read");
+    assert!(share.warnings[0].text.contains("not proportional to k"));
     assert!(Measurements::read(b"size,p,ops/s\n100,1,8\n200,2,10\n", &options).is_err());
 }

@@ -14,6 +14,8 @@ const LABELS: &str = "task step phase stage milestone ticket story item sprint o
 const FILLERS: &str = "after is are complete completed done finished only";
 /// Words that may follow `all`.
 const ABOVE: &str = "of the above previous prior preceding earlier";
+/// In brackets, these add a predecessor or change the kind of link.
+const LINK_WORDS: &str = "and after also plus needs requires SS FF SF";
 const CONJUNCTIONS: [&str; 6] = [" and ", "&", "+", ";", "<br>", "\n"];
 const DASHES: [&str; 5] = ["-", "\u{2013}", "\u{2014}", " to ", ".."];
 /// Longer cells are prose.
@@ -23,7 +25,7 @@ const MAX_CELL_BYTES: usize = 1_000;
 pub struct Codes(Vec<Column>);
 
 struct Column {
-    /// The task of each code, in lower case.
+    /// Maps each lower-case code to the index of its task.
     tasks: HashMap<String, usize>,
     /// The labels that may come before these codes.
     labels: Vec<String>,
@@ -42,20 +44,22 @@ impl Codes {
             for (task, row) in table.rows().iter().enumerate() {
                 let Some((label, code)) = leading_code(row.cell(column)) else { continue };
                 labels.extend(label.filter(|label| !labels.contains(label)));
-                // A column in which a code recurs has groups of tasks.
+                // If a code recurs, the column names groups of tasks, and is ignored.
                 if tasks.insert(code, task).is_some() {
                     return None;
                 }
             }
             if labels.is_empty() {
                 labels.extend(heading(column).into_iter().chain(["task".into()]));
+                labels.extend((Some(column) == columns.id).then(|| "step".into()));
             }
             Some(Column { tasks, labels })
         };
         Self(columns.id.into_iter().chain([columns.name]).chain(others).filter_map(read).collect())
     }
 
-    /// Whether a column gives each of these rows a code, has all these `numbers`, and counts in another way than the rows.
+    /// Whether these `numbers` are codes, and not row numbers. For that, a column must contain them all, have a code in each
+    /// of the `rows`, and not simply count 1, 2, 3.
     pub fn replace_row_numbers(&self, rows: usize, numbers: &[&str]) -> bool {
         self.0.iter().any(|Column { tasks, .. }| {
             tasks.len() == rows
@@ -71,7 +75,7 @@ impl Codes {
         own: usize,
         by_name: impl Fn(&str) -> Option<usize>,
     ) -> Option<Vec<usize>> {
-        let text = self.without_remarks(Some(cell).filter(|cell| cell.len() <= MAX_CELL_BYTES)?)?;
+        let text = without_remarks(Some(cell).filter(|cell| cell.len() <= MAX_CELL_BYTES)?, &by_name)?;
         let text = CONJUNCTIONS.iter().fold(text, |text, conjunction| text.replace(conjunction, ","));
         let mut tasks = Vec::new();
         // In `Tasks 1, 2` the label also applies to the second code.
@@ -91,29 +95,13 @@ impl Codes {
             }
             current = words.iter().find_map(|word| label(word)).or(current);
             words.retain(|word| label(word).is_none());
-            let (first, last) = self.range(&words.join(" "), current.as_ref())?;
-            tasks.extend(first..=last);
+            tasks.extend(self.range(&words.join(" "), current.as_ref())?);
         }
         Some(tasks)
     }
 
-    /// Removes emphasis, and text in brackets. `None` if that text may name another predecessor.
-    fn without_remarks(&self, cell: &str) -> Option<String> {
-        let mut text = cell.replace(['*', '`', '#'], "");
-        while let Some((before, rest)) = text.split_once('(') {
-            let (remark, after) = rest.split_once(')')?;
-            let remark = remark.to_lowercase();
-            let is_code = |word: &str| self.0.iter().any(|column| column.tasks.contains_key(word));
-            if remark.split([' ', ',']).any(is_code) && !remark.contains("parallel") {
-                return None;
-            }
-            text = format!("{before}{after}");
-        }
-        Some(text)
-    }
-
-    /// The first and the last task of `t2`, `t1-t3`, `t1-3` or `1-phase 3`.
-    fn range(&self, text: &str, label: Option<&String>) -> Option<(usize, usize)> {
+    /// The tasks of `t2`, `t1-t3`, `t1-3` or `1-phase 3`.
+    fn range(&self, text: &str, label: Option<&String>) -> Option<Vec<usize>> {
         let find = |code: &str| {
             let columns =
                 self.0.iter().filter(|column| label.is_none_or(|label| column.labels.contains(label)));
@@ -121,7 +109,7 @@ impl Codes {
             found.next().filter(|first| found.all(|other| other == *first))
         };
         let mut dashes = DASHES.iter().flat_map(|dash| text.match_indices(dash));
-        find(text).map(|task| (task, task)).or_else(|| {
+        find(text).map(|task| vec![task]).or_else(|| {
             dashes.find_map(|(at, dash)| {
                 let (first, last) = (text[..at].trim(), text[at + dash.len()..].trim());
                 let last = last
@@ -129,18 +117,44 @@ impl Codes {
                     .filter(|(word, _)| self::label(word).is_some())
                     .map_or(last, |(_, code)| code);
                 let prefix = first.trim_end_matches(char::is_numeric);
-                let last = find(&format!("{prefix}{last}")).or_else(|| find(last))?;
-                Some((find(first).filter(|first| *first < last)?, last))
+                let number = |code: &str| code.strip_prefix(prefix).unwrap_or(code).parse::<u32>().ok();
+                let counted = number(first).zip(number(last)).filter(|(first, last)| first < last);
+                let counted = counted.and_then(|(first, last)| {
+                    (first..=last).map(|number| find(&format!("{prefix}{number}"))).collect()
+                });
+                // Codes that cannot be counted, such as `1.2-2.1`, stand for the rows between them.
+                counted.or_else(|| {
+                    let last = find(&format!("{prefix}{last}")).or_else(|| find(last))?;
+                    Some((find(first).filter(|first| *first < last)?..=last).collect())
+                })
             })
         })
     }
+}
+
+/// Removes emphasis, and text in brackets. `None` if that text may be another predecessor, a link type or a lag.
+fn without_remarks(cell: &str, by_name: impl Fn(&str) -> Option<usize>) -> Option<String> {
+    let mut text = cell.replace(['*', '`', '#'], "");
+    while let Some((before, rest)) = text.split_once('(') {
+        let (remark, after) = rest.split_once(')')?;
+        // In `parallel with T1`, only the words before `parallel` matter.
+        let remark = remark.split("parallel").next().unwrap_or_default();
+        let is_link = |word: &str| {
+            word.contains(char::is_numeric) || is_among(word, LINK_WORDS) || by_name(word).is_some()
+        };
+        if remark.split([' ', ',']).any(is_link) || by_name(remark).is_some() {
+            return None;
+        }
+        text = format!("{before}{after}");
+    }
+    Some(text)
 }
 
 /// The label and the code in a cell such as `Phase 2: Build`, `1.1 Dig` or `T1`.
 fn leading_code(cell: &str) -> Option<(Option<String>, String)> {
     let cell = cell.to_lowercase();
     let mut words =
-        cell.split([' ', ':']).map(|word| word.trim_matches(|char: char| !char.is_alphanumeric()));
+        cell.split([' ', ':', ']']).map(|word| word.trim_matches(|char: char| !char.is_alphanumeric()));
     let first = words.find(|word| !word.is_empty())?;
     let label = label(first);
     let code = if label.is_some() { words.next()? } else { first };

@@ -26,7 +26,11 @@ const NAMES: [(&str, &[&str]); 4] = [
     ),
     (
         DURATION,
-        &["duration durations dur dauer", "time runtime estimate length zeit", "effort work cost aufwand"],
+        &[
+            "duration durations dur dauer",
+            "time runtime estimate est length zeit",
+            "effort work cost aufwand",
+        ],
     ),
     (
         AFTER,

@@ -6,6 +6,7 @@ use althing_table::text::{is_among, quoted, words};
 use althing_table::{Row, Table};
 
 use super::TableArgs;
+use super::codes::Codes;
 use super::columns::{Columns, DURATION, UNITS};
 use super::outline::Outline;
 use super::references::{is_nothing, mentions};
@@ -71,7 +72,23 @@ impl Totals {
         if labels.len() < 2 || labels.iter().all(Option::is_none) {
             return totals;
         }
-        let after = |row: &Row| columns.after.is_some_and(|it| !is_nothing(row.cell(it)));
+        let names = table
+            .rows()
+            .iter()
+            .flat_map(|row| columns.id.into_iter().chain([columns.name]).map(|column| row.cell(column)));
+        let names: HashSet<_> = names.filter(|name| !is_nothing(name)).collect();
+        let codes = Codes::new(table, columns);
+        let after = |row: &Row| {
+            let cell = columns.after.map_or("", |column| row.cell(column));
+            // A total may have a remark in this column, such as `Sequential`.
+            let is_remark = || {
+                Label::of(row, columns) == Some(Label::Total)
+                    && !cell.starts_with(char::is_numeric)
+                    && !mentions(cell).any(|part| names.contains(part))
+                    && codes.resolve(cell, 0, |_| None).is_none_or(|tasks| tasks.is_empty())
+            };
+            !is_nothing(cell) && !is_remark()
+        };
         let cells = columns.after.into_iter().flat_map(|it| table.rows().iter().map(move |row| row.cell(it)));
         let needed: HashSet<_> = cells.flat_map(mentions).collect();
         let is_needed = |row: &Row| {

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use althing_table::text::is_among;
+
 use super::lists::{begins_with_path, is_label};
 use super::markdown::{Fate, OUTSIDE, Piece};
 use super::marks;
@@ -9,7 +11,8 @@ use super::outline::Block;
 
 const PARENT: &str = "its steps are the tasks, and have it in their input";
 
-/// Leaves out each task whose steps are tasks too, as with `1.` and `1.1`. Returns the lines that each piece needs.
+/// Marks a parent such as `1.` as skipped if its steps, such as `1.1`, are tasks. Returns, for each piece, the lines to put
+/// before its input.
 pub(super) fn assign(
     lines: &[&str],
     blocks: &[Block<'_>],
@@ -47,7 +50,7 @@ pub(super) fn assign(
                 context.retain(|file| file.start != pieces[*parent].lines.start);
                 context.push(pieces[*parent].lines.clone());
             }
-            // The first step shows that `2.5` after `2` is no version or quantity.
+            // An item is a parent only if its `.1` comes next. Otherwise, `2.5 GB of logs` after `2.` would be a step.
             let next = pieces.get(index + 1).and_then(|next| self::number(lines[next.lines.start]));
             parents.extend(number.filter(|own| next == Some(format!("{own}.1"))).map(|own| (own, index)));
         }
@@ -67,14 +70,21 @@ pub(super) fn plain(line: &str) -> String {
 /// The number in a title such as `1. Tax`, `1.2 Show it` or `Task 1.2: Show it`.
 fn number(line: &str) -> Option<String> {
     let title = plain(line);
-    let title = ["Task ", "Step ", "T"].iter().find_map(|label| title.strip_prefix(label)).unwrap_or(&title);
+    // Some tools mark an optional step with `[ ]*`.
+    let title = title.trim_start_matches(['*', ' ']);
+    let title = ["Task ", "Step ", "T"].iter().find_map(|label| title.strip_prefix(label)).unwrap_or(title);
     let number = title.split_whitespace().next()?.trim_end_matches(['.', ':', ')']);
+    let number = number.strip_suffix(".0").unwrap_or(number);
     number.split('.').all(|part| part.parse::<u32>().is_ok()).then(|| number.into())
 }
 
-/// A title such as `# TODO.md` names the plan itself.
+/// Whether the line has a path or backticks. A title such as `# TODO.md` does not count, because it names the plan itself.
 fn names_file(line: &str) -> bool {
     let is_own_name = line.strip_prefix("# ").is_some_and(|title| title.trim_end().ends_with(".md"));
-    !is_own_name
-        && (line.trim_start_matches("```").contains('`') || line.split([' ', '(', ')']).any(begins_with_path))
+    let is_file = |word: &str| {
+        begins_with_path(word)
+            || word.starts_with('.') && word.contains(char::is_alphabetic)
+            || is_among(word, "Makefile Dockerfile")
+    };
+    !is_own_name && (line.trim_start_matches("```").contains('`') || line.split([' ', '(', ')']).any(is_file))
 }

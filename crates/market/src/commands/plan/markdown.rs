@@ -48,6 +48,12 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
     };
     pieces.retain(|piece| !piece.lines.is_empty());
     let contexts = context::assign(&lines, &blocks, &mut pieces);
+    // A heading that goes into an input is not reported as skipped.
+    let mut unused = lines.clone();
+    for (piece, context) in pieces.iter().zip(&contexts) {
+        let is_task = matches!(piece.fate, Fate::Task { .. });
+        context.iter().filter(|_| is_task).for_each(|range| unused[range.start] = "");
+    }
     let mut pieces: Vec<_> = pieces.into_iter().zip(contexts).collect();
     // A long list of notes gets one message.
     pieces.dedup_by(|(next, _), (piece, _)| {
@@ -68,6 +74,7 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
                 plan.tasks.push(task.with_context(|| place(plan.tasks.len(), &marks::title(text), start))?);
                 implies_order |= is_numbered;
             }
+            Fate::Skipped(why) if why == OUTSIDE => plan.notes.extend(skipped(&unused, start..end, &why)),
             Fate::Skipped(why) => plan.notes.extend(skipped(&lines, start..end, &why)),
         }
     }

@@ -56,6 +56,7 @@ fn a_numbered_item_with_steps_is_only_their_context() {
     );
     assert_eq!(tasks("- [ ] 1. a\n- [x] 1.1 b\n- [ ] 1.2 c"), ["1.2 c|Part of: 1. a"]);
     assert_eq!(tasks("- [ ] 1. a\n- [x] 1.1 b"), ["1. a|"]);
+    assert_eq!(tasks("- [ ] 1.0 a\n- [ ]* 1.1 b"), ["* 1.1 b|Part of: 1.0 a"]);
     assert_eq!(tasks("- 2 tests fail\n- 2.5 s is too slow").len(), 2);
 }
 
@@ -66,6 +67,7 @@ fn a_task_keeps_the_heading_or_label_that_names_its_file() {
         tasks(text),
         ["a|Part of: src/tax.py\n\nx", "b|", "c|Part of: `Makefile`", "d|Part of: `Makefile`"]
     );
+    assert!(!notes(text).contains("tax.py"), "{}", notes(text));
 }
 
 #[test]

@@ -56,14 +56,18 @@ fn work_that_undoes_a_foreign_commit_by_a_reset_fails() {
     const CHANGES: [&str; 4] = ["echo 1 >theirs", "rm both", "echo theirs >>both", "chmod +x both"];
     const BEFORE: [&str; 2] = ["git add -A; git commit -m a", "echo mine >>both"];
     const RESETS: [&str; 3] = ["git reset --soft ahead", "git reset ahead", "git update-ref HEAD ahead"];
-    const AFTER: [&str; 2] = [":", "git add -A; git commit -m squash; echo 1 >mine; git commit -am more"];
+    const AFTER: [&str; 3] = [
+        ":",
+        "git add mine; git commit -m part mine",
+        "git add -A; git commit -m squash; echo 1 >mine; git commit -am more",
+    ];
     let mut cases = vec![("echo theirs >both", format!("echo mine >both; {}; {}", BEFORE[0], RESETS[0]))];
     for change in CHANGES {
         for (before, reset) in BEFORE.iter().flat_map(|before| RESETS.map(|reset| (before, reset))) {
             cases.extend(AFTER.map(|after| (change, format!("{before}; {reset}; {after}"))));
         }
     }
-    for (change, script) in cases.into_iter().step_by(sized(11, 1)) {
+    for (change, script) in cases.into_iter().step_by(sized(17, 1)) {
         let (repository, attempt) = with_a_colleague(change, &script);
         assert!(repository.merged().is_empty(), "{change}: {script}");
         assert_contains(&attempt["note"], "so its work would undo them");
@@ -76,6 +80,7 @@ fn an_agent_may_take_a_foreign_commit_and_undo_it_on_purpose() {
         ("git add -A; git commit -m a; git rebase ahead; git reset --soft ahead", "mine theirs"),
         ("git merge --no-edit ahead; git rm theirs", "mine"),
         ("git reset --hard ahead; echo 2 >>theirs", "mine theirs"),
+        ("git reset --hard ahead; git revert -n HEAD; git commit --no-edit", "mine"),
         ("git reset --hard ahead; git revert --no-edit HEAD", "mine"),
         ("git reset --soft ahead; git add -A; git commit -m oops; git checkout ahead theirs", "mine theirs"),
     ] {

@@ -42,7 +42,7 @@ fn no_secret_of_the_setup_reaches_the_branch() {
     repository.sh("mkdir api; echo code >api/code; printf '/.env\n/api/.env\n/api/keys\n' >.gitignore; git add -A; git commit -m api");
     for ((file, setup), action, ending) in cases.step_by(sized(9, 1)) {
         // The manual names these limits: a change to a file that is not local, and one to a file in a moved, untracked folder.
-        if *file == "api/token" && action.contains(">>$F")
+        if *file == "api/token" && action.contains(">>")
             || *file == "api/keys/key" && action.contains(">>server")
         {
             continue;
@@ -77,14 +77,14 @@ fn ordinary_work_with_the_setups_files_is_merged_with_its_commits() {
     let repository = with_secret();
     repository.commit("example", "swordfish\n");
     let setup = format!(
-        "{}; echo generated | tee unused >edited; mkdir packages; seq 101 | sed 's/^/package-/' | \
+        "{}; echo generated | tee spare unused >edited; mkdir packages; seq 101 | sed 's/^/package-/' | \
         (cd packages; split -l 1)",
         SETUP[1]
     );
-    let script = "git mv example template; echo more >>.env; echo more >>edited; touch conf/new; cp packages/xaa vendored
-        chmod -R +x unused; git add -A; git commit -m 'By the agent'";
+    let script = "git mv example template; echo more >>.env; echo more >>edited; touch conf/new; rm unused; echo mine >conf/unused; cp packages/xaa vendored
+        chmod +x spare; git add -A; git commit -m 'By the agent'";
     let (attempt, _) = repository.attempt(&["--setup", &setup], script);
-    assert_eq!(repository.files(), ".gitignore conf/new edited template vendored");
+    assert_eq!(repository.files(), ".gitignore conf/new conf/unused edited template vendored");
     assert!(!attempt.to_string().contains("not merged"), "{attempt}");
     assert!(repository.git(&["log", "althing", "--"]).contains("By the agent"));
 }

@@ -51,9 +51,10 @@ impl Git {
         items.chunks_exact(2).map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
     }
 
-    /// The number of lines in the patch between two commits.
-    pub(super) async fn distance(&self, one: &str, other: &str) -> Result<i64> {
-        Ok(self.run(&["diff-tree", "-r", "--unified=0", one, other]).await?.lines().count() as i64)
+    /// The number of lines in a file's patch between two commits.
+    pub(super) async fn distance(&self, one: &str, other: &str, file: &Path) -> Result<usize> {
+        let file = format!(":(literal){}", file.display());
+        Ok(self.run(&["diff-tree", "-r", "--unified=0", one, other, "--", &file]).await?.lines().count())
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::PathBuf;
 
 use anyhow::{Result, bail, ensure};
 
@@ -13,7 +14,7 @@ use super::private::FIRST_REFS;
 use super::{Repository, Snapshot, Worktree};
 use crate::commands::work::attempt::Failed;
 
-/// Reflog entries of commands that change only the files that the agent asks for.
+/// The reflog's reasons for commands that add a commit, as opposed to moving `HEAD` to an existing one.
 const COMMITS: [&str; 6] =
     ["commit:", "commit (amend)", "commit (merge)", "commit (cherry-pick)", "cherry-pick", "revert"];
 
@@ -61,7 +62,7 @@ impl Repository {
         }
         let jump =
             worktree.reflog("HEAD").into_iter().rfind(|entry| entry.from != entry.to && !entry.is_commit());
-        // An agent that has amended the start wants its files as they are.
+        // If the last jump ended at or after the start, only an amend has dropped it. The agent wants its files as they are.
         if let Some(jump) = &jump
             && self.git.is_ancestor(start, &jump.to).await?
         {
@@ -97,31 +98,34 @@ impl Move {
         COMMITS.iter().any(|reason| self.reason.starts_with(reason))
     }
 
-    /// `git update-ref` gives no reason. A branch without commits is logged as zeros.
+    /// Whether this is a `git reset`, or a `git update-ref`, which logs no reason. Zeros stand for a branch without commits.
     fn is_reset(&self) -> bool {
         let are_commits = [&self.from, &self.to].iter().all(|commit| commit.contains(|digit| digit != '0'));
         are_commits && self.from != self.to && (self.reason.starts_with("reset:") || self.reason.is_empty())
     }
 
-    /// Whether the `next` commit lacks the changes of the commits that this reset has gained, and `work` still does.
-    async fn is_undone(&self, git: &Git, next: &str, work: &str) -> Result<bool> {
-        let Some(fork) = git.merge_base(&self.from, &self.to).await? else { return Ok(false) };
-        // This is positive for files that are closer to those with the changes than to those without.
-        let closeness = async |commit| {
-            anyhow::Ok(git.distance(&fork, commit).await? - git.distance(&self.to, commit).await?)
-        };
-        let first = closeness(next).await?;
-        // Closeness says little if both sides have rewritten the same lines. Files that the reset left alone are certain.
-        let gained = [
-            "rev-list",
-            "--cherry-pick",
-            "--right-only",
-            "--no-merges",
-            &format!("{}...{}", self.from, self.to),
-        ];
-        let lacks =
-            first < 0 || git.distance(&self.from, next).await? == 0 && !git.run(&gained).await?.is_empty();
-        Ok(lacks && closeness(work).await? <= first.max(0))
+    /// A file in `commit` that lacks the changes of the commits that this reset has added to the history.
+    async fn undone_file(&self, git: &Git, commit: &str) -> Result<Option<PathBuf>> {
+        let Some(fork) = git.merge_base(&self.from, &self.to).await? else { return Ok(None) };
+        let added = ["rev-list", "--cherry-pick", "--right-only", &format!("{}...{}", self.from, self.to)];
+        if git.run(&added).await?.is_empty() {
+            return Ok(None);
+        }
+        let theirs: BTreeSet<_> = git
+            .changes(&["diff-tree", &fork, &self.to])
+            .await?
+            .into_iter()
+            .map(|change| change.path)
+            .collect();
+        let ours = git.changes(&["diff-tree", &self.to, commit]).await?;
+        for file in ours.into_iter().map(|change| change.path).filter(|file| theirs.contains(file)) {
+            // The file is as it was before the reset, or closer to its version without those commits than with them.
+            let distance = async |version| git.distance(version, commit, &file).await;
+            if distance(&self.from).await? == 0 || distance(&fork).await? < distance(&self.to).await? {
+                return Ok(Some(file));
+            }
+        }
+        Ok(None)
     }
 }
 
@@ -152,22 +156,24 @@ impl Worktree {
     }
 
     /// `git reset --soft main` takes the commits of `main` without their changes, so the next commit undoes them.
-    /// The reflog does not say which kind of reset it was, but the files do.
+    /// The reflog does not say which kind of reset it was, so the work must keep those changes after every kind.
     async fn refuse_blind_resets(&self, work: &str) -> Result<()> {
-        let git = &self.git;
         let moves = self.reflog("HEAD");
+        let is_revert =
+            |entry: &&Move| entry.reason.starts_with("revert") || entry.reason.starts_with("commit: Revert");
         for (index, reset) in moves.iter().enumerate().filter(|(_, entry)| entry.is_reset()) {
-            let next = moves[index..].iter().find(|entry| entry.is_commit());
-            ensure!(
-                !git.is_ancestor(&reset.to, work).await?
-                    || next.is_some_and(|next| next.reason.starts_with("revert"))
-                    || !reset.is_undone(git, next.map_or(work, |next| &next.to), work).await?,
-                Failed(format!(
-                    "it has reset HEAD to {:.12} without taking the changes of that commit, so its work would undo them. \
-                     Use `git rebase` or `git merge`, and `git revert` to undo a commit",
-                    reset.to
-                ))
-            );
+            // A revert undoes changes on purpose, so the commit before it counts.
+            let judged = moves[index..].iter().find(is_revert).map_or(work, |revert| &revert.from);
+            if self.git.is_ancestor(&reset.to, work).await?
+                && let Some(file) = reset.undone_file(&self.git, judged).await?
+            {
+                bail!(Failed(format!(
+                    "it has reset HEAD to {:.12}, but {} lacks the changes up to that commit, so its work would undo them. \
+                     Take commits with `git rebase` or `git merge` instead",
+                    reset.to,
+                    file.display()
+                )));
+            }
         }
         Ok(())
     }

@@ -15,7 +15,8 @@ use super::index::SUBMODULE_MODE;
 use super::record::Record;
 use super::{Change, Repository, Worktree, listed};
 
-/// Lists the setup's files that stay local even if the agent changes them. A record would be too large with all of `node_modules`.
+/// Lists the setup's files that stay local even if the agent changes them. With all of `node_modules`, they would make
+/// the [`Record`] too large.
 const LOCAL_FILES: &str = "althing-local-files";
 /// A git index with the hashes of the setup's files.
 const SETUP_INDEX: &str = "althing-setup-index";
@@ -24,11 +25,11 @@ const IGNORED: [&str; 5] = ["ls-files", "-z", "--others", "--ignored", "--exclud
 const UNTRACKED: [&str; 4] = ["ls-files", "-z", "--others", "--directory"];
 /// The sizes at which a file is recognised by its content. Smaller files are often equal by chance.
 const SECRET_BYTES: RangeInclusive<u64> = 8..=1 << 20;
-/// A larger folder holds packages or build products. An agent may copy from it.
+/// In an untracked folder with more files, none is recognised by content. They are packages, which an agent may copy.
 const MAX_FILES_IN_FOLDER: usize = 100;
 
 impl Repository {
-    /// Remembers the setup's ignored files, and its `others`.
+    /// Records the paths and hashes of the setup's files. `others` are those that git does not ignore.
     pub(super) async fn remember_setup(&self, worktree: &mut Worktree, others: &[PathBuf]) -> Result<()> {
         let index = worktree.setup_index();
         let Worktree { git, record, .. } = worktree;
@@ -64,7 +65,7 @@ impl Repository {
         let tracked: BTreeSet<_> = git.entries().await?.into_iter().map(|entry| entry.object).collect();
         for entry in index.entries().await? {
             if secrets.contains(&entry.path) && !tracked.contains(&entry.object) {
-                record.copies.insert(entry.object, entry.path.display().to_string());
+                record.copies.entry(entry.object).or_insert(entry.path.display().to_string());
             }
         }
         Ok(())
@@ -97,23 +98,27 @@ impl Repository {
             files => paths.extend(items(&files?)),
         }
         let Record { copies, path: top, .. } = &worktree.record;
-        // A file that has moved and changed is known by its name, if it was at the top or among other moved files.
-        let has_moved = |file: &&Path| {
-            let folder = file.parent().unwrap_or(file);
-            let is_neighbour = |change: &Change| change.is_deletion() && change.path.starts_with(folder);
-            !top.join(file).exists() && (folder == Path::new("") || changes.iter().any(is_neighbour))
+        // A changed copy is known only by its name: if that is hidden, or if the original has left with tracked files.
+        let is_named = |file: &&Path| {
+            let name = file.file_name().unwrap_or_default().as_bytes();
+            let folder = file.parent().filter(|folder| *folder != Path::new("") && !top.join(file).exists());
+            let is_neighbour = |change: &Change| {
+                change.is_deletion() && folder.is_some_and(|folder| change.path.starts_with(folder))
+            };
+            paths.contains(*file)
+                && (name.starts_with(b".") && !name.starts_with(b".git") || changes.iter().any(is_neighbour))
         };
-        let moved: BTreeSet<_> =
-            copies.values().map(Path::new).filter(has_moved).map(Path::file_name).collect();
+        let names: BTreeSet<_> =
+            copies.values().map(Path::new).filter(is_named).map(Path::file_name).collect();
         changes.retain(|change| {
             !change.is_deletion() && paths.contains(&change.path)
                 || copies.get(&change.object).is_some_and(|name| Path::new(name) != change.path)
-                || change.is_addition() && moved.contains(&change.path.file_name())
+                || change.is_addition() && names.contains(&change.path.file_name())
         });
         Ok(changes)
     }
 
-    /// The user may have created an ignored file after the branch got one of that name.
+    /// Warns if a merge of `commit` would overwrite an ignored file, which the user may have created since `fork`.
     pub(super) async fn warn_of_overwriting(&self, fork: &str, commit: &str) -> Result<()> {
         let added = self.git.changes(&["diff-tree", "--diff-filter=A", fork, commit]).await?;
         let (files, branch) = (listed(self.overwriting(&added).await?), &self.branch);
@@ -171,7 +176,7 @@ impl Worktree {
     }
 }
 
-/// The content of a file that has the size of a secret.
+/// The content of a regular file whose size is within [`SECRET_BYTES`].
 fn content(file: &Path) -> Option<Vec<u8>> {
     file.metadata().ok().filter(|found| found.is_file() && SECRET_BYTES.contains(&found.len()))?;
     fs::read(file).ok()

@@ -179,8 +179,7 @@ impl Integration {
         let repository = &self.repository;
         let cache = Cache::take(repository, "check")?;
         let tip = permit.during(repository.update(attempt.lease.link)).await?;
-        let base = permit.during(repository.base(&tip)).await?;
-        let before = &base.commit;
+        let before = &permit.during(repository.base(&tip)).await?;
         let work = permit
             .during(repository.rebase(agents, &proposal.commit, before, &proposal.work_message))
             .await?;
@@ -202,7 +201,6 @@ impl Integration {
             }
             self.is_failing.set(false);
         }
-        repository.build_on(&base).await?;
         Ok(Merge { branch: repository.key(), base: tip.base, commit })
     }
 

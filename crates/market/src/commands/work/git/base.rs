@@ -6,7 +6,7 @@
 
 use anyhow::Result;
 
-use super::branch::{Replacement, Tip};
+use super::branch::{RESET, SQUASH, Tip};
 use super::checkout::Head;
 use super::{Repository, listed};
 use crate::commands::work::link::Link;
@@ -14,31 +14,26 @@ use crate::commands::work::link::Link;
 /// Matches the message of an accepted merge. An agent's output cannot imitate it.
 const ACCEPTED: &str = "--grep=^Althing-Task: ";
 
-pub(crate) struct Base {
-    pub(crate) commit: String,
-    /// Whether it is the user's commit, which the branch may not have yet.
-    is_users: bool,
-}
-
 impl Repository {
     /// The commit at which an attempt starts.
     pub(crate) async fn latest(&self, link: &Link) -> Result<String> {
-        Ok(self.base(&self.update(link).await?).await?.commit)
+        self.base(&self.update(link).await?).await
     }
 
     /// A commit with all accepted work.
-    pub(crate) async fn base(&self, tip: &Tip) -> Result<Base> {
+    pub(crate) async fn base(&self, tip: &Tip) -> Result<String> {
         let commit = self.combine(tip).await?;
         let Some(head) = self.users_head().await?.filter(|head| head.name != self.branch_ref()) else {
-            return Ok(Base { commit, is_users: false });
+            return Ok(commit);
         };
         let users = head.commit.clone();
         let fork = self.git.merge_base(&users, &commit).await?;
         if self.can_follow(tip, &commit, &head, fork.as_deref()).await? {
             if self.announced.replace(users.clone()) != users && users != commit {
+                self.keep(&self.followed_ref(), &users).await?;
                 tracing::info!("follows your HEAD to {users:.12}");
             }
-            return Ok(Base { commit: users, is_users: true });
+            return Ok(users);
         }
         if let Some(fork) = &fork {
             self.warn_of_overwriting(fork, &commit).await?;
@@ -51,7 +46,7 @@ impl Repository {
             );
             self.warn_once("HEAD", text);
         }
-        Ok(Base { commit, is_users: false })
+        Ok(commit)
     }
 
     /// Notices what the user has removed since the last attempt began. The user may merge before the next one.
@@ -59,11 +54,6 @@ impl Repository {
         if let Err(error) = self.latest(link).await {
             self.warn_once("watch", format!("{error:#}"));
         }
-    }
-
-    /// Call this before a merge on top of the base is delivered.
-    pub(crate) async fn build_on(&self, base: &Base) -> Result<()> {
-        if base.is_users { self.keep(&self.followed_ref(), &base.commit).await } else { Ok(()) }
     }
 
     /// Whether the user's commit can take the place of the branch's.
@@ -81,7 +71,7 @@ impl Repository {
         }
         let was_users = is_replaced || former.iter().any(|known| known == commit);
         if is_ours && was_users && !self.has_work(commit, users).await? {
-            self.replace(commit, users, Replacement::Reset).await?;
+            self.replace(commit, users, RESET).await?;
             if !self.rewind(tip, fork.unwrap_or(users)).await? {
                 self.warn_removed(&[commit.into()], users, true).await?;
             }
@@ -91,7 +81,7 @@ impl Repository {
             && !is_replaced
             && let Some(squash) = self.find_changes(commit, users).await?
         {
-            self.replace(commit, &squash, Replacement::Squash).await?;
+            self.replace(commit, &squash, SQUASH).await?;
             is_replaced = true;
         }
         self.warn_removed(&former, users, is_replaced).await?;

@@ -12,6 +12,9 @@ use crate::commands::work::link::{Link, is_refused};
 
 /// The reason that the reflog gives for our updates.
 const REFLOG_MESSAGE: &str = "althing-market";
+/// The reasons for a replacement: the user has removed commits without accepted work, or has taken the branch's changes.
+pub(super) const RESET: &str = "-reset-";
+pub(super) const SQUASH: &str = "-squash-";
 
 /// What new work builds on.
 pub(crate) struct Tip {
@@ -23,14 +26,6 @@ pub(crate) struct Tip {
     pub(super) diverged: Vec<String>,
     /// The heads that lists have recorded.
     heads: Vec<String>,
-}
-
-/// Why a commit of the user makes one of the branch needless.
-pub(super) enum Replacement {
-    /// The user has removed commits on which no accepted work builds.
-    Reset,
-    /// The user has taken the changes.
-    Squash,
 }
 
 #[derive(Deserialize)]
@@ -93,19 +88,15 @@ impl Repository {
     }
 
     /// Records that the user's commit `new` replaces `old`. The ref keeps `old` reachable.
-    pub(super) async fn replace(&self, old: &str, new: &str, why: Replacement) -> Result<()> {
-        let why = match why {
-            Replacement::Reset => "reset",
-            Replacement::Squash => "squash",
-        };
-        self.keep(&format!("{}{new}-{why}-{old:.12}", self.replaced_refs()), old).await
+    pub(super) async fn replace(&self, old: &str, new: &str, why: &str) -> Result<()> {
+        self.keep(&format!("{}{new}{why}{old:.12}", self.replaced_refs()), old).await
     }
 
     /// The user's commits that have replaced accepted work.
     pub(super) async fn squashes(&self) -> Result<Vec<String>> {
         let names =
             self.git.run(&["for-each-ref", "--format=%(refname:lstrip=-1)", &self.replaced_refs()]).await?;
-        Ok(names.lines().filter_map(|name| Some(name.split_once("-squash-")?.0.into())).collect())
+        Ok(names.lines().filter_map(|name| Some(name.split_once(SQUASH)?.0.into())).collect())
     }
 
     /// Whether `commit` contains a replacement of `old`.

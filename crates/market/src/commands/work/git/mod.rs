@@ -17,7 +17,7 @@
 //! | `refs/althing/heads/BRANCH` | that head, even while the branch is checked out or deleted |
 //! | `refs/althing/accepted/BRANCH/` | earlier heads that a new or restored list did not build on |
 //! | `refs/althing/deleted/BRANCH/` | heads that the user has left behind by deleting the branch |
-//! | `refs/althing/followed/BRANCH` | the latest commit that the branch has taken from the user |
+//! | `refs/althing/followed/BRANCH` | the latest commit of the user on which work has built |
 //! | `refs/althing/replaced/BRANCH/NEW-WHY-OLD` | a commit of the branch that is needless for whoever has the user's commit `NEW` |
 //! | `refs/althing/starts/` | the commit of each worktree |
 //! | `refs/althing/merges/` | work that waits for its merge, and merges that may have been delivered |

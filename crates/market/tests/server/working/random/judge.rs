@@ -63,19 +63,20 @@ impl World {
             "no surprises: the agent has started on old code",
         );
         let note = evidence.task["history"][0]["note"].as_str().unwrap_or_default();
+        // A killed worker writes no note, so the next one's log counts.
+        let said = if note.is_empty() { self.read("round/log") } else { note.into() };
+        let places: Vec<_> = said.split([' ', '\n', ',', ';']).filter_map(|word| self.kept(word)).collect();
+        let is_kept = |path: &str, content| places.iter().any(|files| files.get(path) == Some(content));
         if evidence.task["state"] == "done" {
-            self.judge_merge(evidence, note, [&before, &after], &mut require);
+            // The user has an ignored folder of this name, so the agent's link is kept instead of merged.
+            let mut merged = after.clone();
+            merged.retain(|path, _| path != "node_modules" || !is_kept(path, &after[path]));
+            self.judge_merge(evidence, note, [&before, &merged], &mut require);
         } else {
-            let has_all = |kept: Files| {
+            require(
                 after
                     .iter()
-                    .all(|(path, it)| [&before, &kept].iter().any(|files| files.get(path) == Some(it)))
-            };
-            // A killed worker writes no note, so the next one's log counts.
-            let said = if note.is_empty() { self.read("round/log") } else { note.into() };
-            let mut places = said.split([' ', '\n', ',', ';']).filter_map(|word| self.kept(word));
-            require(
-                has_all(Files::new()) || places.any(has_all),
+                    .all(|(path, content)| before.get(path) == Some(content) || is_kept(path, content)),
                 "nothing lost: the note doesn't lead to the agent's files",
             );
         }

@@ -122,7 +122,7 @@ impl Measurements {
             (None, Kind::SomeTime | Kind::TimePerItem) => "time",
             (None, _) => "throughput",
         };
-        let values = table.numbers((value, role), &[agents], options.decimal_mark)?;
+        let values = table.numbers((value, role), &related_columns(&table, agents), options.decimal_mark)?;
         let pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
         // The other columns of hyperfine are statistics, and its commands have been checked.
         let pooled = if is_hyperfine { Vec::new() } else { series::check(&table, &used, &pairs)? };
@@ -192,6 +192,12 @@ fn table(bytes: &[u8], options: &Options) -> Result<Table, Error> {
         !crate::number::is_quantity(name) && (chosen.contains(&words(name)) || name == "mean" || is_known())
     };
     Table::read(bytes, &Schema::new(&knows))
+}
+
+/// The columns whose numbers can show the decimal mark. Others may have versions or prose.
+fn related_columns(table: &Table, agents: usize) -> Vec<usize> {
+    let is_measured = |column: &usize| Kind::of(table.name(*column)).rank_as_value(None).is_some();
+    [agents].into_iter().chain(table.columns().into_iter().filter(is_measured)).collect()
 }
 
 /// Whether a word such as `threads` names agents.

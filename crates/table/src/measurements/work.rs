@@ -49,7 +49,9 @@ pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<De
         if used.contains(column) || has(RESOURCES) || !matches!(Kind::of(name), Kind::Count | Kind::Unknown) {
             return false;
         }
-        let Ok(amounts) = table.numbers((*column, WORK), &[], mark) else { return false };
+        // If a comma is ambiguous, either reading shows the growth.
+        let read = |mark| table.numbers((*column, WORK), &[], mark);
+        let Ok(amounts) = read(mark).or_else(|_| read(Some(DecimalMark::Point))) else { return false };
         let mut rows: Vec<_> = ks.iter().copied().zip(amounts.values).collect();
         rows.sort_by(|one, other| one.0.total_cmp(&other.0));
         rows.dedup();

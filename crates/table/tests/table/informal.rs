@@ -63,6 +63,7 @@ fn the_header_tells_hours_from_minutes_and_a_share_from_a_throughput() {
         read("threads,seconds,success rate\n1,8,99\n2,4,98\n").expect("it is read").value_column,
         "seconds"
     );
+    assert_eq!(read("threads|ops/s|speedup\n2|1,400|1.9x\n").expect("it is read").points, [(2.0, 1_400.0)]);
     assert!(
         read("threads,ops/s/thread\n1,8\n2,7\n").expect("it is read").warnings[0].text.contains("per agent")
     );

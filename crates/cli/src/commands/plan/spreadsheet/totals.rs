@@ -82,7 +82,7 @@ impl Totals {
             let cell = columns.after.map_or("", |column| row.cell(column));
             // A total may have a remark in this column, such as `Sequential`.
             let is_remark = || {
-                Label::of(row, columns) == Some(Label::Total)
+                Label::of(row, columns).map_or(row.is_total(), |label| label == Label::Total)
                     && !cell.starts_with(char::is_numeric)
                     && !mentions(cell).any(|part| names.contains(part))
                     && codes.resolve(cell, 0, |_| None).is_none_or(|tasks| tasks.is_empty())

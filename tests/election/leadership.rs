@@ -56,7 +56,7 @@ fn a_winner_waits_before_it_asks_for_a_lease() {
 fn a_new_server_needs_the_same_settings_from_every_voter() {
     let mut server = Server::restart(config(0), Disk::default());
     server.hear(1, Message::Bootstrapped(settings(config(1))));
-    assert!(!votes_in(&mut server, 1), "a majority is not enough");
+    assert!(!server.machine.takes_part() && !votes_in(&mut server, 1), "a majority is not enough");
 
     let five_voters = Config::new(node(2), NodeSet::first(5), timing()).expect("it is a voter");
     server.hear(2, Message::Hello(settings(five_voters)));
@@ -64,7 +64,7 @@ fn a_new_server_needs_the_same_settings_from_every_voter() {
     assert!(!votes_in(&mut server, 1));
 
     server.hear(2, Message::Hello(settings(config(2))));
-    assert!(votes_in(&mut server, 1));
+    assert!(server.machine.takes_part() && votes_in(&mut server, 1));
     assert!(votes_in(&mut server.crash(), 2), "a restart needs no second bootstrap");
 }
 
@@ -84,6 +84,24 @@ fn the_silence_of_a_majority_ends_the_wait() {
 
     server.expire(silence.expect("a voter counts its silence from its start"));
     assert!(request(&server).is_some() && server.disarmed(Timer::Wait(TERM)));
+}
+
+/// A leader that cannot receive repeats its request. That must not delay the election of its successor.
+#[test]
+fn only_a_new_request_restarts_the_election_timer() {
+    let mut leader = winner(config(0).with_fast_failover());
+    let mut follower = Server::restart(config(1).with_fast_failover(), Disk::default());
+    bootstrap(&mut follower);
+    let timer = Timer::Election(election::Timer::Election);
+    leader.expire(Timer::Wait(TERM));
+    relay(&leader, &mut follower);
+    relay(&leader, &mut follower);
+    assert!(!follower.armed(timer));
+
+    relay(&follower, &mut leader);
+    leader.expire(Timer::Election(election::Timer::Heartbeat));
+    relay(&leader, &mut follower);
+    assert!(follower.armed(timer));
 }
 
 /// Rule 5. A leader that resigns names a successor, which stands at once, and need not wait once the work has stopped.

@@ -67,6 +67,31 @@ fn a_last_attempt_returns_to_its_contractor_if_no_other_wants_it() {
     assert_eq!((net.starts.len(), net.result(0)), (2, Some("0 by 1")));
 }
 
+/// The cheaper survivor bids for all these jobs before it wins the first, so its other bids must be taken back.
+#[test]
+fn the_last_attempts_of_a_dead_contractors_jobs_run_apart() {
+    let mut net = Net::with_sessions(3, 4, |node, task| match task {
+        "long" => (node == 2).then_some(HOUR),
+        "0" | "1" | "2" | "3" => Some(100 * node as u64),
+        _ => Some(if node == 2 { 20 } else { 30 }),
+    });
+    net.bid_millis = |node| if node == 3 { 4 } else { 0 };
+    // These jobs show that bids do not depend on the load. The manager relies on that until the contractor is idle.
+    net.submit_one("long", "long");
+    (100..130).for_each(|job| submit_with_limit(&mut net, job, 2));
+    net.run(2_000);
+    (0..4).for_each(|job| submit_with_limit(&mut net, job, 2));
+    net.run(50);
+    net.dead.insert(1);
+    net.ask(ManagerInput::Disconnected(NodeId::outside(1)));
+    net.run(1_000);
+    for _ in 0..4_000 {
+        net.run(1);
+        assert!(net.running.keys().filter(|(node, _)| *node == 2).count() <= 2, "the long job and one more");
+    }
+    assert!((0..4).all(|job| net.result(job).is_some()));
+}
+
 #[test]
 fn the_jobs_of_a_dead_contractor_come_before_the_backlog() {
     let mut net = Net::with_sessions(2, 2, |_, _| Some(100));

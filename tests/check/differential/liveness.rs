@@ -68,6 +68,35 @@ fn goals_in_one_line_get_the_verdicts_of_the_unreduced_check() {
 
 #[test]
 fn goals_get_the_verdicts_of_a_naive_explorer() {
+    for_random_cases(25, &["holds", "violated", "ordered", "crashes"], agrees_on_goals);
+}
+
+/// In few of the other cases does a message matter that is ignored at first. Here a timer sends two messages once faults
+/// have ended, and the second one counts only after the first.
+#[test]
+fn a_message_that_only_looks_stale_changes_no_verdict() {
+    use machine::Effect::{Arm, Broadcast, Write};
+
+    for_random_cases(10, &["violated"], |case, count| {
+        let mut case = case.clone();
+        case.links = None;
+        case.events.budgets = Some([1, 0]);
+        let rule = |phase, effects: &[_]| machine::Rule { phase, effects: effects.into() };
+        let table = &mut case.table;
+        table.nodes = 2;
+        table.exception = None;
+        table.starts = [rule(0, &[Arm(0)]), rule(0, &[Arm(0)])];
+        table.rules.fill(None);
+        // In phase 0: an input, the timer and the first message. In phase 1: the second message.
+        table.rules[0] = Some(rule(0, &[Write(1)]));
+        table.rules[2] = Some(rule(0, &[Broadcast(0), Broadcast(1)]));
+        table.rules[4] = Some(rule(1, &[]));
+        table.rules[machine::EVENTS + 5] = Some(rule(2, &[]));
+        agrees_on_goals(&case, count)
+    });
+}
+
+fn agrees_on_goals(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult {
     // One goal is missed in most cases for many reasons at once, so each case has several.
     let conditions: [fn(&[&Node]) -> bool; 6] = [
         |all| all.iter().all(|it| it.phase != 0),
@@ -77,52 +106,47 @@ fn goals_get_the_verdicts_of_a_naive_explorer() {
         |all| all.len() > 1 || all[0].phase != 3,
         |all| all.iter().all(|it| it.disk == all[0].disk),
     ];
-    for_random_cases(25, &["holds", "violated", "ordered", "crashes"], |case, count| {
-        let mut case = case.clone().with_two_nodes_at_most();
-        case.events = case::Events { windows: None, choice_phase: None, beyond_phase: None, ..case.events };
-        case.search = case::Search { symmetry: false, dead: false, ..case.search };
-        case.faults = case::Faults {
-            cuts: 0,
-            crashes: case.faults.crashes.max(case.search.notes.into()),
-            ..case.faults
+    let mut case = case.clone().with_two_nodes_at_most();
+    case.events = case::Events { windows: None, choice_phase: None, beyond_phase: None, ..case.events };
+    case.search = case::Search { symmetry: false, dead: false, ..case.search };
+    case.faults =
+        case::Faults { cuts: 0, crashes: case.faults.crashes.max(case.search.notes.into()), ..case.faults };
+    case.links.iter_mut().for_each(|links| links.breaks = false);
+    case.table.observed = [false; 3];
+    let Explored::Complete(found) = explore(&case) else {
+        return Err(TestCaseError::reject("too large"));
+    };
+    prop_assume!(found.is_sound() && found.shortest[CONTRACT].is_none());
+    for reached in conditions {
+        let expected =
+            naive::liveness::reaches(&case, &found, reached).ok_or(TestCaseError::reject("too large"))?;
+        let liveness = Liveness {
+            expires: |_, _| 1,
+            may_be_first: |_, _| true,
+            may_be_down: |id| id == node(0),
+            within: Box::new(|_| true),
+            goals: Vec::new(),
         };
-        case.links.iter_mut().for_each(|links| links.breaks = false);
-        case.table.observed = [false; 3];
-        let Explored::Complete(found) = explore(&case) else {
-            return Err(TestCaseError::reject("too large"));
-        };
-        prop_assume!(found.is_sound() && found.shortest[CONTRACT].is_none());
-        for reached in conditions {
-            let expected =
-                naive::liveness::reaches(&case, &found, reached).ok_or(TestCaseError::reject("too large"))?;
-            let liveness = Liveness {
-                expires: |_, _| 1,
-                may_be_first: |_, _| true,
-                may_be_down: |id| id == node(0),
-                within: Box::new(|_| true),
-                goals: Vec::new(),
-            };
-            let cluster = cluster::<()>(&case)
-                .live(liveness)
-                .eventually("again", reached)
-                .eventually_always("for ever", reached);
-            let report = cluster.into_space().verify_liveness(&quiet());
-            // If a link overflows, no goal is said to hold. And for the naive explorer, time always waits for messages.
-            let is_restless = report.caveats().iter().any(|caveat| caveat.contains("answer each other"));
-            prop_assume!(report.cut != Some(Cut::Bounds) && !is_restless);
-            let verdicts: Vec<_> = report.goals.iter().map(|goal| goal.status).collect();
-            prop_assert_eq!(
-                &verdicts,
-                &expected.map(|holds| if holds { Status::Holds } else { Status::Violated }),
-                "{}",
-                report
-            );
-            report.goals.iter().filter(|goal| goal.missing > 0).for_each(|goal| count(goal.status.name()));
-        }
-        case.links.inspect(|_| count("ordered"));
-        (case.faults.crashes > 0).then(|| count("crashes"));
-        Ok(())
-    });
+        let cluster = cluster::<()>(&case)
+            .live(liveness)
+            .eventually("again", reached)
+            .eventually_always("for ever", reached);
+        let report = cluster.into_space().verify_liveness(&quiet());
+        // If a link overflows, no goal is said to hold. And for the naive explorer, time always waits for messages.
+        let is_restless = report.caveats().iter().any(|caveat| caveat.contains("answer each other"));
+        prop_assume!(report.cut != Some(Cut::Bounds) && !is_restless);
+        let verdicts: Vec<_> = report.goals.iter().map(|goal| goal.status).collect();
+        prop_assert_eq!(
+            &verdicts,
+            &expected.map(|holds| if holds { Status::Holds } else { Status::Violated }),
+            "{}",
+            report
+        );
+        report.goals.iter().filter(|goal| goal.missing > 0).for_each(|goal| count(goal.status.name()));
+    }
+    case.links.inspect(|_| count("ordered"));
+    (case.faults.crashes > 0).then(|| count("crashes"));
+    Ok(())
 }
 
 /// Once faults have ended, timers expire even if the declaration forbids it. Such a run cannot be replayed.

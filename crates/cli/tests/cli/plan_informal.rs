@@ -100,6 +100,7 @@ fn a_reference_that_may_mean_something_else_is_refused() {
         "T1 or T2",
         "T1 (and T2)",
         "T1 (SS)",
+        "(parallel with T1, after T2)",
         "T1 (+2 days)",
         "(after T2, parallel with T1)",
         "Phase 1",

@@ -137,8 +137,11 @@ fn without_remarks(cell: &str, by_name: impl Fn(&str) -> Option<usize>) -> Optio
     let mut text = cell.replace(['*', '`', '#'], "");
     while let Some((before, rest)) = text.split_once('(') {
         let (remark, after) = rest.split_once(')')?;
-        // In `parallel with T1`, only the words before `parallel` matter.
-        let remark = remark.split("parallel").next().unwrap_or_default();
+        // `parallel with T1` names no predecessor, unless it goes on with `after T2`.
+        let (remark, parallel) = remark.split_once("parallel").unwrap_or((remark, ""));
+        if words(parallel).iter().any(|word| word != "and" && is_among(word, LINK_WORDS)) {
+            return None;
+        }
         let is_link = |word: &str| {
             word.contains(char::is_numeric) || is_among(word, LINK_WORDS) || by_name(word).is_some()
         };

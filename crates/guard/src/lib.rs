@@ -12,7 +12,7 @@
 //! deadlines, each on a line, by a [clock](now) that all processes of this machine share. The guard answers with the
 //! program's process ID once it has started, and in the end with how it has [ended](End).
 #![cfg(unix)]
-// This package only lets two programs share code, so it offers users no interface.
+// This package is internal to `althing-lead` and `althing-market`, and has no public API.
 #![doc(hidden)]
 
 pub mod children;

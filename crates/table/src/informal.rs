@@ -10,7 +10,7 @@ const HEDGES: [&str; 7] = ["~", "\u{2248}", "about ", "around ", "approx. ", "ap
 const DEVIATIONS: [&str; 3] = ["\u{b1}", "+/-", "+-"];
 const DASHES: [&str; 5] = ["-", "\u{2013}", "\u{2014}", " to ", "~"];
 const MULTIPLIERS: [(&str, f64); 3] = [("k", 1e3), ("K", 1e3), ("M", 1e6)];
-/// A cell with one of these words has no result, or not the one that it shows.
+/// These words mark a failed run or change the number's scale, so a cell with one of them is refused.
 const DOUBTS: &str =
     "crash crashed timeout timed oom fail failed error killed aborted dnf thousand million billion each";
 /// These may come before a unit of work, as in `person-days`.
@@ -43,7 +43,7 @@ pub(crate) fn read(cell: &str, quantity: Quantity) -> Option<Reading> {
     if let Some((value, deviation)) = DEVIATIONS.iter().find_map(|sign| text.split_once(sign)) {
         let (value, deviation) = (single(value, quantity)?, single(deviation, quantity)?);
         let is_shared = value.unit.is_empty() && deviation.unit != "%";
-        // In `1.2 ± 0.1k` the first number may or may not be in thousands too.
+        // `1.2 ± 0.1k` is refused, because it is unclear whether the `k` also applies to 1.2.
         let is_clear = !is_shared || !text.ends_with(['k', 'K', 'M']);
         let unit = if is_shared { deviation.unit } else { value.unit };
         return is_clear.then_some(Reading { unit, ..value });

@@ -5,10 +5,11 @@ use super::{Meaning, Measurements, WORK};
 use crate::text::{is_among, quoted, words};
 use crate::{Choice, DecimalMark, Error, Note, Table};
 
-/// A column with such a name only has to grow with k. Others must be proportional to k.
+/// Names that suggest an amount of work. Such a column gets the warning if it grows with k, and any other only if it is
+/// proportional to k.
 const AMOUNTS: &str = "size problem work workload n cells elements items rows points particles atoms records files \
     tasks jobs documents samples unknowns dofs input scale";
-/// These grow with the team, whatever the job.
+/// Names of columns that grow with the number of agents even if the job stays the same.
 const RESOURCES: &str = "memory mem ram rss cost price usage utilization ideal linear expected theoretical";
 /// A column is proportional to k if its largest value per agent is at most this many times its smallest.
 const MAX_SPREAD: f64 = 1.1;
@@ -41,7 +42,7 @@ impl Measurements {
     }
 }
 
-/// A warning if one of the columns that are not `used` grows with the `ks`.
+/// Warns of weak scaling if an unused column grows with the number of agents. `ks` has that number for each row.
 pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<DecimalMark>) -> Option<Note> {
     let grows = |column: &usize| {
         let name = table.name(*column);

@@ -25,7 +25,7 @@ impl Market {
     pub fn warnings(&self) -> Vec<String> {
         let mut groups = BTreeMap::<String, Vec<String>>::new();
         for name in &self.capabilities {
-            // `C`, `C#` and `C++` are different, so other signs count.
+            // Other punctuation stays, because `C`, `C#` and `C++` are different capabilities.
             let key = normalised(name).to_lowercase().replace([' ', '-', '_'], "");
             groups.entry(key).or_default().push(name.clone());
         }

@@ -122,7 +122,7 @@ impl Codes {
                 let counted = counted.and_then(|(first, last)| {
                     (first..=last).map(|number| find(&format!("{prefix}{number}"))).collect()
                 });
-                // Codes that cannot be counted, such as `1.2-2.1`, stand for the rows between them.
+                // A range that is not a numeric sequence, such as `1.2-2.1`, means all rows from the first code to the last.
                 counted.or_else(|| {
                     let last = find(&format!("{prefix}{last}")).or_else(|| find(last))?;
                     Some((find(first).filter(|first| *first < last)?..=last).collect())

@@ -170,7 +170,7 @@ impl Tasks {
     }
 }
 
-/// Each predecessor with its task. Adds notes on the first cells that have more than exact names and IDs.
+/// The dependencies, as pairs of a predecessor and its task. Adds a note for each of the first cells that needed [`Codes`].
 fn links(
     table: &Table,
     columns: &Columns,

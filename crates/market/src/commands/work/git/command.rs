@@ -90,7 +90,7 @@ impl Git {
         git
     }
 
-    /// Git without a terminal. In the background of one, a prompt for a passphrase would stop it for ever.
+    /// Git without a controlling terminal. A background process that prompts for a passphrase gets SIGTTIN, and hangs.
     pub(super) fn detached(&self) -> Self {
         Self { is_detached: true, ..self.clone() }
     }

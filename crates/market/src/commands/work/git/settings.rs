@@ -90,7 +90,7 @@ pub(super) fn global_config() -> String {
         None => [folder.map(|it| it.join("git/config")), home(".gitconfig")],
         file => [file, None],
     };
-    // Links stay unresolved: git looks for a relative include next to the link.
+    // Don't resolve symbolic links: git resolves a relative include from the link's folder, not the target's.
     let files = files.into_iter().filter_map(|file| path::absolute(file?).ok());
     files.map(|file| format!("[include]\npath = {}\n", quoted(&file))).collect()
 }

@@ -1,8 +1,11 @@
 //! What jobs cost, and that they all end. The model `jobs` checks their promises.
 
+mod interface;
 mod laws;
+mod leaving;
 mod market;
 mod net;
+mod offers;
 mod retries;
 mod stored;
 

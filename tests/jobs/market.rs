@@ -10,9 +10,7 @@ use althing_test_support::sized;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::net::{Net, Node};
-
-const HOUR: u64 = 3_600_000;
+use super::net::{HOUR, Net, Node, size};
 
 fn shares(net: &Net) -> Vec<usize> {
     (1..net.nodes.len()).map(|node| net.starts.iter().filter(|(_, it, _)| *it == node).count()).collect()
@@ -244,6 +242,30 @@ fn a_large_task_goes_only_to_contractors_that_can_begin_at_once() {
 }
 
 #[test]
+fn a_contractor_that_prefetches_does_nine_short_jobs_in_each_round_trip() {
+    let [without, with] = [0, 8].map(|prefetch| {
+        let mut net = Net::with_sessions(1, 1, |_, _| Some(0));
+        net.delay = 5;
+        net.bid_millis = |_| 0;
+        net.tell(1, Input::Prefetch(prefetch));
+        drain(&mut net, 900)
+    });
+    assert!(without > 8 * with, "{with} ms instead of {without}");
+}
+
+#[test]
+fn a_contractor_forgets_the_auctions_that_it_has_lost() {
+    let size_after = |jobs| {
+        let mut net = Net::with_sessions(2, 100, |node, _| Some(node as u64));
+        net.submit(jobs);
+        net.run(2_000);
+        assert_eq!(shares(&net), [jobs as usize, 0]);
+        size(&net.nodes[2].as_session())
+    };
+    assert_eq!(size_after(50), size_after(1));
+}
+
+#[test]
 fn a_prefetched_job_does_not_wait_behind_a_long_one_and_keeps_its_place() {
     let mut net = Net::with_sessions(1, 1, |_, task| Some(if task == "0" { HOUR } else { 10 }));
     net.tell(1, Input::Prefetch(8));
@@ -273,10 +295,8 @@ fn the_manager_is_no_larger_after_contractors_have_come_and_gone() {
         }
         net.ask(ManagerInput::Remove("job".into()));
         net.run(1_600);
-        // Only counters may grow.
-        let memory = format!("{:?}", net.manager()).replace(|it: char| it.is_ascii_digit(), "");
         let disk = serde_json::to_string(&net.manager().durable()).expect("it can be encoded");
-        sizes.push((memory.len(), disk.replace(|it: char| it.is_ascii_digit(), "").len()));
+        sizes.push((size(net.manager()), size(&disk)));
     }
     assert!(net.starts.len() >= sizes.len(), "only {} jobs have started", net.starts.len());
     assert_eq!(

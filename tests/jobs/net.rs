@@ -1,6 +1,7 @@
 //! A manager and its contractors under simulated time.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
@@ -11,6 +12,13 @@ use althing::contract_net::jobs::{
 };
 use althing::contract_net::{Money, TaskId, contractor};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
+
+pub(crate) const HOUR: u64 = 3_600_000;
+
+/// A measure of a value's memory. It leaves out digits, because counters may grow.
+pub(crate) fn size(value: &impl Debug) -> usize {
+    format!("{value:?}").chars().filter(|it| !it.is_ascii_digit()).count()
+}
 
 #[althing::roles]
 pub(crate) enum Node {

@@ -7,9 +7,7 @@ use althing::NodeId;
 use althing::contract_net::jobs::session::Input;
 use althing::contract_net::jobs::{JobState, ManagerInput};
 
-use super::net::{Net, Node};
-
-const HOUR: u64 = 3_600_000;
+use super::net::{HOUR, Net, Node};
 
 fn submit_with_limit(net: &mut Net, job: u64, limit: u32) {
     let text = job.to_string();
@@ -90,6 +88,30 @@ fn the_last_attempts_of_a_dead_contractors_jobs_run_apart() {
         assert!(net.running.keys().filter(|(node, _)| *node == 2).count() <= 2, "the long job and one more");
     }
     assert!((0..4).all(|job| net.result(job).is_some()));
+}
+
+/// A restart of the manager must not clear the suspect.
+#[test]
+fn a_last_attempt_starts_as_soon_as_the_suspect_on_its_contractor_has_ended() {
+    for restarts in [false, true] {
+        let mut net = Net::with_sessions(1, 4, |_, task| Some(if task == "1" { HOUR } else { 10_000 }));
+        submit_with_limit(&mut net, 0, 5);
+        net.run(50);
+        net.dead.insert(1);
+        net.run(5_000);
+        if restarts {
+            net.crash(0);
+        }
+        net.add(Node::Session, 4);
+        // This job keeps the contractor from becoming idle, which would end all its passes.
+        net.submit_one("long", "1");
+        net.run(100);
+        submit_with_limit(&mut net, 2, 1);
+        net.run(11_000);
+        let start = |job| net.starts.iter().rfind(|(.., task)| task == job).map(|(time, ..)| *time);
+        let gap = start("2").zip(start("0")).map(|(last_attempt, suspect)| last_attempt - suspect);
+        assert!((Some(10_000)..Some(10_010)).contains(&gap), "{gap:?} ms, with restart: {restarts}");
+    }
 }
 
 #[test]

@@ -44,6 +44,12 @@ fn a_disk_of_version_2_has_its_sessions_and_limits() {
 }
 
 #[test]
+fn the_error_for_a_damaged_disk_says_what_was_expected() {
+    let error = serde_json::from_str::<Disk>(r#"{"jobs": 7}"#).expect_err("a number is no list of jobs");
+    assert!(error.to_string().contains("expected the jobs of a manager"), "{error}");
+}
+
+#[test]
 fn a_replica_can_run_the_manager() {
     let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).expect("it has a voter");
     let config = replicated::Config::new(raft::Config::new(NodeId::default(), members), config());

@@ -1,0 +1,68 @@
+//! A contractor with a session that leaves, and one that loses its manager.
+
+use althing::contract_net::jobs::session::{Input, SessionContractor};
+
+use super::net::Net;
+
+fn contractor(net: &Net) -> &SessionContractor {
+    net.nodes[1].as_session().expect("it has a session")
+}
+
+/// Runs until the contractor has left, and returns the milliseconds that this took.
+fn time_to_leave(net: &mut Net) -> Option<u64> {
+    (0..2_000).find(|_| {
+        let has_left = contractor(net).has_left();
+        net.run(1);
+        has_left
+    })
+}
+
+#[test]
+fn an_idle_contractor_leaves_when_it_is_told_to_and_the_manager_has_agreed() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(1));
+    assert_eq!(time_to_leave(&mut net), None);
+    net.tell(1, Input::Leave);
+    assert_eq!(time_to_leave(&mut net), Some(2), "one round trip");
+}
+
+#[test]
+fn a_leaving_contractor_delivers_its_result_and_takes_no_other_job() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(100));
+    net.submit(2);
+    net.run(10);
+    net.tell(1, Input::Leave);
+    assert!(time_to_leave(&mut net).is_some());
+    assert_eq!((net.result(0), net.starts.len()), (Some("0 by 1"), 1));
+    assert_eq!(contractor(&net).unreported().count(), 0);
+}
+
+#[test]
+fn a_contractor_with_an_unacknowledged_result_leaves_only_when_its_lease_ends() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(100));
+    net.submit(1);
+    net.run(10);
+    net.tell(1, Input::Leave);
+    net.run(10);
+    net.dead.insert(0);
+    net.run(200);
+    assert_eq!((contractor(&net).unreported().count(), contractor(&net).lease().is_some()), (1, true));
+    assert!(time_to_leave(&mut net) > Some(700));
+    assert_eq!(contractor(&net).lease(), None);
+}
+
+#[test]
+fn work_is_stopped_within_a_lease_if_the_manager_is_silent() {
+    for mut net in [Net::new(1, |_, _| Some(60_000)), Net::with_sessions(1, 1, |_, _| Some(60_000))] {
+        net.submit(1);
+        net.run(2_000);
+        let &(_, attempt) = net.running.keys().next().expect("the job runs");
+        let has_lease = |net: &Net| match net.nodes[1].as_contractor() {
+            Some(with_disk) => with_disk.lease(attempt).is_some(),
+            None => contractor(net).lease().is_some(),
+        };
+        assert!(has_lease(&net));
+        net.dead.insert(0);
+        net.run(1_001);
+        assert_eq!((net.running.len(), has_lease(&net)), (0, false));
+    }
+}

@@ -1,0 +1,86 @@
+//! Which jobs a contractor is asked about, and when it is asked again.
+
+use althing::contract_net::jobs::session::Input;
+
+use super::net::{HOUR, Net, Node, size};
+
+/// A net whose contractors never answer an offer.
+fn silent() -> Net {
+    let mut net = Net::with_sessions(0, 1, |_, _| Some(1));
+    net.bid_millis = |_| HOUR;
+    net
+}
+
+#[test]
+fn a_window_has_32_offers_for_each_job_that_a_contractor_can_hold_and_each_kibibyte_counts_as_one_more() {
+    let cases = [
+        (1, 0, 32),
+        (3, 1_023, 96),
+        (100, 0, 512),
+        (1, 1_024, 16),
+        (1, 2_048, 10),
+        (2, 32_767, 2),
+        (2, 32_768, 1),
+    ];
+    for (capacity, bytes, offers) in cases {
+        let mut net = silent();
+        (0..600).for_each(|key| net.submit_one(&key.to_string(), &"x".repeat(bytes)));
+        net.add(Node::Session, capacity);
+        net.run(1_000);
+        assert_eq!(net.offers, offers, "a capacity of {capacity}, and tasks of {bytes} bytes");
+    }
+}
+
+#[test]
+fn a_window_is_refilled_only_while_half_of_it_is_free() {
+    let mut net = silent();
+    net.add(Node::Session, 1);
+    net.run(10);
+    net.submit(100);
+    assert_eq!(net.offers, 17);
+}
+
+#[test]
+fn a_new_contractor_ends_all_backoffs() {
+    for mut net in [Net::new(1, pick_second), Net::with_sessions(1, 1, pick_second)] {
+        net.submit(2);
+        net.run(70_000);
+        net.add(if net.nodes[1].as_session().is_some() { Node::Session } else { Node::Contractor }, 1);
+        net.run(50);
+        assert_eq!([0, 1].map(|task| net.result(task)), [Some("0 by 2"), Some("1 by 2")]);
+    }
+}
+
+fn pick_second(node: usize, _task: &str) -> Option<u64> {
+    (node == 2).then_some(1)
+}
+
+/// The manager stores passes in a row as one range, which then also spans the job that was running.
+#[test]
+fn a_job_that_returns_is_offered_at_once_to_a_contractor_that_has_passed_on_later_ones() {
+    let mut net = Net::with_sessions(3, 1, |node, task| match task {
+        "returns" => (node < 3).then_some(HOUR + node as u64),
+        _ => (node == 3).then_some(HOUR),
+    });
+    net.submit_one("returns", "returns");
+    net.submit(3);
+    net.run(70_000);
+    net.tell(1, Input::GiveBack);
+    net.run(350);
+    assert_eq!(net.starts.last().map(|(_, node, task)| (*node, task.as_str())), Some((2, "returns")));
+}
+
+#[test]
+fn passes_in_a_row_take_no_more_memory_than_one() {
+    let growth = |jobs| {
+        let mut net = Net::with_sessions(1, 1, |node, _| (node == 1).then_some(HOUR));
+        net.bid_millis = |_| 0;
+        net.submit(jobs);
+        net.run(10);
+        let before = size(net.manager());
+        net.add(Node::Session, 1);
+        net.run(100);
+        size(net.manager()) - before
+    };
+    assert_eq!(growth(200), growth(2));
+}

@@ -167,6 +167,17 @@ fn a_contractor_obeys_only_its_manager() {
 }
 
 #[test]
+fn a_contractor_ignores_the_reset_of_an_earlier_link() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
+    net.tell(1, session::Input::Reconnected);
+    net.run(10);
+    let contractor = net.nodes[1].as_session().expect("it has a session");
+    let reset = |link| from(0, Message::Session(session::Message::Reset { link }));
+    assert!(!step(&mut contractor.clone(), reset(2)).is_empty());
+    assert_ignores(contractor, reset(1));
+}
+
+#[test]
 fn a_lease_is_urgent_and_a_batch_is_not() {
     let grant = session::Message::Grant { number: 1, link: 1, revoked: Vec::new() };
     let batch = session::Message::Orders { link: 1, position: 0, orders: Vec::new() };

@@ -1,8 +1,8 @@
-//! A contractor with a session that leaves, and one that loses its manager.
+//! A contractor that leaves, and one that loses its manager.
 
 use althing::contract_net::jobs::session::{Input, SessionContractor};
 
-use super::net::Net;
+use super::net::{HOUR, Net, Node};
 
 fn contractor(net: &Net) -> &SessionContractor {
     net.nodes[1].as_session().expect("it has a session")
@@ -37,6 +37,21 @@ fn a_leaving_contractor_delivers_its_result_and_takes_no_other_job() {
 }
 
 #[test]
+fn a_leaving_contractor_gets_no_offer_even_if_it_has_prefetched() {
+    let mut net = Net::with_sessions(1, 2, |_, task| Some(if task == "0" { HOUR } else { 50 }));
+    net.tell(1, Input::Prefetch(8));
+    net.submit(2);
+    net.run(10);
+    net.tell(1, Input::Leave);
+    net.add(Node::Session, 1);
+    net.run(100);
+    let before = net.offers;
+    net.submit_one("2", "2");
+    net.run(100);
+    assert_eq!((net.result(2), net.offers - before), (Some("2 by 2"), 1));
+}
+
+#[test]
 fn a_contractor_with_an_unacknowledged_result_leaves_only_when_its_lease_ends() {
     let mut net = Net::with_sessions(1, 1, |_, _| Some(100));
     net.submit(1);
@@ -64,5 +79,16 @@ fn work_is_stopped_within_a_lease_if_the_manager_is_silent() {
         net.dead.insert(0);
         net.run(1_001);
         assert_eq!((net.running.len(), has_lease(&net)), (0, false));
+    }
+}
+
+#[test]
+fn work_goes_on_if_the_manager_restarts() {
+    for mut net in [Net::new(1, |_, _| Some(5_000)), Net::with_sessions(1, 1, |_, _| Some(5_000))] {
+        net.submit(1);
+        net.run(1_000);
+        net.crash(0);
+        net.run(4_100);
+        assert_eq!((net.result(0), net.starts.len()), (Some("0 by 1"), 1));
     }
 }

@@ -242,6 +242,11 @@ impl Net {
     }
 
     fn send(&mut self, from: usize, to: usize, message: Message) {
+        let has_session = self.nodes[to].as_session().is_some();
+        assert!(
+            !has_session || matches!(message, Message::Session(_)),
+            "a session has no use for {message:?}"
+        );
         self.messages += u64::from(!matches!(message, Message::Hello(_)));
         let mut delay = self.delay;
         if let Message::Session(session::Message::Orders { orders, .. }) = &message {

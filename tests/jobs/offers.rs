@@ -41,6 +41,44 @@ fn a_window_is_refilled_only_while_half_of_it_is_free() {
 }
 
 #[test]
+fn prefetching_widens_a_window() {
+    let mut net = silent();
+    net.submit(600);
+    let node = net.add(Node::Session, 4);
+    net.tell(node, Input::Prefetch(8));
+    net.run(1_000);
+    assert_eq!(net.offers, 32 * (4 + 8));
+}
+
+#[test]
+fn a_large_task_does_not_go_to_a_contractor_that_has_another_offer() {
+    let mut net = silent();
+    net.add(Node::Session, 8);
+    net.run(10);
+    (0..5).for_each(|key| net.submit_one(&key.to_string(), &"x".repeat(32_768)));
+    assert_eq!(net.offers, 1);
+}
+
+#[test]
+fn a_task_that_outweighs_the_small_window_of_a_bidder_by_load_is_still_offered() {
+    let mut net = Net::with_sessions(1, 8, |_, _| Some(100));
+    net.bid = Box::new(|_, _, load| Some(load as u64));
+    (0..40).for_each(|key| net.submit_one(&key.to_string(), &"x".repeat(20_000)));
+    net.run(2_000);
+    assert_eq!(net.starts.len(), 40);
+}
+
+/// The dearer contractor passes on the first 40 jobs while the cheaper one is still thinking about them.
+#[test]
+fn an_auction_waits_for_a_contractor_whose_window_has_not_reached_the_job() {
+    let mut net = Net::with_sessions(2, 1, |node, task| (task == "40").then_some(node as u64));
+    net.bid_millis = |node| u64::from(node == 1);
+    net.submit(41);
+    net.run(100);
+    assert_eq!(net.result(40), Some("40 by 1"));
+}
+
+#[test]
 fn a_new_contractor_ends_all_backoffs() {
     for mut net in [Net::new(1, pick_second), Net::with_sessions(1, 1, pick_second)] {
         net.submit(2);

@@ -65,6 +65,16 @@ fn a_last_attempt_returns_to_its_contractor_if_no_other_wants_it() {
     assert_eq!((net.starts.len(), net.result(0)), (2, Some("0 by 1")));
 }
 
+#[test]
+fn a_last_attempt_does_not_wait_for_a_contractor_that_is_leaving() {
+    let mut net = Net::with_sessions(2, 1, |_, _| Some(50));
+    net.tell(2, Input::Leave);
+    submit_with_limit(&mut net, 0, 2);
+    run_with_broken(&mut net, &[1], Duration::ZERO, 10);
+    net.run(400);
+    assert_eq!(net.result(0), Some("0 by 1"), "after 0.3 leases");
+}
+
 /// The cheaper survivor bids for all these jobs before it wins the first, so its other bids must be taken back.
 #[test]
 fn the_last_attempts_of_a_dead_contractors_jobs_run_apart() {
@@ -103,11 +113,12 @@ fn a_last_attempt_starts_as_soon_as_the_suspect_on_its_contractor_has_ended() {
             net.crash(0);
         }
         net.add(Node::Session, 4);
-        // This job keeps the contractor from becoming idle, which would end all its passes.
-        net.submit_one("long", "1");
         net.run(100);
         submit_with_limit(&mut net, 2, 1);
-        net.run(11_000);
+        net.run(9_500);
+        // With this job, the end of the suspect does not lower the load at which the last attempt was refused.
+        net.submit_one("long", "1");
+        net.run(1_500);
         let start = |job| net.starts.iter().rfind(|(.., task)| task == job).map(|(time, ..)| *time);
         let gap = start("2").zip(start("0")).map(|(last_attempt, suspect)| last_attempt - suspect);
         assert!((Some(10_000)..Some(10_010)).contains(&gap), "{gap:?} ms, with restart: {restarts}");

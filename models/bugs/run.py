@@ -7,7 +7,7 @@ repository to target/bugs, adds all bugs to the copy, each behind a switch, and 
 those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
 With `--generated` it checks the mutants that cargo-mutants lists for `Leadership`, `Roster` and `jobs`, and exits with 1
-unless the survivors are exactly those in survivors.toml.
+unless the survivors are exactly those in survivors.toml. A mutant of `jobs` must first survive `tests/jobs`.
 
 The bugs are in the text files in this folder, separated by blank lines:
 
@@ -40,6 +40,7 @@ from collections import defaultdict
 from pathlib import Path
 
 import generated
+import suite
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -151,9 +152,14 @@ def hunt_generated(args):
         print("\n".join(bug["name"] for bug in chosen))
     else:
         buggy = build_and_compare(folder, chosen)
+        # The model of the jobs is too slow to check for each of their mutants, and too small for much of the scheduler.
+        has_jobs = any(bug["check"] == "jobs" for bug in chosen)
+        tests = suite.build(folder / "buggy", folder / "buggy-target", "jobs") if has_jobs else None
         for bug in chosen:
             name = bug["name"]
-            result = {"name": name, "harmless": listed.get(name) == "harmless", **hunt(buggy, bug, args.time_limit)}
+            tested = tests.hunt(bug["number"]) if bug["check"] == "jobs" else None
+            found = tested or hunt(buggy, bug, args.time_limit)
+            result = {"name": name, "harmless": listed.get(name) == "harmless", **found}
             survived[name] = not result["by"]
             outcome = result["by"] or ("harmless" if result["harmless"] else "MISSED")
             where = result["profile"] or ("" if result["complete"] else "(time limit)")

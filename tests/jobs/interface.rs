@@ -1,17 +1,21 @@
-//! What the machines promise their host: limits, identities, outputs, and whose messages they ignore.
+//! The machines as a host sees them: their limits, node ids and outputs, and the messages that they ignore.
 
 use std::fmt::Debug;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::session::{self, Reply};
-use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer};
-use althing::contract_net::{TaskId, manager};
+use althing::contract_net::jobs::session::{self, Reply, SessionContractor};
+use althing::contract_net::jobs::{
+    JobContractor, JobManager, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer,
+};
+use althing::contract_net::{TaskId, contractor, manager};
 use althing::raft::Command;
-use althing::{Event, Machine, NodeId, Op, Outbox};
+use althing::{Event, Machine, NodeId};
+use althing_test_support::cluster::node;
+use althing_test_support::subject::Subject;
 
-use super::net::{HOUR, Net};
+use super::net::Net;
 
 const HELLO: Message = Message::Hello(NonZeroU32::MIN);
 const JOIN: Message = Message::Session(session::Message::Join { number: 9, capacity: NonZeroU32::MIN });
@@ -20,46 +24,33 @@ fn config(id: u32) -> ManagerConfig {
     ManagerConfig::new(NodeId::outside(id), Timing::default())
 }
 
-fn start(config: ManagerConfig) -> JobManager {
-    JobManager::restart(config, Default::default(), &mut Outbox::new())
+fn contractor_config() -> contractor::Config {
+    contractor::Config::new(node(1), node(0), NonZeroU32::MIN).expect("it is not the manager")
 }
 
-fn step<M: Machine>(machine: &mut M, event: Event<M>) -> Vec<Op<M>> {
-    let mut out = Outbox::new();
-    machine.step(event, &mut out);
-    out.drain().collect()
+fn start(config: ManagerConfig) -> Subject<JobManager> {
+    Subject::restart(config, Default::default())
 }
 
-fn outputs(manager: &mut JobManager, event: Event<JobManager>) -> Vec<ManagerOutput> {
-    let ops = step(manager, event).into_iter();
-    ops.filter_map(|op| if let Op::Output(output) = op { Some(output) } else { None }).collect()
+fn submit(key: &str, task: &str) -> ManagerInput {
+    ManagerInput::Submit(key.into(), task.into())
 }
 
-fn sent(ops: Vec<Op<JobManager>>) -> Vec<Message> {
-    ops.into_iter()
-        .filter_map(|op| if let Op::Send { message, .. } = op { Some(message) } else { None })
-        .collect()
-}
-
-fn from<M: Machine<Message = Message>>(node: u32, message: Message) -> Event<M> {
-    Event::Message { from: NodeId::outside(node), message }
-}
-
-fn submit(key: &str, task: &str) -> Event<JobManager> {
-    Event::Input(ManagerInput::Submit(key.into(), task.into()))
-}
-
-fn assert_ignores<M: Machine + Clone + PartialEq + Debug>(machine: &M, event: Event<M>) {
-    let mut after = machine.clone();
-    assert!(step(&mut after, event).is_empty());
-    assert_eq!(&after, machine);
+fn assert_ignores<M: Machine + Clone + PartialEq + Debug>(
+    subject: &mut Subject<M>,
+    act: impl FnOnce(&mut Subject<M>),
+) {
+    let before = subject.machine.clone();
+    act(subject);
+    assert!(subject.ops.is_empty());
+    assert_eq!(subject.machine, before);
 }
 
 #[test]
 fn a_second_submission_of_a_key_changes_nothing() {
     let mut manager = start(config(0));
-    step(&mut manager, submit("key", "first"));
-    assert_ignores(&manager, submit("key", "second"));
+    manager.ask(submit("key", "first"));
+    assert_ignores(&mut manager, |it| it.ask(submit("key", "second")));
 }
 
 #[test]
@@ -87,9 +78,10 @@ fn a_manager_is_full_once_its_keys_tasks_and_results_have_a_gibibyte() {
 /// A replicated log limits its batches by this size.
 #[test]
 fn the_size_of_a_write_includes_its_key_and_its_task() {
-    let size = |key: &str, task: &str| match step(&mut start(config(0)), submit(key, task)).first() {
-        Some(Op::Write(write)) => write.bytes(),
-        _ => panic!("the job is not stored first"),
+    let size = |key, task| {
+        let mut manager = start(config(0));
+        manager.ask(submit(key, task));
+        manager.written()[0].bytes()
     };
     assert_eq!(size("key", "a task") - size("", ""), 9);
 }
@@ -97,11 +89,11 @@ fn the_size_of_a_write_includes_its_key_and_its_task() {
 #[test]
 fn an_enrolled_node_was_never_used_even_before_a_restart() {
     let mut manager = start(config(129));
-    step(&mut manager, from(131, HELLO));
-    for node in [128, 130, 132] {
-        let answer = outputs(&mut manager, Event::Input(ManagerInput::Enrol));
-        assert_eq!(answer, [ManagerOutput::Enrolled(NodeId::outside(node))]);
-        manager = JobManager::restart(config(129), manager.durable(), &mut Outbox::new());
+    manager.step(Event::Message { from: NodeId::outside(131), message: HELLO });
+    for number in [128, 130, 132] {
+        manager.ask(ManagerInput::Enrol);
+        assert_eq!(manager.told(), [ManagerOutput::Enrolled(NodeId::outside(number))]);
+        manager = manager.crash();
     }
 }
 
@@ -109,72 +101,77 @@ fn an_enrolled_node_was_never_used_even_before_a_restart() {
 fn setbacks_are_reported_only_on_request_and_the_end_of_a_job_always() {
     for reports in [false, true] {
         let mut manager = start(config(0).with_setback_reports(reports));
-        step(&mut manager, from(1, HELLO));
-        step(&mut manager, submit("key", "task"));
-        let deadline = Timer::Manager(manager::Timer::Bids(TaskId::new(1)), Timing::default());
-        let setbacks = Vec::from_iter(reports.then_some(ManagerOutput::Unanswered(NodeId::outside(1))));
-        assert_eq!(outputs(&mut manager, Event::Timer(deadline)), setbacks);
-        let removal = Event::Input(ManagerInput::Remove("key".into()));
-        assert_eq!(outputs(&mut manager, removal), [ManagerOutput::Ended("key".into())]);
+        manager.hear(1, HELLO);
+        manager.ask(submit("key", "task"));
+        manager.expire(Timer::Manager(manager::Timer::Bids(TaskId::new(1)), Timing::default()));
+        assert_eq!(manager.told(), reports.then_some(ManagerOutput::Unanswered(node(1))).as_slice());
+        manager.ask(ManagerInput::Remove("key".into()));
+        assert_eq!(manager.told(), [ManagerOutput::Ended("key".into())]);
     }
 }
 
 #[test]
 fn a_late_bidder_is_reported_only_if_an_auction_has_waited_for_it() {
+    let batch = |position, reply| {
+        Message::Session(session::Message::Replies { link: 1, position, replies: vec![reply] })
+    };
     for is_busy in [false, true] {
         let mut manager = start(config(0).with_setback_reports(true));
-        step(&mut manager, from(1, JOIN));
-        let replies = |position, reply| {
-            from(1, Message::Session(session::Message::Replies { link: 1, position, replies: vec![reply] }))
-        };
-        step(&mut manager, submit("first", ""));
-        step(&mut manager, submit("second", ""));
-        step(&mut manager, replies(0, Reply::Capacity(1, 0)));
-        step(&mut manager, replies(1, Reply::Bid(1, is_busy.then(Default::default))));
-        let node = NodeId::outside(1);
-        let deadline = Timer::Session(session::Timer::Bids(node), Timing::default());
-        let setbacks = Vec::from_iter((!is_busy).then_some(ManagerOutput::Unanswered(node)));
-        assert_eq!(outputs(&mut manager, Event::Timer(deadline)), setbacks);
+        manager.hear(1, JOIN);
+        manager.ask(submit("first", ""));
+        manager.ask(submit("second", ""));
+        manager.hear(1, batch(0, Reply::Capacity(1, 0)));
+        manager.hear(1, batch(1, Reply::Bid(1, is_busy.then(Default::default))));
+        manager.expire(Timer::Session(session::Timer::Bids(node(1)), Timing::default()));
+        assert_eq!(manager.told(), (!is_busy).then_some(ManagerOutput::Unanswered(node(1))).as_slice());
     }
 }
 
 #[test]
 fn a_node_has_either_a_disk_or_a_session_and_is_not_the_manager() {
     let mut manager = start(config(0));
-    step(&mut manager, from(1, HELLO));
-    step(&mut manager, from(2, JOIN));
-    for (node, message) in [(0, HELLO), (0, JOIN), (1, JOIN), (2, HELLO)] {
-        assert_ignores(&manager, from(node, message));
+    manager.hear(1, HELLO);
+    manager.hear(2, JOIN);
+    for (from, message) in [(0, HELLO), (0, JOIN), (1, JOIN), (2, HELLO)] {
+        assert_ignores(&mut manager, |it| it.hear(from, message));
     }
 }
 
 #[test]
 fn a_repeated_request_for_a_link_gets_the_same_answer_and_an_older_one_none() {
     let mut manager = start(config(0));
-    let welcome = sent(step(&mut manager, from(1, JOIN)));
-    assert_eq!((welcome.len(), sent(step(&mut manager, from(1, JOIN)))), (1, welcome));
+    manager.hear(1, JOIN);
+    let welcome = manager.sent();
+    manager.hear(1, JOIN);
+    assert_eq!((welcome.len(), manager.sent()), (1, welcome));
     let older = session::Message::Join { number: 8, capacity: NonZeroU32::MIN };
-    assert_ignores(&manager, from(1, Message::Session(older)));
+    assert_ignores(&mut manager, |it| it.hear(1, Message::Session(older)));
 }
 
 #[test]
 fn a_contractor_obeys_only_its_manager() {
-    let net = Net::new(1, |_, _| Some(HOUR));
-    let announcement = sent(step(&mut net.manager().clone(), submit("key", "task"))).remove(0);
-    let contractor = net.nodes[1].as_contractor().expect("it has a disk");
-    assert!(!step(&mut contractor.clone(), from(0, announcement.clone())).is_empty());
-    assert_ignores(contractor, from(7, announcement));
+    let mut manager = start(config(0));
+    manager.hear(1, HELLO);
+    manager.ask(submit("key", "task"));
+    let announcement = manager.sent_to(1).remove(0);
+    let mut contractor = Subject::<JobContractor>::restart(contractor_config(), Default::default());
+    assert_ignores(&mut contractor, |it| it.hear(7, announcement.clone()));
+    contractor.hear(0, announcement);
+    assert!(!contractor.ops.is_empty());
 }
 
 #[test]
 fn a_contractor_ignores_the_reset_of_an_earlier_link() {
-    let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
-    net.tell(1, session::Input::Reconnected);
-    net.run(10);
-    let contractor = net.nodes[1].as_session().expect("it has a session");
-    let reset = |link| from(0, Message::Session(session::Message::Reset { link }));
-    assert!(!step(&mut contractor.clone(), reset(2)).is_empty());
-    assert_ignores(contractor, reset(1));
+    let mut contractor = Subject::<SessionContractor>::restart(contractor_config(), ());
+    let [Message::Session(session::Message::Join { number, .. })] = contractor.sent_to(0)[..] else {
+        panic!("it does not join");
+    };
+    let welcome = session::Message::Welcome { number, link: 2, timing: Timing::default(), attempts: vec![] };
+    contractor.hear(0, Message::Session(welcome));
+    let reset = |link| Message::Session(session::Message::Reset { link });
+    assert_ignores(&mut contractor, |it| it.hear(0, reset(1)));
+    contractor.hear(0, reset(2));
+    assert!(!contractor.ops.is_empty());
 }
 
 #[test]

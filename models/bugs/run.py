@@ -7,7 +7,7 @@ repository to target/bugs, adds all bugs to the copy, each behind a switch, and 
 those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
 With `--generated` it checks the mutants that cargo-mutants lists for `Leadership`, `Roster` and `jobs`, and exits with 1
-unless the survivors are exactly those in survivors.toml. A mutant of `jobs` must first survive `tests/jobs`.
+unless the survivors are exactly those in survivors.toml. For `jobs`, the checker gets only the mutants that pass `tests/jobs`.
 
 The bugs are in the text files in this folder, separated by blank lines:
 
@@ -154,7 +154,7 @@ def hunt_generated(args):
         buggy = build_and_compare(folder, chosen)
         # The model of the jobs is too slow to check for each of their mutants, and too small for much of the scheduler.
         has_jobs = any(bug["check"] == "jobs" for bug in chosen)
-        tests = suite.build(folder / "buggy", folder / "buggy-target", "jobs") if has_jobs else None
+        tests = suite.build(folder / "buggy", folder / "buggy-target") if has_jobs else None
         for bug in chosen:
             name = bug["name"]
             tested = tests.hunt(bug["number"]) if bug["check"] == "jobs" else None

@@ -1,4 +1,4 @@
-"""Runs the tests of one subject with one mutant at a time, for `run.py --generated`."""
+"""Runs `tests/jobs` with one mutant at a time, for `run.py --generated`."""
 
 import json
 import os
@@ -10,15 +10,10 @@ from pathlib import Path
 
 from generated import Failure
 
-# A mutant that never ends a step runs into one of these limits. The tests need far less without a mutant.
+# These limits stop a mutant that loops for ever. The tests need far less without a mutant.
 LIMITS = {resource.RLIMIT_CPU: 60, resource.RLIMIT_DATA: 6 << 30}
-# All tests start at once and nothing is shrunk, so that the first failure comes early.
-SETTINGS = {
-    "RUST_TEST_THREADS": "128",
-    "PROPTEST_RNG_SEED": "1",
-    "PROPTEST_MAX_SHRINK_ITERS": "0",
-    "PROPTEST_DISABLE_FAILURE_PERSISTENCE": "1",
-}
+# All tests start at once, so that no slow one delays the first failure.
+THREADS = 128
 
 
 @dataclass(frozen=True)
@@ -35,7 +30,7 @@ class Suite:
 
     def first_failure(self, mutant: int) -> str | None:
         """The name of the first test that fails with this mutant. Mutant 0 changes nothing."""
-        env = {**os.environ, **SETTINGS, "BUG": str(mutant)}
+        env = {**os.environ, "RUST_TEST_THREADS": str(THREADS), "BUG": str(mutant)}
         with subprocess.Popen(
             self.program, cwd=self.folder, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
         ) as process:
@@ -48,16 +43,15 @@ class Suite:
         return "endless step" if process.returncode else None
 
 
-def build(copy: Path, target: Path, subject: str) -> Suite:
-    """Builds `tests/SUBJECT` of the copy, and checks that it passes without a mutant."""
-    command = ["cargo", "test", "--release", "--no-run", f"--test={subject}"]
-    command.append("--message-format=json-render-diagnostics")
+def build(copy: Path, target: Path) -> Suite:
+    """Builds `tests/jobs` of the copy, and checks that it passes without a mutant."""
+    command = ["cargo", "test", "--release", "--no-run", "--test=jobs", "--message-format=json-render-diagnostics"]
     env = {**os.environ, "CARGO_TARGET_DIR": str(target), "RUSTFLAGS": "--cap-lints=allow"}
     cargo = subprocess.run(command, cwd=copy, env=env, stdout=subprocess.PIPE, text=True)
     if cargo.returncode:
-        raise Failure(f"tests/{subject} cannot be built")
+        raise Failure("tests/jobs cannot be built")
     artifacts = [message for message in map(json.loads, cargo.stdout.splitlines()) if message.get("executable")]
     suite = Suite(next(Path(it["executable"]) for it in artifacts if it["profile"]["test"]), copy / "tests")
     if failure := suite.first_failure(0):
-        raise Failure(f"tests/{subject} fails even without a mutant: {failure}")
+        raise Failure(f"tests/jobs fails even without a mutant: {failure}")
     return suite

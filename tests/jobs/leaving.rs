@@ -8,7 +8,7 @@ fn contractor(net: &Net) -> &SessionContractor {
     net.nodes[1].as_session().expect("it has a session")
 }
 
-/// Runs until the contractor has left, and returns the milliseconds that this took.
+/// How many milliseconds the contractor takes to leave, or `None` if it is still there after two seconds.
 fn time_to_leave(net: &mut Net) -> Option<u64> {
     (0..2_000).find(|_| {
         let has_left = contractor(net).has_left();

@@ -15,7 +15,7 @@ use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 
 pub(crate) const HOUR: u64 = 3_600_000;
 
-/// A measure of a value's memory. It leaves out digits, because counters may grow.
+/// Estimates a value's memory use by the length of its `Debug` output. Digits don't count, because counters may grow.
 pub(crate) fn size(value: &impl Debug) -> usize {
     format!("{value:?}").chars().filter(|it| !it.is_ascii_digit()).count()
 }

@@ -68,7 +68,7 @@ fn a_task_that_outweighs_the_small_window_of_a_bidder_by_load_is_still_offered()
     assert_eq!(net.starts.len(), 40);
 }
 
-/// The dearer contractor passes on the first 40 jobs while the cheaper one is still thinking about them.
+/// The expensive contractor reaches the last job while the cheap one is still answering its first window of offers.
 #[test]
 fn an_auction_waits_for_a_contractor_whose_window_has_not_reached_the_job() {
     let mut net = Net::with_sessions(2, 1, |node, task| (task == "40").then_some(node as u64));
@@ -93,7 +93,7 @@ fn pick_second(node: usize, _task: &str) -> Option<u64> {
     (node == 2).then_some(1)
 }
 
-/// The manager stores passes in a row as one range, which then also spans the job that was running.
+/// The manager stores consecutive passes as one range. That range also covers any running job that comes before them.
 #[test]
 fn a_job_that_returns_is_offered_at_once_to_a_contractor_that_has_passed_on_later_ones() {
     let mut net = Net::with_sessions(3, 1, |node, task| match task {
@@ -109,7 +109,7 @@ fn a_job_that_returns_is_offered_at_once_to_a_contractor_that_has_passed_on_late
 }
 
 #[test]
-fn passes_in_a_row_take_no_more_memory_than_one() {
+fn consecutive_passes_take_no_more_memory_than_one() {
     let growth = |jobs| {
         let mut net = Net::with_sessions(1, 1, |node, _| (node == 1).then_some(HOUR));
         net.bid_millis = |_| 0;

@@ -100,7 +100,7 @@ fn the_last_attempts_of_a_dead_contractors_jobs_run_apart() {
     assert!((0..4).all(|job| net.result(job).is_some()));
 }
 
-/// A restart of the manager must not clear the suspect.
+/// A restart of the manager must not clear the job of suspicion.
 #[test]
 fn a_last_attempt_starts_as_soon_as_the_suspect_on_its_contractor_has_ended() {
     for restarts in [false, true] {
@@ -116,7 +116,7 @@ fn a_last_attempt_starts_as_soon_as_the_suspect_on_its_contractor_has_ended() {
         net.run(100);
         submit_with_limit(&mut net, 2, 1);
         net.run(9_500);
-        // With this job, the end of the suspect does not lower the load at which the last attempt was refused.
+        // This job keeps the load up when the suspect ends. Otherwise the lower load alone would trigger a new offer.
         net.submit_one("long", "1");
         net.run(1_500);
         let start = |job| net.starts.iter().rfind(|(.., task)| task == job).map(|(time, ..)| *time);

@@ -87,7 +87,7 @@ fn the_size_of_a_write_includes_its_key_and_its_task() {
 }
 
 #[test]
-fn an_enrolled_node_was_never_used_even_before_a_restart() {
+fn enrolment_never_reuses_a_node_id_even_across_restarts() {
     let mut manager = start(config(129));
     manager.step(Event::Message { from: NodeId::outside(131), message: HELLO });
     for number in [128, 130, 132] {
@@ -98,7 +98,7 @@ fn an_enrolled_node_was_never_used_even_before_a_restart() {
 }
 
 #[test]
-fn setbacks_are_reported_only_on_request_and_the_end_of_a_job_always() {
+fn setbacks_are_reported_only_if_configured_and_the_end_of_a_job_always() {
     for reports in [false, true] {
         let mut manager = start(config(0).with_setback_reports(reports));
         manager.hear(1, HELLO);
@@ -111,7 +111,7 @@ fn setbacks_are_reported_only_on_request_and_the_end_of_a_job_always() {
 }
 
 #[test]
-fn a_late_bidder_is_reported_only_if_an_auction_has_waited_for_it() {
+fn a_missed_bid_deadline_is_reported_only_if_an_auction_has_waited_for_it() {
     let batch = |position, reply| {
         Message::Session(session::Message::Replies { link: 1, position, replies: vec![reply] })
     };
@@ -128,7 +128,7 @@ fn a_late_bidder_is_reported_only_if_an_auction_has_waited_for_it() {
 }
 
 #[test]
-fn a_node_has_either_a_disk_or_a_session_and_is_not_the_manager() {
+fn a_contractor_cannot_join_with_the_id_of_the_manager_or_of_another_kind_of_contractor() {
     let mut manager = start(config(0));
     manager.hear(1, HELLO);
     manager.hear(2, JOIN);
@@ -160,22 +160,38 @@ fn a_contractor_obeys_only_its_manager() {
     assert!(!contractor.ops.is_empty());
 }
 
-#[test]
-fn a_contractor_ignores_the_reset_of_an_earlier_link() {
+/// A contractor whose link has the id 2, and the manager's answer that has opened that link.
+fn linked_contractor() -> (Subject<SessionContractor>, Message) {
     let mut contractor = Subject::<SessionContractor>::restart(contractor_config(), ());
     let [Message::Session(session::Message::Join { number, .. })] = contractor.sent_to(0)[..] else {
         panic!("it does not join");
     };
     let welcome = session::Message::Welcome { number, link: 2, timing: Timing::default(), attempts: vec![] };
-    contractor.hear(0, Message::Session(welcome));
-    let reset = |link| Message::Session(session::Message::Reset { link });
+    contractor.hear(0, Message::Session(welcome.clone()));
+    (contractor, Message::Session(welcome))
+}
+
+fn reset(link: u64) -> Message {
+    Message::Session(session::Message::Reset { link })
+}
+
+#[test]
+fn a_contractor_that_joins_again_ignores_the_answer_to_its_earlier_request() {
+    let (mut contractor, welcome) = linked_contractor();
+    contractor.hear(0, reset(2));
+    assert_ignores(&mut contractor, |it| it.hear(0, welcome));
+}
+
+#[test]
+fn a_contractor_ignores_the_reset_of_an_earlier_link() {
+    let (mut contractor, _) = linked_contractor();
     assert_ignores(&mut contractor, |it| it.hear(0, reset(1)));
     contractor.hear(0, reset(2));
     assert!(!contractor.ops.is_empty());
 }
 
 #[test]
-fn a_lease_is_urgent_and_a_batch_is_not() {
+fn the_grant_of_a_lease_is_an_urgent_message_and_a_batch_of_orders_is_not() {
     let grant = session::Message::Grant { number: 1, link: 1, revoked: Vec::new() };
     let batch = session::Message::Orders { link: 1, position: 0, orders: Vec::new() };
     assert_eq!([grant, batch].map(|message| Message::Session(message).is_urgent()), [true, false]);

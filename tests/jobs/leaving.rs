@@ -18,7 +18,7 @@ fn time_to_leave(net: &mut Net) -> Option<u64> {
 }
 
 #[test]
-fn an_idle_contractor_leaves_when_it_is_told_to_and_the_manager_has_agreed() {
+fn an_idle_contractor_leaves_when_it_is_told_to_and_the_manager_has_acknowledged_that() {
     let mut net = Net::with_sessions(1, 1, |_, _| Some(1));
     assert_eq!(time_to_leave(&mut net), None);
     net.tell(1, Input::Leave);

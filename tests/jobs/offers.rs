@@ -12,7 +12,7 @@ fn silent() -> Net {
 }
 
 #[test]
-fn a_window_has_32_offers_for_each_job_that_a_contractor_can_hold_and_each_kibibyte_counts_as_one_more() {
+fn a_window_has_32_slots_per_job_of_capacity_and_an_offer_takes_one_more_slot_per_kibibyte() {
     let cases = [
         (1, 0, 32),
         (3, 1_023, 96),
@@ -60,7 +60,7 @@ fn a_large_task_does_not_go_to_a_contractor_that_has_another_offer() {
 }
 
 #[test]
-fn a_task_that_outweighs_the_small_window_of_a_bidder_by_load_is_still_offered() {
+fn a_load_dependent_bidder_is_offered_a_task_that_is_larger_than_its_window() {
     let mut net = Net::with_sessions(1, 8, |_, _| Some(100));
     net.bid = Box::new(|_, _, load| Some(load as u64));
     (0..40).for_each(|key| net.submit_one(&key.to_string(), &"x".repeat(20_000)));

@@ -1,5 +1,6 @@
 //! Estimates and predecessors as people type them.
 
+use althing_test_support::is_large;
 use serde_json::Value;
 
 use crate::command::{althing, lines, number, refused};
@@ -91,6 +92,16 @@ fn a_range_counts_its_codes_and_a_total_may_have_a_remark() {
         .map(String::from);
         let problem = problem("ID | Task | Est. | Deps", &rows);
         assert_eq!((number(&problem, "work"), number(&problem, "span")), (8.0, 6.0));
+    }
+}
+
+#[test]
+fn short_cells_that_stand_for_too_many_links_are_refused() {
+    // Ten million links take seconds without optimisation.
+    if is_large() {
+        let rows: Vec<_> = (0..4_500).map(|task| format!("T{task} | 1 | All of the above")).collect();
+        let error = refused(&run("Task | Days | Depends on", &rows));
+        assert!(error.contains("row 4475: there are more than 10000000 dependencies"), "{error}");
     }
 }
 

@@ -29,7 +29,10 @@ class Suite:
         return {"by": test, "profile": "tests", "seconds": seconds, "complete": True} if test else None
 
     def first_failure(self, mutant: int) -> str | None:
-        """The name of the first test that fails with this mutant. Mutant 0 changes nothing."""
+        """The name of the first test that fails with this mutant, or "endless step" if the tests hang or abort.
+
+        Mutant 0 changes nothing.
+        """
         env = {**os.environ, "RUST_TEST_THREADS": str(THREADS), "BUG": str(mutant)}
         with subprocess.Popen(
             self.program, cwd=self.folder, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True

@@ -129,14 +129,10 @@ impl World {
                 require(has_stayed, &format!("nothing lost: the agent did not change {path}"));
             } else {
                 let is_undone = older.iter().flatten().any(|it| it.get(path) == left) && has_stayed;
-                // Nor does a switch undo an accepted `chmod`.
-                let is_program = previous.get(path).is_some_and(|it| it.starts_with("program"));
-                let merged =
-                    left.filter(|_| has_switched && is_program).map(|it| it.replacen("file", "program", 1));
+                let is_merged =
+                    older.iter().flatten().any(|it| is_merged(path, [it, after, &previous, &head]));
                 require(
-                    head.get(path) == left
-                        || merged.is_some_and(|it| head.get(path) == Some(&it))
-                        || is_undone,
+                    head.get(path) == left || is_undone || is_merged,
                     &format!("nothing lost: the head lacks the change to {path}"),
                 );
             }
@@ -165,6 +161,28 @@ impl World {
         self.sh(&format!("git archive {commit} | tar -x -C '{}'", folder.path().display()));
         read(folder.path())
     }
+}
+
+/// Whether `head` has the three-way merge of a file, after the agent has changed it in the commit `older`. The kind and the content
+/// are merged separately. If accepted work has moved the file, the change follows it, and `path` may be either of its names.
+fn is_merged(path: &str, [older, after, previous, head]: [&Files; 4]) -> bool {
+    fn parts<'a>(files: &'a Files, path: &str) -> Option<[&'a str; 2]> {
+        files.get(path)?.split_once(' ').map(Into::into)
+    }
+    let merges = |from: &str, to: &str| {
+        let (Some(base), Some(left), Some(accepted)) =
+            (parts(older, from), parts(after, from), parts(previous, to))
+        else {
+            return false;
+        };
+        let has_moved = base[1] == accepted[1]
+            && ![previous.get(from), head.get(from), older.get(to), after.get(to)]
+                .iter()
+                .any(Option::is_some);
+        let merged = [0, 1].map(|part| if left[part] == base[part] { accepted[part] } else { left[part] });
+        (from == to || has_moved) && parts(head, to) == Some(merged)
+    };
+    previous.keys().any(|to| merges(path, to)) || older.keys().any(|from| merges(from, path))
 }
 
 /// Leaves out what the repository ignores, the setup's secret, and the submodule's unchanged file.

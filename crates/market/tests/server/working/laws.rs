@@ -39,6 +39,24 @@ fn the_result_is_what_the_agent_has_changed_wherever_it_leaves_head() {
     );
 }
 
+/// Both tasks move a file, and the second writes a new one at the old path. Git takes that for an edit of the moved file.
+#[test]
+fn a_merge_does_not_change_a_file_that_both_sides_have_alike() {
+    let repository = Repository::start(&[]);
+    repository.commit("old", "code");
+    let bench = &repository.bench;
+    bench.post(&json!([{ "title": "a" }, { "title": "b" }]));
+    let script = "[ -e new ] || mv old new
+        if [ $task = 1 ]; then await begun; else echo stub >old; mark begun; await merged; fi";
+    let work = spawn(&mut repository.command(&["--until-idle", "--capacity", "2"], script));
+    bench.wait_for(1, "done");
+    bench.mark("merged");
+    assert_eq!(finish(work), Some(0));
+    assert_eq!(repository.show("new"), "code");
+    assert_eq!(repository.show("old"), "stub");
+    assert_contains(&bench.task(2)["history"][0]["note"], "conflict in new");
+}
+
 /// The user commits while the agent has a worktree, and the agent then fetches that commit as `ahead`.
 fn with_a_colleague(change: &str, script: &str) -> (Repository, Value) {
     let repository = Repository::start(&[]);

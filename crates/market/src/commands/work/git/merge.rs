@@ -1,5 +1,6 @@
 //! Creates commits and merges in the shared repository, with the user's identity and signature.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
@@ -84,10 +85,26 @@ impl Repository {
                 stderr: merged.stderr,
             }));
         }
-        let commit = self.commit(&git.run(&["write-tree"]).await?, &[ours, theirs], message).await?;
+        let tree = git.run(&["write-tree"]).await?;
+        let files = self.overwritten(ours, theirs, &tree).await?;
+        if !files.is_empty() {
+            let summary =
+                format!("conflict in {}, which git would overwrite with a moved file", listed(&files));
+            return Ok(Err(Conflict { summary, files, stdout: merged.stdout, stderr: merged.stderr }));
+        }
+        let commit = self.commit(&tree, &[ours, theirs], message).await?;
         git.run(&["reset", "--quiet", &commit, "--"]).await?;
         worktree.record.start.clone_from(&commit);
         Ok(Ok(Merged { commit, worktree: Some(worktree) }))
+    }
+
+    /// The files that a merge changes although both sides have them alike. Git 2.47 does that without a conflict if both have
+    /// moved a file to the same path, and one side has put another file at the old path.
+    async fn overwritten(&self, ours: &str, theirs: &str, tree: &str) -> Result<Vec<PathBuf>> {
+        let differing = self.git.changes(&["diff-tree", ours, theirs]).await?;
+        let differing: BTreeSet<_> = differing.into_iter().map(|change| change.path).collect();
+        let changed = self.git.changes(&["diff-tree", "--diff-filter=a", ours, tree]).await?;
+        Ok(changed.into_iter().map(|change| change.path).filter(|path| !differing.contains(path)).collect())
     }
 
     /// The work of an attempt, without the commits below its start that the branch and the user have left behind since.

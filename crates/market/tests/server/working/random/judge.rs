@@ -9,8 +9,8 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::World;
-use super::agent::Agent;
-use super::user::SECRET;
+use super::agent::{Agent, Mishap};
+use super::user::{Action, SECRET};
 
 /// Each file's kind and content, by its path.
 type Files = BTreeMap<String, String>;
@@ -73,6 +73,8 @@ impl World {
             merged.retain(|path, _| path != "node_modules" || !is_kept(path, &after[path]));
             self.judge_merge(evidence, note, [&before, &merged], &mut require);
         } else {
+            // A worktree that has vanished is empty, so the agent may have written a file that the accepted work has already.
+            let before = if before.is_empty() { self.files_of(&evidence.previous) } else { before };
             require(
                 after
                     .iter()
@@ -114,11 +116,16 @@ impl World {
         let fork = self.sh(&format!("git merge-base side {base}"));
         let older = [self.read("round/older").trim(), &fork]
             .map(|commit| has_switched.then(|| self.files_of(commit)));
+        // A reset during the attempt can take its start off the branch. The merge then brings what the user still has of that start.
+        let users = (evidence.agent.mishap == Mishap::User(Action::Reset)).then(|| self.files_of("HEAD"));
         for path in
             [before, after, &previous, &head].into_iter().flat_map(Files::keys).collect::<BTreeSet<_>>()
         {
             let left = after.get(path);
-            let has_stayed = head.get(path) == previous.get(path);
+            let has_stayed = head.get(path) == previous.get(path)
+                || users
+                    .as_ref()
+                    .is_some_and(|users| [before, &head].map(|it| it.get(path)) == [users.get(path); 2]);
             if left.is_none() && hidden.lines().any(|line| line == format!("S {path}")) {
                 let is_replaced = path.split_once('/').is_some_and(|(folder, _)| after.contains_key(folder));
                 require(

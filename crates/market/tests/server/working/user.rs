@@ -64,6 +64,20 @@ fn tasks_that_changed_nothing_dont_hold_a_removed_commit() {
 }
 
 #[test]
+fn a_removed_commit_stays_known_when_the_user_removes_the_one_before_it() {
+    let repository = Repository::start(&[]);
+    repository.commit("first", "");
+    repository.commit("second", "");
+    repository.attempt(&[], ":");
+    for _ in 0..2 {
+        repository.sh("git reset --hard HEAD~; git reflog expire --expire=now --all");
+        assert_contains(&repository.attempt(&[], ":").1, " second");
+    }
+    repository.attempt(&[], WRITE);
+    assert_eq!(repository.subjects(), "Task 4: a, .gitignore");
+}
+
+#[test]
 fn work_warns_if_accepted_work_builds_on_a_removed_commit_and_the_manuals_advice_works() {
     let repository = Repository::start(&[]);
     repository.do_one_task();

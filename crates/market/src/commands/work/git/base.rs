@@ -88,7 +88,7 @@ impl Repository {
         Ok(is_replaced)
     }
 
-    /// The latest ancestors of `commit` that the user is known to have had.
+    /// Ancestors of `commit` that the user is known to have had.
     async fn former_commits(&self, commit: &str, head: &Head, fork: Option<&str>) -> Result<Vec<String>> {
         let mut taken = match self.git.resolve(&self.followed_ref()).await? {
             Some(followed) => self.git.merge_base(&followed, commit).await?,
@@ -102,9 +102,8 @@ impl Repository {
         }
         // This searches the reflog of the user's branch, and fails for a detached head.
         let fork_point = self.git.run(&["merge-base", "--fork-point", &head.name, commit]).await;
-        let mut former: Vec<_> = fork_point.into_iter().chain(taken).collect();
-        former.dedup();
-        Ok(former)
+        // The branch may still have commits that the user has removed earlier.
+        Ok(fork_point.into_iter().chain(taken).chain(self.resets(commit, &head.commit).await?).collect())
     }
 
     /// Whether the commits that the user lacks include accepted work, merged or squashed.

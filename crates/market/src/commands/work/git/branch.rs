@@ -99,6 +99,14 @@ impl Repository {
         Ok(names.lines().filter_map(|name| Some(name.split_once(SQUASH)?.0.into())).collect())
     }
 
+    /// The commits that the user has removed, that `commit` has, and that `users` lacks.
+    pub(super) async fn resets(&self, commit: &str, users: &str) -> Result<Vec<String>> {
+        let pattern = format!("{}*{RESET}*", self.replaced_refs());
+        let list =
+            ["for-each-ref", "--format=%(objectname)", "--merged", commit, "--no-merged", users, &pattern];
+        Ok(self.git.run(&list).await?.lines().map(String::from).collect())
+    }
+
     /// Whether `commit` contains a replacement of `old`.
     pub(super) async fn is_replaced(&self, old: &str, commit: &str) -> Result<bool> {
         let prefix = self.replaced_refs();

@@ -1,5 +1,6 @@
 //! Lists the changes of an attempt, and refuses those that would harm the branch or the user's checkout.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -51,6 +52,11 @@ impl Git {
         items.chunks_exact(2).map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
     }
 
+    /// The paths that `git diff-tree` lists.
+    pub(super) async fn changed_paths(&self, arguments: &[&str]) -> Result<BTreeSet<PathBuf>> {
+        Ok(self.changes(&[&["diff-tree"], arguments].concat()).await?.into_iter().map(|it| it.path).collect())
+    }
+
     /// The number of lines in a file's patch between two commits.
     pub(super) async fn distance(&self, one: &str, other: &str, file: &Path) -> Result<usize> {
         let file = format!(":(literal){}", file.display());
@@ -95,9 +101,7 @@ impl Worktree {
     /// `git diff --check` alone would also take the underline of a heading for a marker.
     async fn refuse_markers(&self, work: &str) -> Result<()> {
         let start = &self.record.start;
-        for Change { path, .. } in
-            self.git.changes(&["diff-tree", "--text", "-G^(<{7}|>{7}) ", start, work]).await?
-        {
+        for path in self.git.changed_paths(&["--text", "-G^(<{7}|>{7}) ", start, work]).await? {
             let file = format!(":(literal){}", path.display());
             let problems = self.git.output(&["diff-tree", "-r", "--check", start, work, "--", &file]).await?;
             ensure!(

@@ -111,14 +111,8 @@ impl Move {
         if git.run(&added).await?.is_empty() {
             return Ok(None);
         }
-        let theirs: BTreeSet<_> = git
-            .changes(&["diff-tree", &fork, &self.to])
-            .await?
-            .into_iter()
-            .map(|change| change.path)
-            .collect();
-        let ours = git.changes(&["diff-tree", &self.to, commit]).await?;
-        for file in ours.into_iter().map(|change| change.path).filter(|file| theirs.contains(file)) {
+        let theirs = git.changed_paths(&[&fork, &self.to]).await?;
+        for file in &theirs & &git.changed_paths(&[&self.to, commit]).await? {
             // The file is as it was before the reset, or closer to its version without those commits than with them.
             let distance = async |version| git.distance(version, commit, &file).await;
             if distance(&self.from).await? == 0 || distance(&fork).await? < distance(&self.to).await? {

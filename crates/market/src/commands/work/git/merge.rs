@@ -1,6 +1,5 @@
 //! Creates commits and merges in the shared repository, with the user's identity and signature.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
@@ -101,10 +100,8 @@ impl Repository {
     /// The files that a merge changes although both sides have them alike. Git 2.47 does that without a conflict if both have
     /// moved a file to the same path, and one side has put another file at the old path.
     async fn overwritten(&self, ours: &str, theirs: &str, tree: &str) -> Result<Vec<PathBuf>> {
-        let differing = self.git.changes(&["diff-tree", ours, theirs]).await?;
-        let differing: BTreeSet<_> = differing.into_iter().map(|change| change.path).collect();
-        let changed = self.git.changes(&["diff-tree", "--diff-filter=a", ours, tree]).await?;
-        Ok(changed.into_iter().map(|change| change.path).filter(|path| !differing.contains(path)).collect())
+        let changed = self.git.changed_paths(&["--diff-filter=a", ours, tree]).await?;
+        Ok(changed.difference(&self.git.changed_paths(&[ours, theirs]).await?).cloned().collect())
     }
 
     /// The work of an attempt, without the commits below its start that the branch and the user have left behind since.

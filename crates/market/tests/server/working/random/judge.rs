@@ -75,10 +75,12 @@ impl World {
         } else {
             // A worktree that has vanished is empty, so the agent may have written a file that the accepted work has already.
             let before = if before.is_empty() { self.files_of(&evidence.previous) } else { before };
+            let has_only_switched = self.older_files(evidence.agent, &evidence.previous).contains(&after);
             require(
-                after
-                    .iter()
-                    .all(|(path, content)| before.get(path) == Some(content) || is_kept(path, content)),
+                has_only_switched
+                    || after
+                        .iter()
+                        .all(|(path, content)| before.get(path) == Some(content) || is_kept(path, content)),
                 "nothing lost: the note doesn't lead to the agent's files",
             );
         }
@@ -110,12 +112,7 @@ impl World {
 
         // A sparse checkout deletes nothing, and a switch to an older commit undoes nothing.
         let hidden = self.read("round/hidden");
-        let has_switched =
-            ["switch side", "switch --detach"].iter().any(|it| evidence.agent.script.contains(it));
-        // An earlier attempt may have merged `side`, which makes that an older commit, too.
-        let fork = self.sh(&format!("git merge-base side {base}"));
-        let older = [self.read("round/older").trim(), &fork]
-            .map(|commit| has_switched.then(|| self.files_of(commit)));
+        let older = self.older_files(evidence.agent, &base);
         // A reset during the attempt can take its start off the branch. The merge then brings what the user still has of that start.
         let users = (evidence.agent.mishap == Mishap::User(Action::Reset)).then(|| self.files_of("HEAD"));
         for path in
@@ -135,9 +132,8 @@ impl World {
             } else if left == before.get(path) {
                 require(has_stayed, &format!("nothing lost: the agent did not change {path}"));
             } else {
-                let is_undone = older.iter().flatten().any(|it| it.get(path) == left) && has_stayed;
-                let is_merged =
-                    older.iter().flatten().any(|it| is_merged(path, [it, after, &previous, &head]));
+                let is_undone = older.iter().any(|it| it.get(path) == left) && has_stayed;
+                let is_merged = older.iter().any(|it| is_merged(path, [it, after, &previous, &head]));
                 require(
                     head.get(path) == left || is_undone || is_merged,
                     &format!("nothing lost: the head lacks the change to {path}"),
@@ -153,6 +149,16 @@ impl World {
             if says_nothing { head == previous } else { !evidence.agent.script.is_empty() },
             "remarks: `changed nothing` is wrong",
         );
+    }
+
+    /// The files of the older commits to which the agent may have switched.
+    fn older_files(&self, agent: &Agent, base: &str) -> Vec<Files> {
+        if !["switch side", "switch --detach"].iter().any(|it| agent.script.contains(it)) {
+            return Vec::new();
+        }
+        // An earlier attempt may have merged `side`, which makes that an older commit, too.
+        let fork = self.sh(&format!("git merge-base side {base}"));
+        [self.read("round/older").trim(), &fork].map(|commit| self.files_of(commit)).into()
     }
 
     /// The files in a ref or a folder that a note names.
@@ -171,25 +177,25 @@ impl World {
 }
 
 /// Whether `head` has the three-way merge of a file, after the agent has changed it in the commit `older`. The kind and the content
-/// are merged separately. If accepted work has moved the file, the change follows it, and `path` may be either of its names.
+/// are merged separately. If one side has moved the file, the change of the other follows it, and `path` may be either of its names.
 fn is_merged(path: &str, [older, after, previous, head]: [&Files; 4]) -> bool {
     fn parts<'a>(files: &'a Files, path: &str) -> Option<[&'a str; 2]> {
         files.get(path)?.split_once(' ').map(Into::into)
     }
     let merges = |from: &str, to: &str| {
-        let (Some(base), Some(left), Some(accepted)) =
-            (parts(older, from), parts(after, from), parts(previous, to))
+        let side = |files| parts(files, from).or(parts(files, to));
+        let (Some(base), Some(left), Some(accepted)) = (parts(older, from), side(after), side(previous))
         else {
             return false;
         };
-        let has_moved = base[1] == accepted[1]
-            && ![previous.get(from), head.get(from), older.get(to), after.get(to)]
-                .iter()
-                .any(Option::is_some);
+        let moves =
+            |files: &Files| !files.contains_key(from) && parts(files, to).is_some_and(|it| it[1] == base[1]);
+        let has_moved =
+            (moves(after) || moves(previous)) && !older.contains_key(to) && !head.contains_key(from);
         let merged = [0, 1].map(|part| if left[part] == base[part] { accepted[part] } else { left[part] });
         (from == to || has_moved) && parts(head, to) == Some(merged)
     };
-    previous.keys().any(|to| merges(path, to)) || older.keys().any(|from| merges(from, path))
+    head.keys().any(|to| merges(path, to)) || older.keys().any(|from| merges(from, path))
 }
 
 /// Leaves out what the repository ignores, the setup's secret, and the submodule's unchanged file.

@@ -39,6 +39,19 @@ fn the_result_is_what_the_agent_has_changed_wherever_it_leaves_head() {
     );
 }
 
+/// The rebase ends at a commit that only the worktree's own repository has.
+#[test]
+fn an_agent_may_amend_the_commit_at_which_its_rebase_has_ended() {
+    let repository = Repository::start(&[]);
+    repository.sh("git switch -c side; touch side; git add side; git commit -m side; git switch main");
+    repository.commit("f", "f");
+    let (attempt, _) = repository.attempt(&[], "git rebase side; echo g >f; git commit -a --amend -m better");
+    assert_contains(&attempt["note"], "it has moved HEAD away from the accepted work");
+    let (attempt, _) =
+        repository.attempt(&[], "git rebase side; touch g; git add g; git commit --amend -m better");
+    assert_eq!((&attempt["outcome"], repository.files()), (&json!("done"), ".gitignore f g side".into()));
+}
+
 /// Both tasks move a file, and the second writes a new one at the old path. Git takes that for an edit of the moved file.
 #[test]
 fn a_merge_does_not_change_a_file_that_both_sides_have_alike() {

@@ -64,7 +64,7 @@ impl Repository {
             worktree.reflog("HEAD").into_iter().rfind(|entry| entry.from != entry.to && !entry.is_commit());
         // If the last jump ended at or after the start, only an amend has dropped it. The agent wants its files as they are.
         if let Some(jump) = &jump
-            && self.git.is_ancestor(start, &jump.to).await?
+            && worktree.git.is_ancestor(start, &jump.to).await?
         {
             return self.commit(tree, &[start], message).await;
         }
@@ -80,8 +80,8 @@ impl Repository {
         // A switch to one of the user's commits makes files older, but that is not the agent's change.
         if let Some(Move { to, .. }) = jump.filter(|jump| jump.reason.starts_with("checkout:"))
             && (worktree.first_commits().is_ok_and(|known| known.contains(&to))
-                || self.git.is_ancestor(&to, start).await?)
-            && self.git.is_ancestor(&to, head).await?
+                || worktree.git.is_ancestor(&to, start).await?)
+            && worktree.git.is_ancestor(&to, head).await?
         {
             return Ok(merged.commit);
         }

@@ -136,7 +136,8 @@ fn identify(
         Some(own) if given == 0 || given == own.generation => {}
         None if given == 0 || is_unused() => {
             // Not from the node's seed, which a program may use again on a new disk. In a handshake, 0 means "unknown".
-            let id = RandomState::new().hash_one(node).max(1);
+            // With the top bit set, all ids are equally long on the wire, so they don't change the timing of a simulation.
+            let id = RandomState::new().hash_one(node) | 1 << 63;
             known.insert(node, roster::Folder::new(id, given));
             file.write(&known)?;
         }

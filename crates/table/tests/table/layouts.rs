@@ -96,11 +96,13 @@ impl Layout {
 }
 
 fn rows() -> impl Strategy<Value = Vec<(u64, u64, &'static str)>> {
-    let remarks =
-        vec!["", "warm", "a, b; c | d", "say \"no\"", "two\nlines", "3 retries", "\u{4e2d}\u{6587}"];
+    let remarks = ["", "warm", "a, b; c | d", "say \"no\"", "two\nlines", "3 retries", "\u{4e2d}\u{6587}"];
     let values =
         prop_oneof![1..1_000_000_000_000_u64, 1..1_000_000_u64, (1..5_000_u64).prop_map(|it| it * 1000)];
-    prop::collection::vec((1..2_000_u64, values, select(remarks)), 4..10)
+    // Rows with the same k get the same remark. Otherwise the remarks could name several series, which are refused.
+    let row =
+        (1..2_000_u64, values).prop_map(move |(k, value)| (k, value, remarks[k as usize % remarks.len()]));
+    prop::collection::vec(row, 4..10)
 }
 
 /// At its commas, one row of this table looks like a header, and both lines of the last row look like data.

@@ -101,7 +101,7 @@ pub(super) const CASES: &[Case] = &[
         model: "raft-membership",
         tiny: &["nodes=2,terms=1,log=0,change=1"],
         small: &["two-to-three-crash", "away-and-back", "replace-one", "replace-all", "add-learner"],
-        // The runs also test the goals. Without these two options, a removed server can depose leaders for ever (thesis, 4.2.3).
+        // The runs also test liveness. Without pre-vote and check-quorum, a removed server can depose leaders for ever.
         random: "nodes=4,terms=3,log=5,change=3,crashes=2,pre_vote=1,check_quorum=1",
         mutant: "old-voters-commit",
     },

@@ -160,7 +160,7 @@ fn a_contractor_obeys_only_its_manager() {
     assert!(!contractor.ops.is_empty());
 }
 
-/// A contractor whose link has the id 2, and the manager's answer that has opened that link.
+/// A contractor on link 2, and the `Welcome` that opened the link.
 fn linked_contractor() -> (Subject<SessionContractor>, Message) {
     let mut contractor = Subject::<SessionContractor>::restart(contractor_config(), ());
     let [Message::Session(session::Message::Join { number, .. })] = contractor.sent_to(0)[..] else {

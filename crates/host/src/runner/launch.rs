@@ -136,7 +136,7 @@ fn identify(
         Some(own) if given == 0 || given == own.generation => {}
         None if given == 0 || is_unused() => {
             // Not from the node's seed, which a program may use again on a new disk. In a handshake, 0 means "unknown".
-            // With the top bit set, all ids are equally long on the wire, so they don't change the timing of a simulation.
+            // The top bit gives every id the same varint length, which keeps simulations deterministic.
             let id = RandomState::new().hash_one(node) | 1 << 63;
             known.insert(node, roster::Folder::new(id, given));
             file.write(&known)?;

@@ -99,7 +99,7 @@ fn rows() -> impl Strategy<Value = Vec<(u64, u64, &'static str)>> {
     let remarks = ["", "warm", "a, b; c | d", "say \"no\"", "two\nlines", "3 retries", "\u{4e2d}\u{6587}"];
     let values =
         prop_oneof![1..1_000_000_000_000_u64, 1..1_000_000_u64, (1..5_000_u64).prop_map(|it| it * 1000)];
-    // Rows with the same k get the same remark. Otherwise the remarks could name several series, which are refused.
+    // The remark depends on k. If a repeated k had different remarks, the reader could refuse the table as several series.
     let row =
         (1..2_000_u64, values).prop_map(move |(k, value)| (k, value, remarks[k as usize % remarks.len()]));
     prop::collection::vec(row, 4..10)

@@ -99,7 +99,7 @@ impl Repository {
         Ok(names.lines().filter_map(|name| Some(name.split_once(SQUASH)?.0.into())).collect())
     }
 
-    /// The commits that the user has removed, that `commit` contains, and that the user's current commit `users` lacks.
+    /// Commits that the user removed earlier, and that are reachable from `commit` but not from the user's head `users`.
     pub(super) async fn resets(&self, commit: &str, users: &str) -> Result<Vec<String>> {
         let pattern = format!("{}*{RESET}*", self.replaced_refs());
         let list =

@@ -97,8 +97,8 @@ impl Repository {
         Ok(Ok(Merged { commit, worktree: Some(worktree) }))
     }
 
-    /// The files that a merge changes although both sides have them alike. Git 2.47 does that without a conflict if both have
-    /// moved a file to the same path, and one side has put another file at the old path.
+    /// Files that are identical on both sides, but differ in the merged tree. Git 2.47 reports no conflict if both sides
+    /// make the same rename, and one of them adds a new file at the old path.
     async fn overwritten(&self, ours: &str, theirs: &str, tree: &str) -> Result<Vec<PathBuf>> {
         let changed = self.git.changed_paths(&["--diff-filter=a", ours, tree]).await?;
         Ok(changed.difference(&self.git.changed_paths(&[ours, theirs]).await?).cloned().collect())

@@ -113,8 +113,8 @@ impl World {
         // A sparse checkout deletes nothing, and a switch to an older commit undoes nothing.
         let hidden = self.read("round/hidden");
         let older = self.older_files(evidence.agent, &base);
-        // If the user resets during the attempt, the branch may lose the commit at which the attempt has started. The agent's
-        // work then brings back files of that commit, which is harmless if the user still has them.
+        // A reset by the user can drop the attempt's start commit from the branch. Merging the agent's work then restores
+        // that commit's files, which is harmless if the user still has them.
         let users = (evidence.agent.mishap == Mishap::User(Action::Reset)).then(|| self.files_of("HEAD"));
         for path in
             [before, after, &previous, &head].into_iter().flat_map(Files::keys).collect::<BTreeSet<_>>()
@@ -178,7 +178,7 @@ impl World {
 }
 
 /// Whether `head` has the three-way merge of a file, after the agent has changed it on top of `older`. The mode and the content
-/// are merged separately. If one side has moved the file, the change of the other follows it, and `path` may be either of its names.
+/// are merged separately. Edits follow a rename on the other side, and `path` may be the old or the new name.
 fn is_merged(path: &str, [older, after, previous, head]: [&Files; 4]) -> bool {
     fn parts<'a>(files: &'a Files, path: &str) -> Option<[&'a str; 2]> {
         files.get(path)?.split_once(' ').map(Into::into)

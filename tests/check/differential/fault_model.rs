@@ -76,7 +76,12 @@ fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
     for_random_cases(25, &["complete", "ordered"], |case, count| {
         let case = &crashing(case);
         let expected = naively_reached(case)?;
-        let sample = |walks| reached_by(case, |space| drop(space.verify_at_random(walks, 25, &quiet())));
+        let mut has_stopped = false;
+        let mut sample = |walks| {
+            reached_by(case, |space| {
+                has_stopped = is_violated(&space.verify_at_random(walks, 25, &quiet()), "Declaration");
+            })
+        };
         let mut found = sample(20);
         if expected.len() <= 12 {
             for walks in [200, 2_000, 50_000] {
@@ -85,6 +90,9 @@ fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
                 }
             }
             if let Some(missed) = expected.difference(&found).next().cloned() {
+                // If time stops or a step never fits into its link, the runs report that at once, and no further ones follow.
+                let stands_still = matches!(explore(case), Explored::Complete(found) if found.stands_still);
+                prop_assume!(!(stands_still && has_stopped));
                 let cluster = cluster::<Past>(case).always("Missed", move |view| combination(view) != missed);
                 prop_assert!(false, "random runs miss this: {}", cluster.verify(&quiet()));
             }

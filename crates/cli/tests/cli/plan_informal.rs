@@ -96,11 +96,13 @@ fn a_range_counts_its_codes_and_a_total_may_have_a_remark() {
 }
 
 #[test]
-fn short_cells_that_stand_for_too_many_links_are_refused() {
+fn short_cells_may_stand_for_many_links_up_to_a_limit() {
+    let header = "Task | Days | Depends on";
+    let rows: Vec<_> = (0..4_500).map(|task| format!("T{task} | 1 | All of the above")).collect();
+    assert_eq!(number(&problem(header, &rows[..100]), "span"), 100.0);
     // Ten million links take seconds without optimisation.
     if is_large() {
-        let rows: Vec<_> = (0..4_500).map(|task| format!("T{task} | 1 | All of the above")).collect();
-        let error = refused(&run("Task | Days | Depends on", &rows));
+        let error = refused(&run(header, &rows));
         assert!(error.contains("row 4475: there are more than 10000000 dependencies"), "{error}");
     }
 }

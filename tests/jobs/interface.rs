@@ -160,14 +160,13 @@ fn a_contractor_obeys_only_its_manager() {
     assert!(!contractor.ops.is_empty());
 }
 
-/// A contractor on link 2, and the `Welcome` that opened the link.
-fn linked_contractor() -> (Subject<SessionContractor>, Message) {
-    let mut contractor = Subject::<SessionContractor>::restart(contractor_config(), ());
+/// A contractor that has asked for a link, and the `Welcome` that would open link 2.
+fn joining_contractor() -> (Subject<SessionContractor>, Message) {
+    let contractor = Subject::<SessionContractor>::restart(contractor_config(), ());
     let [Message::Session(session::Message::Join { number, .. })] = contractor.sent_to(0)[..] else {
         panic!("it does not join");
     };
     let welcome = session::Message::Welcome { number, link: 2, timing: Timing::default(), attempts: vec![] };
-    contractor.hear(0, Message::Session(welcome.clone()));
     (contractor, Message::Session(welcome))
 }
 
@@ -177,14 +176,20 @@ fn reset(link: u64) -> Message {
 
 #[test]
 fn a_contractor_that_joins_again_ignores_the_answer_to_its_earlier_request() {
-    let (mut contractor, welcome) = linked_contractor();
+    let (mut contractor, welcome) = joining_contractor();
+    contractor.ask(session::Input::Reconnected);
+    assert_ignores(&mut contractor, |it| it.hear(0, welcome));
+
+    let (mut contractor, welcome) = joining_contractor();
+    contractor.hear(0, welcome.clone());
     contractor.hear(0, reset(2));
     assert_ignores(&mut contractor, |it| it.hear(0, welcome));
 }
 
 #[test]
 fn a_contractor_ignores_the_reset_of_an_earlier_link() {
-    let (mut contractor, _) = linked_contractor();
+    let (mut contractor, welcome) = joining_contractor();
+    contractor.hear(0, welcome);
     assert_ignores(&mut contractor, |it| it.hear(0, reset(1)));
     contractor.hear(0, reset(2));
     assert!(!contractor.ops.is_empty());

@@ -9,6 +9,9 @@ use althing_check::trace::read_header;
 use super::naive::Combination;
 use super::*;
 
+/// The runs end when they reach a combination. One that needs several crashes at certain moments can take very many.
+const MAX_RUNS: u64 = 5_000_000;
+
 /// A small case with crashes. Symmetry would show the invariant only one of all states that are alike.
 pub(super) fn crashing(case: &Case) -> Case {
     let mut case = case.clone().with_two_nodes_at_most();
@@ -76,29 +79,23 @@ fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
     for_random_cases(25, &["complete", "ordered"], |case, count| {
         let case = &crashing(case);
         let expected = naively_reached(case)?;
-        let mut has_stopped = false;
-        let mut sample = |walks| {
-            reached_by(case, |space| {
-                has_stopped = is_violated(&space.verify_at_random(walks, 25, &quiet()), "Declaration");
-            })
-        };
-        let mut found = sample(20);
+        let found = reached_by(case, |space| drop(space.verify_at_random(20, 25, &quiet())));
+        prop_assert_eq!(found.difference(&expected).next(), None, "random runs make this up");
         if expected.len() <= 12 {
-            for walks in [200, 2_000, 50_000] {
-                if found.len() < expected.len() {
-                    found = sample(walks);
-                }
-            }
-            if let Some(missed) = expected.difference(&found).next().cloned() {
+            let stands_still = matches!(explore(case), Explored::Complete(found) if found.stands_still);
+            for missed in expected.difference(&found).cloned() {
+                let known = expected.clone();
+                let space = with_dead(cluster::<Past>(case), case)
+                    .always("NotMadeUp", move |view| known.contains(&combination(view)))
+                    .always("Missed", move |view| combination(view) != missed)
+                    .into_space();
+                let runs = space.verify_at_random(MAX_RUNS, 25, &quiet());
                 // If time stops or a step never fits into its link, the runs report that at once, and no further ones follow.
-                let stands_still = matches!(explore(case), Explored::Complete(found) if found.stands_still);
-                prop_assume!(!(stands_still && has_stopped));
-                let cluster = cluster::<Past>(case).always("Missed", move |view| combination(view) != missed);
-                prop_assert!(false, "random runs miss this: {}", cluster.verify(&quiet()));
+                prop_assume!(!(stands_still && is_violated(&runs, "Declaration")));
+                prop_assert!(is_violated(&runs, "Missed"), "{runs}\nThe search: {}", space.verify(&quiet()));
             }
             count("complete");
         }
-        prop_assert_eq!(found.difference(&expected).next(), None, "random runs make this up");
         case.links.inspect(|_| count("ordered"));
         Ok(())
     });

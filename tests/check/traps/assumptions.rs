@@ -109,6 +109,25 @@ fn a_node_that_awaits_a_reply_across_its_outage_passes_without_breaks() {
 }
 
 #[test]
+fn a_peer_that_counts_a_start_for_each_break_passes_although_a_restart_can_crash_at_once() {
+    // n0 counts its starts on its disk, and n1 counts its broken connections in `x`.
+    let rule: Rule = |toy, event, out| match (event, toy.id == n(0)) {
+        (None, true) => toy.disk.record(toy.disk.0 + 1, out),
+        (Some(Event::Input(())), false) => toy.x += 1,
+        _ => {}
+    };
+    let check = |breaks| {
+        let cluster = toys(2, rule).ordered_links(1).breaks(breaks, |_, _| ());
+        verify(cluster.crashes(3).can_crash(|toy| toy.id == n(0)).always("NoMoreBreaksThanStarts", |view| {
+            view.machines().map(|toy| toy.x).sum::<u32>() <= view.cells().map(|cell| cell.disk.0).sum()
+        }))
+    };
+    let findings = check(0);
+    assert!(findings.is_ok() && assumes(&findings, "has not happened"), "{findings}");
+    violation(&check(1), "NoMoreBreaksThanStarts");
+}
+
+#[test]
 fn a_sender_without_flow_control_passes_if_its_link_is_small() {
     let check = |capacity| {
         let cluster = toys(2, |toy, event, out| {

@@ -34,6 +34,12 @@ impl Explorer<'_> {
         }
     }
 
+    /// A restart that crashes before it has left a trace has not happened, so that crash does nothing to ordered links.
+    fn interrupt_restart(&mut self, world: &World, id: u8, ops: &[Op<Node>], next: &mut Vec<World>) {
+        let least_kept = usize::from(self.case.links.is_some());
+        self.interrupt(world.clone(), id, ops, world, least_kept, next);
+    }
+
     pub(super) fn crash(&mut self, world: &World, id: u8, least_kept: usize, next: &mut Vec<World>) {
         let server = &world.servers[usize::from(id)];
         if world.left.crashes == 0
@@ -81,7 +87,7 @@ impl Explorer<'_> {
             let disk = world.servers[usize::from(id)].disk;
             let ops = self.boot(&mut world, id, disk).unwrap_or_default();
             if can_crash {
-                self.interrupt(world.clone(), id, &ops, &world, 0, next);
+                self.interrupt_restart(&world, id, &ops, next);
             }
             self.finish(&mut world, id, &ops);
             next.push(world);
@@ -101,7 +107,7 @@ impl Explorer<'_> {
         if let Some(id) = world.down.take() {
             let disk = world.servers[usize::from(id)].disk;
             let ops = self.boot(&mut world, id, disk).unwrap_or_default();
-            return self.interrupt(world.clone(), id, &ops, &world, 0, next);
+            return self.interrupt_restart(&world, id, &ops, next);
         }
         (0..world.servers.len() as u8).for_each(|id| self.crash(&world, id, 0, next));
         let Some((id, input)) = world.opening.pop().filter(|(id, _)| !world.offline.contains(id)) else {

@@ -9,7 +9,7 @@ use althing_check::trace::read_header;
 use super::naive::Combination;
 use super::*;
 
-/// The runs end when they reach a combination. One that needs several crashes at certain moments can take very many.
+/// The most random runs for one combination. The limit is high because few runs hit several specific crash points.
 const MAX_RUNS: u64 = 5_000_000;
 
 /// A small case with crashes. Symmetry would show the invariant only one of all states that are alike.
@@ -90,7 +90,7 @@ fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
                     .always("Missed", move |view| combination(view) != missed)
                     .into_space();
                 let runs = space.verify_at_random(MAX_RUNS, 25, &quiet());
-                // If time stops or a step never fits into its link, the runs report that at once, and no further ones follow.
+                // Sampling stops at the first run in which time cannot advance or a step always overflows its link.
                 prop_assume!(!(stands_still && is_violated(&runs, "Declaration")));
                 prop_assert!(is_violated(&runs, "Missed"), "{runs}\nThe search: {}", space.verify(&quiet()));
             }

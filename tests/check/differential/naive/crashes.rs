@@ -1,5 +1,6 @@
 //! Crashes, as the contract of `Machine` describes them: before any operation of any step or start, with any first part of
 //! the unsynced writes. No point is left out because it looks like another, and every crash can begin an outage.
+//! The one exception is in `interrupt_restart`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -34,7 +35,7 @@ impl Explorer<'_> {
         }
     }
 
-    /// A restart that crashes before it has left a trace has not happened, so that crash does nothing to ordered links.
+    /// With ordered links, this skips crashes before the restart's first write, send or output, as the checker does.
     fn interrupt_restart(&mut self, world: &World, id: u8, ops: &[Op<Node>], next: &mut Vec<World>) {
         let least_kept = usize::from(self.case.links.is_some());
         self.interrupt(world.clone(), id, ops, world, least_kept, next);

@@ -65,11 +65,16 @@ fn without_remark(cell: &str) -> &str {
 /// Reads `4`, `4 threads`, `4x`, `n = 4` and `-j4`.
 fn count(text: &str) -> Option<Reading> {
     let text = text.split_once('=').map_or(text, |(_, value)| value).trim_start_matches("-j");
-    let reading = Reading::new(text.trim().trim_end_matches('\u{d7}'))?;
+    let reading = plain_count(text.trim().trim_end_matches('\u{d7}'))?;
     let is_plain = is_among(&reading.unit, "x")
         || reading.unit.is_empty()
         || crate::measurements::names_agents(&reading.unit);
     is_plain.then(|| Reading { unit: String::new(), ..reading })
+}
+
+/// Reads a number of agents, such as `4` or `10k`. A fit needs the actual number, so `k` cannot remain as a unit.
+pub(crate) fn plain_count(text: &str) -> Option<Reading> {
+    Reading::new(text).map(|reading| with_usual_unit(reading, Quantity::Count))
 }
 
 /// Reads one value, which may have several parts, as in `1h 30m`.
@@ -101,8 +106,7 @@ fn middle(text: &str, quantity: Quantity) -> Option<Reading> {
 /// Applies a multiplier such as `k`, and gives each unit one spelling.
 fn with_usual_unit(reading: Reading, quantity: Quantity) -> Reading {
     let (first, rest) = reading.unit.split_once(' ').unwrap_or((&reading.unit, ""));
-    let multiplier =
-        MULTIPLIERS.iter().find(|(symbol, _)| *symbol == first && quantity == Quantity::Measurement);
+    let multiplier = MULTIPLIERS.iter().find(|(symbol, _)| *symbol == first && quantity != Quantity::Work);
     let (factor, unit) = multiplier.map_or((1.0, reading.unit.as_str()), |(_, factor)| (*factor, rest));
     let unit = match unit {
         "m" => "min".into(),

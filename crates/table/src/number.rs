@@ -180,7 +180,7 @@ impl Table {
         self.quantities(column, &[], mark, Quantity::Work)
     }
 
-    /// Only a column that is not plain is read informally. So `5k` in every cell is 5 in the unit `k`.
+    /// Only a column that is not plain is read informally. So `5k` in every cell is 5 in the unit `k`, except in a column of counts.
     pub(crate) fn quantities(
         &self,
         (column, role): (usize, &'static str),
@@ -204,7 +204,8 @@ impl Table {
             let is_clock = is_in_hours && cell.matches(':').count() == 1;
             informal::read(&format!("{cell}{}", if is_clock { ":00" } else { "" }), quantity)
         };
-        match read(&Reading::new) {
+        let read_plainly = if quantity == Quantity::Count { informal::plain_count } else { Reading::new };
+        match read(&read_plainly) {
             Err(Error::NoNumber { .. } | Error::MixedUnits { .. }) => read(&read_informally),
             plain => plain,
         }

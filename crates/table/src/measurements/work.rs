@@ -37,6 +37,9 @@ impl Measurements {
             .zip(amounts.values)
             .for_each(|((_, throughput), amount)| *throughput *= amount);
         self.notes.extend(amounts.note);
+        if let Some(unit) = amounts.unit {
+            self.notes.push(Note::new(format!("the work is counted in the unit {}", quoted(&unit)), None));
+        }
         self.meaning = Meaning::Throughput;
         Ok(())
     }

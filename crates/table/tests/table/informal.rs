@@ -53,6 +53,19 @@ fn multipliers_apply_and_rows_without_a_count_are_named() {
     assert!(found.notes[0].text.contains("a range counts as its middle"), "{found:?}");
 }
 
+/// The law: a count has the same value, however the other counts of its column are written.
+#[test]
+fn a_multiplier_applies_to_a_count_in_every_column() {
+    let suffixes = ["000", "k", " K", "k clients", "k (max)"];
+    for (first, second) in suffixes.iter().flat_map(|first| suffixes.map(|second| (first, second))) {
+        let text = markdown("Clients | req/s", [format!("1{first} | 70"), format!("4{second} | 90")]);
+        let found = read(&text).unwrap_or_else(|error| panic!("{text}{error}"));
+        assert_eq!(found.points, [(1_000.0, 70.0), (4_000.0, 90.0)], "{text}");
+        let has_note = found.notes.iter().any(|note| note.text.contains("was read as"));
+        assert_eq!(has_note, text.contains(['k', 'K']), "{text}");
+    }
+}
+
 #[test]
 fn the_header_tells_hours_from_minutes_and_a_share_from_a_throughput() {
     assert_eq!(
@@ -73,7 +86,7 @@ fn the_header_tells_hours_from_minutes_and_a_share_from_a_throughput() {
 fn a_cell_without_a_single_meaning_is_refused() {
     for row in [
         "2-4 | 5",
-        "2k | 5",
+        "2 GB | 5",
         "2 x 4 | 5",
         "2 | 5-3",
         "2 | <5",
@@ -113,6 +126,9 @@ fn the_chosen_work_is_divided_by_the_run_time() {
     options.work = Some("size".into());
     let found = Measurements::read(b"size,p,time\n100,1,8\n200,2,10\n", &options).expect("it is read");
     assert_eq!((found.meaning, found.points), (Meaning::Throughput, vec![(1.0, 12.5), (2.0, 20.0)]));
+    let in_millions = Measurements::read(b"size,p,time\n1M,1,8\n2M,2,10\n", &options).expect("it is read");
+    assert_eq!(in_millions.points, [(1.0, 0.125), (2.0, 0.2)]);
+    assert_eq!(in_millions.notes[0].text, "the work is counted in the unit `M`");
     let share = Measurements::read(b"size,p,time\n100,1,8\n100,2,10\n", &options).expect("it is read");
     assert!(share.warnings[0].text.contains("not proportional to k"));
     assert!(Measurements::read(b"size,p,ops/s\n100,1,8\n200,2,10\n", &options).is_err());

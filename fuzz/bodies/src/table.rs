@@ -1,7 +1,7 @@
 //! Any bytes are either read as a table or refused, and every message is safe to print.
 
 use althing_table::measurements::{Measurements, Options};
-use althing_table::{DecimalMark, Schema, Table, json};
+use althing_table::{DecimalMark, Error, Numbers, Schema, Table, json};
 use serde_json::Value;
 
 /// Reads the bytes as a table, as measurements and as JSON.
@@ -13,14 +13,11 @@ pub fn table_read(bytes: &[u8]) {
         Ok(table) => check(&table),
         Err(error) => assert_printable(&error.to_string()),
     }
-    match Measurements::read(bytes, &Options::default()) {
-        Ok(read) => {
-            assert!(!read.points.is_empty() && read.points.len() == read.lines.len());
-            assert_printable(&read.reading());
-            read.notes.iter().chain(&read.warnings).for_each(|note| assert_printable(&note.text));
-        }
-        Err(error) => assert_printable(&error.to_string()),
-    }
+    let mut options = Options::default();
+    check_measurements(bytes, &options);
+    // For weak scaling, the second column is the amount of work.
+    options.work = Some("2".into());
+    check_measurements(bytes, &options);
     // Rewriting whole numbers must keep valid JSON valid, and invalid JSON invalid.
     let read = json::read::<Value>(bytes, "anything");
     if let Ok(text) = althing_table::text::decode(bytes) {
@@ -33,16 +30,32 @@ fn check(table: &Table) {
     assert!(table.rows().is_sorted_by(|one, next| one.line() < next.line()), "the rows are in order");
     table.notes(&[]).iter().for_each(|note| assert_printable(&note.text));
     for column in table.columns().into_iter().take(4) {
-        let numbers = |mark| table.numbers((column, "value"), &[0], mark);
-        let bits = |mark| Some(numbers(mark).ok()?.values.into_iter().map(f64::to_bits).collect::<Vec<_>>());
-        match numbers(None) {
-            Ok(found) => {
-                assert_eq!(found.values.len(), table.rows().len());
-                let marks = [DecimalMark::Point, DecimalMark::Comma];
-                assert!(marks.iter().any(|mark| bits(Some(*mark)) == bits(None)), "one mark fits the column");
-            }
-            Err(error) => assert_printable(&error.to_string()),
+        check_column(table, |mark| table.numbers((column, "value"), &[0], mark));
+        check_column(table, |mark| table.estimates((column, "duration"), mark));
+    }
+}
+
+fn check_column(table: &Table, read: impl Fn(Option<DecimalMark>) -> Result<Numbers, Error>) {
+    let bits = |numbers: &Numbers| numbers.values.iter().map(|value| value.to_bits()).collect::<Vec<_>>();
+    match read(None) {
+        Ok(found) => {
+            assert_eq!(found.values.len(), table.rows().len());
+            let fits = |mark| read(Some(mark)).is_ok_and(|numbers| bits(&numbers) == bits(&found));
+            assert!(fits(DecimalMark::Point) || fits(DecimalMark::Comma), "one mark fits the column");
+            found.note.iter().for_each(|note| assert_printable(&note.text));
         }
+        Err(error) => assert_printable(&error.to_string()),
+    }
+}
+
+fn check_measurements(bytes: &[u8], options: &Options) {
+    match Measurements::read(bytes, options) {
+        Ok(read) => {
+            assert!(!read.points.is_empty() && read.points.len() == read.lines.len());
+            assert_printable(&read.reading());
+            read.notes.iter().chain(&read.warnings).for_each(|note| assert_printable(&note.text));
+        }
+        Err(error) => assert_printable(&error.to_string()),
     }
 }
 

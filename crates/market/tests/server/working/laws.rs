@@ -52,6 +52,17 @@ fn an_agent_may_amend_the_commit_at_which_its_rebase_has_ended() {
     assert_eq!((&attempt["outcome"], repository.files()), (&json!("done"), ".gitignore f g side".into()));
 }
 
+/// The last `git switch` goes to a commit that the amend then replaces, so the user's repository never gets that commit.
+#[test]
+fn a_switch_to_a_private_commit_without_the_accepted_work_fails_only_the_attempt() {
+    let repository = Repository::start(&[]);
+    repository.commit("f", "f");
+    let script = "git switch -c old HEAD~; touch g; git add g; git commit -m g; \
+                  git switch main; git switch old; git commit --amend -m better";
+    let (attempt, _) = repository.attempt(&[], script);
+    assert_contains(&attempt["note"], "its files lack some of that work");
+}
+
 /// Both tasks move a file, and the second writes a new one at the old path. Git takes that for an edit of the moved file.
 #[test]
 fn a_merge_does_not_change_a_file_that_both_sides_have_alike() {

@@ -72,7 +72,7 @@ fn count(text: &str) -> Option<Reading> {
     is_plain.then(|| Reading { unit: String::new(), ..reading })
 }
 
-/// Reads a number of agents, such as `4` or `10k`. A fit needs the actual number, so `k` cannot remain as a unit.
+/// Reads a number of agents without a remark. It expands `10k` to 10,000, because a fit depends on the actual number.
 pub(crate) fn plain_count(text: &str) -> Option<Reading> {
     Reading::new(text).map(|reading| with_usual_unit(reading, Quantity::Count))
 }

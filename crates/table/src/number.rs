@@ -180,7 +180,8 @@ impl Table {
         self.quantities(column, &[], mark, Quantity::Work)
     }
 
-    /// Only a column that is not plain is read informally. So `5k` in every cell is 5 in the unit `k`, except in a column of counts.
+    /// Tries to read each cell as a number and a unit, and falls back on [`informal::read`] for the whole column. So if all
+    /// cells end in `k`, that is their unit, and `5k` is 5. As a number of agents, `5k` is always 5,000.
     pub(crate) fn quantities(
         &self,
         (column, role): (usize, &'static str),

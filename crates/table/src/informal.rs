@@ -72,7 +72,7 @@ fn count(text: &str) -> Option<Reading> {
     is_plain.then(|| Reading { unit: String::new(), ..reading })
 }
 
-/// Reads a number of agents without a remark. It expands `10k` to 10,000, because a fit depends on the actual number.
+/// Parses a team size such as `4` or `10k`. The suffix is expanded, because a fit needs the actual number of agents.
 pub(crate) fn plain_count(text: &str) -> Option<Reading> {
     Reading::new(text).map(|reading| with_usual_unit(reading, Quantity::Count))
 }

@@ -180,8 +180,8 @@ impl Table {
         self.quantities(column, &[], mark, Quantity::Work)
     }
 
-    /// Tries to read each cell as a number and a unit, and falls back on [`informal::read`] for the whole column. So if all
-    /// cells end in `k`, that is their unit, and `5k` is 5. As a number of agents, `5k` is always 5,000.
+    /// Parses each cell as a number with a unit. If that fails, [`informal::read`] parses the whole column. A suffix that all
+    /// cells share is kept as the unit, so `5k` is 5. Team sizes are the exception: there, `5k` is 5,000.
     pub(crate) fn quantities(
         &self,
         (column, role): (usize, &'static str),

@@ -9,7 +9,7 @@ use althing_check::trace::read_header;
 use super::naive::Combination;
 use super::*;
 
-/// The most random runs for one combination. The limit is high because few runs hit several specific crash points.
+/// The maximum number of random runs per combination. It is high because few runs hit several specific crash points.
 const MAX_RUNS: u64 = 5_000_000;
 
 /// A small case with crashes. Symmetry would show the invariant only one of all states that are alike.

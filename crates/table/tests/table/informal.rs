@@ -53,7 +53,7 @@ fn multipliers_apply_and_rows_without_a_count_are_named() {
     assert!(found.notes[0].text.contains("a range counts as its middle"), "{found:?}");
 }
 
-/// The law: a count has the same value, no matter how the other counts of its column are written.
+/// The value of a team size does not depend on how the other rows are formatted.
 #[test]
 fn a_multiplier_applies_to_a_count_in_every_column() {
     let suffixes = ["000", "k", " K", "k clients", "k (max)"];

@@ -53,7 +53,7 @@ fn an_agent_may_amend_the_commit_at_which_its_rebase_has_ended() {
 }
 
 /// The amend replaces the target of the last `git switch`, so only the worktree's private repository has that commit.
-/// `work` must look it up there, or it exits with an error of git.
+/// `work` must look it up there, or it exits with a git error.
 #[test]
 fn a_switch_to_a_private_commit_without_the_accepted_work_fails_only_the_attempt() {
     let repository = Repository::start(&[]);

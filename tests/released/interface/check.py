@@ -11,11 +11,12 @@ import probes
 import probes_0_2
 import probes_0_3
 import probes_0_4
-from facts import Facts, breaks
+from facts import Facts, additions, breaks, with_additions
 
 HERE = Path(__file__).resolve().parent
 PROGRAMS = ["althing", "althing-market", "kv"]
 # The probes that each released commit has added, oldest first. A release has the facts of all probes up to its own.
+# Its folder stores only the facts that it has added, so a program's file is empty if there are none.
 RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
     "39e2e1b": {"althing": probes.althing, "althing-market": probes.market, "kv": probes.kv},
     "18decb2": {"althing": probes_0_2.althing, "althing-market": probes_0_2.market, "kv": probes_0_2.kv},
@@ -30,7 +31,7 @@ def main() -> None:
     parser.add_argument("--programs", nargs="+", choices=PROGRAMS, default=PROGRAMS, help="[default: all]")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--up-to", choices=RELEASES, help="leave out later releases, to check the programs of this one")
-    mode.add_argument("--record", choices=RELEASES, help="write the facts of a new release to a new folder")
+    mode.add_argument("--record", choices=RELEASES, help="write the facts that a new release adds to a new folder")
     args = parser.parse_args()
     releases = list(RELEASES)
     if last := args.record or args.up_to:
@@ -40,25 +41,26 @@ def main() -> None:
         if not program.is_file():
             sys.exit(f"{program} does not exist: build it with `cargo build`")
         current: set[str] = set()
+        released: set[str] = set()
         for release in releases:
             with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
                 current.update(RELEASES[release][name](program))
             file = HERE / release / f"{name}.txt"
             if release == args.record:
-                record(file, current)
+                record(file, additions(released, current))
             else:
-                compare(file, current)
+                released = with_additions(released, file.read_text().splitlines())
+                compare(file, released, current)
 
 
-def record(file: Path, facts: set[str]) -> None:
+def record(file: Path, lines: list[str]) -> None:
     if file.exists():
         sys.exit(f"{file} exists, and the facts of a release never change")
     file.parent.mkdir(exist_ok=True)
-    file.write_text("".join(f"{fact}\n" for fact in sorted(facts)))
+    file.write_text("".join(f"{line}\n" for line in lines))
 
 
-def compare(file: Path, current: set[str]) -> None:
-    released = set(file.read_text().splitlines())
+def compare(file: Path, released: set[str], current: set[str]) -> None:
     if broken := breaks(released, current):
         sys.exit("\n".join([*broken, f"This breaks programs written against {file.stem} of {file.parent.name}."]))
     print(f"{file.stem}: all {len(released)} facts about {file.parent.name} hold")

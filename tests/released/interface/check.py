@@ -11,10 +11,11 @@ import probes
 import probes_0_2
 import probes_0_3
 import probes_0_4
+import probes_0_5
 from facts import Facts, additions, breaks, with_additions
 
 HERE = Path(__file__).resolve().parent
-PROGRAMS = ["althing", "althing-market", "kv"]
+PROGRAMS = ["althing", "althing-lead", "althing-market", "kv"]
 # The probes that each released commit has added, oldest first. A release has the facts of all probes up to its own.
 # Its folder stores only the facts that it has added, so a program's file is empty if there are none.
 RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
@@ -22,6 +23,12 @@ RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
     "18decb2": {"althing": probes_0_2.althing, "althing-market": probes_0_2.market, "kv": probes_0_2.kv},
     "34789a7": {"althing": probes_0_3.althing, "althing-market": probes_0_3.market, "kv": probes_0_3.kv},
     "6d8db089": {"althing": probes_0_4.althing, "althing-market": probes_0_4.market, "kv": probes_0_4.kv},
+    "489b63c9": {
+        "althing": probes_0_5.althing,
+        "althing-lead": probes_0_5.lead,
+        "althing-market": probes_0_5.market,
+        "kv": probes_0_5.kv,
+    },
 }
 
 
@@ -38,11 +45,15 @@ def main() -> None:
         releases = releases[: releases.index(last) + 1]
     for name in args.programs:
         program = args.folder.resolve() / name
+        its_releases = [release for release in releases if name in RELEASES[release]]
+        if not its_releases:
+            print(f"{name}: not part of {last}")
+            continue
         if not program.is_file():
             sys.exit(f"{program} does not exist: build it with `cargo build`")
         current: set[str] = set()
         released: set[str] = set()
-        for release in releases:
+        for release in its_releases:
             with tempfile.TemporaryDirectory() as scratch, contextlib.chdir(scratch):
                 current.update(RELEASES[release][name](program))
             file = HERE / release / f"{name}.txt"

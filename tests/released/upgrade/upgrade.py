@@ -18,7 +18,8 @@ from worktrees import keep_merges
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", choices=["0.1.0", "0.2.0", "0.3.0", "0.4.0"], help="the release to upgrade from")
+    releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]
+    parser.add_argument("release", choices=releases, help="the release to upgrade from")
     parser.add_argument("old", type=Path, help="the althing-market of that release")
     parser.add_argument("new", type=Path, help="the althing-market to test")
     args = parser.parse_args()
@@ -26,7 +27,7 @@ def main() -> None:
     old, new = args.old.resolve(), args.new.resolve()
     if old == new:
         parser.error("to upgrade a program to itself, make a copy of it")
-    for name in ("ALTHING_TOKEN", "ALTHING_CA"):
+    for name in ("ALTHING_MARKET_TOKEN", "ALTHING_TOKEN", "ALTHING_CA"):
         os.environ.pop(name, None)
     os.environ["NO_COLOR"] = "1"
     folder = Path(tempfile.mkdtemp(prefix="althing-upgrade-"))

@@ -68,16 +68,18 @@ async fn folders_that_are_lost_in_turn_never_begin_the_tokens_again() {
     }
 }
 
-/// `althing-lead` wrote this folder, after voter 1 had refused it.
+/// `althing-lead` wrote each folder, after voter 1 had refused it. The second is from the commit of release 0.5.0.
 #[tokio::test(start_paused = true)]
 async fn a_stored_refusal_opens() {
-    let computer = Computer::new(&Wires::new(1), 0);
-    for name in ["00000001.journal", "disk-ids", "refused"] {
-        let bytes = std::fs::read(format!("{}/tests/data/refused-1/{name}", env!("CARGO_MANIFEST_DIR")));
-        let written = computer.disk.create(name).and_then(|mut file| file.write_at(0, &bytes?));
-        written.expect("the fixture exists");
+    for fixture in ["refused-1", "refused-1-released"] {
+        let computer = Computer::new(&Wires::new(1), 0);
+        for name in ["00000001.journal", "disk-ids", "refused"] {
+            let bytes = std::fs::read(format!("{}/tests/data/{fixture}/{name}", env!("CARGO_MANIFEST_DIR")));
+            let written = computer.disk.create(name).and_then(|mut file| file.write_at(0, &bytes?));
+            written.expect("the fixture exists");
+        }
+        assert!(matches!(computer.join(0, 0).await.err(), Some(Error::OtherFolder(1))), "{fixture}");
     }
-    assert!(matches!(computer.join(0, 0).await.err(), Some(Error::OtherFolder(1))));
 }
 
 /// The operator follows the manual, but stops the old voters one by one, and forgets one of them for a while.

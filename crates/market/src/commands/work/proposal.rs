@@ -53,6 +53,7 @@ impl Proposal {
         let is_forced = |change: &&Change| change.is_addition() && forced.contains(&change.path);
         let remarks = [
             changes.is_empty().then(|| "it changed nothing".into()),
+            worktree.remark_on_resets(&commit).await?,
             remark("it changed files that the check uses", changes.iter().filter(is_mentioned)),
             remark("it changed files outside its touches", outside),
             remark("it added files that git ignores", changes.iter().filter(is_forced)),

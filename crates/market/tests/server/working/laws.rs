@@ -93,10 +93,11 @@ fn with_a_colleague(change: &str, script: &str) -> (Repository, Value) {
     (repository, attempt)
 }
 
-/// The law: whatever the colleague has changed, and however `HEAD` gets there without the files, nothing is merged.
+/// The law: whatever the colleague has changed, and however `HEAD` gets there without the files, the user is told.
 #[test]
-fn work_that_undoes_a_foreign_commit_by_a_reset_fails() {
-    const CHANGES: [&str; 4] = ["echo 1 >theirs", "rm both", "echo theirs >>both", "chmod +x both"];
+fn work_that_undoes_a_foreign_commit_by_a_reset_gets_a_note() {
+    const CHANGES: [&str; 4] =
+        ["echo 1 >theirs; echo 2 >too", "rm both", "echo theirs >>both", "chmod +x both"];
     const BEFORE: [&str; 2] = ["git add -A; git commit -m a", "echo mine >>both"];
     const RESETS: [&str; 3] = ["git reset --soft ahead", "git reset ahead", "git update-ref HEAD ahead"];
     const AFTER: [&str; 3] = [
@@ -112,8 +113,45 @@ fn work_that_undoes_a_foreign_commit_by_a_reset_fails() {
     }
     for (change, script) in cases.into_iter().step_by(sized(17, 1)) {
         let (repository, attempt) = with_a_colleague(change, &script);
-        assert!(repository.merged().is_empty(), "{change}: {script}");
-        assert_contains(&attempt["note"], "so its work would undo them");
+        assert_eq!(attempt["outcome"], "done", "{change}: {script}: {attempt}");
+        let files = repository.git(&["diff", "--name-only", "main~", "main"]).replace('\n', ", ");
+        let remark = format!("may have undone their changes to these files: {files}");
+        assert_contains(&attempt["note"], &remark);
+        assert_contains(&json!(repository.git(&["log", "-1", "althing"])), &remark);
+    }
+}
+
+/// The law: however an agent takes a commit with its files, it may then do anything to those files.
+#[test]
+fn the_way_an_agent_takes_a_commit_does_not_limit_its_edits() {
+    const WAYS: [&str; 5] = ["reset --hard", "reset --keep", "reset --merge", "merge", "rebase"];
+    const EDITS: [&str; 5] = [
+        "git mv theirs moved",
+        "rm theirs",
+        "git checkout HEAD~ both",
+        "git rm theirs; git commit -m removed",
+        "git revert -n HEAD",
+    ];
+    let cases = WAYS.iter().flat_map(|way| EDITS.map(|edit| format!("git {way} ahead; {edit}")));
+    for script in cases.step_by(sized(6, 1)) {
+        let script = format!(r#"{script}; git add -A; git write-tree >"$SHARED/tree""#);
+        let (repository, attempt) = with_a_colleague("echo 1 >theirs; echo 4 >>both", &script);
+        let tree = repository.git(&["rev-parse", "althing^{tree}"]);
+        assert_eq!(tree, repository.bench.read("tree").trim(), "{script}: {attempt}");
+    }
+}
+
+#[test]
+fn a_retry_may_reset_to_the_kept_work_and_repair_it() {
+    for (repair, has_note) in [("rm bad", true), ("seq 6 >bad", false)] {
+        let repository = Repository::start(&[]);
+        let check = ["--check", "! grep -s wrong bad"];
+        repository.attempt(&check, "echo right >good; seq 5 >bad; echo wrong >>bad");
+        let kept = repository.git(&["for-each-ref", "--format=%(refname)", "refs/althing/unmerged"]);
+        let (attempt, _) = repository.attempt(&check, &format!("git reset --hard {kept}; {repair}"));
+        assert_eq!(attempt["outcome"], "done", "{attempt}");
+        assert_eq!(repository.show("good"), "right");
+        assert_eq!(attempt["note"].to_string().contains("git reset"), has_note, "{attempt}");
     }
 }
 

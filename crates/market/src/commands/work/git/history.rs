@@ -11,7 +11,7 @@ use anyhow::{Result, bail, ensure};
 
 use super::command::Git;
 use super::private::FIRST_REFS;
-use super::{Repository, Snapshot, Worktree};
+use super::{Repository, Snapshot, Worktree, listed};
 use crate::commands::work::attempt::Failed;
 
 /// The reflog's reasons for commands that add a commit, as opposed to moving `HEAD` to an existing one.
@@ -38,7 +38,6 @@ impl Repository {
         if work == *start {
             return Ok(work);
         }
-        worktree.refuse_blind_resets(&work).await?;
         let log =
             ["log", "--format=", "--no-show-signature", "--no-abbrev", "--root", "--diff-merges=separate"];
         let history = self.git.changes(&[&log[..], &[&work, "--not", start]].concat()).await?;
@@ -104,22 +103,24 @@ impl Move {
         are_commits && self.from != self.to && (self.reason.starts_with("reset:") || self.reason.is_empty())
     }
 
-    /// A file in `commit` that lacks the changes of the commits that this reset has added to the history.
-    async fn undone_file(&self, git: &Git, commit: &str) -> Result<Option<PathBuf>> {
-        let Some(fork) = git.merge_base(&self.from, &self.to).await? else { return Ok(None) };
+    /// The files in `commit` that lack the changes of the commits that this reset has added to the history.
+    async fn undone_files(&self, git: &Git, commit: &str) -> Result<Vec<PathBuf>> {
+        let Some(fork) = git.merge_base(&self.from, &self.to).await? else { return Ok(Vec::new()) };
         let added = ["rev-list", "--cherry-pick", "--right-only", &format!("{}...{}", self.from, self.to)];
         if git.run(&added).await?.is_empty() {
-            return Ok(None);
+            return Ok(Vec::new());
         }
         let theirs = git.changed_paths(&[&fork, &self.to]).await?;
+        let changed = git.changed_paths(&[&self.from, commit]).await?;
+        let mut undone = Vec::new();
         for file in &theirs & &git.changed_paths(&[&self.to, commit]).await? {
             // The file is as it was before the reset, or closer to its version without those commits than with them.
             let distance = async |version| git.distance(version, commit, &file).await;
-            if distance(&self.from).await? == 0 || distance(&fork).await? < distance(&self.to).await? {
-                return Ok(Some(file));
+            if !changed.contains(&file) || distance(&fork).await? < distance(&self.to).await? {
+                undone.push(file);
             }
         }
-        Ok(None)
+        Ok(undone)
     }
 }
 
@@ -150,26 +151,19 @@ impl Worktree {
     }
 
     /// `git reset --soft main` takes the commits of `main` without their changes, so the next commit undoes them.
-    /// The reflog does not say which kind of reset it was, so the work must keep those changes after every kind.
-    async fn refuse_blind_resets(&self, work: &str) -> Result<()> {
-        let moves = self.reflog("HEAD");
-        let is_revert =
-            |entry: &&Move| entry.reason.starts_with("revert") || entry.reason.starts_with("commit: Revert");
-        for (index, reset) in moves.iter().enumerate().filter(|(_, entry)| entry.is_reset()) {
-            // A revert undoes changes on purpose, so the commit before it counts.
-            let judged = moves[index..].iter().find(is_revert).map_or(work, |revert| &revert.from);
-            if self.git.is_ancestor(&reset.to, work).await?
-                && let Some(file) = reset.undone_file(&self.git, judged).await?
-            {
-                bail!(Failed(format!(
-                    "it has reset HEAD to {:.12}, but {} lacks the changes up to that commit, so its work would undo them. \
-                     Take commits with `git rebase` or `git merge` instead",
-                    reset.to,
-                    file.display()
-                )));
+    /// A hard reset and a deliberate edit leave the same reflog and the same files, so this is a remark and not a refusal.
+    pub(crate) async fn remark_on_resets(&self, work: &str) -> Result<Option<String>> {
+        if work == self.record.start {
+            return Ok(None);
+        }
+        let mut undone = BTreeSet::new();
+        for reset in self.reflog("HEAD").into_iter().filter(Move::is_reset) {
+            if self.git.is_ancestor(&reset.to, work).await? {
+                undone.extend(reset.undone_files(&self.git, work).await?);
             }
         }
-        Ok(())
+        let remark = "it took commits with `git reset`, and may have undone their changes to these files";
+        Ok((!undone.is_empty()).then(|| format!("{remark}: {}", listed(undone))))
     }
 
     fn first_commits(&self) -> Result<BTreeSet<String>> {

@@ -2,13 +2,13 @@
 
 mod pool;
 
-use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use std::{env, io};
 
 use althing_host::operator::{Remote, tls};
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -42,8 +42,10 @@ pub struct Client {
     /// The index of the server to try first.
     #[arg(skip)]
     first: AtomicUsize,
-    /// Your token, if the server demands one
-    #[arg(long, env = "ALTHING_TOKEN", hide_env_values = true, value_name = "TOKEN")]
+    #[arg(long, env = token_variable(), hide_env = true, value_name = "TOKEN")]
+    #[arg(
+        help = "Your token, if the server demands one [env: ALTHING_MARKET_TOKEN], or else [env: ALTHING_TOKEN]"
+    )]
     token: Option<String>,
     /// The authority that has certified the server: its file ca.pem [default: those that the system trusts]
     #[arg(long, env = "ALTHING_CA", value_name = "FILE")]
@@ -120,7 +122,7 @@ impl Client {
         }
         ensure!(
             status != StatusCode::UNAUTHORIZED || self.token.is_some(),
-            "the server demands a token: set --token or ALTHING_TOKEN"
+            "the server demands a token: set --token or ALTHING_MARKET_TOKEN"
         );
         bail!(refusal(status, body).await)
     }
@@ -285,6 +287,12 @@ impl Server {
             Err(error) => Err(self.unavailable(&error).into()),
         }
     }
+}
+
+/// The variable that holds the token. `ALTHING_TOKEN` comes second, because `althing-lead` puts its fencing token there.
+fn token_variable() -> &'static str {
+    const PREFERRED: &str = "ALTHING_MARKET_TOKEN";
+    if env::var_os(PREFERRED).is_some_and(|token| !token.is_empty()) { PREFERRED } else { "ALTHING_TOKEN" }
 }
 
 /// What the server says is wrong.

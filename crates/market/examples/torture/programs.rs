@@ -73,7 +73,8 @@ impl Round<'_> {
             format!("{BEGIN} echo attempt $token of task $task >>starts; {SHORT_OR_LONG}; echo $token");
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["work", "--url", &urls.join(","), "--", "sh", "-c", &script]);
-        command.current_dir(folder).env("BEATS", "beats").env_remove("ALTHING_TOKEN").stdin(Stdio::piped());
+        command.current_dir(folder).env("BEATS", "beats").stdin(Stdio::piped());
+        command.env_remove("ALTHING_MARKET_TOKEN").env_remove("ALTHING_TOKEN");
         command.stderr(File::options().append(true).open(folder.join("agents.log"))?);
         Ok(command)
     }

@@ -53,7 +53,7 @@ impl Token {
             Change::Add { name, manager } => {
                 print(&tokens.add(name, *manager)?)?;
                 let (name, file) = (escaped(name), escaped(&self.tokens.to_string_lossy()));
-                eprintln!("Give this to `{name}` as ALTHING_TOKEN. The server needs --tokens {file}");
+                eprintln!("Give this to `{name}` as ALTHING_MARKET_TOKEN. The server needs --tokens {file}");
             }
             Change::List => {
                 for owner in tokens.owners()? {

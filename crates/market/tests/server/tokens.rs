@@ -1,9 +1,11 @@
-//! The file of tokens, as editors save it.
+//! The file of tokens, as editors save it, and where the commands find their token.
 
 use std::fs;
 
 use althing_market::tokens::Tokens;
 use tempfile::TempDir;
+
+use crate::common::Server;
 
 #[test]
 fn the_way_a_file_is_saved_locks_nobody_out() {
@@ -32,4 +34,31 @@ fn the_way_a_file_is_saved_locks_nobody_out() {
     assert!(fs::read_to_string(&file).expect("it exists").ends_with(" Ada Lovelace\n"), "comments are kept");
     fs::write(&file, "\nnonsense").expect("the folder exists");
     assert!(tokens.owners().is_err_and(|error| error.to_string().starts_with("line 2 of")));
+}
+
+/// The law: the flag comes first, then `ALTHING_MARKET_TOKEN` unless it is empty, then `ALTHING_TOKEN`.
+#[test]
+fn a_command_uses_the_first_token_that_is_set_and_prints_none() {
+    let folder = TempDir::new().expect("there is room");
+    let file = folder.path().join("tokens");
+    let secret = Tokens::new(file.clone()).add("ada", false).expect("it is new");
+    let server = Server::start(&["--tokens", &file.to_string_lossy()]);
+    let right = Some(secret.as_str());
+    let values = [None, Some(""), Some("7"), right];
+    let pairs = values.into_iter().flat_map(|preferred| values.map(|fallback| (preferred, fallback)));
+    for (case, (preferred, fallback)) in pairs.enumerate() {
+        let succeeds = |arguments: &[&str]| {
+            let mut command = server.command(arguments);
+            for (name, value) in [("ALTHING_MARKET_TOKEN", preferred), ("ALTHING_TOKEN", fallback)] {
+                command.env_remove(name).envs(value.map(|value| (name, value)));
+            }
+            let output = command.output().expect("it runs");
+            assert!(!format!("{output:?}").contains(&secret), "case {case} prints the secret");
+            output.status.success()
+        };
+        let expected = preferred.filter(|token| !token.is_empty()).or(fallback);
+        assert_eq!(succeeds(&["tasks"]), expected == right, "case {case}");
+        assert!(succeeds(&["tasks", "--token", &secret]), "case {case}");
+        assert!(succeeds(&["tasks", "--help"]), "case {case}");
+    }
 }

@@ -124,7 +124,7 @@ impl Cluster {
         let urls: Vec<_> = (0..ROOM).map(|id| self.url(id)).collect();
         let mut command = program();
         command.args(arguments).current_dir(self.path("")).env("ALTHING_URL", urls.join(","));
-        command.env("ALTHING_TOKEN", &self.manager).env("ALTHING_CA", "certificates/ca.pem");
+        command.env("ALTHING_MARKET_TOKEN", &self.manager).env("ALTHING_CA", "certificates/ca.pem");
         command
     }
 

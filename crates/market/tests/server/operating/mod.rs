@@ -78,9 +78,9 @@ fn servers_are_added_and_removed_and_monitoring_sees_it() {
 
     let mut as_agent = cluster.command(&["members", "remove", "0"]);
     let token = cluster.token(&["eve"]);
-    Printed::of(as_agent.env("ALTHING_TOKEN", &token)).expect(2, "`eve` may not operate the cluster");
-    Printed::of(cluster.command(&["backup", "b"]).env("ALTHING_TOKEN", &token)).expect(2, "--manager");
-    Printed::eventually(cluster.command(&["status"]).env("ALTHING_TOKEN", &token), 0, "It serves");
+    Printed::of(as_agent.env("ALTHING_MARKET_TOKEN", &token)).expect(2, "`eve` may not operate the cluster");
+    Printed::of(cluster.command(&["backup", "b"]).env("ALTHING_MARKET_TOKEN", &token)).expect(2, "--manager");
+    Printed::eventually(cluster.command(&["status"]).env("ALTHING_MARKET_TOKEN", &token), 0, "It serves");
     assert!(["/v1/members", "/v1/backup"].iter().all(|path| cluster.get(0, path).ends_with("401")));
 
     cluster.change(&["remove", "0"]);

@@ -33,7 +33,7 @@ impl Team {
         let agent = |name| {
             let script = r#"grep -o '"title":"[^"]*"' | cut -d '"' -f 4 | tr -d '\n'"#;
             let mut work = cluster.command(&["work", "--", "sh", "-c", script]);
-            work.env("ALTHING_TOKEN", cluster.token(&[name])).stdout(Stdio::null());
+            work.env("ALTHING_MARKET_TOKEN", cluster.token(&[name])).stdout(Stdio::null());
             Process(spawn_logged(&mut work))
         };
         let (posted, (stop, stopped)) = (Arc::new(Mutex::new(Posted::new())), mpsc::sync_channel(0));
@@ -118,7 +118,8 @@ fn post(template: &Command, title: &str) -> Option<u64> {
     }
     // The command's client, but in this process: a new one spends most of its time seeding its random numbers for TLS.
     let ca = folder.join(settings["ALTHING_CA"]).display().to_string();
-    let flags = ["test", "--url", settings["ALTHING_URL"], "--token", settings["ALTHING_TOKEN"], "--ca", &ca];
+    let flags =
+        ["test", "--url", settings["ALTHING_URL"], "--token", settings["ALTHING_MARKET_TOKEN"], "--ca", &ca];
     let client = Flags::parse_from(flags).client;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("it starts");
     runtime.block_on(async {

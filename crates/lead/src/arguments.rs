@@ -26,7 +26,8 @@ Try it in three terminals, with ID 0, 1 and 2. The first election waits for all 
       sh -c 'while echo \"token $ALTHING_TOKEN\"; do sleep 1; done'
 
 The program gets ALTHING_TOKEN, a fencing token that is higher for each new leader. Send it with
-each write, and let the receiver refuse tokens below the highest that it has seen.
+each write, and let the receiver refuse tokens below the highest that it has seen. It replaces
+any value of that variable, so put a secret for althing-market into ALTHING_MARKET_TOKEN.
 
   the program exits    its remaining descendants are stopped as in the next case. Then another voter
                        takes over, and althing-lead exits with the program's code

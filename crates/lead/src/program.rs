@@ -59,6 +59,13 @@ impl<'a> Program<'a> {
             let is_found = env::split_paths(&path).any(|folder| is_executable(&folder.join(name)));
             ensure!(is_found, "cannot start {name:?}: there is no such program in PATH");
         }
+        // The value may be a secret, so the warning leaves it out.
+        if env::var_os("ALTHING_TOKEN").is_some_and(|value| !value.is_empty()) {
+            tracing::warn!(
+                "ALTHING_TOKEN is set, but the program gets the fencing token in its place. \
+                 If it is a secret for althing-market, set ALTHING_MARKET_TOKEN instead"
+            );
+        }
         children::adopt_orphans()?;
         Ok(Self { words, lease: timing.lease(), stop_timeout })
     }

@@ -95,6 +95,22 @@ async fn connections_leave_some_open_files_to_the_rest_of_the_process() {
 }
 
 #[tokio::test]
+async fn a_voter_warns_if_it_replaces_a_token_and_prints_no_secret() {
+    for (value, warnings) in [(Some("swordfish"), 1), (Some(""), 0), (None, 0)] {
+        let mut group = Group::new(1, LEASE).await;
+        let mut voter = Command::new(env!("CARGO_BIN_EXE_althing-lead"));
+        voter.env_remove("ALTHING_TOKEN").envs(value.map(|value| ("ALTHING_TOKEN", value)));
+        voter.env("ALTHING_MARKET_TOKEN", "swordfish");
+        let script = r#"[ "$ALTHING_MARKET_TOKEN" = swordfish ] && [ "$ALTHING_TOKEN" -gt 0 ]"#;
+        group.start_with(voter, 0, &[], script);
+        assert_eq!(group.exit_code(0).await, Some(0));
+        let log = group.log(0);
+        assert_eq!(log.matches("set ALTHING_MARKET_TOKEN").count(), warnings, "{log}");
+        assert!(!log.contains("swordfish"));
+    }
+}
+
+#[tokio::test]
 async fn the_version_is_the_newest_release() {
     let release =
         include_str!("../../../../CHANGELOG.md").lines().find_map(|line| line.strip_prefix("## 0."));

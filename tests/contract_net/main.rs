@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`stateright`] | does any order of events assign a task twice? A plain model, to copy |
 //! | [`proptest`] | does a long random run? Generated steps that shrink, to copy |
+//! | [`example_mutants`] | do both examples catch a double award, a reused epoch, and an award that is not synced? |
 //! | [`state_counts`] | does our engine find as many states as stateright? |
 //! | [`manager`], [`contractor`] | does each side follow its state table? One test for each row |
 //! | [`ledger`] | does the manager's disk keep its laws in random histories? |
@@ -15,6 +16,7 @@ mod contractor;
 mod counts;
 mod declines;
 mod encoding;
+mod example_mutants;
 mod foreign;
 mod ledger;
 mod manager;

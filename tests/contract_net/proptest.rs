@@ -1,29 +1,35 @@
 //! The contract net under random steps, with proptest alone. Copy this file to write your own.
 //!
 //! proptest generates the steps themselves, so it can shrink a failing run to the few steps that matter.
+//! `example_mutants.rs` shows that each property can fail.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU32;
 
-use althing::contract_net::participant::{Config, Output, Participant, Timer};
+use althing::contract_net::participant::{Config, Disk, Output, Participant, Timer, Write};
 use althing::contract_net::{award::LowestCost, *};
-use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 use proptest::prelude::*;
-use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
 // `outside` takes any number, while `new` takes only those below 128, which a set of voters can hold.
 const MANAGER: NodeId = NodeId::outside(0);
 const CONTRACTORS: [NodeId; 2] = [NodeId::outside(1), NodeId::outside(2)];
 
+pub(crate) const ONE_HOLDER: &str = "the task has one holder at a time";
+pub(crate) const ONE_WINNER: &str = "no epoch is awarded to two contractors";
+pub(crate) const SYNCED_FIRST: &str = "an award is synced before it is sent";
+
 /// Either the `Manager` or a `Contractor`.
 type Node<R> = Participant<LowestCost, R>;
 /// A sender and a receiver.
 type Link = (NodeId, NodeId);
+/// Lets a test put a bug into the operations of each step.
+pub(crate) type Tamper<R> = fn(&mut Vec<Op<Node<R>>>);
 
 /// A step names a link, and acts on its oldest message. An index into all messages would shrink badly, because
 /// removing an earlier step would shift it. A step that is not possible does nothing.
 #[derive(Clone, Copy, Debug)]
-enum Step {
+pub(crate) enum Step {
     Deliver(Link),
     /// One of the node's armed timers expires: the number chooses which.
     Timeout(NodeId, usize),
@@ -33,7 +39,7 @@ enum Step {
     Crash(NodeId),
 }
 
-fn steps() -> impl Strategy<Value = Vec<Step>> {
+pub(crate) fn steps() -> impl Strategy<Value = Vec<Step>> {
     let contractor = || prop::sample::select(&CONTRACTORS);
     let node = || prop_oneof![Just(MANAGER), contractor()];
     let link = || prop_oneof![(Just(MANAGER), contractor()), (contractor(), Just(MANAGER))];
@@ -47,24 +53,36 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 0..150)
 }
 
-struct Net<R> {
+struct Net<R: Rules> {
     configs: [Config<LowestCost, R>; 3],
     nodes: [Node<R>; 3],
+    tamper: Tamper<R>,
+    host: Host,
+}
+
+/// Everything outside the machines. The properties read only this.
+#[derive(Default)]
+struct Host {
+    synced: [Disk; 3],
+    unsynced: [Vec<Write>; 3],
     timers: BTreeSet<(NodeId, Timer)>,
     network: BTreeMap<Link, VecDeque<Message>>,
     /// Every award that was ever sent. Its epoch is the fencing token under which the contractor may work.
     awards: BTreeSet<(Epoch, NodeId)>,
+    /// The awards in force. One ends when the manager's lease on it expires, or its holder gives it back.
+    holders: BTreeSet<(Epoch, NodeId)>,
+    violations: BTreeSet<&'static str>,
 }
 
 impl<R: Rules> Net<R> {
     /// A manager with two contractors and one task, for which it pays at most 10.
-    fn new(rules: R) -> Self {
+    fn new(rules: R, tamper: Tamper<R>) -> Self {
         let capacity = NonZeroU32::MIN;
         let contractor = |id| contractor::Config::new(id, MANAGER, capacity).expect("it is not the manager");
         let [first, second] = CONTRACTORS.map(|id| Config::Contractor(contractor(id).with_rules(rules)));
         let configs = [Config::Manager(manager::Config::new(MANAGER).with_rules(rules)), first, second];
         let nodes = configs.map(|config| Node::restart(config, Default::default(), &mut Outbox::new()));
-        let mut net = Self { configs, nodes, timers: [].into(), network: [].into(), awards: [].into() };
+        let mut net = Self { configs, nodes, tamper, host: Host::default() };
         let join = |node| manager::Input::Join { node, capabilities: Capabilities::NONE, capacity };
         let create = manager::Input::Create { task: TaskId::new(1), terms: Terms::new(Money::new(10)) };
         for input in [join(CONTRACTORS[0]), join(CONTRACTORS[1]), create] {
@@ -77,24 +95,34 @@ impl<R: Rules> Net<R> {
     fn take(&mut self, step: Step) -> Option<()> {
         match step {
             Step::Deliver((from, to)) => {
-                let message = self.network.get_mut(&(from, to))?.pop_front()?;
+                let message = self.host.network.get_mut(&(from, to))?.pop_front()?;
+                if let Message::Decline { epoch, .. }
+                | Message::Report { epoch, outcome: Outcome::Failed, .. } = message
+                {
+                    self.host.holders.remove(&(epoch, from));
+                }
                 self.run(to, |node, out| node.step(Event::Message { from, message }, out));
             }
             Step::Timeout(id, choice) => {
-                let (_, timer) = *self.timers.iter().filter(|(owner, _)| *owner == id).cycle().nth(choice)?;
-                self.timers.remove(&(id, timer));
+                let (_, timer) =
+                    *self.host.timers.iter().filter(|(owner, _)| *owner == id).cycle().nth(choice)?;
+                self.host.timers.remove(&(id, timer));
+                if let Timer::Manager(manager::Timer::Lease(_, expired, _)) = timer {
+                    self.host.holders.retain(|(epoch, _)| *epoch != expired);
+                }
                 self.run(id, |node, out| node.step(Event::Timer(timer), out));
             }
-            Step::Lose(link) => _ = self.network.get_mut(&link)?.pop_front()?,
+            Step::Lose(link) => _ = self.host.network.get_mut(&link)?.pop_front()?,
             Step::Duplicate(link) => {
-                let queue = self.network.get_mut(&link)?;
+                let queue = self.host.network.get_mut(&link)?;
                 queue.push_back(*queue.front()?);
             }
-            // Only the disk survives. `durable` returns the disk with every write applied.
             Step::Crash(id) => {
                 let config = self.configs[id.index()];
-                self.timers.retain(|(owner, _)| *owner != id);
-                self.run(id, |node, out| *node = Node::restart(config, node.durable(), out));
+                self.host.timers.retain(|(owner, _)| *owner != id);
+                self.host.unsynced[id.index()].clear();
+                let disk = self.host.synced[id.index()].clone();
+                self.run(id, |node, out| *node = Node::restart(config, disk, out));
             }
         }
         Some(())
@@ -104,27 +132,34 @@ impl<R: Rules> Net<R> {
     fn run(&mut self, id: NodeId, act: impl FnOnce(&mut Node<R>, &mut Outbox<Node<R>>)) {
         let mut out = Outbox::new();
         act(&mut self.nodes[id.index()], &mut out);
-        for op in out.drain() {
+        let mut ops = out.drain().collect();
+        (self.tamper)(&mut ops);
+        let mut answers = Vec::new();
+        for op in ops {
+            let unsynced = &mut self.host.unsynced[id.index()];
             match op {
+                Op::Write(write) => unsynced.push(write),
+                Op::Sync => unsynced.drain(..).for_each(|write| self.host.synced[id.index()].apply(&write)),
                 Op::Send { to, message } => {
-                    if let Message::Award { epoch, .. } = message {
-                        self.awards.insert((epoch, to));
+                    if let Message::Award { task, epoch, .. } = message {
+                        self.host.judge_award(task, epoch, to);
                     }
-                    self.network.entry((id, to)).or_default().push_back(message);
+                    self.host.network.entry((id, to)).or_default().push_back(message);
                 }
-                Op::Arm(timer) => _ = self.timers.insert((id, timer)),
-                Op::Disarm(timer) => _ = self.timers.remove(&(id, timer)),
+                Op::Arm(timer) => _ = self.host.timers.insert((id, timer)),
+                Op::Disarm(timer) => _ = self.host.timers.remove(&(id, timer)),
                 Op::Output(Output::Contractor(contractor::Output::Asked { task, round, .. })) => {
                     let cost = Money::new(id.get().into());
                     let bid = Bid { id: BidId::new(1), cost, capability_match: 0, time_estimate: 0 };
-                    self.answer(id, contractor::Input::Bid { task, round, bid });
+                    answers.push(contractor::Input::Bid { task, round, bid });
                 }
                 Op::Output(Output::Contractor(contractor::Output::Start { task, epoch })) => {
-                    self.answer(id, contractor::Input::Finished { task, epoch, result: Digest::new(1) });
+                    answers.push(contractor::Input::Finished { task, epoch, result: Digest::new(1) });
                 }
-                Op::Write(_) | Op::Sync | Op::Output(_) => {}
+                Op::Output(_) => {}
             }
         }
+        answers.into_iter().for_each(|input| self.answer(id, input));
     }
 
     /// A contractor's application bids, or finishes its work, at once.
@@ -133,35 +168,30 @@ impl<R: Rules> Net<R> {
     }
 }
 
-/// Takes the steps, and fails if an epoch was awarded to two contractors.
-fn check<R: Rules>(rules: R, steps: &[Step]) -> Result<(), TestCaseError> {
-    let mut net = Net::new(rules);
+impl Host {
+    fn judge_award(&mut self, task: TaskId, epoch: Epoch, winner: NodeId) {
+        self.holders.insert((epoch, winner));
+        self.violations.extend((self.holders.len() > 1).then_some(ONE_HOLDER));
+        self.awards.insert((epoch, winner));
+        let winners = self.awards.iter().filter(|(awarded, _)| *awarded == epoch).count();
+        self.violations.extend((winners > 1).then_some(ONE_WINNER));
+        // A real manager can crash right after it sends, so a later sync is too late.
+        let stored = self.synced[MANAGER.index()].ledger.task(task).and_then(|task| task.tenure());
+        let is_unsynced = stored != Some(Tenure { epoch, agent: winner.into() });
+        self.violations.extend(is_unsynced.then_some(SYNCED_FIRST));
+    }
+}
+
+/// Takes the steps, and returns the properties that they break.
+pub(crate) fn violations<R: Rules>(rules: R, tamper: Tamper<R>, steps: &[Step]) -> BTreeSet<&'static str> {
+    let mut net = Net::new(rules, tamper);
     steps.iter().for_each(|step| _ = net.take(*step));
-    let epochs: BTreeSet<Epoch> = net.awards.iter().map(|(epoch, _)| *epoch).collect();
-    prop_assert_eq!(epochs.len(), net.awards.len(), "two awards share an epoch: {:?}", net.awards);
-    Ok(())
+    net.host.violations
 }
 
 proptest! {
     #[test]
-    fn no_task_is_assigned_twice_under_one_epoch(steps in steps()) {
-        check(Published, &steps)?;
+    fn no_task_is_assigned_twice(steps in steps()) {
+        prop_assert_eq!(violations(Published, |_| {}, &steps), BTreeSet::new());
     }
-}
-
-#[test]
-fn a_manager_that_reuses_an_epoch_shrinks_to_a_short_run() {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-    struct ReusesEpoch;
-    impl Rules for ReusesEpoch {
-        fn award_epoch(&self, _latest: Epoch) -> Option<Epoch> {
-            Some(Epoch::new(1))
-        }
-    }
-    let rng_seed = RngSeed::Fixed(1);
-    let config = ProptestConfig { rng_seed, cases: 10_000, failure_persistence: None, ..Default::default() };
-    let result = TestRunner::new(config).run(&steps(), |steps| check(ReusesEpoch, &steps));
-    let Err(TestError::Fail(_, shrunk)) = result else { panic!("the bug was not found: {result:?}") };
-    // The run had up to 150 steps. proptest removes one step at a time, so another seed may leave more of them.
-    assert!(shrunk.len() <= 15, "{shrunk:#?}");
 }

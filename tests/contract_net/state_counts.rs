@@ -41,6 +41,7 @@ fn the_kit_finds_as_many_states_as_stateright() {
         .sometimes("an award", |view| !view.history().0.is_empty());
     let report = cluster.into_space().verify_in_full(&Limits::default());
     assert!(report.is_ok(), "{report}");
-    let checker = NetModel { may_crash: false, rules: Published }.checker().spawn_bfs().join();
+    let checker =
+        NetModel { may_crash: false, rules: Published, tamper: |_| {} }.checker().spawn_bfs().join();
     assert_eq!(report.progress.unique_states, checker.unique_state_count());
 }

@@ -2,12 +2,11 @@
 //!
 //! `cargo test --test contract_net explorer -- --ignored --nocapture` opens it in stateright's Explorer.
 
-use std::collections::BTreeSet;
-use std::num::NonZeroU32;
+use std::{collections::BTreeSet, num::NonZeroU32, sync::Arc};
 
-use althing::contract_net::participant::{Config, Input, Participant, Timer};
+use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer, Write};
 use althing::contract_net::{award::LowestCost, *};
-use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 use stateright::{Checker, Model, Property};
 
 // `outside` takes any number, while `new` takes only those below 128, which a set of voters can hold.
@@ -20,19 +19,33 @@ const CAPACITY: NonZeroU32 = NonZeroU32::MIN;
 pub(crate) type Node<R> = Participant<LowestCost, R>;
 
 /// One task and two contractors. Each run has up to one fault: a lost message, or a crash of the manager.
-pub(crate) struct NetModel<R> {
+pub(crate) struct NetModel<R: Rules> {
     pub(crate) may_crash: bool,
     pub(crate) rules: R,
+    /// Lets the tests in `example_mutants.rs` put a bug into the operations of each step.
+    pub(crate) tamper: fn(&mut Vec<Op<Node<R>>>),
 }
 
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub(crate) struct State<R> {
-    nodes: [Node<R>; 3],
+    nodes: [Arc<Node<R>>; 3],
+    host: Host,
+}
+
+/// Everything outside the machines. The properties read only this.
+#[derive(Clone, PartialEq, Hash, Debug, Default)]
+struct Host {
+    /// The manager's disk. Contractors do not crash here, so they need none.
+    synced: Arc<Disk>,
+    unsynced: Vec<Write>,
     /// The messages in flight, as sender, receiver and message. They can arrive in any order.
     network: BTreeSet<(NodeId, NodeId, Message)>,
     timers: BTreeSet<(NodeId, Timer)>,
     /// Every award that was ever sent. Its epoch is the fencing token under which the contractor may work.
     awards: BTreeSet<(Epoch, NodeId)>,
+    /// The awards in force. One ends when the manager's lease on it expires, or its holder gives it back.
+    holders: BTreeSet<(Epoch, NodeId)>,
+    sent_unsynced_award: bool,
     had_fault: bool,
 }
 
@@ -51,77 +64,95 @@ impl<R: Rules> Model for NetModel<R> {
 
     fn init_states(&self) -> Vec<State<R>> {
         let start = |config| Node::restart(config, Default::default(), &mut Outbox::new());
-        let nodes = configs(self.rules).map(start);
-        let (network, timers, awards) = Default::default();
-        let mut state = State { nodes, network, timers, awards, had_fault: false };
+        let mut state = State { nodes: configs(self.rules).map(start).map(Arc::new), host: Host::default() };
         for input in setup() {
-            state.run(MANAGER, |node, out| node.step(Event::Input(input), out));
+            self.run(&mut state, MANAGER, |node, out| node.step(Event::Input(input), out));
         }
         vec![state]
     }
 
-    fn actions(&self, state: &State<R>, actions: &mut Vec<Action>) {
-        actions.extend(state.network.iter().copied().map(Action::Deliver));
-        actions.extend(state.network.iter().copied().filter(|_| !state.had_fault).map(Action::Lose));
-        actions.extend(state.timers.iter().copied().filter(may_expire).map(Action::Timeout));
-        actions.extend(state.nodes.iter().filter_map(|node| Some(Action::Bid(node.id(), bid(node)?))));
-        actions.extend((self.may_crash && !state.had_fault).then_some(Action::CrashManager));
+    fn actions(&self, State { nodes, host }: &State<R>, actions: &mut Vec<Action>) {
+        actions.extend(host.network.iter().copied().map(Action::Deliver));
+        actions.extend(host.network.iter().copied().filter(|_| !host.had_fault).map(Action::Lose));
+        actions.extend(host.timers.iter().copied().filter(may_expire).map(Action::Timeout));
+        actions.extend(nodes.iter().filter_map(|node| Some(Action::Bid(node.id(), bid(node)?))));
+        actions.extend((self.may_crash && !host.had_fault).then_some(Action::CrashManager));
     }
 
     fn next_state(&self, state: &State<R>, action: Action) -> Option<State<R>> {
         let mut next = state.clone();
         match action {
             Action::Deliver(envelope @ (from, to, message)) => {
-                next.network.remove(&envelope);
-                next.run(to, |node, out| node.step(Event::Message { from, message }, out));
+                next.host.network.remove(&envelope);
+                if let Message::Decline { epoch, .. } = message {
+                    next.host.holders.remove(&(epoch, from));
+                }
+                self.run(&mut next, to, |node, out| node.step(Event::Message { from, message }, out));
             }
-            Action::Lose(envelope) => next.had_fault = next.network.remove(&envelope),
+            Action::Lose(envelope) => next.host.had_fault = next.host.network.remove(&envelope),
             Action::Timeout((id, timer)) => {
-                next.timers.remove(&(id, timer));
-                next.run(id, |node, out| node.step(Event::Timer(timer), out));
+                next.host.timers.remove(&(id, timer));
+                if let Timer::Manager(manager::Timer::Lease(_, expired, _)) = timer {
+                    next.host.holders.retain(|(epoch, _)| *epoch != expired);
+                }
+                self.run(&mut next, id, |node, out| node.step(Event::Timer(timer), out));
             }
-            Action::Bid(id, input) => next.run(id, |node, out| node.step(Event::Input(input), out)),
-            // Only the disk survives. `durable` returns the disk with every write applied.
+            Action::Bid(id, bid) => self.run(&mut next, id, |node, out| node.step(Event::Input(bid), out)),
             Action::CrashManager => {
                 let [config, ..] = configs(self.rules);
-                next.timers.retain(|(owner, _)| *owner != MANAGER);
-                next.run(MANAGER, |node, out| *node = Node::restart(config, node.durable(), out));
-                next.had_fault = true;
+                next.host.timers.retain(|(owner, _)| *owner != MANAGER);
+                next.host.unsynced.clear();
+                let disk = Disk::clone(&state.host.synced);
+                self.run(&mut next, MANAGER, |node, out| *node = Node::restart(config, disk, out));
+                next.host.had_fault = true;
             }
         }
         Some(next)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
+        let always = Property::<Self>::always;
         vec![
-            Property::always("no epoch is awarded to two contractors", |_, state: &State<R>| {
-                let epochs: BTreeSet<Epoch> = state.awards.iter().map(|(epoch, _)| *epoch).collect();
-                epochs.len() == state.awards.len()
+            always("the task has one holder at a time", |_, state| state.host.holders.len() <= 1),
+            always("an award is synced before it is sent", |_, state| !state.host.sent_unsynced_award),
+            always("no epoch is awarded to two contractors", |_, State { host, .. }| {
+                host.awards.iter().is_sorted_by(|(earlier, _), (later, _)| earlier < later)
             }),
             // Without this, a manager that never awards a task again would pass.
-            Property::sometimes("both contractors get the task in turn", |_, state: &State<R>| {
-                CONTRACTORS.iter().all(|id| state.awards.iter().any(|(_, winner)| winner == id))
+            Property::sometimes("both contractors get the task in turn", |_, State { host, .. }| {
+                CONTRACTORS.iter().all(|id| host.awards.iter().any(|(_, winner)| winner == id))
             }),
         ]
     }
 }
 
-impl<R: Rules> State<R> {
+impl<R: Rules> NetModel<R> {
     /// Lets a node act, and then does what the node asks of its host.
-    fn run(&mut self, id: NodeId, act: impl FnOnce(&mut Node<R>, &mut Outbox<Node<R>>)) {
+    fn run(&self, state: &mut State<R>, id: NodeId, act: impl FnOnce(&mut Node<R>, &mut Outbox<Node<R>>)) {
         let mut out = Outbox::new();
-        act(&mut self.nodes[id.index()], &mut out);
-        for op in out.drain() {
+        act(Arc::make_mut(&mut state.nodes[id.index()]), &mut out);
+        let host = &mut state.host;
+        let disk = &mut host.synced;
+        let mut ops = out.drain().collect();
+        (self.tamper)(&mut ops);
+        for op in ops {
             match op {
+                Op::Write(_) | Op::Sync if id != MANAGER => {}
+                Op::Write(write) => host.unsynced.push(write),
+                Op::Sync => host.unsynced.drain(..).for_each(|write| Arc::make_mut(disk).apply(&write)),
                 Op::Send { to, message } => {
                     if let Message::Award { epoch, .. } = message {
-                        self.awards.insert((epoch, to));
+                        host.awards.insert((epoch, to));
+                        host.holders.insert((epoch, to));
+                        // A real manager can crash right after it sends, so a later sync is too late.
+                        let stored = disk.ledger.task(TASK).and_then(|task| task.tenure());
+                        host.sent_unsynced_award |= stored != Some(Tenure { epoch, agent: to.into() });
                     }
-                    self.network.insert((id, to, message));
+                    host.network.insert((id, to, message));
                 }
-                Op::Arm(timer) => _ = self.timers.insert((id, timer)),
-                Op::Disarm(timer) => _ = self.timers.remove(&(id, timer)),
-                Op::Write(_) | Op::Sync | Op::Output(_) => {}
+                Op::Arm(timer) => _ = host.timers.insert((id, timer)),
+                Op::Disarm(timer) => _ = host.timers.remove(&(id, timer)),
+                Op::Output(_) => {}
             }
         }
     }
@@ -154,27 +185,16 @@ pub(crate) fn may_expire((_, timer): &(NodeId, Timer)) -> bool {
     matches!(timer, Timer::Manager(manager::Timer::Bids(_) | manager::Timer::Lease(..)))
 }
 
-#[test]
-fn no_task_is_assigned_twice_under_one_epoch() {
-    NetModel { may_crash: true, rules: Published }.checker().spawn_bfs().join().assert_properties();
-}
+const MODEL: NetModel<Published> = NetModel { may_crash: true, rules: Published, tamper: |_| {} };
 
 #[test]
-fn stateright_catches_a_manager_that_reuses_an_epoch() {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-    struct ReusesEpoch;
-    impl Rules for ReusesEpoch {
-        fn award_epoch(&self, _latest: Epoch) -> Option<Epoch> {
-            Some(Epoch::new(1))
-        }
-    }
-    let checker = NetModel { may_crash: true, rules: ReusesEpoch }.checker().spawn_bfs().join();
-    checker.assert_any_discovery("no epoch is awarded to two contractors");
+fn no_task_is_assigned_twice() {
+    MODEL.checker().spawn_bfs().join().assert_properties();
 }
 
 #[test]
 #[ignore = "serves a web page until you press Ctrl-C"]
 fn explorer() {
     println!("Open http://127.0.0.1:3000");
-    NetModel { may_crash: true, rules: Published }.checker().serve("127.0.0.1:3000");
+    MODEL.checker().serve("127.0.0.1:3000");
 }

@@ -10,9 +10,13 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestError, TestRunner};
 
 const SERVERS: u8 = 3;
+const ONE_LEADER: &str = "at most one leader per term";
+const SYNCED_FIRST: &str = "a vote is synced before it is sent";
 
 /// A sender and a receiver.
 type Link = (NodeId, NodeId);
+/// Lets a test put a bug into the operations of each step.
+type Tamper<R> = fn(&mut Vec<Op<Election<(), R>>>);
 
 /// A step names a link, and acts on its oldest message. An index into all messages would shrink badly, because
 /// removing an earlier step would shift it. A step that is not possible does nothing.
@@ -40,15 +44,20 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 0..150)
 }
 
-struct Cluster<R> {
+struct Cluster<R: Rules> {
     configs: Vec<Config<(), R>>,
     servers: Vec<Election<(), R>>,
     timers: BTreeSet<(NodeId, Timer)>,
     network: BTreeMap<Link, VecDeque<Message<()>>>,
+    synced: [Ballot; SERVERS as usize],
+    /// Each write replaces the ballot, so only a server's latest one matters.
+    unsynced: BTreeMap<NodeId, Ballot>,
+    tamper: Tamper<R>,
+    violations: BTreeSet<&'static str>,
 }
 
 impl<R: Rules> Cluster<R> {
-    fn new(rules: R, is_extended: bool) -> Self {
+    fn new(rules: R, is_extended: bool, tamper: Tamper<R>) -> Self {
         let voters = NodeSet::first(SERVERS);
         let config = |id| {
             let config = Config::new(id, voters).expect("each server is a voter").with_rules(rules);
@@ -58,7 +67,16 @@ impl<R: Rules> Cluster<R> {
         let start = |config: &_| Election::restart(*config, Ballot::default(), &mut Outbox::new());
         // A new server asks its host only to arm its election timer.
         let timers = voters.iter().map(|id| (id, Timer::Election)).collect();
-        Self { servers: configs.iter().map(start).collect(), configs, timers, network: BTreeMap::new() }
+        Self {
+            servers: configs.iter().map(start).collect(),
+            configs,
+            timers,
+            network: BTreeMap::new(),
+            synced: Default::default(),
+            unsynced: BTreeMap::new(),
+            tamper,
+            violations: BTreeSet::new(),
+        }
     }
 
     /// Returns `None` if the step is not possible.
@@ -80,10 +98,10 @@ impl<R: Rules> Cluster<R> {
                 let queue = self.network.get_mut(&link)?;
                 queue.push_back(*queue.front()?);
             }
-            // Only the disk survives. `durable` returns the disk with every write applied.
             Step::Crash(id) => {
-                let server = &mut self.servers[id.index()];
-                *server = Election::restart(self.configs[id.index()], server.durable(), &mut out);
+                self.unsynced.remove(&id);
+                let disk = self.synced[id.index()];
+                self.servers[id.index()] = Election::restart(self.configs[id.index()], disk, &mut out);
                 self.timers.retain(|(owner, _)| *owner != id);
                 self.perform(id, out);
             }
@@ -93,35 +111,51 @@ impl<R: Rules> Cluster<R> {
 
     /// Does what a server has asked its host to do.
     fn perform(&mut self, id: NodeId, mut out: Outbox<Election<(), R>>) {
-        for op in out.drain() {
+        let disk = &mut self.synced[id.index()];
+        let mut ops = out.drain().collect();
+        (self.tamper)(&mut ops);
+        for op in ops {
             match op {
-                Op::Send { to, message } => self.network.entry((id, to)).or_default().push_back(message),
+                Op::Write(ballot) => _ = self.unsynced.insert(id, ballot),
+                Op::Sync => *disk = self.unsynced.remove(&id).unwrap_or(*disk),
+                Op::Send { to, message } => {
+                    // A real server can crash right after it sends, so a later sync is too late.
+                    let is_unsynced = match message {
+                        Message::RequestVote { term, .. } => *disk != Ballot { term, vote: Some(id) },
+                        Message::VoteReply { term, granted } => {
+                            granted && *disk != Ballot { term, vote: Some(to) }
+                        }
+                        _ => false,
+                    };
+                    self.violations.extend(is_unsynced.then_some(SYNCED_FIRST));
+                    self.network.entry((id, to)).or_default().push_back(message);
+                }
                 Op::Arm(timer) => _ = self.timers.insert((id, timer)),
                 Op::Disarm(timer) => _ = self.timers.remove(&(id, timer)),
-                Op::Write(_) | Op::Sync | Op::Output(_) => {}
+                Op::Output(_) => {}
             }
         }
     }
 }
 
-/// Takes the steps, and fails as soon as a term has had two leaders.
-fn check<R: Rules>(mut cluster: Cluster<R>, steps: &[Step]) -> Result<(), TestCaseError> {
+/// Takes the steps, and returns the properties that they break.
+fn violations<R: Rules>(mut cluster: Cluster<R>, steps: &[Step]) -> BTreeSet<&'static str> {
     let mut leaders = BTreeMap::<Term, NodeId>::new();
     for step in steps {
         cluster.take(*step);
         for leader in cluster.servers.iter().filter(|server| server.is_leader()) {
             let first = *leaders.entry(leader.term()).or_insert(leader.id());
-            prop_assert_eq!(first, leader.id(), "{:?} has two leaders", leader.term());
+            cluster.violations.extend((first != leader.id()).then_some(ONE_LEADER));
         }
     }
-    Ok(())
+    cluster.violations
 }
 
 proptest! {
     /// `is_extended` turns on pre-vote and check-quorum, from Ongaro's thesis.
     #[test]
     fn no_term_has_two_leaders(is_extended: bool, steps in steps()) {
-        check(Cluster::new(Published, is_extended), &steps)?;
+        prop_assert_eq!(violations(Cluster::new(Published, is_extended, |_| {}), &steps), BTreeSet::new());
     }
 }
 
@@ -134,11 +168,26 @@ fn a_server_that_votes_twice_shrinks_to_a_short_run() {
             true
         }
     }
-    let rng_seed = RngSeed::Fixed(1);
-    let config = ProptestConfig { rng_seed, cases: 10_000, failure_persistence: None, ..Default::default() };
-    let result =
-        TestRunner::new(config).run(&steps(), |steps| check(Cluster::new(VotesTwice, false), &steps));
-    let Err(TestError::Fail(_, shrunk)) = result else { panic!("the bug was not found: {result:?}") };
+    counterexample(ONE_LEADER, VotesTwice, true, |_| {});
+    let shrunk = counterexample(ONE_LEADER, VotesTwice, false, |_| {});
     // The run had up to 150 steps. proptest removes one step at a time, so another seed may leave more of them.
     assert!(shrunk.len() <= 10, "{shrunk:#?}");
+}
+
+#[test]
+fn a_late_or_missing_sync_is_caught() {
+    counterexample(SYNCED_FIRST, Published, true, |ops| ops.sort_by_key(|op| *op == Op::Sync));
+    counterexample(ONE_LEADER, Published, false, |ops| ops.retain(|op| *op != Op::Sync));
+}
+
+/// A shrunk run that breaks the property. Panics if proptest finds none.
+fn counterexample<R: Rules>(property: &str, rules: R, is_extended: bool, tamper: Tamper<R>) -> Vec<Step> {
+    let rng_seed = RngSeed::Fixed(1);
+    let config = ProptestConfig { rng_seed, failure_persistence: None, ..Default::default() };
+    let result = TestRunner::new(config).run(&steps(), |steps| {
+        prop_assert!(!violations(Cluster::new(rules, is_extended, tamper), &steps).contains(property));
+        Ok(())
+    });
+    let Err(TestError::Fail(_, shrunk)) = result else { panic!("the bug was not found: {result:?}") };
+    shrunk
 }

@@ -10,7 +10,7 @@ use althing::{Event, NodeId, NodeSet};
 use althing_check::{Cluster, Faults, Limits, Network};
 use stateright::{Checker, Model};
 
-use crate::stateright::ElectionModel;
+use crate::stateright::{ElectionModel, three_servers};
 
 /// What the plain model remembers of the past.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -27,7 +27,7 @@ fn the_kit_finds_as_many_states_as_stateright() {
     for (servers, last_term, losses) in [(3, 1, 1), (2, 2, 2)] {
         let servers = NodeSet::first(servers);
         let last_term = Term::new(last_term);
-        let model = ElectionModel { servers, last_term, losses, crashes: 0, rules: Published };
+        let model = ElectionModel { servers, last_term, losses, crashes: 0, ..three_servers(Published) };
         let cluster = Cluster::<Election, Leaders>::new(servers.iter().map(|id| model.config(id)))
             .network(Network::InFlight)
             .faults(Faults { losses, ..Faults::default() })

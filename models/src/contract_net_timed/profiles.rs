@@ -72,4 +72,8 @@ const FULL: Profiles = &[
     ("crash-renewals", Bounds { contractor_lease: 1, drift: 0, crashes: 1, ..Bounds::DEFAULT }),
     ("two-crashes", Bounds { contractor_lease: 1, drift: 0, claims: 1, crashes: 2, ..Bounds::DEFAULT }),
     ("declines-drift", Bounds { contractor_lease: 1, claims: 1, expiry: true, ..Bounds::DEFAULT }),
+    (
+        "all-at-once",
+        Bounds { claims: 2, contractor_lease: 1, slack: 1, drift_of: 3, crashes: 1, ..Bounds::DEFAULT },
+    ),
 ];

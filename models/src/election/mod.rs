@@ -14,7 +14,7 @@
 //! - **The log.** A credential stands in for it: a number that says how up-to-date a server is.
 //! - **Membership changes.** All servers vote. The model `raft-membership` covers changes.
 //!
-//! The profiles have up to five servers. The invariants are in [`althing::raft::election::invariants`].
+//! The profiles have up to five servers. Most invariants are in [`althing::raft::election::invariants`].
 //!
 //! # Liveness
 //!
@@ -34,6 +34,7 @@ pub use profiles::model;
 
 use althing::machine::Event;
 use althing::node::{NodeId, NodeSet};
+use althing::observe::{Cause, Step};
 use althing::raft::election::invariants::{self, Elections};
 use althing::raft::election::{Config, Credential, Election, Input, Message, Published, Role, Rules, Timer};
 
@@ -147,7 +148,23 @@ fn invariants<R: Rules>(cluster: Cluster<Server<R>, Elections>) -> Cluster<Serve
         .always("PreVoteEarned", |view| invariants::pre_vote_earned(view.history()))
         .always("LeaderStickiness", |view| invariants::leader_stickiness(view.history()))
         .always("CheckQuorum", |view| invariants::check_quorum(view.history()))
+        .each_step("ElectionRestriction", election_restriction)
         .recoverable("Recoverability", recovery())
+}
+
+/// Paper 5.4.1. `LeaderCompleteness` knows only the credentials at the start, so this follows them as they grow.
+fn election_restriction<R: Rules>(step: &Step<'_, Server<R>>) -> bool {
+    match &step.cause {
+        Cause::Event(Event::Input(Input::Advance(credential))) => step.after.credential() >= *credential,
+        Cause::Event(Event::Message {
+            message: Message::PreVote { credential, .. } | Message::RequestVote { credential, .. },
+            ..
+        }) => {
+            *credential >= step.before.credential()
+                || !step.sends().any(|(_, _, reply)| transitions::is_grant(reply))
+        }
+        Cause::Event(_) | Cause::Restart => true,
+    }
 }
 
 /// Adds the witnesses that these bounds allow: situations that must occur, or the invariants would be

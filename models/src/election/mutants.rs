@@ -266,6 +266,15 @@ pub static MUTANTS: [Mutant; 34] = [
     ),
 ];
 
+/// Further mutants. The length of [`MUTANTS`] is part of its public type, so it cannot grow.
+pub(super) static MORE_MUTANTS: &[Mutant] = &[Mutant::of_host(
+    "advance-ignored",
+    "a voter ignores that its log has grown (5.4.1)",
+    || Tamper { ignores: |_, event| matches!(event, Event::Input(_)), ..Tamper::default() },
+    "ElectionRestriction",
+    Bounds { nodes: 2, terms: 1, credentials: 2, ..MUTANT },
+)];
+
 type Ops = Vec<Op<Server<Broken>>>;
 
 /// Every candidate claims that its leader asked it to stand.

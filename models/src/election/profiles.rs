@@ -8,29 +8,29 @@ use althing::raft::election::Published;
 use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Cluster, Model, Tamper};
 
-use super::mutants::MUTANTS;
+use super::mutants::{MORE_MUTANTS, MUTANTS};
 use super::{Bounds, cluster, liveness, sentences, walks};
+use crate::extended::add_mutants;
 
 /// The model `raft-election`.
 #[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
-    Model::new("raft-election", "Raft's leader election, with pre-vote and check-quorum", |bounds| {
-        cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
-    })
-    .profiles(QUICK, FULL)
-    .live(LIVENESS)
-    .mutants(
-        |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
-        &MUTANTS,
-        &liveness::MUTANTS,
-    )
-    .sized(states, smaller)
-    .walks(walks::draw)
-    .guarantees("ElectionSafety", "at most one leader per term", &["nodes", "terms", "crashes"])
-    .endless(|bounds: Bounds| Bounds { terms: ENDLESS_TERMS, ..bounds })
-    .explains(crate::sentences::OF_CHECKER)
-    .explains(sentences::SHARED)
-    .explains(sentences::OWN)
+    let mutated = |bounds: &Bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space);
+    let model =
+        Model::new("raft-election", "Raft's leader election, with pre-vote and check-quorum", |bounds| {
+            cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
+        })
+        .profiles(QUICK, FULL)
+        .live(LIVENESS)
+        .mutants(mutated, &MUTANTS, &liveness::MUTANTS)
+        .sized(states, smaller)
+        .walks(walks::draw)
+        .guarantees("ElectionSafety", "at most one leader per term", &["nodes", "terms", "crashes"])
+        .endless(|bounds: Bounds| Bounds { terms: ENDLESS_TERMS, ..bounds })
+        .explains(crate::sentences::OF_CHECKER)
+        .explains(sentences::SHARED)
+        .explains(sentences::OWN);
+    add_mutants(model, |model| model.mutants(mutated, MORE_MUTANTS, &[]))
 }
 
 /// Estimates the number of states, so that bounds that would not fit are refused before they start.
@@ -172,6 +172,18 @@ const FULL: Profiles = &[
         Bounds { nodes: 5, terms: 2, check_quorum: true, symmetry: true, ..Bounds::DEFAULT },
     ),
     ("five-servers-three-terms", Bounds { nodes: 5, terms: 3, symmetry: true, ..Bounds::DEFAULT }),
+    (
+        "all-at-once",
+        Bounds {
+            nodes: 3,
+            terms: 3,
+            crashes: 2,
+            pre_vote: true,
+            check_quorum: true,
+            symmetry: true,
+            ..Bounds::DEFAULT
+        },
+    ),
 ];
 
 /// Explored by `althing liveness`: each combination of the options, an outdated server, and other numbers of

@@ -49,6 +49,11 @@ pub(super) const OWN: &[(&str, &str)] = &[
         "At most half of the servers started with a log that is more up to date than the leader's.",
     ),
     (
+        "ElectionRestriction",
+        "A server records each growth of its log, and grants no vote or pre-vote to a candidate whose log is \
+         less up to date.",
+    ),
+    (
         "Monotonic",
         "A server's term never decreases, in memory, on disk or across a restart, and its log never \
          becomes less up to date while it runs.",

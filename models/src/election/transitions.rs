@@ -127,7 +127,7 @@ fn of_request<C: Credential, R: Rules>(
     }
 }
 
-fn is_grant<C>(message: &Message<C>) -> bool {
+pub(super) fn is_grant<C>(message: &Message<C>) -> bool {
     match message {
         Message::PreVoteReply { granted, .. } | Message::VoteReply { granted, .. } => *granted,
         Message::PreVote { .. } | Message::RequestVote { .. } => false,

@@ -27,12 +27,12 @@ const ABOUT: &str = "\
 Checks coordination protocols, such as Raft and the contract net, by exploring every state that the
 shipped code can reach. Also runs task markets, plans teams and fits measurements of scalability.
 
-Without a command, `althing` prints one screen in some seconds: it checks every model within small bounds,
-lets stateright confirm the election and the contract net, and shows what coordination costs.";
+Without a command, `althing` prints one screen in some seconds: it checks the main guarantees within small
+bounds, lets stateright confirm the election and the contract net, and shows what coordination costs.";
 
 const HELP: &str = "\
 Examples:
-  althing                                                check every model, and show the results on one screen
+  althing                                                check the main guarantees, on one screen
   althing check                                          all quick profiles, with a line for each
   althing check raft-election --bounds nodes=3,terms=3   check one model within your own bounds
   althing check --list                                   list models, bounds, profiles and mutants

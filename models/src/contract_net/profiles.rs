@@ -24,7 +24,7 @@ pub fn model() -> Model {
     .endless(liveness::endless)
     .profiles(QUICK, FULL)
     .walks(walks::draw)
-    .guarantees("SingleAward", "each award goes to one agent only", &["contractors", "tasks", "rounds"])
+    .guarantees("ReleaseBeforeAward", "a task has one holder at a time", &["contractors", "tasks", "rounds"])
     .mutants(
         |bounds, broken, tamper| cluster(bounds, broken, tamper).map(Cluster::into_space),
         &MUTANTS,
@@ -340,6 +340,17 @@ const FULL: Profiles = &[
             duplicates: 1,
             lapses: false,
             lost_leases: false,
+            ..Bounds::DEFAULT
+        },
+    ),
+    (
+        "all-at-once",
+        Bounds {
+            contractors: 3,
+            rounds: 2,
+            lapses: false,
+            manager_crashes: 1,
+            contractor_crashes: 1,
             ..Bounds::DEFAULT
         },
     ),

@@ -19,8 +19,8 @@ pub fn model() -> Model {
     .walks(walks::draw)
     .guarantees(
         "ExclusiveExecution",
-        "one agent per task during a failover",
-        &["replicas", "contractors", "terms"],
+        "one agent per task across a restart",
+        &["contractors", "rounds", "crashes"],
     )
     .mutants(
         |bounds, broken, tamper| extended_cluster(bounds, broken, tamper).map(Cluster::into_space),

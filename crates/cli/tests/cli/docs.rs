@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::{fs, io};
 
+use althing::raft::election::Config;
+use althing::{NodeId, NodeSet};
 use althing_test_support::is_large;
 
 use crate::command::{folder, printed, program, text};
@@ -255,7 +257,10 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
     };
     let shown = screen_in("docs/checking/commands.md");
     assert!(shown.lines().count() <= 40 && shown.lines().all(|line| line.chars().count() <= 110));
-    assert!(althing_models::all().iter().all(|model| names(&shown, model.name)), "a model is missing");
+    let searches: Vec<_> = shown.lines().filter(|line| line.contains(": holds")).collect();
+    assert!(!searches.is_empty());
+    assert_eq!(searches.len(), shown.matches(" steps break it if ").count(), "each search needs a mutant");
+    searches.into_iter().for_each(assert_settings_of_users);
     assert!(shown.starts_with(screen_in("README.md").trim_end_matches("...\n")));
     for line in shown.lines().filter_map(|line| line.strip_prefix("  althing ")) {
         let arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();
@@ -271,6 +276,28 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
     }
 }
 
+/// Some models turn off by default what users get by default. A line of the first screen must turn it on.
+fn assert_settings_of_users(line: &str) {
+    let (_, search) = line.split_once(" (").expect("a model");
+    let (model, bounds) = search.split_once("): holds for ").expect("bounds");
+    let bound = |key: &str| -> u8 {
+        let value =
+            bounds.split(',').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('=')?.parse().ok());
+        value.unwrap_or_else(|| panic!("no {key} in: {line}"))
+    };
+    match model {
+        "raft-election" => {
+            let config = Config::new(NodeId::default(), NodeSet::first(3)).expect("a voter");
+            assert_eq!(bound("pre_vote") == 1, config.pre_vote(), "{line}");
+            assert_eq!(bound("check_quorum") == 1, config.check_quorum(), "{line}");
+        }
+        "leadership" => assert_eq!(bound("fast"), bound("nodes"), "{line}"),
+        "jobs" => assert_eq!(bound("sessions"), bound("contractors"), "{line}"),
+        "contract-net" | "contract-net-timed" | "task-plan" | "paxos" | "register" => {}
+        _ => panic!("say here which settings the users of {model} get"),
+    }
+}
+
 /// The picture's description lists the steps that it draws.
 #[test]
 fn the_picture_of_two_leaders_has_the_steps_of_the_story() {
@@ -283,11 +310,6 @@ fn the_picture_of_two_leaders_has_the_steps_of_the_story() {
     let drawn = steps(read("docs/images/two-leaders.svg"));
     assert_eq!(drawn.len(), 7);
     assert_eq!(drawn, steps(printed(&story)));
-}
-
-/// Whether a text contains this name as a complete word.
-fn names(line: &str, name: &str) -> bool {
-    line.split(|c: char| !c.is_alphanumeric() && c != '-').any(|word| word == name)
 }
 
 #[test]

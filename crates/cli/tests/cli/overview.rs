@@ -33,19 +33,24 @@ fn run_with(fault: &'static str) -> ExitCode {
         move || if fault == "disagreement" { 1 + calls.fetch_add(1, Ordering::Relaxed) % 2 } else { 1 };
     let invariant = if fault == "guarantee" { "Misspelt" } else { "OneLeader" };
     let models = [
-        Model::of("first", move || election(fault == "highlight", terms())).with_mutant(
-            "alone",
-            "OneLeader",
-            move || election(fault != "survivor", 1),
-        ),
-        Model::of("second", move || election(fault == "other", 1)).guarantees(invariant, "one leader", &[]),
+        Model::of("first", move || election(fault == "highlight", terms()))
+            .with_mutant("alone", "OneLeader", move || election(fault != "survivor", 1))
+            .guarantees("OneLeader", "one leader", &[]),
+        Model::of("second", move || election(fault == "other", 1))
+            .with_mutant("alone", "OneLeader", || election(true, 1))
+            .guarantees(invariant, "one leader", &[]),
+        althing_models::election::model(),
     ];
-    Program::new(models).named("it").run_overview(&Overview::new(
-        &[Highlight::new("first", "Safety", "default", "alone", "so")],
-        ("the section".into(), if fault == "section" { Verdict::Bad } else { Verdict::Good }),
-        if fault == "all slow" { |model, _| model == "second" } else { |_, _| false },
-        &[],
-    ))
+    let highlight = |model| Highlight { title: "Safety", model, bounds: "", mutant: "alone", fault: "so" };
+    // The mutant is caught within its own bounds, but a single server cannot have a rival.
+    let vacuous =
+        Highlight { bounds: "nodes=1,terms=1", mutant: "half-quorum", ..highlight("raft-election") };
+    Program::new(models).named("it").run_overview(&Overview {
+        compared: &[highlight("first")],
+        section: ("the section".into(), if fault == "section" { Verdict::Bad } else { Verdict::Good }),
+        others: &[if fault == "vacuous" { vacuous } else { highlight("second") }],
+        next_steps: &[],
+    })
 }
 
 #[test]
@@ -59,35 +64,28 @@ fn any_failure_is_told_and_changes_the_exit_code() {
     }
     let story = "OneLeader is violated after 2 steps: model: ";
     let cases: [(&str, i32, &[&str]); 8] = [
-        (
-            "none",
-            0,
-            &[
-                "Safety (first): holds",
-                "Stateright agrees: with 2 nodes and a crash",
-                "2 steps break it if so",
-            ],
-        ),
+        ("none", 0, &["Safety (first): holds", "Stateright agrees", "2 steps break it if so"]),
         (
             "highlight",
             1,
             &[story, "Safety (first): FAILED", "stateright's own search fails too", "it check first"],
         ),
-        ("other", 1, &[story, "Safety (first): holds", "second one leader FAILED", "it check second"]),
+        ("other", 1, &[story, "Safety (first): holds", "Safety (second): FAILED", "it check second"]),
         (
             "disagreement",
             1,
             &["the engines disagree on unique_states", "FAILED", "it check first --engine both"],
         ),
-        ("survivor", 1, &["FAILED: the mutant alone must violate OneLeader"]),
-        ("guarantee", 1, &["second one leader NOT CHECKED"]),
+        ("survivor", 1, &["Safety (first): FAILED", "FAILED: the mutant alone must violate OneLeader"]),
+        ("guarantee", 2, &["alone is not a mutant of the guarantee of second"]),
         ("section", 1, &["the section"]),
-        ("all slow", 3, &["second one leader INCOMPLETE", "`it check` adds 1 slower"]),
+        ("vacuous", 1, &["(raft-election): FAILED for nodes=1,terms=1", "must violate ElectionSafety"]),
     ];
     for (fault, code, phrases) in cases {
         let mut child = Command::new(std::env::current_exe().expect("the test has a path"));
         let output = child.arg("overview::any_failure").env(FAULT, fault).output().expect("it runs");
-        let screen = text(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+        let screen =
+            (text(&output.stdout) + &text(&output.stderr)).split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(output.status.code(), Some(code), "{fault}: {screen}");
         for phrase in phrases {
             assert!(screen.contains(phrase), "{fault}: no `{phrase}` in {screen}");

@@ -1,4 +1,5 @@
 //! Simulates teams of every size on one project, and compares their times with the analytic bounds.
+//! `docs/library/coordination.md` begins with the same project.
 
 use std::error::Error;
 
@@ -13,11 +14,11 @@ use crate::table::{align_right, table};
 
 /// The project begins with one task of this many hours, for which all others wait.
 const SERIAL_HOURS: f64 = 10.0;
-/// The hours of the other tasks, in turn.
-const TASK_HOURS: [f64; 5] = [1.0, 2.0, 3.0, 4.0, 5.0];
+/// The hours of the other tasks. Each length is equally common, and the longest start first.
+const TASK_HOURS: [f64; 5] = [5.0, 4.0, 3.0, 2.0, 1.0];
 const PARALLEL_TASKS: usize = 30;
 /// At the end, one agent talks to each of the others for this many hours.
-const SYNC_HOURS: f64 = 1.0;
+const SYNC_HOURS: f64 = 2.5;
 const MAX_AGENTS: u32 = 32;
 /// The table has these teams, and the best one.
 const SHOWN: [u32; 4] = [1, 4, 16, MAX_AGENTS];
@@ -40,7 +41,7 @@ pub fn section() -> (String, Verdict) {
 }
 
 fn parallel_hours() -> impl Iterator<Item = f64> {
-    TASK_HOURS.into_iter().cycle().take(PARALLEL_TASKS)
+    TASK_HOURS.into_iter().flat_map(|hours| [hours; PARALLEL_TASKS / TASK_HOURS.len()])
 }
 
 fn work() -> f64 {
@@ -52,8 +53,8 @@ fn teams() -> Result<Vec<Team>, Box<dyn Error>> {
     for hours in parallel_hours() {
         tasks.push(Task { time: Positive::new(hours)?, after: vec![0] });
     }
-    let span = SERIAL_HOURS + parallel_hours().fold(0.0, f64::max);
-    let load = Load::new(Positive::new(work())?, Positive::new(span)?)?;
+    let longest = parallel_hours().fold(0.0, f64::max);
+    let load = Load::new(Positive::new(parallel_hours().sum())?, Positive::new(longest)?)?;
     let parallel = Fraction::new(1.0 - SERIAL_HOURS / work())?;
     let sync = SyncCost { price: NonNegative::new(SYNC_HOURS)?, shape: Shape::Linear };
     let every = Count::new(tasks.len().try_into()?)?;
@@ -63,9 +64,9 @@ fn teams() -> Result<Vec<Team>, Box<dyn Error>> {
         let syncs = Syncs { every, pause, rework: NonNegative::ZERO, running: Running::Held };
         let amdahl = work() / amdahl(parallel, count.into());
         let time = Sandwich {
-            lower: amdahl.max(span) + pause.get(),
+            lower: SERIAL_HOURS + sync.time(&load, count),
             simulated: simulator::run(&tasks, count, syncs)?.makespan,
-            upper: load.at_most(count.into()) + pause.get(),
+            upper: SERIAL_HOURS + load.at_most(count.into()) + pause.get(),
         };
         Ok(Team { agents, amdahl, time })
     };
@@ -92,9 +93,9 @@ fn describe(teams: &[Team]) -> (String, Verdict) {
         table.add_row([agents.to_string()].into_iter().chain(hours).chain([remark]));
     }
     let text = format!(
-        "The cost of coordination: {} h of work, of which {SERIAL_HOURS} h are serial. Each further agent adds {SYNC_HOURS} h \
-         of syncing.\n{}",
-        work(),
+        "The cost of coordination: {SERIAL_HOURS} h of serial work, then {} h in {PARALLEL_TASKS} tasks. Each extra agent adds \
+         {SYNC_HOURS} h of syncing.\n{}",
+        work() - SERIAL_HOURS,
         table.trim_fmt()
     );
     (text, verdict)
@@ -111,9 +112,10 @@ mod tests {
         let rows: Vec<_> =
             text.lines().map(|it| it.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
         assert_eq!(rows[3], "1 100.0 h 100.0 h 100.0 h 100.0 h");
-        // 10 + 90/32 by Amdahl. Each task has its own agent, so 10 + 5 + 31. Graham's bound adds 85/32.
-        assert_eq!(rows[7], "32 12.8 h 46.0 h 46.0 h 48.7 h");
-        assert!(rows[5].ends_with("the best team of 1 to 32"), "{text}");
+        // 10 + 90/32 by Amdahl. Each task has its own agent, so 10 + 5 + 77.5. Graham's bound adds 85/32.
+        assert_eq!(rows[7], "32 12.8 h 92.5 h 92.5 h 95.2 h");
+        // The manual gets this team and its time from `SyncCost::optimum`.
+        assert_eq!(rows[5], "6 25.0 h 37.5 h 37.5 h 41.7 h the best team of 1 to 32");
     }
 
     #[test]

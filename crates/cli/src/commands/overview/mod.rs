@@ -6,96 +6,80 @@ use std::process::ExitCode;
 
 use althing_check::cli::{Highlight, Overview, Program};
 
-const HIGHLIGHTS: [Highlight; 2] = [
-    Highlight::new(
-        "raft-election",
-        "One leader per term",
-        "faults",
-        "step-down-forgets-vote",
-        "a server forgets its vote when it steps down",
-    ),
-    Highlight::new(
-        "contract-net",
-        "No double assignment",
-        "manager-crash",
-        "award-lost-in-a-crash",
-        "the manager sends an award before it is on the disk",
-    ),
+const COMPARED: &[Highlight] = &[
+    Highlight {
+        title: "One leader per term",
+        model: "raft-election",
+        bounds: "nodes=3,terms=1,crashes=1,pre_vote=1,check_quorum=1",
+        mutant: "step-down-forgets-vote",
+        fault: "a server forgets its vote when it steps down",
+    },
+    Highlight {
+        title: "No double assignment",
+        model: "contract-net",
+        bounds: "contractors=2,tasks=1,rounds=2,lapses=0,manager_crashes=1",
+        mutant: "awarded-twice",
+        fault: "the manager awards a task that another contractor still holds",
+    },
+];
+
+/// A model belongs here only if a search with the settings that users get takes a few seconds, even without `--release`.
+const OTHERS: &[Highlight] = &[
+    Highlight {
+        title: "One leader at a time",
+        model: "leadership",
+        bounds: "nodes=3,terms=2,crashes=1,heartbeats=0,cut=1,fast=3",
+        mutant: "restart-forgets-grant",
+        fault: "a voter that restarts forgets the lease that it has granted",
+    },
+    Highlight {
+        title: "One worker per task",
+        model: "contract-net-timed",
+        bounds: "contractors=2,rounds=2,crashes=0,claims=1",
+        mutant: "no-margin",
+        fault: "the manager's lease has no margin for clock drift",
+    },
+    Highlight {
+        title: "One worker per job",
+        model: "jobs",
+        bounds: "contractors=2,sessions=2,crashes=1,capacity=1,results=0,newcomer=1",
+        mutant: "jobs-equal-session-leases",
+        fault: "the manager's lease is only as long as the contractor's",
+    },
+    Highlight {
+        title: "One result per task",
+        model: "task-plan",
+        bounds: "agents=2,attempts=2,crashes=1,setbacks=1,expiries=1,late=1",
+        mutant: "plan-accepts-late-results",
+        fault: "the server accepts the result of an award that has ended",
+    },
+    Highlight {
+        title: "One chosen value",
+        model: "paxos",
+        bounds: "nodes=3,proposers=2,rounds=1,crashes=1",
+        mutant: "promise-lowered",
+        fault: "an acceptor takes back its promise",
+    },
+    Highlight {
+        title: "Linearizable reads and writes",
+        model: "register",
+        bounds: "nodes=3,rounds=1,crashes=1,wishes=1,reads=1",
+        mutant: "read-from-one",
+        fault: "a single acceptor answers a read",
+    },
 ];
 
 const NEXT_STEPS: [(&str, &str); 3] = [
-    ("mutants raft-election --mutant step-down-forgets-vote", "see the run with two leaders"),
+    ("mutants raft-election --mutant step-down-forgets-vote", "see a run with two leaders"),
     ("plan --help", "find the best team for your own tasks"),
     ("--help", "list all commands"),
 ];
 
-/// The quick profiles of the first screen, by model. `althing check` runs the others too.
-///
-/// The highlights get several profiles, which together have crashes and the largest clusters of their quick profiles. The other
-/// models get one or two of their smallest. All this must take seconds, even without `--release`.
-const PROFILES: &[(&str, &[&str])] = &[
-    (
-        "raft-election",
-        &[
-            "one-server",
-            "two-servers",
-            "four-servers",
-            "five-servers",
-            "three-terms",
-            "counted-faults",
-            "faults",
-            "faults-check-quorum",
-            "outdated",
-            "outdated-pre-vote",
-        ],
-    ),
-    (
-        "contract-net",
-        &["one-contractor", "three-contractors", "three-at-once", "equal-bids", "late-bids", "manager-crash"],
-    ),
-    ("leadership", &["small-takeover", "crash"]),
-    ("voter-replacement", &["lost-vote", "crash"]),
-    ("raft", &["counted-faults", "commands-write-behind"]),
-    ("raft-membership", &["two-to-three-crash"]),
-    ("replicated", &["two-writes-crash"]),
-    ("contract-net-timed", &["drift"]),
-    ("jobs", &["two-contractors"]),
-    // Its smaller profiles have no failover.
-    ("task-market", &["takeover"]),
-    ("task-list", &["second-price"]),
-    ("task-plan", &["promised-merges"]),
-    ("task-server", &["late-lease"]),
-    ("task-bids", &["tidy"]),
-    ("paxos", &["two-participants"]),
-    ("register", &["two-changes-crash"]),
-];
-
 pub fn run(program: &Program) -> ExitCode {
-    program.run_overview(&Overview::new(&HIGHLIGHTS, cost::section(), is_slow, &NEXT_STEPS))
-}
-
-fn is_slow(model: &str, profile: &str) -> bool {
-    !PROFILES.iter().any(|(name, profiles)| *name == model && profiles.contains(&profile))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_model_has_some_of_its_quick_profiles_on_the_first_screen() {
-        let models = althing_models::all();
-        assert_eq!(PROFILES.len(), models.len());
-        for model in models {
-            let (_, profiles) = PROFILES.iter().find(|(name, _)| *name == model.name).expect(model.name);
-            assert!(!profiles.is_empty(), "{} would not be checked", model.name);
-            for profile in *profiles {
-                assert!(
-                    model.quick.iter().any(|(quick, _)| quick == profile),
-                    "{} has no {profile}",
-                    model.name
-                );
-            }
-        }
-    }
+    program.run_overview(&Overview {
+        compared: COMPARED,
+        section: cost::section(),
+        others: OTHERS,
+        next_steps: &NEXT_STEPS,
+    })
 }

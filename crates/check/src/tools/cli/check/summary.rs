@@ -17,7 +17,7 @@ pub(super) fn print(program: &str, models: &[Model], all: &[Explored]) -> io::Re
     }
     let mut table = table(["model", "main guarantee", "verdict", "largest bounds"]);
     for model in models.iter().filter(|model| !model.quick.is_empty()) {
-        table.add_row(Outcome::of(model, model.quick.len(), all).row(model));
+        table.add_row(row(model, all));
     }
     let out = stdout();
     writeln!(out, "\n{}", table.trim_fmt())?;
@@ -25,37 +25,19 @@ pub(super) fn print(program: &str, models: &[Model], all: &[Explored]) -> io::Re
     print_next_steps(program, &next_steps(models, all))
 }
 
-/// What the profiles of one model have shown.
-pub(super) struct Outcome {
-    #[cfg_attr(not(feature = "stateright"), allow(dead_code))]
-    pub(super) verdict: Verdict,
-    pub(super) words: &'static str,
-    /// The largest bounds. Empty unless the guarantee holds.
-    pub(super) bounds: String,
-}
-
-impl Outcome {
-    pub(super) fn of(model: &Model, planned: usize, all: &[Explored]) -> Self {
-        let own: Vec<_> = all.iter().filter(|explored| explored.selected.model.name == model.name).collect();
-        let proofs: Vec<_> = own.iter().copied().filter(|explored| shows_guarantee(explored)).collect();
-        let (verdict, words) = match own.iter().map(|explored| explored.verdict()).max() {
-            Some(Verdict::Bad) => (Verdict::Bad, "FAILED"),
-            Some(Verdict::Good) if own.len() == planned && proofs.is_empty() => (Verdict::Bad, "NOT CHECKED"),
-            Some(Verdict::Good) if own.len() == planned => (Verdict::Good, "holds"),
-            Some(Verdict::Good | Verdict::Incomplete) | None => (Verdict::Incomplete, "INCOMPLETE"),
-        };
-        let bounds = if verdict == Verdict::Good { largest_bounds(model, &proofs) } else { String::new() };
-        Self { verdict, words, bounds }
-    }
-
-    pub(super) fn row(&self, model: &Model) -> [&str; 4] {
-        [
-            model.name,
-            model.guarantee.map_or(model.about, |guarantee| guarantee.words),
-            self.words,
-            &self.bounds,
-        ]
-    }
+/// What the quick profiles of one model have shown. The bounds are empty unless the guarantee holds.
+fn row(model: &Model, all: &[Explored]) -> [String; 4] {
+    let own: Vec<_> = all.iter().filter(|explored| explored.selected.model.name == model.name).collect();
+    let proofs: Vec<_> = own.iter().copied().filter(|explored| shows_guarantee(explored)).collect();
+    let has_all = own.len() == model.quick.len();
+    let (verdict, bounds) = match own.iter().map(|explored| explored.verdict()).max() {
+        Some(Verdict::Bad) => ("FAILED", String::new()),
+        Some(Verdict::Good) if has_all && proofs.is_empty() => ("NOT CHECKED", String::new()),
+        Some(Verdict::Good) if has_all => ("holds", largest_bounds(model, &proofs)),
+        Some(Verdict::Good | Verdict::Incomplete) | None => ("INCOMPLETE", String::new()),
+    };
+    let guarantee = model.guarantee.map_or(model.about, |guarantee| guarantee.words);
+    [model.name.into(), guarantee.into(), verdict.into(), bounds]
 }
 
 pub(super) fn print_next_steps(program: &str, steps: &[(String, &str)]) -> io::Result<()> {

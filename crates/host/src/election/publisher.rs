@@ -12,7 +12,8 @@ use tokio::sync::watch;
 use super::leader::Activity;
 use super::requests::Requests;
 use super::{Leader, Standing};
-use crate::lease::{Grant, Lease};
+use crate::clock::Clock;
+use crate::lease::{Grant, Lease, SlowPolls};
 use crate::runner::{Core, Observer, Timers};
 use crate::{Error, Timing};
 
@@ -41,6 +42,7 @@ pub(super) struct Publisher {
     channels: Channels,
     /// From the first lease of a term until the machine is deposed.
     grant: Option<(Term, Grant)>,
+    slow_polls: SlowPolls,
     /// The latest winner that was logged.
     winner: Option<(Term, NodeId)>,
     /// Since when this voter has known no leader, and after how long that is logged.
@@ -62,6 +64,7 @@ impl Publisher {
             timing,
             channels,
             grant: None,
+            slow_polls: SlowPolls::default(),
             winner: None,
             vacancy: None,
             awaited: NodeSet::EMPTY,
@@ -70,7 +73,9 @@ impl Publisher {
         }
     }
 
-    fn begin_lease(&mut self, term: Term, (grant, lease): (Grant, Lease)) {
+    fn begin_lease(&mut self, term: Term, deadline: Duration, clock: Clock) {
+        let (grant, lease) =
+            Lease::new(term.get(), deadline, self.timing.lease(), clock, self.slow_polls.clone());
         tracing::info!(group = self.group, node = %self.id, token = term.get(), "elected: this process holds the lease");
         counter!("althing_election_leases_total", "group" => self.group.clone()).increment(1);
         gauge!("althing_election_is_leader", "group" => self.group.clone()).increment(1);
@@ -192,9 +197,7 @@ impl Observer<Leadership> for Publisher {
         let Some(renewal) = machine.lease() else { return };
         let Some(deadline) = timers.deadline(Timer::Lease(renewal)) else { return };
         match &self.grant {
-            None => {
-                self.begin_lease(renewal.term, Lease::new(renewal.term.get(), deadline, timers.clock.clone()))
-            }
+            None => self.begin_lease(renewal.term, deadline, timers.clock.clone()),
             Some((_, grant)) if grant.renew(deadline) => {}
             Some((_, grant)) if grant.is_revoked() => {} // A resignation is on its way.
             // The renewal was handled late, so the application has seen its lease end. Another lease in this term would leave

@@ -71,6 +71,6 @@ impl Observer<JobContractor> for Leases {
     fn settled(&mut self, machine: &JobContractor, timers: &mut Timers<Timer>) {
         let deadline = |attempt| timers.deadline(machine.lease(attempt)?);
         self.touched.drain(..).for_each(|attempt| self.publisher.renew(attempt, deadline(attempt)));
-        self.publisher.publish(&timers.clock, deadline);
+        self.publisher.publish(timers, |attempt| machine.lease(attempt));
     }
 }

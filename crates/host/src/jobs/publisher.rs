@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use althing::contract_net::TaskId;
-use althing::contract_net::jobs::ContractorOutput;
+use althing::contract_net::jobs::{ContractorOutput, Timer};
 use tokio::sync::mpsc;
 
 use crate::clock::Clock;
-use crate::lease::{Grant, Lease};
+use crate::lease::{Grant, Lease, SlowPolls};
+use crate::runner::Timers;
 
 type Question = (TaskId, Arc<str>);
 type Award = (Lease, Arc<str>);
@@ -28,6 +29,7 @@ pub(super) struct Publisher {
     asked: Vec<Question>,
     started: Vec<(TaskId, Arc<str>)>,
     grants: BTreeMap<TaskId, Grant>,
+    slow_polls: SlowPolls,
 }
 
 /// The function makes a publisher for each try to start a machine.
@@ -40,6 +42,7 @@ pub(super) fn channel() -> (impl Fn() -> Publisher + Send, Requests) {
         asked: Vec::new(),
         started: Vec::new(),
         grants: BTreeMap::new(),
+        slow_polls: SlowPolls::default(),
     };
     (publisher, Requests { questions, awards })
 }
@@ -53,7 +56,13 @@ impl Publisher {
                 self.forget(attempt);
                 // The machine still waits to hear that this work has ended, so it gets a lease that is over.
                 if let Some(place) = self.started.iter().position(|(started, _)| *started == attempt) {
-                    let (_, lease) = Lease::new(attempt.get(), Duration::ZERO, Clock::Boot);
+                    let (_, lease) = Lease::new(
+                        attempt.get(),
+                        Duration::ZERO,
+                        Duration::ZERO,
+                        Clock::Boot,
+                        SlowPolls::default(),
+                    );
                     drop(self.awards.send((lease, self.started.swap_remove(place).1)));
                 }
             }
@@ -66,11 +75,14 @@ impl Publisher {
         }
     }
 
-    /// Ends the batch. `deadline` is that of an attempt's timer.
-    pub(super) fn publish(&mut self, clock: &Clock, deadline: impl Fn(TaskId) -> Option<Duration>) {
+    /// Ends the batch. `lease_timer` gives the timer that ends an attempt's lease.
+    pub(super) fn publish(&mut self, timers: &Timers<Timer>, lease_timer: impl Fn(TaskId) -> Option<Timer>) {
         for (attempt, task) in self.started.drain(..) {
+            let timer = lease_timer(attempt);
+            let deadline = timer.and_then(|timer| timers.deadline(timer)).unwrap_or_default();
+            let duration = timer.map(Timer::duration).unwrap_or_default();
             let (grant, lease) =
-                Lease::new(attempt.get(), deadline(attempt).unwrap_or_default(), clock.clone());
+                Lease::new(attempt.get(), deadline, duration, timers.clock.clone(), self.slow_polls.clone());
             self.grants.insert(attempt, grant);
             drop(self.awards.send((lease, task)));
         }

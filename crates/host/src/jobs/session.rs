@@ -185,6 +185,6 @@ impl Session {
         if std::mem::replace(&mut self.published, lease) != lease {
             self.publisher.renew_all(deadline.unwrap_or_default());
         }
-        self.publisher.publish(&self.timers.clock, |_| deadline);
+        self.publisher.publish(&self.timers, |_| lease);
     }
 }

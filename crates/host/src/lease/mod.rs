@@ -1,7 +1,6 @@
 //! Ends the application's work with its lease.
 
-mod pace;
-mod panics;
+mod slow_polls;
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -14,11 +13,7 @@ use tokio::time::sleep_until;
 
 use crate::clock::Clock;
 use crate::lock;
-use pace::Pace;
-use panics::Unwinding;
-
-/// A poll of the work is quick if the rest of the lease has room for this many like it.
-const QUICK_POLLS: u32 = 64;
+pub(crate) use slow_polls::SlowPolls;
 
 /// The right to act, for as long as it is renewed in time.
 ///
@@ -41,16 +36,25 @@ struct State {
     /// too late.
     deadline: Mutex<Duration>,
     revoked: Notify,
-    unwinding: Unwinding,
+    /// How long the lease lasts after each renewal.
+    duration: Duration,
+    slow_polls: SlowPolls,
 }
 
 impl Lease {
-    pub(crate) fn new(token: u64, deadline: Duration, clock: Clock) -> (Grant, Self) {
+    pub(crate) fn new(
+        token: u64,
+        deadline: Duration,
+        duration: Duration,
+        clock: Clock,
+        slow_polls: SlowPolls,
+    ) -> (Grant, Self) {
         let state = Arc::new(State {
             clock,
             deadline: Mutex::new(deadline),
             revoked: Notify::new(),
-            unwinding: Unwinding::default(),
+            duration,
+            slow_polls,
         });
         (Grant(state.clone()), Self { token: Arc::new(token), state })
     }
@@ -75,29 +79,33 @@ impl Lease {
     /// Runs the work while the lease holds. If the lease ends first, drops the work and returns `None`. It also returns `None`
     /// if the lease ends during the work's last step, because the work may have seen that and given up.
     ///
-    /// - Work can be cancelled only at an `await` that yields. Awaiting a tokio channel, socket or timer yields even if it is
-    ///   ready: every time if the work computes for long in between, and otherwise every eighth time. After thousands of quick
-    ///   `await`s in a row, up to 128 can pass. Other futures may never yield, so check [`is_valid`](Self::is_valid) in a loop over those.
+    /// While the lease holds, the work behaves exactly as it would without one. So it must take care to stop in time:
+    ///
+    /// - Work can be cancelled only at an `await` that yields, and an `await` on something that is ready may not yield. Check
+    ///   [`is_valid`](Self::is_valid) before each slow step. If one poll of the work takes longer than a quarter of the lease's
+    ///   duration, the voter or contractor logs a warning, at most once a minute.
     /// - Tasks, threads and processes that the work has spawned go on, unless dropping it stops them. That includes
     ///   `spawn_blocking`, and each call of `tokio::fs`.
-    /// - The lease is not renewed while a panic of the work unwinds, so a destructor may wait for a thread that watches the lease.
-    ///   For that, the first call adds to the process's panic hook. A hook that you set later must call the earlier one.
+    /// - If a destructor joins a thread, give that thread its own stop flag. The lease is still renewed while the work returns or
+    ///   unwinds, so a thread that watches only the lease would never end.
     ///
     /// # Panics
     /// Outside a tokio runtime with timers.
     pub async fn hold<T>(&self, work: impl Future<Output = T>) -> Option<T> {
-        let panics = self.state.unwinding.watch();
         let mut work = pin!(work);
         let mut end = pin!(self.end());
-        let mut pace = Pace::new();
         // After a pause, the runtime may wake the work before it has noticed the deadline. So each poll reads the clock.
         poll_fn(|context| {
             if end.as_mut().poll(context).is_ready() || !self.is_valid() {
                 return Poll::Ready(None);
             }
             let began = self.state.clock.now();
-            let was_quick = || self.state.clock.now().saturating_sub(began) < self.remaining() / QUICK_POLLS;
-            let polled = panics.during(|| pace.poll(work.as_mut(), context, was_quick));
+            let polled = work.as_mut().poll(context);
+            let now = self.state.clock.now();
+            let poll_time = now.saturating_sub(began);
+            if poll_time > self.state.duration / 4 {
+                self.state.slow_polls.warn(self.token(), poll_time, now);
+            }
             polled.map(|value| self.is_valid().then_some(value))
         })
         .await
@@ -127,9 +135,9 @@ impl Lease {
 }
 
 impl Grant {
-    /// Moves the deadline, unless the work has panicked. Returns `false` if the lease has ended.
+    /// Moves the deadline. Returns `false` if the lease has ended.
     pub(crate) fn renew(&self, deadline: Duration) -> bool {
-        if self.0.unwinding.is_set() { self.0.deadline().is_some() } else { self.0.replace(deadline) }
+        self.0.replace(deadline)
     }
 
     /// Whether the lease was ended before its deadline.
@@ -176,3 +184,5 @@ impl State {
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod transparency_tests;

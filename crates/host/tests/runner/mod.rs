@@ -23,6 +23,8 @@ mod replacement;
 #[cfg(all(feature = "election", feature = "jobs"))]
 mod sessions;
 #[cfg(all(feature = "election", feature = "jobs"))]
+mod slow_polls;
+#[cfg(all(feature = "election", feature = "jobs"))]
 mod stalls;
 
 use std::net::SocketAddr;

@@ -53,6 +53,18 @@ fn contractors_with_disks_get_faster_together_too() {
     assert!(millis[0] > 8 * millis[1], "{millis:?}");
 }
 
+/// The worked trace in `src/contract_net/jobs/market/mod.rs`, which numbers the jobs from 1.
+#[test]
+fn three_jobs_and_two_contractors_follow_the_worked_trace() {
+    let mut net = Net::with_sessions(2, 1, |node, _| Some(10 * node as u64));
+    net.bid_millis = |node| node as u64 - 1;
+    net.submit(3);
+    net.run(100);
+    let starts: Vec<_> = net.starts.iter().map(|(time, node, task)| (*time, *node, task.as_str())).collect();
+    // The third job starts one round trip after the end of the first.
+    assert_eq!((starts, net.offers), (vec![(14, 1, "0"), (15, 2, "1"), (26, 1, "2")], 6));
+}
+
 #[test]
 fn equal_bids_share_the_jobs_equally() {
     for mut net in [

@@ -46,6 +46,90 @@ fn a_retry_comes_after_its_delay_and_within_the_limit() {
     assert_eq!(net.manager().state("0"), Some(JobState::Abandoned));
 }
 
+/// The restarts come before the report has arrived, in the grace period, and during the delay.
+#[test]
+fn a_restart_begins_a_delay_again() {
+    for millis in [0, 100, 1_000] {
+        let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
+        submit_with_limit(&mut net, 0, 3);
+        net.run(50);
+        run_with_broken(&mut net, &[1], Duration::from_secs(60), 1);
+        for pause in [millis, 3_000] {
+            net.run(pause);
+            net.crash(0);
+        }
+        net.run(59_999);
+        assert_eq!(net.starts.len(), 1, "a restart after {millis} ms");
+        net.run(10);
+        assert_eq!(net.starts.len(), 2, "a restart after {millis} ms");
+    }
+}
+
+#[test]
+fn a_delay_that_has_passed_or_whose_job_was_removed_does_not_begin_again() {
+    for is_removed in [false, true] {
+        let mut net = Net::with_sessions(1, 1, |_, _| Some(50));
+        net.submit(1);
+        run_with_broken(&mut net, &[1], Duration::from_secs(60), 20);
+        net.tell(1, Input::Leave);
+        if is_removed {
+            net.ask(ManagerInput::Remove("0".into()));
+            net.submit(1);
+        } else {
+            net.run(61_000);
+        }
+        net.crash(0);
+        net.add(Node::Session, 1);
+        net.run(1_000);
+        assert_eq!(net.result(0), Some("0 by 2"));
+    }
+}
+
+#[test]
+fn only_a_last_attempt_waits_for_a_busy_contractor() {
+    for (limit, expected) in [(3, (0, 1)), (2, (20, 2))] {
+        let mut net = Net::with_sessions(2, 1, |node, task| match task {
+            "long" => (node == 2).then_some(20_000),
+            _ => Some(50),
+        });
+        net.submit_one("long", "long");
+        net.run(50);
+        submit_with_limit(&mut net, 0, limit);
+        run_with_broken(&mut net, &[1], Duration::ZERO, 10);
+        net.run(21_000);
+        let (time, node, _) = net.starts[2];
+        assert_eq!((time / 1_000, node), expected);
+    }
+}
+
+#[test]
+fn a_retry_goes_to_an_idle_contractor_although_the_broken_one_bids_less() {
+    for (contractors, bytes) in [(4, 1), (4, 100_000), (40, 1)] {
+        let mut net = Net::with_sessions(contractors, 1, |node, _| Some(50 + node as u64));
+        net.submit_one("0", &"x".repeat(bytes));
+        run_with_broken(&mut net, &[1], Duration::ZERO, 1_000);
+        assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), [1, 2]);
+    }
+}
+
+#[test]
+fn contractors_take_turns_once_all_have_failed_at_a_job() {
+    let mut net = Net::with_sessions(2, 1, |node, _| Some(HOUR + node as u64));
+    net.submit(1);
+    run_with_broken(&mut net, &[1, 2], Duration::ZERO, 1_700);
+    assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), [1, 2, 1, 2, 1, 2]);
+}
+
+#[test]
+fn the_only_able_contractor_gets_each_retry_without_a_backoff() {
+    for (contractors, able) in [(2, 1), (2, 2), (20, 1)] {
+        let mut net = Net::with_sessions(contractors, 1, move |node, _| (node == able).then_some(HOUR));
+        net.submit(1);
+        run_with_broken(&mut net, &[able], Duration::ZERO, 3_000);
+        assert_eq!(net.starts.len(), 10, "one attempt in each 0.3 leases");
+    }
+}
+
 #[test]
 fn one_broken_contractor_fails_no_job() {
     for limit in [2, 3] {
@@ -100,29 +184,33 @@ fn the_last_attempts_of_a_dead_contractors_jobs_run_apart() {
     assert!((0..4).all(|job| net.result(job).is_some()));
 }
 
-/// A restart of the manager must not clear the job of suspicion.
 #[test]
 fn a_last_attempt_starts_as_soon_as_the_suspect_on_its_contractor_has_ended() {
-    for restarts in [false, true] {
-        let mut net = Net::with_sessions(1, 4, |_, task| Some(if task == "1" { HOUR } else { 10_000 }));
-        submit_with_limit(&mut net, 0, 5);
-        net.run(50);
-        net.dead.insert(1);
-        net.run(5_000);
-        if restarts {
-            net.crash(0);
-        }
-        net.add(Node::Session, 4);
-        net.run(100);
-        submit_with_limit(&mut net, 2, 1);
-        net.run(9_500);
-        // This job keeps the load up when the suspect ends. Otherwise the lower load alone would trigger a new offer.
-        net.submit_one("long", "1");
-        net.run(1_500);
-        let start = |job| net.starts.iter().rfind(|(.., task)| task == job).map(|(time, ..)| *time);
-        let gap = start("2").zip(start("0")).map(|(last_attempt, suspect)| last_attempt - suspect);
-        assert!((Some(10_000)..Some(10_010)).contains(&gap), "{gap:?} ms, with restart: {restarts}");
-    }
+    let mut net = Net::with_sessions(1, 4, |_, task| Some(if task == "1" { HOUR } else { 10_000 }));
+    submit_with_limit(&mut net, 0, 5);
+    net.run(50);
+    net.dead.insert(1);
+    net.run(5_000);
+    net.add(Node::Session, 4);
+    net.run(100);
+    submit_with_limit(&mut net, 2, 1);
+    net.run(9_500);
+    // This job keeps the load up when the suspect ends. Otherwise the lower load alone would trigger a new offer.
+    net.submit_one("long", "1");
+    net.run(1_500);
+    let start = |job| net.starts.iter().rfind(|(.., task)| task == job).map(|(time, ..)| *time);
+    let gap = start("2").zip(start("0")).map(|(last_attempt, suspect)| last_attempt - suspect);
+    assert!((Some(10_000)..Some(10_010)).contains(&gap), "{gap:?} ms");
+}
+
+#[test]
+fn last_attempts_run_together_after_a_restart_if_nobody_has_died() {
+    let mut net = Net::with_sessions(1, 4, |_, _| Some(HOUR));
+    (0..4).for_each(|job| submit_with_limit(&mut net, job, 2));
+    run_with_broken(&mut net, &[1], Duration::from_secs(1), 500);
+    net.crash(0);
+    net.run(1_100);
+    assert_eq!(counts(&net), (0, 4));
 }
 
 #[test]
@@ -134,6 +222,19 @@ fn the_jobs_of_a_dead_contractor_come_before_the_backlog() {
     net.ask(ManagerInput::Disconnected(NodeId::outside(1)));
     net.run(2_200);
     assert_eq!((0..4).filter(|job| net.result(*job).is_some()).count(), 4);
+}
+
+#[test]
+fn a_job_that_kills_its_only_contractor_keeps_its_place_only_once() {
+    let mut net = Net::with_sessions(0, 1, |_, task| Some(if task == "0" { HOUR } else { 10 }));
+    net.submit(3);
+    for _ in 0..3 {
+        let node = net.add(Node::Session, 1);
+        net.run(100);
+        net.dead.insert(node);
+        net.run(3_000);
+    }
+    assert_eq!(net.starts.iter().map(|(.., task)| task).collect::<Vec<_>>(), ["0", "0", "1", "2", "0"]);
 }
 
 #[test]

@@ -3,10 +3,10 @@
 use std::num::NonZeroU32;
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput};
+use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput, Timer};
 use althing::raft::{self, Membership};
 use althing::replicated::{self, Replicated};
-use althing::{Event, Machine, NodeId, NodeSet, Outbox};
+use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 
 type Disk = <JobManager as Machine>::Durable;
 
@@ -41,6 +41,14 @@ fn a_disk_of_version_2_has_its_sessions_and_limits() {
     let manager = open(include_bytes!("data/disk-2.postcard"), include_str!("data/disk-2.json"));
     assert_has_three_jobs(&manager);
     assert_eq!(manager.attempt_limit("running"), NonZeroU32::new(3));
+}
+
+#[test]
+fn a_disk_of_version_3_has_its_delays() {
+    let manager = open(include_bytes!("data/disk-3.postcard"), include_str!("data/disk-3.json"));
+    let mut out = Outbox::new();
+    JobManager::restart(config(), manager.durable(), &mut out);
+    assert!(out.drain().any(|op| matches!(op, Op::Arm(Timer::Delay(_, delay)) if delay.as_secs() == 3_600)));
 }
 
 #[test]

@@ -57,7 +57,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "LowestBidWins",
         "An auction waits for every responsive contractor with a free slot, and the lowest bid wins; ties \
-         go to the least loaded, then the least recent winner.",
+         go to the least loaded, then the least recent winner; a retry first prefers whoever has failed at it least.",
     ),
     (
         "BidsAreCurrent",
@@ -109,7 +109,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "BacksOff",
         "A job backs off exactly when an attempt is lost or all contractors refuse it while idle; the delay doubles \
-         from a quarter of a lease up to 64 leases, unless the work has asked for its own.",
+         from a quarter of a lease up to 64 leases, unless the work has asked for its own, which no restart shortens.",
     ),
     (
         "MembersAreCurrent",

@@ -4,6 +4,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
+use core::time::Duration;
 
 use super::Text;
 use crate::clock::Timing;
@@ -39,6 +40,8 @@ pub(super) struct Jobs {
     pub(super) latest_attempt: TaskId,
     pub(super) submitted: u64,
     pub(super) extension: Extension,
+    /// The delay of each retry, until it has passed. Each key is in `by_key`. Release 0.5.0 did not store this.
+    pub(super) delays: BTreeMap<Text, Duration>,
     /// The size of all keys, tasks and results in `by_key`.
     pub(super) bytes: u64,
     /// The keys of `attempts`. This is not stored.
@@ -95,6 +98,8 @@ pub enum ManagerWrite {
     Enrol(NodeId),
     Link(NodeId, Timing),
     CloseSession(NodeId),
+    Delay(Text, Duration),
+    EndDelay(Text),
 }
 
 #[cfg(feature = "raft")]
@@ -104,7 +109,9 @@ impl crate::raft::Command for ManagerWrite {
             Self::Submit { key, task: text }
             | Self::SubmitWithLimit { key, task: text, .. }
             | Self::Finish { key, result: text } => key.len() + text.len(),
-            Self::Begin { key, .. } | Self::Remove(key) => key.len(),
+            Self::Begin { key, .. } | Self::Remove(key) | Self::Delay(key, _) | Self::EndDelay(key) => {
+                key.len()
+            }
             Self::Ledger(_) | Self::End(_) | Self::Lose(_) | Self::Return(_) => 0,
             Self::Enrol(_) | Self::Link(..) | Self::CloseSession(_) => 0,
         };
@@ -143,6 +150,7 @@ impl Jobs {
         let bytes = key.len() + job.task.len() + job.result.map_or(0, |result| result.len());
         self.bytes = self.bytes.saturating_sub(bytes as u64);
         self.extension.limits.remove(key);
+        self.delays.remove(key);
         for id in self.attempts_at(key).collect::<Vec<_>>() {
             self.attempts.entry(id).and_modify(|attempt| attempt.is_withdrawn = true);
         }
@@ -194,6 +202,8 @@ impl Durable for Jobs {
                 self.extension.sessions.insert(*node, *timing);
             }
             ManagerWrite::CloseSession(node) => drop(self.extension.sessions.remove(node)),
+            ManagerWrite::Delay(key, delay) => drop(self.delays.insert(key.clone(), *delay)),
+            ManagerWrite::EndDelay(key) => drop(self.delays.remove(key)),
         }
     }
 }

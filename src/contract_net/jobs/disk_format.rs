@@ -1,10 +1,12 @@
-//! Stores [`Jobs`] so that data of release 0.3.0 opens unchanged, in any format of serde and inside any other type.
+//! Stores [`Jobs`] so that data of earlier releases opens unchanged, in any format of serde and inside any other type.
 //!
 //! Formats such as postcard store neither names nor the number of fields. So the highest bit of `submitted` says whether the
-//! extension follows. Without one, the encoding is that of 0.3.0. A later field can use the next bit.
+//! extension follows, and the second bit whether delays follow. With neither, the encoding is that of 0.3.0. A later field can use
+//! the next bit.
 
 use alloc::collections::BTreeMap;
 use core::fmt;
+use core::time::Duration;
 
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, MapAccess, SeqAccess, Visitor};
@@ -16,7 +18,9 @@ use super::disk::{Attempt, Extension, Job, Jobs};
 use crate::contract_net::TaskId;
 
 const HAS_EXTENSION: u64 = 1 << 63;
-const FIELDS: &[&str] = &["by_key", "attempts", "latest_attempt", "submitted", "extension", "bytes"];
+const HAS_DELAYS: u64 = 1 << 62;
+const FIELDS: &[&str] =
+    &["by_key", "attempts", "latest_attempt", "submitted", "extension", "delays", "bytes"];
 
 #[derive(Deserialize)]
 struct Image {
@@ -26,21 +30,27 @@ struct Image {
     submitted: u64,
     #[serde(default)]
     extension: Extension,
+    #[serde(default)]
+    delays: BTreeMap<Text, Duration>,
     bytes: u64,
 }
 
 impl Serialize for Jobs {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let has_extension = self.extension != Extension::default();
-        let mut fields = serializer.serialize_struct("Jobs", FIELDS.len() - usize::from(!has_extension))?;
+        let has_delays = !self.delays.is_empty();
+        let omitted = usize::from(!has_extension) + usize::from(!has_delays);
+        let flags = (u64::from(has_extension) * HAS_EXTENSION) | (u64::from(has_delays) * HAS_DELAYS);
+        let mut fields = serializer.serialize_struct("Jobs", FIELDS.len() - omitted)?;
         fields.serialize_field("by_key", &self.by_key)?;
         fields.serialize_field("attempts", &self.attempts)?;
         fields.serialize_field("latest_attempt", &self.latest_attempt)?;
+        fields.serialize_field("submitted", &(self.submitted | flags))?;
         if has_extension {
-            fields.serialize_field("submitted", &(self.submitted | HAS_EXTENSION))?;
             fields.serialize_field("extension", &self.extension)?;
-        } else {
-            fields.serialize_field("submitted", &self.submitted)?;
+        }
+        if has_delays {
+            fields.serialize_field("delays", &self.delays)?;
         }
         fields.serialize_field("bytes", &self.bytes)?;
         fields.end()
@@ -49,11 +59,11 @@ impl Serialize for Jobs {
 
 impl<'de> Deserialize<'de> for Jobs {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let Image { by_key, attempts, latest_attempt, submitted, extension, bytes } =
+        let Image { by_key, attempts, latest_attempt, submitted, extension, delays, bytes } =
             deserializer.deserialize_struct("Jobs", FIELDS, Reader)?;
         let index = attempts.iter().map(|(id, attempt)| (attempt.key.clone(), *id)).collect();
-        let submitted = submitted & !HAS_EXTENSION;
-        Ok(Self { by_key, attempts, latest_attempt, submitted, extension, bytes, index })
+        let submitted = submitted & !(HAS_EXTENSION | HAS_DELAYS);
+        Ok(Self { by_key, attempts, latest_attempt, submitted, extension, delays, bytes, index })
     }
 }
 
@@ -77,8 +87,10 @@ impl<'de> Visitor<'de> for Reader {
         let submitted: u64 = next(&mut fields, "submitted")?;
         let has_extension = submitted & HAS_EXTENSION != 0;
         let extension = if has_extension { next(&mut fields, "extension")? } else { Extension::default() };
+        let has_delays = submitted & HAS_DELAYS != 0;
+        let delays = if has_delays { next(&mut fields, "delays")? } else { BTreeMap::new() };
         let bytes = next(&mut fields, "bytes")?;
-        Ok(Image { by_key, attempts, latest_attempt, submitted, extension, bytes })
+        Ok(Image { by_key, attempts, latest_attempt, submitted, extension, delays, bytes })
     }
 }
 

@@ -15,7 +15,8 @@
 //!   [`Timing`](crate::clock::Timing). Only the manager has a `Timing`: it stores that with each attempt, and announces it.
 //!   An attempt lasts until its work has had a quarter of a lease to stop.
 //! - A job gets one result, whatever the clocks do.
-//! - A job whose attempt has failed backs off, and keeps its place in the backlog.
+//! - A job whose attempt has failed backs off. It keeps its place in the backlog the first time, and goes to the end after each
+//!   further failure. A job whose work asks for a [retry](session::Input::Retry) always goes to the end, after its delay.
 //! - A contractor *passes* on a job if it makes no bid. It is asked again when its load falls, or after a delay that doubles each
 //!   time. If all contractors have passed while they were idle, the job backs off and goes to the end of the backlog.
 //! - Both sides forget an attempt when it is over, and the manager forgets a session.
@@ -27,6 +28,7 @@
 //! 1. **Every contractor with room is asked.** In a team of more than 16, only four are, and more if those pass. An auction
 //!    does not wait for a contractor that is slow or disconnected.
 //! 2. **The lowest bid among those with room wins.** A tie goes to the fewest jobs, and then to the longest time without an award.
+//!    For a retry, only the bidders with room that have asked least often to retry this job are compared.
 //! 3. **A bid counts only while it is true.** If a contractor has won other jobs since it bid, it is asked again before the job
 //!    starts. If it has passed while it was loaded, it is asked again when its load falls.
 //! 4. **The oldest job comes first,** unless a contractor without room has bid less for it. The winner then takes a later job for
@@ -39,6 +41,8 @@
 //!
 //! - An *offer* asks for a bid. A contractor's *window* limits its open offers: 32 for each job that it can hold, up to 512, or
 //!   16 in all if its bids have changed with its load. Each further KiB of a task counts as one more offer.
+//! - In a team of more than 16, prefetching does not widen the window, and a contractor that prefetches is one of two bidders
+//!   instead of four.
 //! - A task of 32 KiB or more goes only to contractors that have room and no other offer. It is not sent to one that gets room
 //!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it.
 //! - A contractor is *slow* once it has left an offer unanswered for 0.1 to 0.2 leases. No auction waits for it until it has
@@ -49,11 +53,12 @@
 //! - If enough jobs wait to fill all room of all contractors, only one auction waits for a contractor whose bids change with its
 //!   load. A higher bidder may then win the next job, and the cheaper one gets a later job.
 //! - Under rule 4, a contractor looks at its 32 oldest offers. It stops skipping a job once it has won one that is 128
-//!   places further back.
+//!   places further back. Large tasks weaken this rule, because fewer of them fit into a window.
 //! - A contractor [prefetches](session::Input::Prefetch) a job only if no bidder can start it at once.
 //! - The last attempt that a job's limit allows is protected, and may have to wait for that. It does not share a contractor with
 //!   a job whose earlier contractor has died. It avoids the contractors that have asked to [retry](session::Input::Retry) the
 //!   job, unless all others pass.
+//! - A restart of the manager restores the order of submission, and forgets which contractors have died or asked for a retry.
 //!
 //! The model `jobs` checks these types, and `tests/jobs/laws` judges the scheduler on generated workloads.
 

@@ -141,8 +141,8 @@ impl Contractor {
     /// Like [`run_until`](Self::run_until), but the work can return a [`Retry`] to ask for another attempt. A panic is still
     /// final. To stay for ever, pass `std::future::pending::<()>()` as `leave`.
     ///
-    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). The last attempt goes to a contractor
-    /// that has not asked to retry this job, unless all of those pass on it. So one broken contractor cannot fail a job.
+    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). It prefers a contractor that has not
+    /// asked to retry this job, and the last attempt waits for one unless all of those pass. So one broken contractor cannot fail a job.
     ///
     /// # Errors
     /// The same.

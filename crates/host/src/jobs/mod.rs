@@ -34,7 +34,7 @@
 //! | all contractors have passed while they were idle | the job goes to the end of the backlog, and backs off for a quarter of a lease, doubling up to 64 leases. A new contractor is asked at once |
 //! | the idle contractors have passed, and others are busy | the job keeps its place for the busy ones, and the idle ones are asked again after a backoff |
 //! | a contractor exits or loses its connection | no auction waits for it. The manager forgets each contractor that has gone |
-//! | it dies, is dropped or is cut off while it has jobs | after one and a half leases those jobs back off in the same way, and are offered again at their old places. Each has lost an attempt |
+//! | it dies, is dropped or is cut off while it has jobs | after one and a half leases those jobs back off in the same way, and are offered again. Each has lost an attempt. It keeps its place the first time, and otherwise goes to the end of the backlog |
 //! | it [gives a job back](Contractor::drain_timeout) | the job keeps its place and its attempts. It is offered at once, or after 0.3 leases if the work has kept a clone of its lease |
 //! | the manager is down or paused for about a lease | running work is cancelled, and loses an attempt. Finished results wait in the contractors' memory. When the manager is back, they have 1.5 seconds plus half a lease to arrive |
 //! | a contractor leaves while the manager is down | it waits until its lease ends. If results are left, it returns [`Unreported`](crate::Error::Unreported), and their jobs are done again |
@@ -42,7 +42,7 @@
 //! | the manager has the name of another group | the contractor returns [`Refused`](crate::Error::Refused) |
 //! | the manager is [full](crate::Error::Full) | it refuses new jobs, but still takes results |
 //! | your work returns an error in its result | that is the job's result |
-//! | your work returns a [`Retry`] | the job keeps its place, loses an attempt, and is offered again after the delay |
+//! | your work returns a [`Retry`] | the job loses an attempt, and goes to the end of the backlog after the delay |
 //! | your work panics, or its result cannot be sent or has another type | [`Manager::result`] returns [`Failed`](crate::Error::Failed) with the cause, and the job is not retried. So keep result types compatible during an upgrade |
 //! | you remove a job in progress | its work is cancelled within a lease. A new job with its key waits for 0.3 leases more |
 //!

@@ -60,12 +60,13 @@ impl Reception {
 }
 
 impl Observer<JobManager> for Reception {
-    /// Version 2 adds sessions and limits. A folder of 0.3.0 stays in version 1 until one of them is used.
+    /// Version 2 adds sessions and limits, and version 3 the delays of retries. A folder stays in its version until it needs
+    /// a later one, so that an earlier release can still open it.
     fn storage(&self) -> (u32, Migrations<<JobManager as Machine>::Durable>) {
         let is_new = |write: &Write| {
             matches!(write, Write::Enrol(_) | Write::Link(..) | Write::SubmitWithLimit { .. })
         };
-        (2, Migrations::new().extend(1, is_new))
+        (3, Migrations::new().extend(1, is_new).then_extend(2, |write| matches!(write, Write::Delay(..))))
     }
 
     /// Outputs only wake callers and fill the log, and each timer that ends a lease names it.

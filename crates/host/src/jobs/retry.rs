@@ -15,7 +15,8 @@ impl Retry {
     /// The job is offered again after this delay, plus 0.3 leases: a quarter for the work's threads to stop, and a margin.
     /// The contractor takes other jobs in the meantime, and logs the reason. A delay of over a year counts as a year.
     ///
-    /// The manager keeps the delay only in memory. If it restarts, or the contractor's report is lost, the job may be offered sooner.
+    /// The manager stores the delay, and begins it again if it restarts. The job is offered sooner only if this request never
+    /// reaches the manager: the contractor dies or is cut off first, or its connection also breaks while it repeats the request.
     pub fn after(delay: Duration, reason: impl Display) -> Self {
         Self { delay, reason: reason.to_string() }
     }

@@ -49,7 +49,8 @@ use crate::journal::error::Error;
 /// ```
 pub struct Migrations<D: Durable> {
     conversions: Vec<(RangeInclusive<u32>, Box<dyn Replay<D>>)>,
-    pub(super) extension: Option<(u32, IsNew<D>)>,
+    /// The earlier versions that the current types read, oldest first, each with the predicate for the writes that it lacks.
+    pub(super) extensions: Vec<(u32, IsNew<D>)>,
     pub(super) warning: Option<(&'static str, IsNew<D>)>,
 }
 
@@ -65,7 +66,7 @@ impl<D: Durable> Default for Migrations<D> {
 impl<D: Durable> Migrations<D> {
     /// No migrations: only the current version opens.
     pub fn new() -> Self {
-        Self { conversions: Vec::new(), extension: None, warning: None }
+        Self { conversions: Vec::new(), extensions: Vec::new(), warning: None }
     }
 
     /// Reads these versions with the type `Old`, and converts the state when the folder is opened. The earlier program
@@ -96,7 +97,14 @@ impl<D: Durable> Migrations<D> {
     /// althing's `src/task_market/upkeep/upgrade.rs` shows how.
     #[must_use]
     pub fn extend(self, version: u32, is_new: fn(&D::Write) -> bool) -> Self {
-        Self { extension: Some((version, is_new)), ..self }
+        Self { extensions: vec![(version, is_new)], ..self }
+    }
+
+    /// Adds a step after [`extend`](Self::extend): a folder moves to `version` first, and stays there until `is_new` is true.
+    #[cfg(feature = "jobs")]
+    pub(crate) fn then_extend(mut self, version: u32, is_new: IsNew<D>) -> Self {
+        self.extensions.push((version, is_new));
+        self
     }
 
     /// Logs a warning at the first write after each start for which `is_new` is true. Use it for a write that an earlier
@@ -107,20 +115,25 @@ impl<D: Durable> Migrations<D> {
     }
 
     pub(crate) fn extends(&self) -> bool {
-        self.extension.is_some()
+        !self.extensions.is_empty()
+    }
+
+    /// The oldest version that the current types read without a conversion, if that is an earlier one.
+    pub(super) fn oldest_extended(&self) -> Option<u32> {
+        self.extensions.first().map(|(version, _)| *version)
     }
 
     /// The oldest version that can be read, if there is any migration.
     pub(super) fn oldest(&self) -> Option<u32> {
         let converted = self.conversions.iter().map(|(versions, _)| *versions.start());
-        converted.chain(self.extension.map(|(version, _)| version)).min()
+        converted.chain(self.oldest_extended()).min()
     }
 }
 
 impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned> Migrations<D> {
     /// The reader for a folder whose first file has version `first`.
     pub(super) fn reader(self, first: u32, current: u32) -> Reader<D> {
-        let oldest = self.extension.map_or(current, |(version, _)| version);
+        let oldest = self.oldest_extended().unwrap_or(current);
         let mut conversions = self.conversions.into_iter().filter(|_| first < oldest);
         match conversions.find(|(versions, _)| versions.contains(&first)) {
             Some((versions, replay)) => Reader { versions, replay, converts: true },

@@ -46,7 +46,7 @@ where
         (None, None) => {
             files.remove_disk_ids(storage)?;
             clean(storage, &files)?;
-            let version = migrations.extension.map_or(owner.current(), |(version, _)| version);
+            let version = migrations.oldest_extended().unwrap_or(owner.current());
             new_segment(storage, &owner.identity(version), 1, 0)?;
             // The old list names unfinished files that are gone now, and removing them again would fail.
             files = Files::list(storage)?;

@@ -13,6 +13,8 @@ pub(super) struct Auctions {
     pub(super) bidders: BTreeMap<NodeId, Bidder>,
     /// The offers that are open, and on which nobody has passed.
     pub(super) offers: BTreeMap<(&'static str, NodeId), Offer>,
+    /// How often each contractor has asked to retry each task.
+    pub(super) retries: BTreeMap<(&'static str, NodeId), u32>,
     /// The task of the job that has a limit of attempts.
     pub(super) limited: Option<&'static str>,
     /// Whether the manager may disregard bids to protect that job's last attempt. Only the tests judge who wins then.
@@ -104,6 +106,14 @@ impl Auctions {
         }
     }
 
+    /// This also forgets the retries of disconnected contractors, unless the job has a limit.
+    pub(super) fn note_retry(&mut self, task: &'static str, node: NodeId) {
+        if self.limited != Some(task) {
+            self.retries.retain(|(retried, other), _| *retried != task || self.bidders.contains_key(other));
+        }
+        *self.retries.entry((task, node)).or_default() += 1;
+    }
+
     /// Whether every contractor has declined this job at a load of zero.
     pub(super) fn is_unwanted(&self, job: &Job) -> bool {
         self.members().next().is_some() && self.members().all(|(node, _)| job.has_pass(node, 0))
@@ -118,14 +128,16 @@ impl Auctions {
         })
     }
 
-    /// The lowest bid wins, but a contractor that would only queue the job comes last.
+    /// The fewest retries win, and then the lowest bid. But a contractor that would only queue the job comes last.
     pub(super) fn rank(
         &self,
         task: &'static str,
         node: NodeId,
-    ) -> Option<(bool, Money, u32, TaskId, NodeId)> {
+    ) -> Option<(bool, u32, Money, u32, TaskId, NodeId)> {
         let bidder = self.bidders.get(&node).filter(|bidder| self.can_take(bidder, task))?;
-        Some((bidder.is_busy(), self.offers.get(&(task, node))?.bid?, bidder.load, bidder.latest_award, node))
+        let retries = self.retries.get(&(task, node)).copied().unwrap_or(0);
+        let price = self.offers.get(&(task, node))?.bid?;
+        Some((bidder.is_busy(), retries, price, bidder.load, bidder.latest_award, node))
     }
 
     /// Whether a session's load has grown since it has bid for this job.

@@ -136,7 +136,7 @@ impl Schedule {
         // It could have had an older job, for which the same contractors have bid, and none less.
         let nodes = |task| auctions.parties(task).map(|(node, ..)| node);
         let is_preferable = |job: &Job| {
-            let price = auctions.rank(job.task, winner).map(|(_, price, ..)| price);
+            let price = auctions.rank(job.task, winner).map(|(_, _, price, ..)| price);
             wins(job)
                 && nodes(job.task).eq(nodes(task))
                 && auctions

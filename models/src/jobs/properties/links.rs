@@ -287,7 +287,8 @@ impl Schedule {
                 self.require(Promise::SessionsEndForCause, has_stopped || waits);
                 self.mark(id, |it| it.is_returned |= matches!(report, Report::Returned { .. }));
                 if let Report::Retry { delay } = *report {
-                    self.mark(id, |it| it.delay = Some(delay));
+                    self.delays.insert(attempt.task, delay);
+                    self.auctions.note_retry(attempt.task, node);
                 }
                 return Some(id);
             }

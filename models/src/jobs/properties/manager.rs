@@ -218,7 +218,9 @@ pub(super) fn waiting_is_free(step: &Step<'_, Node>) -> bool {
         Event::Input(Node::Manager(ManagerInput::Enrol))
             | Event::Message { message: Message::Session(session::Message::Join { .. }), .. }
     );
+    let ends_delay = matches!(event, Event::Timer(Node::Manager(Timer::Delay(..))));
     let is_unchanged = !is_greeting
+        && !ends_delay
         && before.ledger().tasks().eq(after.ledger().tasks())
         && before.ledger().agents().eq(after.ledger().agents())
         && jobs(before) == jobs(after);

@@ -34,7 +34,9 @@ pub(super) struct Job {
     /// The timer that ends its backoff or delay.
     sleeps_until: Option<Timer>,
     /// It goes to the end of the queue when it wakes up.
-    is_unwanted: bool,
+    goes_last: bool,
+    /// It has backed off after a lost attempt before.
+    was_lost: bool,
     /// Whether it was not behind the last waiting job when the reoffer timer started.
     is_early: bool,
 }
@@ -66,27 +68,36 @@ impl Queue {
     /// The key is free without a setback. Its job keeps its place, and everybody is asked about it again.
     pub(super) fn release(&mut self, key: &str) {
         let Some(place) = self.jobs.iter().position(|job| job.task.starts_with(key)) else { return };
-        let Job { task, backoffs, number, is_early, .. } = self.jobs[place];
-        self.jobs[place] = Job { task, backoffs, number, is_early, ..Job::default() };
+        let Job { task, backoffs, was_lost, number, is_early, .. } = self.jobs[place];
+        self.jobs[place] = Job { task, backoffs, was_lost, number, is_early, ..Job::default() };
         self.jobs[place..].iter_mut().for_each(|job| job.are_passes_doubtful = !job.passes.is_empty());
     }
 
     /// Lets a job sleep until this timer expires. Returns how often a backoff must have doubled.
     pub(super) fn sleep(&mut self, task: &str, timer: Option<Timer>, is_unwanted: bool) -> u8 {
-        if is_unwanted {
+        let is_delay = matches!(timer, Some(Timer::Delay(..)));
+        let is_lost = !is_unwanted && !is_delay;
+        let goes_last = !is_lost || self.jobs.iter().any(|job| job.task == task && job.was_lost);
+        if goes_last {
             self.move_to_end(task);
         }
         let Some(job) = self.jobs.iter_mut().find(|job| job.task == task) else { return 0 };
         let doublings = job.backoffs;
-        job.backoffs = MAX_DOUBLINGS.min(doublings + u8::from(!matches!(timer, Some(Timer::Delay(..)))));
+        job.backoffs = MAX_DOUBLINGS.min(doublings + u8::from(!is_delay));
         job.sleeps_until = timer;
-        job.is_unwanted = is_unwanted;
+        job.goes_last = goes_last;
+        job.was_lost |= is_lost;
         doublings
+    }
+
+    /// The task of the job that sleeps until this timer expires.
+    pub(super) fn sleeper(&self, timer: Timer) -> Option<&'static str> {
+        self.jobs.iter().find(|job| job.sleeps_until == Some(timer)).map(|job| job.task)
     }
 
     pub(super) fn wake(&mut self, has_ended: impl Fn(Timer) -> bool) {
         for job in self.jobs.clone().iter().filter(|job| job.sleeps_until.is_some_and(&has_ended)) {
-            if job.is_unwanted { self.move_to_end(job.task) } else { self.release(job.task) }
+            if job.goes_last { self.move_to_end(job.task) } else { self.release(job.task) }
         }
     }
 
@@ -135,8 +146,8 @@ impl Queue {
 
     fn move_to_end(&mut self, task: &str) {
         if let Some(place) = self.jobs.iter().position(|job| job.task == task) {
-            let Job { task, backoffs, .. } = self.jobs.remove(place);
-            self.jobs.push(Job { task, backoffs, ..Job::default() });
+            let Job { task, backoffs, was_lost, .. } = self.jobs.remove(place);
+            self.jobs.push(Job { task, backoffs, was_lost, ..Job::default() });
         }
     }
 }

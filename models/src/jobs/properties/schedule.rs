@@ -1,6 +1,6 @@
 //! Follows the manager's steps, and compares its auctions, backoffs and log lines with what the manual promises.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use althing::clock::Timing;
@@ -50,6 +50,8 @@ pub(super) struct Schedule {
     pub(super) latest: TaskId,
     /// The attempts at the job with a limit that have ended without a result.
     lost: u8,
+    /// The delay that the work on each task has asked for, until it has passed. A restart must begin it again.
+    pub(super) delays: BTreeMap<&'static str, Duration>,
     pub(super) broken: BTreeSet<Promise>,
 }
 
@@ -61,8 +63,6 @@ pub(super) struct Attempt {
     pub(super) winner: Option<NodeId>,
     pub(super) is_returned: bool,
     is_declined: bool,
-    /// The delay that its work has asked for. A restart forgets it.
-    pub(super) delay: Option<Duration>,
 }
 
 /// A line for the manager's log.
@@ -107,7 +107,8 @@ impl Schedule {
         self.follow_members(after);
         self.auctions.limited = (after.bounds.limit > 0).then_some(TASKS[0]);
         let mut alarms = timers(step).filter(|timer| matches!(timer, Timer::Backoff(..) | Timer::Delay(..)));
-        for (task, delay) in self.end_attempts(step, after, &mut log) {
+        for task in self.end_attempts(step, after, &mut log) {
+            let delay = self.delays.get(task).copied();
             self.sleep(task, alarms.next(), delay, false, after);
             self.auctions.may_protect |= after.bounds.limit > 0 && (task != TASKS[0] || delay.is_some());
         }
@@ -138,7 +139,6 @@ impl Schedule {
                         winner: None,
                         is_returned: false,
                         is_declined: false,
-                        delay: None,
                     };
                     self.require(Promise::OnlyOpenJobsRun, task.is_some());
                     self.attempts.extend(task.map(attempt));
@@ -150,6 +150,13 @@ impl Schedule {
                     self.mark(task, |it| it.is_declined = true);
                 }
                 Write::Return(attempt) if step.crashed => self.mark(attempt, |it| it.is_returned = true),
+                Write::Delay(ref key, delay) if step.crashed => {
+                    let task = tasks().find(|task| task.starts_with(&**key) && after.has_task(task));
+                    self.delays.extend(task.map(|task| (task, delay)));
+                }
+                Write::EndDelay(ref key) if step.crashed => {
+                    self.delays.retain(|task, _| !task.starts_with(&**key))
+                }
                 _ => {}
             }
         }
@@ -163,7 +170,7 @@ impl Schedule {
         let ends_now = |id| writes(step).any(|it| *it == Write::Ledger(Command::Forget { task: id }));
         for attempt in std::mem::take(&mut self.attempts) {
             if after.ledger().task(attempt.id).is_some() || ends_now(attempt.id) {
-                self.attempts.push(Attempt { delay: None, ..attempt });
+                self.attempts.push(attempt);
             } else {
                 self.count_loss(attempt, after);
             }
@@ -212,7 +219,10 @@ impl Schedule {
             Event::Timer(Node::Manager(Timer::Reoffer(..))) => {
                 self.queue.expire_passes(&self.auctions.bidders)
             }
-            Event::Timer(Node::Manager(timer)) => self.queue.wake(|it| it == timer),
+            Event::Timer(Node::Manager(timer)) => {
+                self.delays.retain(|task, _| Some(*task) != self.queue.sleeper(timer));
+                self.queue.wake(|it| it == timer);
+            }
             _ => {}
         }
     }
@@ -228,19 +238,23 @@ impl Schedule {
         }
     }
 
-    /// Returns the jobs that sleep because their award has brought no result, each with the delay that its work has asked for.
+    /// Returns the jobs that sleep because their award has brought no result, or because a restart begins their delay again.
     fn end_attempts(
         &mut self,
         step: &Step<'_, Node>,
         after: &Manager,
         log: &mut Vec<Setback<'_>>,
-    ) -> Vec<(&'static str, Option<Duration>)> {
+    ) -> Vec<&'static str> {
         let open: Vec<_> = tasks().filter(|task| after.is_open(task)).collect();
         let held: Vec<_> =
             self.attempts.iter().filter(|it| it.winner.is_some()).map(|it| &it.task[..1]).collect();
         self.queue.set_open(&open, &held);
         self.auctions.offers.retain(|(task, _), _| open.contains(task));
-        let mut tired = Vec::new();
+        self.delays.retain(|task, _| open.contains(task));
+        let mut tired = open;
+        tired.retain(|task| {
+            event(step).is_none() && self.delays.contains_key(task) && !held.contains(&&task[..1])
+        });
         for attempt @ Attempt { id, task, winner, is_returned, .. } in std::mem::take(&mut self.attempts) {
             if after.ledger().task(id).is_some() {
                 self.attempts.push(attempt);
@@ -250,7 +264,7 @@ impl Schedule {
             self.count_loss(attempt, after);
             if after.is_open(task) && !is_returned {
                 log.push(Setback::Retried(&task[..1], id, winner));
-                tired.push((task, attempt.delay));
+                tired.push(task);
             } else if after.is_abandoned(task) && writes(step).any(|it| *it == Write::Lose(id)) {
                 log.push(Setback::Abandoned(&task[..1]));
             } else {
@@ -318,6 +332,7 @@ impl Schedule {
         is_unwanted: bool,
         after: &Manager,
     ) {
+        self.auctions.retries.retain(|(retried, _), _| !is_unwanted || *retried != task);
         let backoff = backoff(after.timing, self.queue.sleep(task, timer, is_unwanted));
         self.require(Promise::BacksOff, timer.map(Timer::duration) == Some(delay.unwrap_or(backoff)));
     }

@@ -94,9 +94,17 @@ impl<R: Rules> JobManager<R> {
         }
     }
 
-    pub(super) fn note_retry(&mut self, attempt: TaskId, node: NodeId, delay: Duration) {
+    /// Stores the delay before the ledger ends the award, so that a crash between the two cannot lose it.
+    pub(super) fn note_retry(
+        &mut self,
+        attempt: TaskId,
+        node: NodeId,
+        delay: Duration,
+        out: &mut Outbox<Self>,
+    ) {
         if let Some(Attempt { key, is_withdrawn: false, .. }) = self.jobs.attempts.get(&attempt) {
-            self.market.note_retry(key, node, delay);
+            self.market.note_retry(key, node);
+            self.jobs.record(ManagerWrite::Delay(key.clone(), delay), out);
         }
     }
 
@@ -165,10 +173,10 @@ impl<R: Rules> JobManager<R> {
         let Some(contractor) = winner else { return };
         self.end_in_session(contractor, attempt, out);
         if is_setback && self.is_open(&key) {
-            self.back_off(&key, Sleep::Lost, out);
+            self.back_off(&key, self.delay(&key).unwrap_or(Sleep::Lost), out);
             self.news.push(ManagerOutput::Retried { key, attempt, contractor });
         } else {
-            self.enqueue(&key);
+            self.enqueue(&key, out);
         }
     }
 

@@ -99,7 +99,7 @@ impl<R: Rules> Machine for JobManager<R> {
             manager.jobs.by_key.iter().map(|(key, job)| (job.number, key.clone())).collect();
         open.sort_unstable();
         for (_, key) in open {
-            manager.enqueue(&key);
+            manager.enqueue(&key, out);
         }
         for attempt in manager.jobs.attempts.keys().copied().collect::<Vec<_>>() {
             manager.close_auction(attempt, out);
@@ -144,7 +144,7 @@ impl<R: Rules> Machine for JobManager<R> {
                 self.settle(attempt_of(timer), out);
             }
             Event::Timer(Timer::Session(timer, _)) => self.expire_in_session(timer, out),
-            Event::Timer(Timer::Backoff(number, ..) | Timer::Delay(number, _)) => self.market.wake(number),
+            Event::Timer(Timer::Backoff(number, ..) | Timer::Delay(number, _)) => self.wake(number, out),
             Event::Timer(Timer::Reoffer(..)) => self.market.expire_passes(),
             Event::Timer(Timer::Grace(attempt, _)) => {
                 if self.stopping.remove(&attempt) {
@@ -221,22 +221,33 @@ impl<R: Rules> JobManager<R> {
                 Some(limit) => ManagerWrite::SubmitWithLimit { key: key.clone(), task, limit },
             };
             self.jobs.record(write, out);
-            self.enqueue(&key);
+            self.enqueue(&key, out);
         }
     }
 
     /// If the key has a worker, the job only gets its place. The end of that attempt enqueues it again.
-    fn enqueue(&mut self, key: &Text) {
+    fn enqueue(&mut self, key: &Text, out: &mut Outbox<Self>) {
         if !self.is_open(key) {
             return;
         }
         let has_worker = self.workers.of(key).is_some();
-        if self.market.register(key, self.lot(key)) && self.lost_attempts(key) > 0 {
-            // The journal does not record why an attempt failed, so assume that the job killed its contractor.
-            self.market.suspect(key);
-        }
+        self.market.register(key, self.lot(key));
         if self.rules().may_offer(has_worker) {
-            self.market.queue(key);
+            match self.delay(key) {
+                // A restarted manager cannot know how much of the delay has passed, so the delay begins again.
+                Some(delay) => self.back_off(key, delay, out),
+                None => self.market.queue(key),
+            }
+        }
+    }
+
+    fn delay(&self, key: &str) -> Option<Sleep> {
+        self.jobs.delays.get(key).copied().map(Sleep::Delayed)
+    }
+
+    fn wake(&mut self, timer: u64, out: &mut Outbox<Self>) {
+        if let Some(key) = self.market.wake(timer).filter(|key| self.jobs.delays.contains_key(*key)) {
+            self.jobs.record(ManagerWrite::EndDelay(key.clone()), out);
         }
     }
 
@@ -252,13 +263,9 @@ impl<R: Rules> JobManager<R> {
     }
 
     fn lot(&self, key: &str) -> Lot {
-        let attempts_left =
-            self.attempt_limit(key).map(|limit| limit.get().saturating_sub(self.lost_attempts(key)));
+        let limit = self.jobs.extension.limits.get(key);
+        let attempts_left = limit.map(|limit| limit.attempts.get().saturating_sub(limit.lost));
         Lot { task_bytes: self.job(key).map_or(0, |job| job.task.len()), attempts_left }
-    }
-
-    fn lost_attempts(&self, key: &str) -> u32 {
-        self.jobs.extension.limits.get(key).map_or(0, |limit| limit.lost)
     }
 
     /// This ends the job's auctions. An award cannot be cancelled like that, because its contractor may not hear of it.

@@ -354,7 +354,7 @@ impl<R: Rules> JobManager<R> {
             }
             Report::Failed => failure,
             Report::Retry { delay } => {
-                self.note_retry(task, from, delay);
+                self.note_retry(task, from, delay, out);
                 failure
             }
             Report::Returned { is_stopping } => {

@@ -111,10 +111,12 @@ impl Market {
         // If there are jobs enough to fill everybody, a contractor that is pricing its next job need not hold up the others.
         let is_excused =
             |bid: &Bid<'_>| bid.is_outdated(rules) && bid.bidder.is_rebidding() && self.is_saturated();
+        // A broken contractor may bid lowest, so its retries of this job count before its price.
+        let retries = |bid: &Bid<'_>| job.retried_by.get(&bid.node);
         // A contractor that would only queue the job comes last, because its running job may be a long one.
         let rank = |bid: &Bid<'_>| {
             let tie_break = (bid.bidder.load, bid.bidder.latest_award, bid.node);
-            (bid.bidder.is_busy(), is_excused(bid), bid.price, tie_break)
+            (bid.bidder.is_busy(), retries(bid), is_excused(bid), bid.price, tie_break)
         };
         let Some(best) = rivals().min_by_key(rank) else { return Standing::NoBid };
         if best.is_outdated(rules) {
@@ -126,7 +128,8 @@ impl Market {
         let proposal = Proposal { place, winner: best.node, price: best.price };
         // With a costly offer, the winner has no later job that it could take instead.
         let may_skip = best.bidder.may_skip(place) && !best.bidder.is_costly(job);
-        if may_skip && self.bids(job).any(|bid| bid.price < best.price && bid.bidder.is_busy()) {
+        let is_better = |bid: &Bid<'_>| bid.price < best.price && retries(bid) <= retries(&best);
+        if may_skip && self.bids(job).any(|bid| is_better(&bid) && bid.bidder.is_busy()) {
             Standing::Outbid(proposal)
         } else {
             Standing::Ready(proposal)

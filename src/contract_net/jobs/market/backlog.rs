@@ -1,6 +1,6 @@
 //! The jobs without a result, in order.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeMap;
 use core::time::Duration;
 
 use super::{MAX_DOUBLINGS, Offer, Text};
@@ -42,12 +42,12 @@ pub(super) struct Job {
     alarm: Option<Alarm>,
     /// How often it has backed off; at most `MAX_DOUBLINGS`.
     backoffs: u8,
+    /// An attempt at it has been lost before, so the next loss moves it to the end of the backlog.
+    was_lost: bool,
     /// A contractor has died during an attempt at it, so it may be a poison job.
     pub(super) is_suspect: bool,
-    /// The contractors whose work on it has asked for another attempt. Only a job with a limit has any.
-    pub(super) retried_by: BTreeSet<NodeId>,
-    /// The delay that its running attempt has asked for.
-    pub(super) delay: Option<Duration>,
+    /// The contractors whose work on it has asked for another attempt, and how often.
+    pub(super) retried_by: BTreeMap<NodeId, u64>,
 }
 
 /// A job has one while it waits.
@@ -59,14 +59,14 @@ pub(super) struct Auction {
     pub(super) passes: u8,
 }
 
-/// Why a job sleeps.
+/// Why a job sleeps. When it wakes up, it goes to the end of the backlog, so that such jobs cannot block the others.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(in crate::contract_net::jobs) enum Sleep {
-    /// All contractors have passed on it. It goes to the end of the backlog, so that such jobs cannot block the others.
+    /// All contractors have passed on it.
     Unwanted,
-    /// An attempt has brought no result. The job keeps its place.
+    /// An attempt has brought no result. The first time, the job keeps its place, because it is probably not the cause.
     Lost,
-    /// Its work has asked for another attempt after this delay. The job keeps its place.
+    /// Its work has asked for another attempt after this delay.
     Delayed(Duration),
 }
 
@@ -79,13 +79,11 @@ pub(in crate::contract_net::jobs) enum Alarm {
 
 impl Backlog {
     /// Gives a job the last place, unless it has one. A new job does not wait yet.
-    pub(super) fn register(&mut self, key: &Text, lot: Lot) -> bool {
-        let is_new = !self.places.contains_key(key);
-        if is_new {
+    pub(super) fn register(&mut self, key: &Text, lot: Lot) {
+        if !self.places.contains_key(key) {
             self.append(Job { key: key.clone(), ..Job::default() });
         }
         self.parked_mut(key).into_iter().for_each(|job| job.lot = lot);
-        is_new
     }
 
     pub(super) fn len(&self) -> usize {
@@ -131,7 +129,6 @@ impl Backlog {
         let job = self.parked.get_mut(&place)?;
         self.last_timer += 1;
         let number = self.last_timer;
-        let cause = job.delay.take().map_or(cause, Sleep::Delayed);
         self.sleepers.insert(number, (place, cause));
         job.alarm = Some(if let Sleep::Delayed(delay) = cause {
             Alarm::Delay { number, delay }
@@ -146,13 +143,18 @@ impl Backlog {
     /// Ends the sleep that has this timer, and returns the job's place. The job is still parked.
     pub(super) fn wake(&mut self, timer: u64) -> Option<Place> {
         let (place, cause) = self.sleepers.remove(&timer)?;
-        self.parked.get_mut(&place)?.alarm = None;
-        if cause != Sleep::Unwanted {
+        let job = self.parked.get_mut(&place)?;
+        job.alarm = None;
+        if cause == Sleep::Lost && !job.was_lost {
+            job.was_lost = true;
             return Some(place);
         }
+        if cause == Sleep::Unwanted {
+            // Nobody else wants it, so even its last attempt may go to those that have asked for a retry.
+            job.retried_by.clear();
+        }
         let job = self.parked.remove(&place)?;
-        // Nobody else wants it, so even its last attempt may go to those that have asked for a retry.
-        self.append(Job { retried_by: BTreeSet::new(), ..job });
+        self.append(job);
         Some(self.last_place)
     }
 

@@ -47,10 +47,10 @@ impl Market {
             bidder.capacity > 0
                 && !bidder.is_slow
                 && !bidder.has_passed(place)
-                && !job.retried_by.contains(other)
+                && !job.retried_by.contains_key(other)
         };
         self.risks.conflict(node, job)
-            || is_last_attempt(job) && job.retried_by.contains(&node) && self.bidders.iter().any(may_want)
+            || is_last_attempt(job) && job.retried_by.contains_key(&node) && self.bidders.iter().any(may_want)
     }
 
     /// A contractor may have won a risky job since it has bid for this one.

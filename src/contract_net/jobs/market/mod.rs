@@ -10,6 +10,20 @@
 //! | chooses the jobs that a contractor is asked about | `offers` |
 //! | chooses the winners | `awards` |
 //! | keeps a job from failing for the faults of others | `last_attempt` |
+//!
+//! # A worked trace
+//!
+//! Contractors A and B have sessions, and each can run one job. A always bids 10, and B always bids 20. After each event, the
+//! manager calls [`Market::propose`] until no auction can end, and then [`Market::make_offers`].
+//!
+//! | event | what the scheduler does | messages |
+//! |---|---|---|
+//! | Jobs 1, 2 and 3 are submitted | `queue` lets them wait. They all fit into each contractor's window of offers | `Offer` 1, 2 and 3 to both |
+//! | A bids for all three | `answer` stores the bids. No auction ends, because B has room and has not answered | |
+//! | B bids for job 1 | Both have answered, so `propose` picks the lower bid. `award` leaves A without room | `Award` 1 to A, `Withdraw` 1 to B |
+//! | B bids for job 2 | A is cheaper but busy, and B is not the cheapest for any later job. So B takes this one rather than idle | `Award` 2 to B, `Withdraw` 2 to A |
+//! | B bids for job 3 | Nobody has room, so the job waits with both bids | |
+//! | A reports the result of job 1 | `end_award` gives A room. Its stored bid wins without another round trip | `Award` 3 to A, `Withdraw` 3 to B |
 
 mod awards;
 mod backlog;
@@ -21,7 +35,6 @@ mod passes;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::mem::take;
-use core::time::Duration;
 
 use super::Text;
 use super::message::MAX_DOUBLINGS;
@@ -86,9 +99,8 @@ struct Offer {
 /// The jobs.
 impl Market {
     /// Adds a job at the end, or updates one that neither waits nor sleeps. It is not offered before [`queue`](Self::queue).
-    /// Returns whether the job is new.
-    pub(super) fn register(&mut self, key: &Text, lot: Lot) -> bool {
-        self.backlog.register(key, lot)
+    pub(super) fn register(&mut self, key: &Text, lot: Lot) {
+        self.backlog.register(key, lot);
     }
 
     /// Lets a job wait at its place. Every contractor may be asked about it.
@@ -108,8 +120,11 @@ impl Market {
         self.backlog.sleep(place, cause)
     }
 
-    pub(super) fn wake(&mut self, timer: u64) {
-        self.backlog.wake(timer).into_iter().for_each(|place| self.open(place));
+    /// Ends the sleep that has this timer, and returns the job's key.
+    pub(super) fn wake(&mut self, timer: u64) -> Option<&Text> {
+        let place = self.backlog.wake(timer)?;
+        self.open(place);
+        self.key(place)
     }
 
     /// Notes that a contractor has died during an attempt at this job.
@@ -117,11 +132,12 @@ impl Market {
         self.backlog.parked_mut(key).into_iter().for_each(|job| job.is_suspect = true);
     }
 
-    /// Notes that this contractor's work has asked for another attempt. The job's next sleep takes this long.
-    pub(super) fn note_retry(&mut self, key: &str, node: NodeId, delay: Duration) {
+    /// Notes that this contractor's work has asked for another attempt.
+    pub(super) fn note_retry(&mut self, key: &str, node: NodeId) {
         let Some(job) = self.backlog.parked_mut(key) else { return };
-        job.delay = Some(delay);
-        job.retried_by.extend(job.lot.attempts_left.map(|_| node));
+        // A job without a limit can outlive any number of contractors.
+        job.retried_by.retain(|other, _| job.lot.attempts_left.is_some() || self.bidders.contains_key(other));
+        *job.retried_by.entry(node).or_default() += 1;
     }
 
     /// How many jobs still need a result.
@@ -186,7 +202,7 @@ impl Market {
         bidder.prefetch = prefetch;
         // A new contractor may be able to do what the others could not, so all backoffs end.
         if take(&mut bidder.is_newcomer) {
-            self.backlog.backoffs().collect::<Vec<_>>().into_iter().for_each(|timer| self.wake(timer));
+            self.backlog.backoffs().collect::<Vec<_>>().into_iter().for_each(|timer| _ = self.wake(timer));
         }
         self.set_load(node, load);
     }

@@ -97,8 +97,8 @@ pub enum Input {
     /// not start within 20 ms of each other, they are given back, and this returns to 0.
     Prefetch(u32),
     /// The work has ended without a result, and asks for another attempt after this delay, which is at most
-    /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. If the link or the manager fails before the
-    /// delay is over, the job may be offered sooner.
+    /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. The manager stores the delay, and begins it
+    /// again after a restart. If the report is lost, and so is its repetition on the next link, the job only backs off.
     Retry(TaskId, Duration),
 }
 
@@ -268,6 +268,11 @@ impl<R: Rules> SessionContractor<R> {
         self.request_lease(out);
         // Each result has a batch of its own, so that all of them together need not fit into one message.
         for (attempt, report) in self.reports.clone() {
+            // A restarted manager needs the delay again. But one of release 0.4.0 cannot read `Retry`, and ends the connection,
+            // so any later link says only `Failed`.
+            if let Report::Retry { .. } = report {
+                self.reports.insert(attempt, Report::Failed);
+            }
             self.reply(vec![Reply::Report(attempt, report)], out);
         }
         self.begin_bidding(false, out);

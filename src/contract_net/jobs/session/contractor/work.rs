@@ -85,9 +85,7 @@ impl<R: Rules> SessionContractor<R> {
     }
 
     pub(super) fn report(&mut self, attempt: TaskId, report: Report, out: &mut Outbox<Self>) {
-        // A manager of release 0.4.0 cannot read `Retry`, and ends the connection. So the next link says only `Failed`.
-        let repetition = if let Report::Retry { .. } = report { Report::Failed } else { report.clone() };
-        self.reports.insert(attempt, repetition);
+        self.reports.insert(attempt, report.clone());
         self.reply(vec![Reply::Report(attempt, report)], out);
     }
 

@@ -17,7 +17,7 @@ const SILENCE_MILLIS: u64 = 200;
 /// The job of a dead contractor is due after one and a half leases, and a backoff that doubles from a quarter of a lease.
 const EXPIRY_MILLIS: u64 = 1_500;
 const BACKOFF_MILLIS: u64 = 250;
-const SMALL_TEAM: usize = 16;
+pub(super) const SMALL_TEAM: usize = 16;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Law {
@@ -29,10 +29,18 @@ pub(super) enum Law {
     BidsAreTrue,
     /// Each job gets its result, unless it is the one that kills its contractors.
     OnlyPoisonFails,
-    /// The job of a dead contractor is not overtaken by the backlog.
+    /// The job of a dead contractor is not overtaken by the backlog, unless it was lost before.
     LostJobsKeepTheirPlace,
     /// The bids and transfers for a job have a bound that does not grow with the backlog or beyond a team of 16.
     CostIsBounded,
+    /// A failing job cannot keep other jobs from running.
+    FailuresBlockNobody,
+    /// In a team of up to 16, a retry prefers any contractor that has room and has not failed at it.
+    RetriesMoveOn,
+    /// Unless a contractor has died, no retry waits beside a contractor that has room and has not failed at it.
+    OnlyDeathsKeepJobsApart,
+    /// No retry starts before its delay has passed, even if the manager restarts.
+    DelaysAreKept,
 }
 
 /// The first breach of each law.
@@ -127,6 +135,9 @@ impl Judge<'_> {
                 );
             }
             Event::Departed { node, how } => self.depart(node, how),
+            Event::AskedForRetry { .. } | Event::ManagerRestarted => {
+                unreachable!("`judge_failures` judges such runs")
+            }
             Event::Seen { node, job, what } => {
                 if what == Seen::Start {
                     self.judge_start(node, job);
@@ -166,7 +177,7 @@ impl Judge<'_> {
             *deaths += 1;
             if self.workload.jobs[job].limit.is_none_or(|limit| *deaths < limit.get()) {
                 self.waiting.insert(job, self.now + EXPIRY_MILLIS + (BACKOFF_MILLIS << doublings));
-                self.overtaken.insert(job, 0);
+                self.overtaken.extend((*deaths == 1).then_some((job, 0)));
             }
         }
     }

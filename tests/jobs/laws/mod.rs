@@ -1,7 +1,9 @@
 //! The laws of the scheduler, on generated workloads under simulated time.
 //!
-//! This uses only what release 0.4.0 has, so that `.ci/simulate` can show that the judge finds its faults.
+//! Apart from `Input::Retry`, this uses only what release 0.4.0 has, so that `.ci/simulate` can show that the judge finds the
+//! faults of 0.4.0 and 0.5.0.
 
+mod failures;
 mod judge;
 mod naive;
 mod run;
@@ -12,15 +14,25 @@ use std::collections::BTreeMap;
 use althing_test_support::sized;
 
 use crate::net::Seen;
-use judge::judge;
+use failures::judge_failures;
+use judge::{Breaches, judge};
 use run::{Event, Record, run};
-use workload::{Contractor, Job, LARGE_BYTES, Pricing, Workload};
+use workload::{Contractor, Failures, Job, LARGE_BYTES, Pricing, Workload};
 
 #[test]
 fn generated_workloads_keep_all_laws() {
+    assert_laws(sized(40, 1_200), Workload::generate, judge);
+}
+
+#[test]
+fn workloads_with_failures_keep_their_laws() {
+    assert_laws(sized(80, 3_000), Workload::generate_failures, judge_failures);
+}
+
+fn assert_laws(seeds: u64, generate: fn(u64) -> Workload, judge: fn(&Workload, &Record) -> Breaches) {
     let mut breaches = BTreeMap::<_, Vec<_>>::new();
-    for seed in 0..sized(40, 1_200) {
-        let workload = Workload::generate(seed);
+    for seed in 0..seeds {
+        let workload = generate(seed);
         for (law, text) in judge(&workload, &run(&workload)) {
             breaches.entry(law).or_default().push(format!("seed {seed}: {text}"));
         }
@@ -131,6 +143,7 @@ fn backlog(contractors: u64, capacity: u32, pricing: Pricing, millis: u64) -> Wo
         prefetches: false,
         contractors: (0..contractors).map(contractor).collect(),
         jobs: vec![job; 1_200],
+        failures: Failures::default(),
     }
 }
 

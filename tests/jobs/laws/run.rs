@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
 use althing::NodeId;
 use althing::contract_net::jobs::session::Input;
@@ -11,8 +12,6 @@ use althing::contract_net::jobs::{JobState, ManagerInput};
 use super::workload::{BYTES_PER_MILLI, Contractor, Departure, Workload};
 use crate::net::{Net, Node, Seen};
 
-/// A supervisor needs this long to replace a contractor that a job has killed.
-const RESTART_MILLIS: u64 = 100;
 /// A run ends if nothing at all is seen for this long.
 const SILENCE_MILLIS: u64 = 100_000;
 
@@ -23,6 +22,8 @@ pub(super) enum Event {
     Joined { node: usize, contractor: Contractor },
     Departed { node: usize, how: Departure },
     Seen { node: usize, job: usize, what: Seen },
+    AskedForRetry { node: usize, job: usize },
+    ManagerRestarted,
 }
 
 pub(super) struct Record {
@@ -49,6 +50,9 @@ pub(super) fn run(workload: &Workload) -> Record {
     }
     for (job, plan) in workload.jobs.iter().enumerate() {
         run.plan(plan.submitted_at, Event::Submitted { job });
+    }
+    for time in &workload.failures.manager_restarts {
+        run.plan(*time, Event::ManagerRestarted);
     }
     let state = |net: &Net, job: usize| net.manager().state(&job.to_string());
     let mut ended = 0;
@@ -102,10 +106,17 @@ impl Run {
         for (time, node, what, task) in std::mem::take(&mut self.net.seen) {
             let job = job_of(&task);
             self.events.push((time, Event::Seen { node, job, what }));
+            let failures = &self.workload.failures;
+            if what == Seen::Start && (job < failures.failing_jobs || node <= failures.broken_contractors) {
+                self.plan(time + self.workload.jobs[job].millis / 2, Event::AskedForRetry { node, job });
+            }
             if what == Seen::Start && self.workload.jobs[job].is_poison {
                 let contractor = self.contractors.borrow()[node - 1];
                 self.plan(time, Event::Departed { node, how: Departure::Dies });
-                self.plan(time + RESTART_MILLIS, Event::Joined { node: 0, contractor });
+                self.plan(
+                    time + self.workload.failures.replacement_millis,
+                    Event::Joined { node: 0, contractor },
+                );
             }
         }
         while let Some(entry) = self.script.first_entry().filter(|entry| entry.key().0 <= self.net.now) {
@@ -115,7 +126,7 @@ impl Run {
         }
         let is_work = |event: &Event| !matches!(event, Event::Seen { what: Seen::Bid | Seen::Pass, .. });
         let latest = self.events.iter().rfind(|(_, event)| is_work(event)).map_or(0, |(time, _)| *time);
-        self.net.now < latest + SILENCE_MILLIS
+        self.net.now < self.workload.failures.deadline.min(latest + SILENCE_MILLIS)
     }
 
     fn perform(&mut self, event: Event) -> Event {
@@ -144,6 +155,13 @@ impl Run {
                     self.net.ask(ManagerInput::Disconnected(NodeId::outside(node as u32)));
                 }
             }
+            Event::AskedForRetry { node, job } => {
+                let mut running = self.net.running.extract_if(.., |_, (_, task)| job_of(task) == job);
+                let ((_, attempt), _) = running.next().expect("the work still runs");
+                let delay = Duration::from_millis(self.workload.failures.retry_millis);
+                self.net.tell(node, Input::Retry(attempt, delay));
+            }
+            Event::ManagerRestarted => self.net.crash(0),
             Event::Seen { .. } => {}
         }
         event

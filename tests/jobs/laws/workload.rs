@@ -18,6 +18,35 @@ pub(super) struct Workload {
     pub(super) contractors: Vec<Contractor>,
     /// In the order of submission.
     pub(super) jobs: Vec<Job>,
+    pub(super) failures: Failures,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Failures {
+    /// A supervisor needs this long to replace a contractor that a job has killed.
+    pub(super) replacement_millis: u64,
+    /// The delay that each retry asks for.
+    pub(super) retry_millis: u64,
+    /// This many of the first jobs ask for a retry in each attempt.
+    pub(super) failing_jobs: usize,
+    /// This many of the first contractors ask for a retry of each job.
+    pub(super) broken_contractors: usize,
+    pub(super) manager_restarts: Vec<u64>,
+    /// A job may fail for ever, so the run ends at this time.
+    pub(super) deadline: u64,
+}
+
+impl Default for Failures {
+    fn default() -> Self {
+        Self {
+            replacement_millis: 100,
+            retry_millis: 0,
+            failing_jobs: 0,
+            broken_contractors: 0,
+            manager_restarts: Vec::new(),
+            deadline: u64::MAX,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -100,7 +129,46 @@ impl Workload {
             }
             _ => {}
         }
-        Self { delay: one_of(random, [1, 1, 5]), prefetches: random.random(), contractors, jobs }
+        Self {
+            delay: one_of(random, [1, 1, 5]),
+            prefetches: random.random(),
+            contractors,
+            jobs,
+            failures: Failures::default(),
+        }
+    }
+
+    /// A workload with a poison job, with jobs that always ask for a retry, or with a broken contractor that bids lowest.
+    pub(super) fn generate_failures(seed: u64) -> Self {
+        let random = &mut ChaCha8Rng::seed_from_u64(seed);
+        let mut contractors = contractors(random, 1);
+        contractors.truncate(one_of(random, [1, 1, 2, 4, 20]));
+        for contractor in &mut contractors {
+            contractor.pricing = one_of(random, [Pricing::Fixed, Pricing::ByLoad]);
+        }
+        let (count, millis) = one_of(random, [(30, 2), (20, 200), (6, 2_000)]);
+        let limit = NonZeroU32::new(one_of(random, [0, 0, 2, 5]));
+        let mut jobs =
+            vec![Job { submitted_at: 100, millis, kind: 0, bytes: 10, limit, is_poison: false }; count];
+        let restarts = 0..random.random_range(0..=2);
+        let mut failures = Failures {
+            replacement_millis: one_of(random, [100, 3_000]),
+            retry_millis: one_of(random, [0, 1_000, 5_000]),
+            manager_restarts: restarts
+                .map(|number| 3_000 * number + random.random_range(200..2_000))
+                .collect(),
+            deadline: 30_000,
+            ..Failures::default()
+        };
+        match seed % 3 {
+            0 => jobs[0].is_poison = true,
+            1 => failures.failing_jobs = count * 2 / 5,
+            _ => {
+                failures.broken_contractors = 1;
+                contractors[0].price = 1;
+            }
+        }
+        Self { delay: one_of(random, [1, 5]), prefetches: random.random(), contractors, jobs, failures }
     }
 
     pub(super) fn has_large_tasks(&self) -> bool {

@@ -15,7 +15,7 @@
 //!
 //! # What it leaves out
 //!
-//! - **Long backlogs.** Three jobs never fill a window of offers, so `tests/jobs/laws` judges the scheduler on generated
+//! - **Long backlogs.** Three jobs hardly ever fill a window of offers, so `tests/jobs/laws` judges the scheduler on generated
 //!   workloads. It also judges who wins while a last attempt is protected.
 //! - **Panics, JSON and data folders.** They belong to the host, and its simulation checks them.
 //!

@@ -16,6 +16,9 @@ use crate::effects::sent;
 use crate::jobs::Node;
 use crate::jobs::manager::Manager;
 
+/// Half of the smallest window. A contractor that holds more offers than this need not get new ones.
+const HALF_WINDOW: usize = 8;
+
 impl Schedule {
     /// Follows the orders and the awards of a step. The orders to each session are in the order of the manager's decisions.
     pub(super) fn follow_awards(&mut self, step: &Step<'_, Node>, after: &Manager) {
@@ -156,7 +159,14 @@ impl Schedule {
             let mut unseen =
                 self.queue.waiting().filter(|job| !job.has_pass(node, bidder.load) && !has_offer(job));
             if bidder.has_session {
-                return unseen.all(|job| job.number.is_some_and(|number| bidder.owed.contains(&number)));
+                // A job that keeps failing gets a new number each time, so its offers can pile up at a silent contractor.
+                let bids = self
+                    .auctions
+                    .offers
+                    .iter()
+                    .filter(|((_, other), offer)| *other == node && offer.bid.is_some());
+                return bidder.owed.len() + bids.count() > HALF_WINDOW
+                    || unseen.all(|job| job.number.is_some_and(|number| bidder.owed.contains(&number)));
             }
             let is_covered =
                 |job: &Job| self.auctions.parties(job.task).any(|(_, _, other)| other.has_room());

@@ -142,7 +142,7 @@ impl Contractor {
     /// final. To stay for ever, pass `std::future::pending::<()>()` as `leave`.
     ///
     /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). It prefers a contractor that has not
-    /// asked to retry this job, and the last attempt waits for one unless all of those pass. So one broken contractor cannot fail a job.
+    /// asked to retry this job, and the last attempt waits for one unless all of those pass.
     ///
     /// # Errors
     /// The same.

@@ -86,8 +86,8 @@ impl Lease {
     ///   duration, the voter or contractor logs a warning, at most once a minute.
     /// - Tasks, threads and processes that the work has spawned go on, unless dropping it stops them. That includes
     ///   `spawn_blocking`, and each call of `tokio::fs`.
-    /// - If a destructor joins a thread, give that thread its own stop flag. The lease is still renewed while the work returns or
-    ///   unwinds, so a thread that watches only the lease would never end.
+    /// - If a destructor joins a thread, give that thread its own stop flag. The lease is renewed until the work's
+    ///   destructors have finished, even after a panic, so joining a thread that watches only the lease would deadlock.
     ///
     /// # Panics
     /// Outside a tokio runtime with timers.

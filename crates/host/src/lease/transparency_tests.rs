@@ -15,7 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Builder;
 use tokio::sync::{Mutex, Semaphore, mpsc, oneshot};
 use tokio::task::{JoinSet, yield_now};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep_until};
 
 use super::{Clock, Lease, SlowPolls};
 
@@ -110,15 +110,17 @@ fn checking_for_a_stop_message_without_waiting() {
 #[test]
 fn a_timer_beside_a_busy_future() {
     assert_transparent(|| async {
-        let counter = Mutex::new(0_u64);
+        let counter = Mutex::new(0);
         let busy = pin!(async {
             loop {
                 *counter.lock().await += 1;
                 yield_now().await;
             }
         });
-        let ticks = pin!(stream::iter(0..16).then(|_| sleep(Duration::from_millis(1))).count());
-        select(busy, ticks).await.factor_first().0
+        // The ticks are overdue, so the number of busy rounds does not depend on the speed of the computer.
+        let ticks = pin!(stream::iter(0..16).for_each(|_| sleep_until(Instant::now() - TIMEOUT)));
+        select(busy, ticks).await;
+        *counter.lock().await
     });
 }
 

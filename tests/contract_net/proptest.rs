@@ -128,7 +128,7 @@ impl<R: Rules> Net<R> {
         Some(())
     }
 
-    /// Lets a node act, and then does what the node asks of its host.
+    /// Steps or restarts a node, and performs the resulting effects.
     fn run(&mut self, id: NodeId, act: impl FnOnce(&mut Node<R>, &mut Outbox<Node<R>>)) {
         let mut out = Outbox::new();
         act(&mut self.nodes[id.index()], &mut out);

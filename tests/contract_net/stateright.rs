@@ -127,7 +127,7 @@ impl<R: Rules> Model for NetModel<R> {
 }
 
 impl<R: Rules> NetModel<R> {
-    /// Lets a node act, and then does what the node asks of its host.
+    /// Steps or restarts a node, and performs the resulting effects.
     fn run(&self, state: &mut State<R>, id: NodeId, act: impl FnOnce(&mut Node<R>, &mut Outbox<Node<R>>)) {
         let mut out = Outbox::new();
         act(Arc::make_mut(&mut state.nodes[id.index()]), &mut out);

@@ -60,7 +60,7 @@ impl<R: Rules> ElectionModel<R> {
         if self.is_basic { config.with_pre_vote(false).with_check_quorum(false) } else { config }
     }
 
-    /// Gives a server an event, and then does what the server asks of its host.
+    /// Steps a server with an event, and performs the resulting effects.
     fn step(&self, state: &mut State<R>, id: NodeId, event: Event<Election<(), R>>) {
         let server = &mut state.servers[id.index()];
         let disk = &mut state.synced[id.index()];

@@ -1,4 +1,4 @@
-//! Stores [`Jobs`] so that data of earlier releases opens unchanged, in any format of serde and inside any other type.
+//! A backward-compatible encoding of [`Jobs`]. It works with any serde format, even when nested in another type.
 //!
 //! Formats such as postcard store neither names nor the number of fields. So the highest bit of `submitted` says whether the
 //! extension follows, and the second bit whether delays follow. With neither, the encoding is that of 0.3.0. A later field can use

@@ -14,7 +14,7 @@
 //! - A job has one award at a time, so one contractor works on it at a time. This rests on the assumptions of
 //!   [`Timing`](crate::clock::Timing). Only the manager has a `Timing`: it stores that with each attempt, and announces it.
 //!   An attempt lasts until its work has had a quarter of a lease to stop.
-//! - A job gets one result, whatever the clocks do.
+//! - A job gets at most one result, whatever the clocks do.
 //! - A job whose attempt has failed backs off. It keeps its place in the backlog the first time, and goes to the end after each
 //!   further failure. A job whose work asks for a [retry](session::Input::Retry) always goes to the end, after its delay.
 //! - A contractor *passes* on a job if it makes no bid. It is asked again when its load falls, or after a delay that doubles each

@@ -276,7 +276,7 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
     }
 }
 
-/// Some models turn off by default what users get by default. A line of the first screen must turn it on.
+/// Checks that a search uses the settings that ship by default. A model's own defaults can differ, as with pre-vote.
 fn assert_settings_of_users(line: &str) {
     let (_, search) = line.split_once(" (").expect("a model");
     let (model, bounds) = search.split_once("): holds for ").expect("bounds");

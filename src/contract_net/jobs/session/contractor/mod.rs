@@ -98,7 +98,7 @@ pub enum Input {
     Prefetch(u32),
     /// The work has ended without a result, and asks for another attempt after this delay, which is at most
     /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. The manager stores the delay, and begins it
-    /// again after a restart. If the report is lost, and so is its repetition on the next link, the job only backs off.
+    /// again after a restart. The report is resent once. If both copies are lost, the job gets the usual backoff instead.
     Retry(TaskId, Duration),
 }
 

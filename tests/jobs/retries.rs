@@ -65,6 +65,21 @@ fn a_restart_begins_a_delay_again() {
     }
 }
 
+/// A manager of release 0.4.0 drops the connection at each `Retry`, so resending it without a limit would never end.
+#[test]
+fn a_retry_that_is_lost_twice_is_reported_as_a_plain_failure() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
+    net.submit(1);
+    net.run(50);
+    run_with_broken(&mut net, &[1], Duration::from_secs(60), 1);
+    net.crash(0);
+    net.tell(1, Input::Reconnected);
+    net.run(2); // After one round trip, the resent report is in flight.
+    net.crash(0);
+    net.run(2_000);
+    assert_eq!(net.starts.len(), 2, "the job only backs off");
+}
+
 #[test]
 fn a_delay_that_has_passed_or_whose_job_was_removed_does_not_begin_again() {
     for is_removed in [false, true] {

@@ -1,4 +1,7 @@
 //! Finds all descendants of this process in Linux's `/proc`, and stops them.
+//!
+//! With the mount option `hidepid`, `/proc` hides some of them, such as a program with a file capability. They are reached
+//! through the program's process group, and through this process's own list of children.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -16,7 +19,9 @@ use crate::reach::terminate_group;
 pub fn kill_all(spared: &[Pid]) {
     let this = getpid();
     // If they start others all the time, the latest ones matter.
-    while processes().into_iter().rev().filter(|it| is_below(*it, this, spared)).map(kill).count() > 0 {
+    let visible = || processes().into_iter().rev().filter(|process| is_below(*process, this, spared));
+    let own = || listed_children().into_iter().filter(|child| !spared.contains(child));
+    while visible().map(kill).count() + own().map(kill).count() > 0 {
         thread::sleep(Duration::from_millis(2));
     }
 }
@@ -27,10 +32,18 @@ pub(crate) fn living(spared: &[Pid]) -> Vec<Pid> {
     processes().into_iter().filter(|it| is_below(*it, getpid(), spared) && !is_reaped(*it)).collect()
 }
 
-/// Sends SIGTERM to the same processes, once each: a second one could interrupt their cleanup.
-pub(crate) fn terminate_all(spared: &[Pid]) {
+/// Sends SIGTERM to the same processes and to the program's group, once each: a second one could interrupt their cleanup.
+pub(crate) fn terminate_all(program: Option<Pid>, spared: &[Pid]) {
+    // The list comes before the first signal, so it lacks the processes that a cleanup starts. Nothing is reaped here,
+    // because that would lose the exit code of a program that has just ended.
+    let mut descendants = processes();
+    descendants.retain(|process| is_below(*process, getpid(), spared));
     let mut signalled = HashSet::new();
-    for process in living(spared) {
+    if let Some(group) = program.filter(|group| has_child_in(*group)) {
+        signalled.insert(group);
+        terminate_group(group);
+    }
+    for process in descendants {
         match parent_and_group(process) {
             Some((_, group)) if group == getpgrp() => _ = kill_process(process, Signal::TERM),
             Some((_, group)) if signalled.insert(group) => terminate_group(group),
@@ -42,7 +55,34 @@ pub(crate) fn terminate_all(spared: &[Pid]) {
 /// The children of this process.
 pub fn children() -> Vec<Pid> {
     let is_child = |process: &Pid| parent_and_group(*process).is_some_and(|(parent, _)| parent == getpid());
-    processes().into_iter().filter(is_child).collect()
+    let mut children: Vec<_> = processes().into_iter().filter(is_child).chain(listed_children()).collect();
+    children.sort_by_key(|child| child.as_raw_nonzero());
+    children.dedup();
+    children
+}
+
+/// Whether a child that is not reaped yet belongs to this group. Otherwise, a stranger may have got the group's ID.
+#[cfg(target_os = "linux")]
+pub(crate) fn has_child_in(group: Pid) -> bool {
+    use rustix::process::{WaitId, WaitIdOptions, waitid};
+
+    let only_look = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+    waitid(WaitId::Pgid(Some(group)), only_look).is_ok()
+}
+
+/// Other systems never search for descendants, and some lack `waitid`.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn has_child_in(_group: Pid) -> bool {
+    false
+}
+
+/// This list includes hidden children. It is empty if the kernel was built without `CONFIG_PROC_CHILDREN`.
+fn listed_children() -> Vec<Pid> {
+    let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
+    let lists = threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok());
+    // Each number ends with a space.
+    let numbers: String = lists.collect();
+    numbers.split_whitespace().filter_map(|number| Pid::from_raw(number.parse().ok()?)).collect()
 }
 
 fn processes() -> Vec<Pid> {

@@ -118,7 +118,7 @@ impl Guard {
             self.deadline = self.deadlines.try_iter().last().unwrap_or(self.deadline);
             let left = end_of_grace.min(self.deadline.kill).saturating_sub(now());
             if left.is_zero() {
-                return reach.kill();
+                return kill(reach);
             }
             if std::mem::replace(&mut is_told, true) {
                 thread::sleep(PAUSE.min(left));
@@ -152,6 +152,15 @@ impl Guard {
                 return true;
             }
         }
+    }
+}
+
+/// Sends SIGKILL. On Linux, it returns only when the guard has no child left, whatever `/proc` shows.
+fn kill(reach: &Reach) {
+    reach.kill();
+    while reach::finds_descendants() && !matches!(wait(WaitOptions::NOHANG), Err(Errno::CHILD)) {
+        thread::sleep(PAUSE);
+        reach.kill();
     }
 }
 

@@ -15,8 +15,8 @@ const REAP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The processes of a program.
 pub(crate) enum Reach<'a> {
-    /// All descendants of this process, except for these children and theirs.
-    Descendants { spared: &'a [Pid] },
+    /// All descendants of this process, except for these children and theirs. `group` is the program's process group.
+    Descendants { group: Option<Pid>, spared: &'a [Pid] },
     /// The members of a process group. A process can leave its group.
     Group(Pid),
 }
@@ -50,22 +50,24 @@ pub fn terminate_group(group: Pid) {
 impl<'a> Reach<'a> {
     /// The most that this system can reach of the program that leads `group`. `None` if there is nothing to go by.
     pub(crate) fn new(group: Option<Pid>, spared: &'a [Pid]) -> Option<Self> {
-        if finds_descendants() { Some(Self::Descendants { spared }) } else { group.map(Self::Group) }
+        if finds_descendants() { Some(Self::Descendants { group, spared }) } else { group.map(Self::Group) }
     }
 
     /// Sends SIGTERM.
     pub(crate) fn terminate(&self) {
         match *self {
-            Self::Descendants { spared } => descendants::terminate_all(spared),
+            Self::Descendants { group, spared } => descendants::terminate_all(group, spared),
             Self::Group(group) => terminate_group(group),
         }
     }
 
     pub(crate) fn is_alive(&self) -> bool {
         match *self {
-            Self::Descendants { spared } => !descendants::living(spared).is_empty(),
+            Self::Descendants { group, spared } => {
+                !descendants::living(spared).is_empty() || group.is_some_and(has_living_child_in)
+            }
             Self::Group(group) => {
-                while let Ok(Some(_)) = waitpgid(group, WaitOptions::NOHANG) {}
+                reap(group);
                 test_kill_process_group(group).is_ok()
             }
         }
@@ -74,7 +76,16 @@ impl<'a> Reach<'a> {
     /// Sends SIGKILL, and waits until the processes are dead.
     pub(crate) fn kill(&self) {
         match *self {
-            Self::Descendants { spared } => descendants::kill_all(spared),
+            Self::Descendants { group, spared } => loop {
+                if let Some(group) = group.filter(|group| descendants::has_child_in(*group)) {
+                    let _ = kill_process_group(group, Signal::KILL); // It may have ended.
+                }
+                descendants::kill_all(spared);
+                if !group.is_some_and(has_living_child_in) {
+                    return;
+                }
+                thread::sleep(Duration::from_millis(2));
+            },
             Self::Group(group) => {
                 let end = now() + REAP_TIMEOUT;
                 while self.is_alive() && now() < end {
@@ -84,4 +95,13 @@ impl<'a> Reach<'a> {
             }
         }
     }
+}
+
+fn has_living_child_in(group: Pid) -> bool {
+    reap(group);
+    descendants::has_child_in(group)
+}
+
+fn reap(group: Pid) {
+    while let Ok(Some(_)) = waitpgid(group, WaitOptions::NOHANG) {}
 }

@@ -3,5 +3,6 @@
 
 mod commands;
 mod group;
+mod signals;
 mod stopping;
 mod torture;

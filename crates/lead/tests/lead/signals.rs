@@ -1,0 +1,86 @@
+//! Which processes get which signals, and in which order.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use crate::group::Group;
+
+/// `idle` ends with the test's folder, so a failed test leaves no process behind. `await FILE` also ends with that file.
+const WAITS: &str =
+    "await() { while [ -e actions ] && [ ! -e $1 ]; do sleep 0.05; done; }; idle() { await never; }";
+
+/// Starts a single voter through the command `wrapper`, and waits for its program's first action.
+async fn start(lease: Duration, wrapper: &[&str], flags: &[&str], script: &str) -> Group {
+    let mut group = Group::new(1, lease).await;
+    // The tests themselves may run under `nohup`.
+    let mut command = Command::new("env");
+    command.arg("--default-signal=HUP").args(wrapper).arg(env!("CARGO_BIN_EXE_althing-lead"));
+    group.start_with(command, 0, flags, &format!("{WAITS}\n{script}"));
+    group.leader_after(0).await;
+    group
+}
+
+/// The program's actions so far, and the voter's exit code.
+async fn outcome(group: &mut Group) -> String {
+    let code = group.exit_code(0).await;
+    let actions: Vec<_> = group.actions().into_iter().map(|action| action.text).collect();
+    format!("{}: {code:?}", actions.join(", "))
+}
+
+/// An overloaded machine can cost the voter its lease, which stops the program in another way. Then a longer lease is tried.
+async fn assert_outcome(expected: &str, run: impl AsyncFn(Duration) -> String) {
+    let mut outcomes = Vec::new();
+    for millis in [500, 2_000, 10_000] {
+        match run(Duration::from_millis(millis)).await {
+            outcome if outcome == expected => return,
+            outcome => outcomes.push(outcome),
+        }
+    }
+    panic!("expected {expected:?}, but got {outcomes:?}");
+}
+
+/// The IDs that the program has written to the file `processes`.
+fn processes(group: &Group) -> Vec<String> {
+    let ids = fs::read_to_string(group.folder.path("processes")).expect("the program has written it");
+    ids.split_whitespace().map(String::from).collect()
+}
+
+#[tokio::test]
+async fn processes_that_proc_hides_are_stopped_too() {
+    // In a private namespace, an empty folder over a process's entry has the effect of `hidepid`.
+    const PRIVATE: [&str; 3] = ["unshare", "--map-root-user", "--mount"];
+    const HIDE: &str = "hide() { mount -n -t tmpfs none /proc/$1 && echo $1 >>processes; }";
+    let probe =
+        Command::new("env").args(PRIVATE).args(["sh", "-c", "mount -n -t tmpfs none /proc/$$"]).output();
+    if !probe.is_ok_and(|probe| probe.status.success()) || !Path::new("/proc/thread-self/children").exists() {
+        return eprintln!("skipped: this needs user namespaces and CONFIG_PROC_CHILDREN");
+    }
+    let check = async |script: &str, timeout: &str, kills_guard: bool, expected: &str| {
+        let script = format!(
+            "{HIDE}\n[ ! -e processes ] || {{ act again; exit 5; }}; {script}; hide $$; act ready; idle"
+        );
+        assert_outcome(expected, async |lease| {
+            let mut group = start(lease, &PRIVATE, &["--stop-timeout", timeout], &script).await;
+            if kills_guard {
+                group.signal_guard(0, "-KILL")
+            } else {
+                group.signal(0, "-TERM")
+            }
+            let outcome = outcome(&mut group).await;
+            for process in processes(&group) {
+                assert!(!Path::new("/proc").join(process).exists(), "a process survives: {script}");
+            }
+            outcome
+        })
+        .await;
+    };
+    let stubborn = format!("trap '' TERM; setsid sh -c '{WAITS}; idle' & hide $!");
+    tokio::join!(
+        check("trap 'act stops; exit 7' TERM", "30s", false, "ready, stops: Some(7)"),
+        check("trap 'act stops; exit 7' TERM", "30s", true, "ready, stops, again: Some(5)"),
+        check(&stubborn, "100ms", false, "ready: Some(137)"),
+        check(&stubborn, "100ms", true, "ready, again: Some(5)"),
+    );
+}

@@ -14,7 +14,7 @@ use clap::{Args, Parser, Subcommand, value_parser};
 use humantime::parse_duration;
 
 use crate::program::Program;
-use crate::{status, voter};
+use crate::{signals, status, voter};
 
 /// The newest release that this program includes.
 const RELEASE: &str = "0.5.0";
@@ -33,6 +33,7 @@ any value of that variable, so put a secret for althing-market into ALTHING_MARK
                        takes over, and althing-lead exits with the program's code
   SIGTERM or Ctrl-C    the program gets SIGTERM, and keeps the lease for up to --stop-timeout.
                        Then another voter takes over. A second Ctrl-C kills the program
+  SIGHUP               on Linux, the same as SIGTERM, unless it is ignored, as under nohup
   the lease is lost    the program and its descendants get SIGTERM, and SIGKILL a fifth of the
                        lease later. This voter then stands for election again
 
@@ -153,6 +154,7 @@ impl Arguments {
                 Ok(0)
             }
             Some(Command::Guard { stop_timeout, program }) => {
+                signals::survive()?;
                 // The only error is that the voter is gone, and by then so is the program.
                 Ok(althing_guard::run(&program, stop_timeout).is_err().into())
             }

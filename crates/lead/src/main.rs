@@ -7,6 +7,8 @@ mod messages;
 #[cfg(unix)]
 mod program;
 #[cfg(unix)]
+mod signals;
+#[cfg(unix)]
 mod status;
 #[cfg(unix)]
 mod voter;

@@ -11,9 +11,12 @@ use std::time::Duration;
 use std::{env, io};
 
 use althing_guard::{Deadline, End, Guarded, Orders, children, now};
-use althing_host::{Lease, Timing, told_to_stop};
+use althing_host::{Lease, Timing};
 use anyhow::{Result, anyhow, bail, ensure};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
+
+use crate::signals::Signals;
 
 /// What a shell reports for a program that dies of each signal.
 const TERMINATED: i32 = 128 + 15;
@@ -71,7 +74,7 @@ impl<'a> Program<'a> {
     }
 
     /// Returns when all processes of the program are gone: with the exit code, or `None` if this voter should campaign again.
-    pub(crate) async fn run(&self, lease: &Lease) -> Result<Option<u8>> {
+    pub(crate) async fn run(&self, lease: &Lease, signals: &mut Signals) -> Result<Option<u8>> {
         let mut command = althing_guard::command()?;
         command
             .args(["guard", &humantime::format_duration(self.stop_timeout).to_string(), "--"])
@@ -85,7 +88,7 @@ impl<'a> Program<'a> {
         let instruct = term.instruct(orders, UPDATE_INTERVAL.min(self.lease / 20));
         let end = tokio::select! {
             biased;
-            never = term.follow_signals(self.stop_timeout) => never,
+            never = term.follow_signals(signals, self.stop_timeout) => never,
             end = guard.wait(instruct, || term.deadline(), self.stop_timeout) => end,
         };
         let code = match end {
@@ -135,16 +138,15 @@ impl Term<'_> {
         }
     }
 
-    async fn follow_signals<T>(&self, stop_timeout: Duration) -> T {
-        if told_to_stop().await.is_ok() {
-            self.request.set(Request::Finish);
-            tracing::info!(
-                "stopping: the program has {stop_timeout:?} to finish. Press Ctrl-C to kill it now"
-            );
-            // Not SIGTERM, which supervisors such as `timeout` send twice.
-            if tokio::signal::ctrl_c().await.is_ok() {
-                self.request.set(Request::Kill);
-            }
+    async fn follow_signals<T>(&self, signals: &mut Signals, stop_timeout: Duration) -> T {
+        signals.told_to_stop().await;
+        self.request.set(Request::Finish);
+        // Not SIGTERM, which supervisors such as `timeout` send twice.
+        let interrupt = signal(SignalKind::interrupt());
+        tracing::info!("stopping: the program has {stop_timeout:?} to finish. Press Ctrl-C to kill it now");
+        if let Ok(mut interrupt) = interrupt {
+            interrupt.recv().await;
+            self.request.set(Request::Kill);
         }
         std::future::pending().await
     }

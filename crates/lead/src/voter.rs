@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use althing_host::election::{Election, LeaderWatch};
-use althing_host::told_to_stop;
 use anyhow::Result;
 use tokio::time::sleep;
 
 use crate::arguments::Voter;
 use crate::program::Program;
+use crate::signals::Signals;
 use crate::status::Server;
 
 /// How often a voter without a program looks whether it was refused.
@@ -21,9 +21,10 @@ pub(crate) async fn run(voter: &Voter) -> Result<u8> {
     let folder = setup.folder.clone();
     let id = setup.id;
     let peers = voter.peers.iter().map(|peer| peer.trim());
+    let mut signals = Signals::listen()?;
     let mut election = tokio::select! {
         biased;
-        signal = told_to_stop() => return Ok(signal.map(|()| 0)?),
+        () = signals.told_to_stop() => return Ok(0),
         joined = Election::join_above(voter.tokens_above, setup, peers, voter.lease) => joined?,
     };
     let server = Server::start(&folder, id, election.watch())?;
@@ -33,8 +34,8 @@ pub(crate) async fn run(voter: &Voter) -> Result<u8> {
         "voter {id} {role}. An election takes up to {first:?}, and a group's first one needs all its voters"
     );
     let ended = match program {
-        Some(program) => campaign(&mut election, &program).await,
-        None => vote(election.watch()).await,
+        Some(program) => campaign(&mut election, &program, &mut signals).await,
+        None => vote(election.watch(), &mut signals).await,
     };
     drop(server);
     let shutdown = election.shutdown().await;
@@ -44,14 +45,14 @@ pub(crate) async fn run(voter: &Voter) -> Result<u8> {
 }
 
 /// This does not use `Election::lead`, which would resign before the program's processes are gone.
-async fn campaign(election: &mut Election, program: &Program<'_>) -> Result<u8> {
+async fn campaign(election: &mut Election, program: &Program<'_>, signals: &mut Signals) -> Result<u8> {
     loop {
         let lease = tokio::select! {
             biased;
-            signal = told_to_stop() => return Ok(signal.map(|()| 0)?),
+            () = signals.told_to_stop() => return Ok(0),
             lease = election.elected() => lease?,
         };
-        let ended = program.run(&lease).await;
+        let ended = program.run(&lease, signals).await;
         election.confirm_stopped().await?;
         if let Some(code) = ended? {
             return Ok(code);
@@ -59,12 +60,12 @@ async fn campaign(election: &mut Election, program: &Program<'_>) -> Result<u8> 
     }
 }
 
-async fn vote(watch: LeaderWatch) -> Result<u8> {
+async fn vote(watch: LeaderWatch, signals: &mut Signals) -> Result<u8> {
     loop {
         watch.status().await?;
         tokio::select! {
             biased;
-            signal = told_to_stop() => return Ok(signal.map(|()| 0)?),
+            () = signals.told_to_stop() => return Ok(0),
             () = sleep(CHECK_INTERVAL) => {}
         }
     }

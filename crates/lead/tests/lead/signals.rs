@@ -84,3 +84,45 @@ async fn processes_that_proc_hides_are_stopped_too() {
         check(&stubborn, "100ms", true, "ready, again: Some(5)"),
     );
 }
+
+#[tokio::test]
+async fn sighup_is_a_request_to_stop() {
+    assert_outcome("ready, stops: Some(7)", async |lease| {
+        let mut group = start(lease, &[], &[], "trap 'act stops; exit 7' TERM; act ready; idle").await;
+        group.signal(0, "-HUP");
+        outcome(&mut group).await
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn under_nohup_all_processes_ignore_sighup() {
+    assert_outcome("ready, goes on: Some(3)", async |lease| {
+        let script = "act ready; await sent; kill -HUP $PPID $$; sleep 0.3; act 'goes on'; exit 3";
+        let mut group = start(lease, &["nohup"], &[], script).await;
+        group.signal(0, "-HUP");
+        fs::write(group.folder.path("sent"), "").expect("there is room");
+        outcome(&mut group).await
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_exit_code_survives_a_signal_to_all_processes() {
+    let check = async |signal: &str| {
+        // A shell cannot trap a signal that it has inherited as ignored. It would then need SIGKILL.
+        let script = format!(
+            "trap : TERM; trap 'await sent; exit 7' {signal}; echo $PPID $$ >processes; act ready; idle"
+        );
+        let flag = format!("-{signal}");
+        assert_outcome("ready: Some(7)", async |lease| {
+            let mut group = start(lease, &[], &[], &script).await;
+            group.signal(0, &flag);
+            Command::new("kill").arg(&flag).args(processes(&group)).output().expect("it runs");
+            fs::write(group.folder.path("sent"), "").expect("there is room");
+            outcome(&mut group).await
+        })
+        .await;
+    };
+    tokio::join!(check("TERM"), check("INT"), check("HUP"));
+}

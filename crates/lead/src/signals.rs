@@ -1,0 +1,50 @@
+//! The signals that ask a voter to stop: SIGTERM, SIGINT and SIGHUP.
+
+use std::{fs, io};
+
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+pub(crate) struct Signals {
+    terminate: Signal,
+    interrupt: Signal,
+    /// `None` if SIGHUP is left as this process has inherited it.
+    hangup: Option<Signal>,
+}
+
+impl Signals {
+    /// From now on, these signals no longer end the process, even after this value and its runtime are dropped.
+    pub(crate) fn listen() -> io::Result<Self> {
+        Ok(Self {
+            terminate: signal(SignalKind::terminate())?,
+            interrupt: signal(SignalKind::interrupt())?,
+            // A handler would undo `nohup`, also for the program.
+            hangup: (ignores_hangup() == Some(false)).then(|| signal(SignalKind::hangup())).transpose()?,
+        })
+    }
+
+    /// Waits for a signal. One that arrives between two calls ends the next call.
+    pub(crate) async fn told_to_stop(&mut self) {
+        tokio::select! {
+            biased;
+            _ = self.terminate.recv() => {}
+            _ = self.interrupt.recv() => {}
+            Some(()) = async { self.hangup.as_mut()?.recv().await } => {}
+        }
+    }
+}
+
+/// Lets the guard survive a supervisor that signals all processes, so that it can still report the program's exit code.
+///
+/// This installs handlers, which `exec` resets. The program would inherit a signal that is ignored or blocked.
+pub(crate) fn survive() -> io::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    runtime.block_on(async { Signals::listen().map(drop) })
+}
+
+/// `None` on other systems than Linux, where only unsafe code could ask.
+fn ignores_hangup() -> Option<bool> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    // SIGHUP is signal 1, and has the lowest bit.
+    Some(u128::from_str_radix(mask.trim(), 16).ok()? & 1 == 1)
+}

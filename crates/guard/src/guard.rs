@@ -12,7 +12,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use rustix::io::Errno;
-use rustix::process::{Pid, WaitOptions, setsid, test_kill_process_group, wait};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, setsid, test_kill_process_group, wait};
 use serde::{Deserialize, Serialize};
 
 use crate::reach::{self, Reach};
@@ -22,7 +22,7 @@ use crate::{Deadline, PAUSE, now};
 #[derive(Serialize, Deserialize, Debug)]
 #[non_exhaustive]
 pub enum End {
-    /// By itself, with this exit code.
+    /// By itself or [on request](Deadline::asking_to_finish), with this exit code.
     Exited(i32),
     /// Its time was over before it began, or it needed SIGKILL.
     Killed,
@@ -38,6 +38,8 @@ struct Guard {
     /// The program, which leads a process group.
     program: Option<Pid>,
     code: Option<i32>,
+    /// When SIGKILL is due, if the program was asked to finish.
+    end_of_grace: Option<Duration>,
 }
 
 /// Runs a program, and returns when the program and all its descendants have exited. SIGKILL follows SIGTERM after at most
@@ -50,12 +52,13 @@ pub fn run(program: &[impl AsRef<OsStr>], max_grace: Duration) -> io::Result<()>
     let (input, deadlines) = listen(owner.try_clone()?)?;
     // The program must not start before it has a deadline.
     let Ok(deadline) = deadlines.recv() else { return Ok(()) };
-    let mut guard = Guard { deadline, deadlines, program: None, code: None };
-    let end = match (now() < deadline.terminate).then(|| guard.start(program, input)) {
+    let mut guard = Guard { deadline, deadlines, program: None, code: None, end_of_grace: None };
+    let may_start = now() < deadline.terminate && !deadline.asks_to_finish;
+    let end = match may_start.then(|| guard.start(program, input)) {
         None => Some(End::Killed),
         Some(Ok(program)) => {
             let _ = writeln!(owner, "{program}"); // If the owner is gone, `watch` notices that.
-            guard.watch().map(End::Exited)
+            guard.watch(program, max_grace).map(End::Exited)
         }
         Some(Err(error)) => Some(End::NotStarted(error.to_string())),
     };
@@ -96,9 +99,20 @@ impl Guard {
         Ok(id)
     }
 
-    /// Waits until the program exits, its deadline passes, or the owner disconnects. Returns the exit code, if there is one.
-    fn watch(&mut self) -> Option<i32> {
+    /// Waits until the program exits, its time is up, or the owner disconnects. Returns the exit code, if there is one.
+    fn watch(&mut self, program: Pid, max_grace: Duration) -> Option<i32> {
         while now() < self.deadline.terminate && self.code.is_none() {
+            match self.end_of_grace {
+                None if self.deadline.asks_to_finish => {
+                    self.end_of_grace = Some(now().saturating_add(max_grace));
+                    // The program is not reaped yet, so the ID is still its own. If it is paused, it needs SIGCONT.
+                    for signal in [Signal::TERM, Signal::CONT] {
+                        let _ = kill_process(program, signal);
+                    }
+                }
+                Some(end) if end <= now() => break,
+                Some(_) | None => {}
+            }
             let message =
                 self.deadlines.recv_timeout(PAUSE.min(self.deadline.terminate.saturating_sub(now())));
             self.deadline = message.unwrap_or(self.deadline);
@@ -112,7 +126,7 @@ impl Guard {
 
     /// Stops what is left of the program: first with SIGTERM, then with SIGKILL. The owner can still postpone the latter.
     fn stop(&mut self, reach: &Reach, max_grace: Duration) {
-        let end_of_grace = now().saturating_add(max_grace);
+        let end_of_grace = self.end_of_grace.unwrap_or_else(|| now().saturating_add(max_grace));
         let mut is_told = false;
         while self.is_alive(reach) {
             self.deadline = self.deadlines.try_iter().last().unwrap_or(self.deadline);

@@ -31,8 +31,8 @@ any value of that variable, so put a secret for althing-market into ALTHING_MARK
 
   the program exits    its remaining descendants are stopped as in the next case. Then another voter
                        takes over, and althing-lead exits with the program's code
-  SIGTERM or Ctrl-C    the program gets SIGTERM, and keeps the lease for up to --stop-timeout.
-                       Then another voter takes over. A second Ctrl-C kills the program
+  SIGTERM or Ctrl-C    the program and its descendants get SIGTERM, and keep the lease for up to
+                       --stop-timeout. Then another voter takes over. A second Ctrl-C kills them
   SIGHUP               on Linux, the same as SIGTERM, unless it is ignored, as under nohup
   the lease is lost    the program and its descendants get SIGTERM, and SIGKILL a fifth of the
                        lease later. This voter then stands for election again
@@ -113,6 +113,9 @@ pub(crate) struct Voter {
     /// How long the program may take to finish after SIGTERM, while the lease holds
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     stop_timeout: Duration,
+    /// On a requested stop, send SIGTERM only to the program. Its descendants get it when the program exits or the lease ends
+    #[arg(long)]
+    single_child: bool,
     /// Where to listen, if that is not this voter's address in --peers
     #[arg(long, value_name = "IP:PORT", help_heading = "Several computers")]
     listen: Option<SocketAddr>,
@@ -181,7 +184,7 @@ impl Voter {
             self.program.is_empty() && std::env::args_os().next_back().is_some_and(|last| last == "--");
         ensure!(!is_omitted, "there is no program after `--`. For a voter that only votes, leave `--` out");
         (!self.program.is_empty())
-            .then(|| Program::new(&self.program, self.lease, self.stop_timeout))
+            .then(|| Program::new(&self.program, self.lease, self.stop_timeout, self.single_child))
             .transpose()
     }
 }

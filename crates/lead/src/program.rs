@@ -28,6 +28,7 @@ pub(crate) struct Program<'a> {
     words: &'a [OsString],
     lease: Duration,
     stop_timeout: Duration,
+    is_single_child: bool,
 }
 
 /// What the operator's signals have asked for.
@@ -46,11 +47,18 @@ struct Term<'a> {
     /// The latest end of the lease, by the guard's clock.
     end: Cell<Duration>,
     request: Cell<Request>,
+    /// Whether a request to finish goes only to the program, and not to its descendants.
+    is_single_child: bool,
 }
 
 impl<'a> Program<'a> {
     /// A standby may not lead for months, so a program that cannot start is refused now.
-    pub(crate) fn new(words: &'a [OsString], timing: Timing, stop_timeout: Duration) -> Result<Self> {
+    pub(crate) fn new(
+        words: &'a [OsString],
+        timing: Timing,
+        stop_timeout: Duration,
+        is_single_child: bool,
+    ) -> Result<Self> {
         let name = Path::new(&words[0]);
         let is_executable = |file: &Path| {
             file.metadata()
@@ -70,7 +78,7 @@ impl<'a> Program<'a> {
             );
         }
         children::adopt_orphans()?;
-        Ok(Self { words, lease: timing.lease(), stop_timeout })
+        Ok(Self { words, lease: timing.lease(), stop_timeout, is_single_child })
     }
 
     /// Returns when all processes of the program are gone: with the exit code, or `None` if this voter should campaign again.
@@ -83,8 +91,13 @@ impl<'a> Program<'a> {
         let (guard, orders) =
             Guarded::spawn(command).map_err(|error| anyhow!("cannot start a process: {error}"))?;
         // Of the quarter that the election allows, a twentieth is left for SIGKILL to take effect.
-        let term =
-            Term { lease, grace: self.lease / 5, end: Cell::default(), request: Cell::new(Request::Run) };
+        let term = Term {
+            lease,
+            grace: self.lease / 5,
+            end: Cell::default(),
+            request: Cell::new(Request::Run),
+            is_single_child: self.is_single_child,
+        };
         let instruct = term.instruct(orders, UPDATE_INTERVAL.min(self.lease / 20));
         let end = tokio::select! {
             biased;
@@ -125,6 +138,9 @@ impl Term<'_> {
         let end = self.end.get();
         match self.request.get() {
             Request::Run => Deadline::new(end, end + self.grace),
+            Request::Finish if self.is_single_child => {
+                Deadline::new(end, end + self.grace).asking_to_finish()
+            }
             Request::Finish => Deadline::new(Duration::ZERO, end + self.grace),
             Request::Kill => Deadline::default(),
         }

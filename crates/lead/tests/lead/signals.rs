@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::group::Group;
+use crate::group::{Group, until};
 
 /// `idle` ends with the test's folder, so a failed test leaves no process behind. `await FILE` also ends with that file.
 const WAITS: &str =
@@ -125,4 +125,51 @@ async fn the_exit_code_survives_a_signal_to_all_processes() {
         .await;
     };
     tokio::join!(check("TERM"), check("INT"), check("HUP"));
+}
+
+/// A program that runs `on_sigterm`, and its agent, which finishes when there is a file `finish`.
+fn orchestrator(on_sigterm: &str) -> String {
+    format!(
+        "trap '{on_sigterm}' TERM
+        (trap 'act interrupted; exit' TERM; act ready; await finish; act finished) & idle"
+    )
+}
+
+#[tokio::test]
+async fn with_single_child_only_the_program_gets_sigterm_at_first() {
+    let check = async |flags: &[&str], on_sigterm: &str, expected: &str| {
+        assert_outcome(expected, async |lease| {
+            let mut group = start(lease, &[], flags, &orchestrator(on_sigterm)).await;
+            group.signal(0, "-TERM");
+            outcome(&mut group).await
+        })
+        .await;
+    };
+    let drains = "sleep 0.7; touch finish; wait; exit 7";
+    tokio::join!(
+        check(&[], drains, "ready, interrupted: Some(7)"),
+        check(&["--single-child"], drains, "ready, finished: Some(7)"),
+        check(&["--single-child"], "sleep 0.2; act exits; exit 7", "ready, exits, interrupted: Some(7)"),
+        check(&["--single-child", "--stop-timeout", "200ms"], ":", "ready: Some(137)"),
+    );
+}
+
+#[tokio::test]
+async fn with_single_child_the_end_of_the_lease_still_stops_all_processes() {
+    let check = async |signal: &str, expected: &str| {
+        assert_outcome(expected, async |lease| {
+            let script = format!("echo $$ >processes; {}", orchestrator(": >asked"));
+            let mut group = start(lease, &[], &["--single-child", "--stop-timeout", "1h"], &script).await;
+            let program = Path::new("/proc").join(processes(&group).concat());
+            group.signal(0, "-TERM");
+            until(|| (Path::new(&group.folder.path("asked")).exists() || !program.exists()).then_some(()))
+                .await;
+            group.signal(0, signal);
+            until(|| (!program.exists()).then_some(())).await;
+            group.signal(0, "-CONT");
+            outcome(&mut group).await
+        })
+        .await;
+    };
+    tokio::join!(check("-STOP", "ready, interrupted: Some(137)"), check("-KILL", "ready, interrupted: None"));
 }

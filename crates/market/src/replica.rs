@@ -56,9 +56,13 @@ impl Replica {
         (config.network.tls, config.network.allow_remote) = (tls, allow_remote);
         (config.network.version, config.patience) = (NETWORK_VERSION, REQUEST_TIMEOUT);
         let node = flags.start_migrating(open, migrations(), config, flags.replica(options)?).await?;
-        node.limit_batches(estimated_time).await?;
-        let operator = Operator::new::<AlthingMarket>(node.clone(), PROBE.into()).into();
-        let announcement = watch::Sender::new(Some(announcement(&node, &options).await?)).into();
+        let operator = Arc::new(Operator::new::<AlthingMarket>(node.clone(), PROBE.into()));
+        let first = node.limit_batches(estimated_time).await.and(announcement(&node, &options).await);
+        if matches!(first, Err(AskError::Stopped)) {
+            // A peer may have refused this server's disk already. The user needs that cause.
+            operator.ended().await?;
+        }
+        let announcement = watch::Sender::new(Some(first?)).into();
         let replica = Self { node, operator, options, announcement, _announcer: None };
         let mut announcer = JoinSet::new();
         announcer.spawn(replica.clone().announce());

@@ -145,8 +145,8 @@ fn explain(fault: &Fault) -> String {
     match fault {
         // An agent that has forgotten what it was doing can go on with this.
         Fault::Busy { tasks, .. } => format!(
-            "{reason}. If you go on, call still_working at once. read_task has anything that is missing here. What there \
-             is to do: [{}]",
+            "{reason}. If you go on, call still_working at once, with that agent, task and token. read_task has anything \
+             that is missing here. What there is to do: [{}]",
             reminders(tasks).join(",")
         ),
         Fault::Problem(Problem::Refused(Refusal::UnknownDependency { .. })) => {

@@ -85,7 +85,15 @@ impl Arguments for AskForWork {
         let Self { agent, can, cost, bids, wait } = self;
         let ticket = ticket.as_ref().ok_or(Problem::Confused)?;
         let wait = clamp_wait(wait).as_secs() as u32;
-        let ask = Ask { agent, can, cost, capacity: NonZeroU32::MIN, wait, id: None, bids: by_kind(bids)? };
+        let ask = Ask {
+            agent: agent.clone(),
+            can,
+            cost,
+            capacity: NonZeroU32::MIN,
+            wait,
+            id: None,
+            bids: by_kind(bids)?,
+        };
         let offer = tokio::select! {
             biased;
             () = ticket.cancelled() => None,
@@ -93,30 +101,42 @@ impl Arguments for AskForWork {
         };
         let is_cancelled = offer.is_none();
         match offer {
-            Some(Offer::Work(work)) => return Ok(assign(*work)),
+            Some(Offer::Work(work)) => return Ok(assign(*work, agent.as_ref())),
             Some(Offer::Nothing | Offer::Pending) => {}
             // The list must know before the agent can ask again.
             None => service.hang_up(ticket.number).await,
         }
         let Page { unfinished, counts, .. } = service.list_tasks(None, 0, &[]).await?;
         let failures = failures(counts);
+        let again = ask_again(agent.as_ref());
         let next = match (unfinished, &failures) {
             _ if is_cancelled => {
-                "This call was cancelled, and has no task. If you still want one, ask again."
+                &format!("This call was cancelled, and has no task. If you still want one, {again}.")
             }
             (0, None) => "No task is left, so you can stop, unless somebody still has to post some.",
             (0, Some(_)) => "No task can run, but the work is not complete. Report that before you stop.",
-            _ => {
-                "There is no task for you now. Ask again: there may be one soon. To see why tasks wait, call list_tasks."
-            }
+            _ => &format!(
+                "There is no task for you now. There may be one soon, so {again}. To see why tasks wait, call list_tasks."
+            ),
         };
         let next = format!("{next}{}", failures.unwrap_or_default());
         Ok(Reply::new(next, Found { work: None, unfinished: Some(unfinished), counts }))
     }
 }
 
+/// The argument `agent` as `next` spells it. Models pass only the arguments that `next` names.
+fn agent_argument(name: &Text) -> String {
+    format!("agent {}", serde_json::json!(name))
+}
+
+/// An agent with an access token may have given no name, and then needs none.
+fn ask_again(agent: Option<&Text>) -> String {
+    let arguments = agent.map(|name| format!(" with {} and your other arguments", agent_argument(name)));
+    format!("call ask_for_work{} as before", arguments.unwrap_or_default())
+}
+
 /// Tells an agent what to do with its task.
-fn assign(work: Assignment) -> Reply<Found> {
+fn assign(work: Assignment, agent: Option<&Text>) -> Reply<Found> {
     let Assignment { task, token, .. } = work;
     let has_failed_subtask = work.subtasks.iter().any(|subtask| subtask.state != State::Done);
     let hints = [
@@ -136,12 +156,16 @@ fn assign(work: Assignment) -> Reply<Found> {
         ),
     ];
     let hints: String = hints.iter().filter(|(applies, _)| *applies).map(|(_, hint)| *hint).collect();
+    // A name can be long, and `next` is never shortened. So it has the name only once.
+    let name = agent.map(|name| agent_argument(name) + ", ").unwrap_or_default();
+    let same = if agent.is_some() { "agent, task and token" } else { "task and token" };
     let next = format!(
         "Do this task.{hints} If it changes files in a git repository, work in the directory that `althing-market worktree \
          {task} {token}` prints, and deliver with `althing-market merge {task} {token}`, both with the options in this server's \
          instructions. For any other task, call deliver_result with \
-         task {task} and token {token}. Then call ask_for_work again. If you need more time than `seconds`, call still_working \
-         before they are over. If the task is too large, call split_task. If you can't do it, call give_task_back."
+         {name}task {task} and token {token}. Then call ask_for_work as before. If you need more time than `seconds`, call still_working \
+         before they are over. If the task is too large, call split_task. If you can't do it, call give_task_back. \
+         These three need the same {same}."
     );
     Reply::new(next, Found { work: Some(work), unfinished: None, counts: None }).or_read_on(format!(
         "First read each such field: call read_task with task {task} and its name as `part`, or `history` for `previous`. \
@@ -204,9 +228,10 @@ impl Arguments for DeliverResult {
 
     async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Payment>, Fault> {
         let Self { agent, task, token, result, cost } = self;
+        let next = format!("The task is done. To get the next one, {}.", ask_again(agent.as_ref()));
         let delivery = Delivery { agent, token, result, stdout: None, stderr: None, cost, merge: None };
         let paid = service.deliver_result(caller, task, delivery).await?;
-        Ok(Reply::new("The task is done. Call ask_for_work to get the next one.", Payment { paid }))
+        Ok(Reply::new(next, Payment { paid }))
     }
 }
 
@@ -276,8 +301,10 @@ impl Arguments for SplitTask {
 
     async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Posted>, Fault> {
         let Self { agent, task, token, tasks, note, cost } = self;
+        let again = ask_again(agent.as_ref());
+        let next = format!("The task is no longer yours, and waits for its subtasks. Now {again}.");
         let splitting = Splitting { agent, token, tasks, note, stdout: None, stderr: None, cost };
         let posted = service.split_task(caller, task, splitting).await?;
-        Ok(report("The task is no longer yours, and waits for its subtasks. Call ask_for_work.", posted))
+        Ok(report(&next, posted))
     }
 }

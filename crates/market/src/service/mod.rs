@@ -148,6 +148,16 @@ impl Caller {
         }
     }
 
+    /// The agent that claims to hold a task. A new name would not help it, because the task belongs to the old one.
+    fn holder(&self, said: Option<Text>) -> Result<Text, Problem> {
+        if matches!(self, Self::Anybody) && said.is_none() {
+            return Err(Problem::Invalid(
+                "`agent` is missing: use the name under which you got the task".into(),
+            ));
+        }
+        self.agent(said)
+    }
+
     /// The agent that makes the request. Nobody can speak for another one.
     fn agent(&self, said: Option<Text>) -> Result<Text, Problem> {
         match (self, said) {

@@ -122,7 +122,7 @@ impl Service {
         task: u64,
         token: u64,
     ) -> Result<Deadline, Problem> {
-        let holding = holding(caller.agent(agent)?, task, token);
+        let holding = holding(caller.holder(agent)?, task, token);
         let asked = SystemTime::now();
         let answer = self.request(Request::Renew(holding)).await?;
         match answer.answer {
@@ -145,7 +145,7 @@ impl Service {
             check("commit", &merge.commit)?;
             report.merge = Some(Merge::new(merge.branch, merge.base, merge.commit));
         }
-        let request = Request::Deliver(holding(caller.agent(agent)?, task, token), result.0);
+        let request = Request::Deliver(holding(caller.holder(agent)?, task, token), result.0);
         let answer = self.request(reporting(request.into(), report)).await;
         if let Err(Fault::Rejected(Rejection::InProgress(_))) = answer {
             return Err(Problem::Invalid(format!(
@@ -168,7 +168,7 @@ impl Service {
     ) -> Result<(), Fault> {
         let Return { agent, token, failed, later, retry_after, conflicts, why, stdout, stderr, cost } =
             reasons;
-        let holding = holding(caller.agent(agent)?, task, token);
+        let holding = holding(caller.holder(agent)?, task, token);
         let edit = self.touching(&holding, conflicts).await?;
         let retry_after = retry_after.or(edit.as_ref().map(|_| CONFLICT_DELAY));
         if retry_after > Some(MAX_RETRY_AFTER) {
@@ -226,7 +226,7 @@ impl Service {
         let Splitting { agent, token, tasks, note, stdout, stderr, cost } = splitting;
         let kinds = kinds(&tasks);
         let (tasks, priorities, keys) = postings(tasks)?;
-        let action = Action::Split(holding(caller.agent(agent)?, task, token), tasks, note);
+        let action = Action::Split(holding(caller.holder(agent)?, task, token), tasks, note);
         let mut request = reporting(action.into(), report(stdout, stderr, cost));
         (request.more.priorities, request.more.kinds) = (priorities, kinds);
         posted(self.request(request).await?, &keys)

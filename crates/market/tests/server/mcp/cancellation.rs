@@ -107,7 +107,7 @@ fn without_a_session_a_cancellation_only_ends_waiting() {
     let anybody = Client(&server, None);
     let waiting = anybody.ask("ada");
     anybody.cancel();
-    assert_next(&output(waiting), "ask again");
+    assert_next(&output(waiting), "If you still want one, call ask_for_work");
     let waiting = anybody.ask("ada");
     post_for(&server, "ada");
     until("ada has the task", || state(&server) == "in_progress");

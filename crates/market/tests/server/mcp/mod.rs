@@ -2,6 +2,7 @@
 
 mod arguments;
 mod cancellation;
+mod next;
 mod plans;
 mod schemas;
 mod sizes;
@@ -92,7 +93,7 @@ fn agents_can_do_everything_with_tools() {
     assert_eq!(work["input"], json!(["a.py"]));
     assert_lease(&work, 600, asked);
     let next = work["next"].as_str().expect("a text");
-    assert!(next.contains("deliver_result with task 1 and token 1"), "{next}");
+    assert!(next.contains(r#"deliver_result with agent "ada", task 1 and token 1"#), "{next}");
     let nothing = call(&server, "ask_for_work", json!({ "agent": "bob", "wait": 0 }));
     assert_eq!((&nothing["unfinished"], nothing.get("task")), (&json!(2), None));
 

@@ -93,6 +93,7 @@ impl Integration {
         let Lease { link, task, .. } = attempt.lease;
         let mut worktree =
             self.prepare_latest(&task.to_string(), link, cache, permit, &attempt.tails).await?.worktree;
+        permit.during(self.repository.advance_users_branch(&worktree)).await?;
         worktree.set_holder(Some(holder(&attempt.lease)))?;
         Ok(worktree)
     }

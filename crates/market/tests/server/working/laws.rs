@@ -14,11 +14,11 @@ use crate::common::{Server, assert_refused};
 fn the_result_is_what_the_agent_has_changed_wherever_it_leaves_head() {
     let repository = Repository::start(&[]);
     repository.commit("f", "f");
-    repository.sh("echo mine >f; git stash");
+    repository.sh("git branch old; echo mine >f; git stash");
     for (script, files) in [
         ("git rm f; git commit --amend --allow-empty -m x", ".gitignore"),
         ("git switch althing; echo a >a; git add a; git commit -m a", ".gitignore a"),
-        ("git switch -c new main; echo b >b", ".gitignore a b"),
+        ("git switch -c new old; echo b >b", ".gitignore a b"),
         (
             "git stash; git stash pop; git config user.name x; git reset --soft HEAD~; echo c >c",
             ".gitignore a b c",
@@ -37,6 +37,24 @@ fn the_result_is_what_the_agent_has_changed_wherever_it_leaves_head() {
         repository.sh("git show $(git for-each-ref --format='%(refname)' refs/althing/unmerged):a"),
         "stashed"
     );
+}
+
+#[test]
+fn an_agent_that_restores_a_file_from_main_keeps_the_accepted_work() {
+    let repository = Repository::start(&[]);
+    repository.commit("f", "old");
+    let main = repository.git(&["rev-parse", "main"]);
+    repository.attempt(&[], "echo accepted >f");
+    let sees_users_main = format!("test $(git rev-parse main) = {main}");
+    repository.attempt(&["--check", &sees_users_main], "echo oops >f; git checkout main -- f; touch g");
+    assert_eq!(repository.files(), ".gitignore f g");
+    assert_eq!(repository.show("f"), "accepted");
+    assert_eq!(repository.git(&["rev-parse", "main"]), main);
+
+    // A branch with commits of its own stays, so that an agent can take them.
+    repository.commit("h", "new");
+    repository.attempt(&[], "git merge --no-edit main");
+    assert_eq!(repository.files(), ".gitignore f g h");
 }
 
 /// The rebase ends at a commit that only the worktree's own repository has.

@@ -57,6 +57,22 @@ impl Repository {
         Ok(files.iter().try_for_each(|(file, content)| fs::write(directory.join(file), content))?)
     }
 
+    /// Fast-forwards the private copy of the user's branch to the start of an attempt. Agents discard their edits with
+    /// `git checkout main -- FILE`, which would otherwise undo accepted work, too.
+    ///
+    /// This is not for the worktree of a check, where `git diff main` must still show the work.
+    pub(crate) async fn advance_users_branch(&self, worktree: &Worktree) -> Result<()> {
+        let start = &worktree.record.start;
+        if let Some(head) = self.users_head().await?
+            && head.name.starts_with("refs/heads/")
+            && head.commit != *start
+            && self.git.is_ancestor(&head.commit, start).await?
+        {
+            worktree.git.run(&["update-ref", &head.name, start]).await?;
+        }
+        Ok(())
+    }
+
     /// The integration branch is at `commit`, even if the shared one lags behind.
     async fn copy_refs(&self, commit: &str) -> Result<String> {
         let kinds = ["refs/heads", "refs/tags", "refs/remotes", "refs/notes", "refs/althing"];

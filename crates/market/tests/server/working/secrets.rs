@@ -57,6 +57,22 @@ fn no_secret_of_the_setup_reaches_the_branch() {
 }
 
 #[test]
+fn neither_a_negated_pattern_nor_a_link_lets_an_unchanged_secret_through() {
+    let repository = with_secret();
+    repository.commit(".gitignore", ".env\n!*.json\n");
+    let setup = r#"echo swordfish 1 >key.json; echo swordfish 2 >key.yaml; ln -s "$ALTHING_CHECKOUT/.env" .
+        echo generated 1 >edited.json; echo generated 2 >forced"#;
+    let script = "cp .env backup; echo '!*.yaml' >>.gitignore; echo more >>edited.json; git add -f forced";
+    for ending in ["", "git add -A; git commit -m all"] {
+        let (attempt, _) = repository.attempt(&["--setup", setup], &format!("{script}; {ending}"));
+        assert_eq!(repository.files(), ".gitignore edited.json forced", "{attempt}");
+        assert_contains(&attempt["note"], "are not merged: backup, key.json, key.yaml");
+        assert!(!repository.git(&["log", "--all", "-m", "--patch"]).contains("swordfish"), "{ending}");
+        repository.sh("git branch -D althing");
+    }
+}
+
+#[test]
 fn a_changed_copy_of_an_untracked_file_is_left_out_and_kept() {
     let repository = Repository::start(&[]);
     repository.sh("echo '- [ ] a' >PLAN.md; echo version 1 >lock");

@@ -1,7 +1,7 @@
 //! Keeps *local files* off the branch: those of `--setup`, which may hold secrets, and those that the user's checkout
 //! has and ignores, which `git merge` would overwrite without asking.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::ops::RangeInclusive;
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use super::command::{Git, items, terminated};
+use super::command::{Git, items, terminated, text};
 use super::index::SUBMODULE_MODE;
 use super::record::Record;
 use super::{Change, Repository, Worktree, listed};
@@ -21,6 +21,7 @@ const LOCAL_FILES: &str = "althing-local-files";
 /// A git index with the hashes of the setup's files.
 const SETUP_INDEX: &str = "althing-setup-index";
 const IGNORED: [&str; 5] = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard"];
+const IGNORED_IN_INDEX: [&str; 5] = ["ls-files", "-z", "--cached", "--ignored", "--exclude-standard"];
 /// Lists the untracked files, ignored or not. A folder without tracked files is one entry.
 const UNTRACKED: [&str; 4] = ["ls-files", "-z", "--others", "--directory"];
 /// The sizes at which a file is recognised by its content. Smaller files are often equal by chance.
@@ -63,9 +64,13 @@ impl Repository {
         index.for_files(&["update-index", "--add", "--info-only"], hashed).await?;
         // A `.env` that equals the tracked `.env.example` is no secret.
         let tracked: BTreeSet<_> = git.entries().await?.into_iter().map(|entry| entry.object).collect();
-        for entry in index.entries().await? {
-            if secrets.contains(&entry.path) && !tracked.contains(&entry.object) {
-                record.copies.entry(entry.object).or_insert(entry.path.display().to_string());
+        // The index has only the text of a symbolic link, but `cp` copies the content behind it.
+        let links = secrets.iter().copied().filter(|file| top.join(file).is_symlink());
+        let linked = hash_contents(git, links).await?;
+        let indexed = index.entries().await?.into_iter().map(|entry| (entry.path, entry.object));
+        for (path, object) in indexed.chain(linked) {
+            if secrets.contains(&path) && !tracked.contains(&object) {
+                record.copies.entry(object).or_insert(path.display().to_string());
             }
         }
         Ok(())
@@ -110,8 +115,10 @@ impl Repository {
         };
         let names: BTreeSet<_> =
             copies.values().map(Path::new).filter(is_named).map(Path::file_name).collect();
+        let exposed = worktree.exposed_setup().await?;
         changes.retain(|change| {
             !change.is_deletion() && paths.contains(&change.path)
+                || exposed.get(&change.path) == Some(&change.object)
                 || copies.get(&change.object).is_some_and(|name| Path::new(name) != change.path)
                 || change.is_addition() && names.contains(&change.path.file_name())
         });
@@ -168,12 +175,43 @@ impl Worktree {
 
     /// The tracked files that git would ignore, as after `git add --force`.
     pub(crate) async fn forced_files(&self) -> Result<Vec<PathBuf>> {
-        self.git.list(&["ls-files", "-z", "--cached", "--ignored", "--exclude-standard"]).await
+        self.git.list(&IGNORED_IN_INDEX).await
+    }
+
+    /// The setup's files that git adds without `--force`, and their first hashes. `info/exclude` lists them, but a pattern
+    /// such as `!*.json` in a `.gitignore` takes precedence.
+    async fn exposed_setup(&self) -> Result<BTreeMap<PathBuf, String>> {
+        let mut files = BTreeMap::new();
+        if self.git.directory.join(SETUP_INDEX).exists() {
+            let index = self.setup_index();
+            files.extend(index.entries().await?.into_iter().map(|entry| (entry.path, entry.object)));
+            for file in index.list(&IGNORED_IN_INDEX).await? {
+                files.remove(&file);
+            }
+        }
+        Ok(files)
     }
 
     fn setup_index(&self) -> Git {
         self.git.with("GIT_INDEX_FILE", self.git.directory.join(SETUP_INDEX))
     }
+}
+
+/// Each file with the hash of its content. This follows symbolic links, and stores nothing.
+async fn hash_contents(git: &Git, files: impl Iterator<Item = &PathBuf>) -> Result<Vec<(PathBuf, String)>> {
+    let files: Vec<_> = files.cloned().collect();
+    if files.is_empty() {
+        return Ok(Vec::new());
+    }
+    // The command has no `-z`, but it reads any name in quotes with octal escapes.
+    let mut names = String::new();
+    for file in &files {
+        names.push('"');
+        names.extend(file.as_os_str().as_bytes().iter().map(|byte| format!("\\{byte:03o}")));
+        names.push_str("\"\n");
+    }
+    let objects = text(&git.pipe(&["hash-object", "--stdin-paths"], names.as_bytes()).await?);
+    Ok(files.into_iter().zip(objects.lines().map(String::from)).collect())
 }
 
 /// The content of a regular file whose size is within [`SECRET_BYTES`].

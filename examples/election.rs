@@ -4,13 +4,15 @@
 //! Each agent is a thread that receives messages through a channel and uses a file as its disk. The main
 //! thread acts as the network between them.
 //!
-//! ```text
-//! cargo run --bin elect [DIRECTORY]   stores the files in DIRECTORY (default: a temporary one)
-//! ```
+//! Run it with `cargo run --example election [DIRECTORY]`. The files go into that directory, or else into a
+//! temporary one. A copy needs `althing`, `anyhow`, `fastrand` and `serde_json`.
+//!
+//! Each term has at most one leader, but a leader that is cut off learns late that it was replaced. If two
+//! leaders must never act at once, host `althing::raft::leadership` instead.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{ErrorKind, Write, stderr, stdout};
+use std::io::{Write, stderr, stdout};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -36,14 +38,19 @@ fn main() -> ExitCode {
 }
 
 fn run(directory: &Path) -> Result<()> {
+    // Only a new group gets empty disks. On several computers, make this a command that an operator runs once.
+    if !AGENTS.iter().any(|id| Disk::path(directory, id).exists()) {
+        AGENTS.iter().try_for_each(|id| Disk::create(directory, id))?;
+    }
+    writeln!(stdout(), "the agents {AGENTS:?} start, and elect a leader")?;
     let mut group = Group::new(directory);
     AGENTS.iter().try_for_each(|id| group.start(id))?;
     let first = group.elect()?;
     group.kill(first)?;
-    writeln!(stdout(), "killed {first}")?;
+    writeln!(stdout(), "killed {first}, so the others miss its heartbeats and vote again")?;
     group.elect()?;
     group.start(first)?;
-    writeln!(stdout(), "restarted {first} from its file")?;
+    writeln!(stdout(), "restarted {first} from its file, which has its term and its vote")?;
     group.elect()?;
     AGENTS.iter().try_for_each(|id| group.kill(id))
 }
@@ -151,7 +158,9 @@ impl<'a> Agent<'a> {
         let message = |(from, message)| Event::Message { from, message };
         let next = self.timers.iter().min_by_key(|(_, at)| **at);
         let Some((&timer, at)) = next else { return inbox.recv().ok().map(message) };
-        match inbox.recv_timeout(at.saturating_duration_since(Instant::now())) {
+        // A due timer comes first. Otherwise, a stream of messages could hold it back for ever.
+        let left = at.checked_duration_since(Instant::now()).ok_or(RecvTimeoutError::Timeout);
+        match left.and_then(|left| inbox.recv_timeout(left)) {
             Ok(arrival) => Some(message(arrival)),
             Err(RecvTimeoutError::Timeout) => self.timers.remove(&timer).map(|_| Event::Timer(timer)),
             Err(RecvTimeoutError::Disconnected) => None,
@@ -192,14 +201,20 @@ struct Disk {
 }
 
 impl Disk {
-    fn open(directory: &Path, id: NodeId) -> Result<Self> {
+    fn path(directory: &Path, id: NodeId) -> PathBuf {
+        directory.join(format!("{id}.json"))
+    }
+
+    fn create(directory: &Path, id: NodeId) -> Result<()> {
         fs::create_dir_all(directory).with_context(|| directory.display().to_string())?;
-        let path = directory.join(format!("{id}.json"));
-        let ballot = match fs::read(&path) {
-            Ok(text) => serde_json::from_slice(&text).with_context(|| path.display().to_string())?,
-            Err(error) if error.kind() == ErrorKind::NotFound => Ballot::default(),
-            Err(error) => return Err(error).with_context(|| path.display().to_string()),
-        };
+        Self { path: Self::path(directory, id), ballot: Ballot::default() }.sync()
+    }
+
+    /// A missing file is an error. The machine would take it for a first start, and could vote twice in a term.
+    fn open(directory: &Path, id: NodeId) -> Result<Self> {
+        let path = Self::path(directory, id);
+        let text = fs::read(&path).with_context(|| format!("{id} cannot vote without {}", path.display()))?;
+        let ballot = serde_json::from_slice(&text).with_context(|| path.display().to_string())?;
         Ok(Self { path, ballot })
     }
 

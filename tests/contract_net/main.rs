@@ -10,6 +10,7 @@
 //! | [`ledger`] | does the manager's disk keep its laws in random histories? |
 //! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
 //! | [`timed`] | do two contractors ever work at once, while clocks drift? |
+//! | [`hosted`] | does the example with real threads, timers and files keep the promises? |
 //! | [`foreign`] | can unexpected messages or inputs do harm? |
 
 mod contractor;
@@ -18,6 +19,7 @@ mod declines;
 mod encoding;
 mod example_mutants;
 mod foreign;
+mod hosted;
 mod ledger;
 mod manager;
 mod many;

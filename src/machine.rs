@@ -13,11 +13,13 @@
 //!    crash. See [`outbox`](crate::outbox).
 //! 2. **Restarts.** After a crash, call [`Machine::restart`] with what is on the disk: every write up to the
 //!    last `Sync`, and perhaps some of the later ones, in order. A crash may happen between any two
-//!    operations. The first start is a restart with an empty disk.
+//!    operations. The first start is a restart with an empty disk. A machine cannot tell that from a lost
+//!    disk, so your host must refuse to restart without its data.
 //! 3. **Timers.** [`Op::Arm`](crate::Op::Arm) starts a timer, or restarts it if it is running;
 //!    [`Op::Disarm`](crate::Op::Disarm) stops it. The machine only names its timers, and you choose how long
 //!    they run. A bad duration can prevent progress. Raft's log and Paxos are safe with any durations, but
-//!    leases are not: a machine that relies on a lease says how long its timers must run.
+//!    leases are not: a machine that relies on a lease says how long its timers must run. Handle a timer
+//!    that is due before the next message.
 //! 4. **Honesty.** Report each message exactly as it was sent, and from the node that sent it. Messages may
 //!    be lost, duplicated, delayed and reordered.
 //!

@@ -13,12 +13,25 @@
 //! - [`Output::Asked`]: answer with [`Input::Bid`] or [`Input::Pass`], at any time. [`bidder`] can compute
 //!   the bid.
 //! - [`Output::Start`]: work on the task, then send [`Input::Finished`] or [`Input::Failed`].
-//! - [`Output::Stop`]: stop the work, then send [`Input::Failed`]. You have at most `slack` to stop, counted
-//!   from when the lease expired, not from when you handled the expiry. The manager's lease allows for this
-//!   time: see [`lease`].
+//! - [`Output::Stop`]: stop the work, then send [`Input::Failed`], even if the work has just finished.
+//!
+//! A task never has two workers only if the host also keeps these rules:
+//!
+//! 1. **Work on another thread, and keep stepping.** Otherwise the lease is not renewed, and the manager gives
+//!    the task to another contractor while the work goes on.
+//! 2. **Let the worker watch its own deadline,** because `Stop` comes late if the event loop is stuck in a sync.
+//!    After each step, the deadline is the expiry of the [`Timer::Lease`] of the claim [`Work::granted`]. The work
+//!    must stop within `slack` of it. The manager's lease allows for that time: see [`lease`].
+//! 3. **Handle due timers before messages.** Otherwise a late grant can start work under an expired lease.
+//! 4. **Send `Failed` or `Finished` only after the work has stopped.** The manager may at once award the task
+//!    again, or start those that depend on it.
+//! 5. **Never obey a `Start` after you have sent either for its award.** If outputs or jobs wait in a queue,
+//!    remove that `Start` first.
+//! 6. **Stop all work before a restart,** including child processes. A restart reports unfinished work as failed,
+//!    or starts it again.
 //!
 //! If the work changes a shared resource, pass the epoch along, and protect the resource with a
-//! [`Gate`](crate::contract_net::fence::Gate). After a crash, no work may go on.
+//! [`Gate`](crate::contract_net::fence::Gate).
 //!
 //! | timer | duration | armed while |
 //! |---|---|---|
@@ -27,7 +40,8 @@
 //! | [`Timer::Lease`] | `L_c` | the claim is pending, or is the latest granted one |
 //! | [`Timer::Report`] | a few round trips | a report is not acknowledged |
 //!
-//! The guarantees G1 to G12 hold with any durations. T1 needs leases that are long enough: see [`lease`].
+//! [These durations](crate::contract_net#durations) work. Only the guarantee `ExclusiveExecution` depends on them: see
+//! [`lease`].
 //!
 //! [`bidder`]: crate::contract_net::bidder
 //! [`lease`]: crate::contract_net::lease
@@ -145,7 +159,8 @@ pub enum Input {
         /// The round.
         round: Round,
     },
-    /// Reports that the task is done.
+    /// Reports that the task is done. Send it only after the work has stopped. After [`Output::Stop`] it is
+    /// refused, so send [`Input::Failed`] instead.
     Finished {
         /// The task.
         task: TaskId,
@@ -154,7 +169,8 @@ pub enum Input {
         /// Identifies the result. Make the result itself durable first.
         result: Digest,
     },
-    /// Reports that the work has stopped without a result.
+    /// Reports that the work has stopped without a result. Another contractor may get the task at once. So send
+    /// it only after the work has stopped, and never obey a queued [`Output::Start`] of this award afterwards.
     Failed {
         /// The task.
         task: TaskId,
@@ -176,15 +192,16 @@ pub enum Output {
         /// The terms on which the task is offered.
         offer: Offer,
     },
-    /// Start working on the task.
+    /// Start working on the task, on another thread that [watches the lease](self#what-the-host-does). Ignore this
+    /// if you have already sent [`Input::Failed`] or [`Input::Finished`] for this award.
     Start {
         /// The task.
         task: TaskId,
         /// The epoch.
         epoch: Epoch,
     },
-    /// Stop the work and change nothing more. Then send [`Input::Failed`], because the slot stays occupied
-    /// until you do.
+    /// Stop the work and change nothing more. Once it has stopped, send [`Input::Failed`], because the slot
+    /// stays occupied until you do.
     Stop {
         /// The task.
         task: TaskId,

@@ -89,7 +89,11 @@ pub enum Command {
         /// The task.
         task: TaskId,
     },
-    /// Removes a task that has ended. From now on, new tasks must have higher numbers.
+    /// Removes a task that has ended. From now on, new tasks must have higher numbers, and cannot depend on this one.
+    /// So a number is never reused while the worker of a cancelled task may still run.
+    ///
+    /// Read the result first. A contractor that repeats its report afterwards is told that its award is over, even if it
+    /// was paid. [Run for a long time](crate::contract_net#run-for-a-long-time) shows how to apply this to a manager.
     Forget {
         /// The task.
         task: TaskId,

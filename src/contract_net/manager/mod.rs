@@ -19,7 +19,7 @@
 //! | [`Timer::Resend`] | a few round trips | an award is not claimed yet |
 //! | [`Timer::Lease`] | `L_m`, at least [`manager_minimum`](crate::contract_net::lease::manager_minimum) | a task is awarded; starts again with each new claim |
 //!
-//! The guarantees G1 to G12 hold with any durations. Only the guarantee that at most one agent *executes* a
+//! [These durations](crate::contract_net#durations) work. Only the guarantee that at most one agent *executes* a
 //! task at any time needs a `Lease` that is long enough: see [`lease`](crate::contract_net::lease).
 //!
 //! # Payment
@@ -122,7 +122,14 @@ pub enum Input {
         /// What the task needs and how it is offered.
         terms: Terms,
     },
-    /// Cancels this task.
+    /// Cancels this task for good. The manager does not wait for its worker, which may go on until its lease ends.
+    ///
+    /// That is safe only because the task is never awarded again. The ledger refuses its number from now on, even
+    /// after [`Command::Forget`]. Don't use that number with a new ledger either.
+    ///
+    /// Other tasks are not protected. One that [touches](Terms::touches) the same thing, or the same work under a
+    /// new number, can start while the old worker still runs. To avoid that, create such a task only when the
+    /// duration of [`Timer::Lease`] has passed since [`Event::Cancelled`].
     Cancel(TaskId),
     /// Ends a window of bids and awards these tasks together, at the lowest total cost: see
     /// [`window`](crate::contract_net::window). For a task without a winner, the time for bids is over. Tasks

@@ -23,6 +23,38 @@
 //!
 //! The past is an [`Elections`], which keeps its own records. For example, it notes which answers reached a
 //! leader, and does not look at the leader's list of them.
+//!
+//! # In a test of your own
+//!
+//! The invariants need no model checker. Describe each step of your host as a [`Step`], and show it to the history. Here they
+//! catch two servers that were each configured as the only voter:
+//!
+//! ```
+//! use althing::observe::{Cause, History, Step};
+//! use althing::raft::election::invariants::{Elections, election_safety, vote_once};
+//! use althing::raft::election::{Ballot, Config, Election, Timer};
+//! use althing::{Event, Machine, NodeSet, Outbox};
+//!
+//! let mut history = Elections::default();
+//! let mut verdicts = Vec::new();
+//! for node in NodeSet::first(2) {
+//!     let disk = Ballot::default();
+//!     let before = Election::restart(Config::new(node, NodeSet::EMPTY.with(node))?, disk, &mut Outbox::new());
+//!     let event = Event::Timer(Timer::Election);
+//!     let mut after = before;
+//!     let mut out = Outbox::new();
+//!     after.step(event.clone(), &mut out);
+//!
+//!     let performed = &out.drain().collect::<Vec<_>>();
+//!     let cause = Cause::Event(&event);
+//!     let step = Step { node, cause, before: &before, disk: &disk, performed, after: &after, crashed: false };
+//!     assert!(vote_once(&step));
+//!     history.observe(&step);
+//!     verdicts.push(election_safety(&history));
+//! }
+//! assert_eq!(verdicts, [true, false]); // The second server also leads term 1.
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 mod elections;
 

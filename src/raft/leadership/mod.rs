@@ -20,6 +20,14 @@
 //! timers may expire at any moment. A paused process breaks the assumptions, so pass the term to whatever the leader
 //! changes, as a fencing token. The model `leadership` checks this type with drifting clocks.
 //!
+//! # What the host does
+//!
+//! - **Work on another thread** after [`Output::Elected`], and keep stepping, or the lease is not renewed.
+//! - **Let the work watch its own deadline,** because [`Output::Deposed`] comes late if the event loop is stuck in a sync.
+//!   After each step, the deadline is the expiry of the [`Timer::Lease`] that [`Leadership::lease`] names. Stop at that
+//!   deadline or at `Deposed`, whichever comes first. `examples/contract_net.rs` shows this for a contractor's lease.
+//! - **Handle due timers before messages,** and run each for its [`Timer::duration`].
+//!
 //! # Fast failover
 //!
 //! [`Config::with_fast_failover`] adds two rules. Their messages only save time, so any of them may be lost.

@@ -25,7 +25,7 @@
 //! | calculates how long leases must last | Gray and Cheriton 1989 | [`lease`] |
 //! | protects shared resources from late changes | Kleppmann 2016 | [`fence`] |
 //! | every decision, as a predicate | all of these | [`rules`] |
-//! | the guarantees G1 to G12 and T1 | | [`invariants`] |
+//! | the guarantees | | [`invariants`] |
 //! | numbers, terms of tasks, and reasons for refusals | | [`ids`], [`terms`], [`refusal`] |
 //! | sorts tasks by their dependencies | | [`plan`] |
 //!
@@ -87,29 +87,29 @@
 //! predicate of [`Rules`]. The others run on a host that violates the contract of a
 //! [`Machine`](crate::Machine).
 //!
-//! | | mutant | breaks | replaced |
+//! | mutant | bug | breaks | replaced |
 //! |---|---|---|---|
-//! | 1 | a contractor takes awards without a free slot | G7 | [`Rules::has_slot`] |
-//! | 2 | a bid for an earlier round counts | G6 | [`Rules::is_of_round`] |
-//! | 3 | lost messages are never sent again | liveness | [`Rules::resends`] |
-//! | 4 | the next award of a task has the same epoch | G1 | [`Rules::award_epoch`] |
-//! | 5 | a report counts even if its award is over | G4 | [`Rules::report_counts`] |
-//! | 6 | a repeated report is accepted again | G3 | [`Rules::awaits_report`], also when done |
-//! | 7 | an award is sent before it is durable | G1, G8 | the host sends before it writes |
-//! | 8 | the manager forgets epochs in a crash | G1 | the host loses `Award` writes |
-//! | 9 | a contractor forgets its fence in a crash | G5 | the host loses `Hold` writes |
-//! | 10 | an award is taken if e >= fence, not e > fence | G5 | [`Rules::may_hold`] |
-//! | 11 | a decline counts even if it is about another award | G9 | [`Rules::decline_counts`] |
-//! | 12 | a late report completes a cancelled task | G4 | [`Rules::awaits_report`], also when cancelled |
-//! | 13 | a task is awarded while another agent has it | G10 | [`Rules::is_open`] |
-//! | 14 | the manager's lease has no margin: `L_m = L_c` | T1 | [`Rules::manager_lease`] |
-//! | 15 | the contractor's lease begins with the grant | T1 | [`Rules::lease_begins`] |
-//! | 16 | work begins with the award | T1 | [`Rules::starts`] |
-//! | 17 | a grant counts after the lease of its claim has expired | T1 | [`Rules::go_counts`] |
-//! | 18 | the host takes too long to stop | T1 | the host takes longer than `slack` |
-//! | | the late expiry of an earlier lease ends the current award | G9, T1 | [`Rules::expiry_counts`] |
-//! | | a resource accepts changes under an award that is over | G11 | [`Rules::passes_gate`] |
-//! | | a task is open for bids while it waits for others | G12 | [`Rules::is_open`] |
+//! | `eager-bidder` | a contractor takes awards without a free slot | `WithinCapacity` | [`Rules::has_slot`] |
+//! | `stale-bid` | a bid for an earlier round counts | `AwardOnBid` | [`Rules::is_of_round`] |
+//! | `never-sent-again` | lost messages are never sent again | `Recoverability` | [`Rules::resends`] |
+//! | `same-epoch-again` | the next award of a task has the same epoch | `SingleAward` | [`Rules::award_epoch`] |
+//! | `zombie` | a report counts even if its award is over | `AcceptedCurrent` | [`Rules::report_counts`] |
+//! | `accepted-again` | a repeated report is accepted again | `AcceptedOnce` | [`Rules::awaits_report`], also when done |
+//! | `award-before-write` | an award is sent before it is durable | `DurableBeforeAward` | the host sends before it writes |
+//! | `epoch-forgotten` | the manager forgets epochs in a crash | `SingleAward` | the host loses `Award` writes |
+//! | `fence-forgotten` | a contractor forgets its fence in a crash | `StartedOnce` | the host loses `Hold` writes |
+//! | `award-taken-twice` | an award is taken if e >= fence, not e > fence | `StartedOnce` | [`Rules::may_hold`] |
+//! | `late-decline` | a decline counts even if it is about another award | `ReleaseOnDecline` | [`Rules::decline_counts`] |
+//! | `resurrected` | a late report completes a cancelled task | `AcceptedCurrent` | [`Rules::awaits_report`], also when cancelled |
+//! | `awarded-twice` | a task is awarded while another agent has it | `ReleaseBeforeAward` | [`Rules::is_open`] |
+//! | `no-margin` | the manager's lease has no margin: `L_m = L_c` | `ExclusiveExecution` | [`Rules::manager_lease`] |
+//! | `lease-begins-at-go` | the contractor's lease begins with the grant | `ExclusiveExecution` | [`Rules::lease_begins`] |
+//! | `work-begins-at-award` | work begins with the award | `ExclusiveExecution` | [`Rules::starts`] |
+//! | `late-go-counts` | a grant counts after the lease of its claim has expired | `ExclusiveExecution` | [`Rules::go_counts`] |
+//! | `stops-too-late` | the host takes too long to stop | `ExclusiveExecution` | the host takes longer than `slack` |
+//! | `late-expiry` | the late expiry of an earlier lease ends the current award | `ReleaseOnExpiry` | [`Rules::expiry_counts`] |
+//! | `late-change` | a resource accepts changes under an award that is over | `Fenced` | [`Rules::passes_gate`] |
+//! | `begun-too-early` | a task is open for bids while it waits for others | `DependenciesFirst` | [`Rules::is_open`] |
 
 pub mod award;
 pub mod bidder;

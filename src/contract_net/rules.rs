@@ -162,7 +162,7 @@ pub trait Rules: Value + Copy {
         begun.idempotent
     }
 
-    /// Guarantee G11: a resource that was changed under one award is not changed under an earlier one (Gray
+    /// Guarantee `Fenced`: a resource that was changed under one award is not changed under an earlier one (Gray
     /// and Cheriton 1989, 2, on delayed writes).
     fn passes_gate(&self, epoch: Epoch, latest: Epoch) -> bool {
         epoch >= latest

@@ -416,7 +416,7 @@ fn after_a_restart_awards_are_sent_again_and_their_leases_renewed() {
     assert!(Boss::finished().crash().ops.is_empty());
 }
 
-/// G8: if the manager crashes after it has written an award but before it sends it, it sends it after the
+/// `DurableBeforeAward`: if the manager crashes after it has written an award but before it sends it, it sends it after the
 /// restart.
 #[test]
 fn an_award_that_was_written_and_not_sent_is_sent_after_the_restart() {

@@ -27,7 +27,7 @@ impl AwardRule for Pays {
     }
 }
 
-/// State table, Bidding, close: an award needs a matching bid (G6) and a price within the reserve, whatever
+/// State table, Bidding, close: an award needs a matching bid (`AwardOnBid`) and a price within the reserve, whatever
 /// the mechanism says. Otherwise the task is not awarded, but it still ends.
 #[test]
 fn a_choice_that_matches_no_bid_is_not_awarded() {

@@ -8,7 +8,7 @@ use althing_test_support::sized;
 
 use crate::world::{Host, Plan, World};
 
-/// The published rules without one. The number is that of the mutant in the module's table.
+/// The published rules without one. The number selects that rule.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Without(pub(crate) u8);
 
@@ -89,12 +89,12 @@ fn breaks_from(known: u64, missing: u8, host: Host, property: &str) {
 
 #[test]
 fn a_contractor_that_ignores_its_capacity_works_on_too_much() {
-    breaks(1, Host::Honest, "G7");
+    breaks(1, Host::Honest, "WithinCapacity");
 }
 
 #[test]
 fn a_bid_for_an_earlier_round_wins() {
-    breaks(2, Host::Honest, "G6");
+    breaks(2, Host::Honest, "AwardOnBid");
 }
 
 #[test]
@@ -104,73 +104,73 @@ fn without_resending_a_task_never_ends() {
 
 #[test]
 fn an_award_in_the_same_epoch_goes_to_two_agents() {
-    breaks(4, Host::Honest, "G1");
-    breaks(4, Host::Honest, "G2");
+    breaks(4, Host::Honest, "SingleAward");
+    breaks(4, Host::Honest, "EpochsAscend");
 }
 
 #[test]
 fn a_report_about_an_earlier_award_is_paid() {
-    breaks_from(221, 5, Host::Honest, "G4");
+    breaks_from(221, 5, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
 fn a_repeated_report_is_paid_twice() {
-    breaks(6, Host::Honest, "G3");
+    breaks(6, Host::Honest, "AcceptedOnce");
 }
 
 #[test]
 fn an_award_that_is_sent_before_it_is_written_is_not_durable() {
-    breaks(0, Host::SendsFirst, "G8");
+    breaks(0, Host::SendsFirst, "DurableBeforeAward");
 }
 
 #[test]
 fn a_manager_that_forgets_an_epoch_uses_it_twice() {
-    breaks(0, Host::ForgetsAwards, "G1");
+    breaks(0, Host::ForgetsAwards, "SingleAward");
 }
 
 #[test]
 fn a_contractor_that_forgets_its_fence_starts_twice() {
-    breaks_from(983, 0, Host::ForgetsPromises, "G5");
+    breaks_from(983, 0, Host::ForgetsPromises, "StartedOnce");
 }
 
 #[test]
 fn a_contractor_that_takes_an_award_again_starts_twice() {
-    breaks_from(744, 10, Host::Honest, "G5");
+    breaks_from(744, 10, Host::Honest, "StartedOnce");
 }
 
 #[test]
 fn a_decline_of_an_earlier_award_releases_the_current_one() {
-    breaks_from(571, 11, Host::Honest, "G9");
+    breaks_from(571, 11, Host::Honest, "ReleaseOnDecline");
 }
 
 #[test]
 fn a_late_report_completes_a_cancelled_task() {
-    breaks_from(119, 12, Host::Honest, "G4");
+    breaks_from(119, 12, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
 fn a_task_is_awarded_while_another_agent_has_it() {
-    breaks(13, Host::Honest, "G10");
+    breaks(13, Host::Honest, "ReleaseBeforeAward");
 }
 
 #[test]
 fn a_contractor_takes_an_award_after_its_bid_has_expired() {
-    breaks(101, Host::Honest, "G6");
+    breaks(101, Host::Honest, "AwardOnBid");
 }
 
 #[test]
 fn the_late_expiry_of_an_old_lease_ends_the_current_award() {
-    breaks(102, Host::Late, "G9, expiry");
+    breaks(102, Host::Late, "ReleaseOnExpiry");
 }
 
 #[test]
 fn a_failure_under_an_earlier_award_ends_the_current_one() {
-    breaks_from(383, 5, Host::Honest, "G9, failure");
+    breaks_from(383, 5, Host::Honest, "ReleaseOnFailure");
 }
 
 #[test]
 fn a_task_begins_before_another_that_it_depends_on() {
-    breaks_from(866, 103, Host::Honest, "G12");
+    breaks_from(866, 103, Host::Honest, "DependenciesFirst");
 }
 
 /// With the published rules, the same small worlds break nothing. So the missing rule is what breaks them.

@@ -14,7 +14,7 @@ fn plans() -> impl Strategy<Value = (u64, u8, u64, u32)> {
     (any::<u64>(), 1..=sized(6_u8, 20), 1..=sized(15_u64, 50), 0..sized(800_u32, 1_500))
 }
 
-/// Checks G1 to G12 after each step, in a large run with up to 20 contractors and 50 tasks. Once the faults
+/// Checks the untimed guarantees after each step, in a large run with up to 20 contractors and 50 tasks. Once the faults
 /// end, every task must end.
 #[test]
 fn the_guarantees_hold_and_every_task_ends() {

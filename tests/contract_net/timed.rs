@@ -1,4 +1,4 @@
-//! T1 with real time and clocks that run at different rates. A single task, which is never finished, moves
+//! `ExclusiveExecution` with real time and clocks that run at different rates. A single task, which is never finished, moves
 //! between two contractors. Messages arrive at once, very late or not at all.
 
 use std::cmp::Reverse;
@@ -26,7 +26,7 @@ const RHO: (u32, u32) = (1, 5);
 /// How long one unit of a slow, an exact and a fast clock lasts in real time.
 const UNITS: [u64; 3] = [15, 12, 10];
 
-/// The published rules without one. The number is that of the mutant.
+/// The published rules without one. The number selects that rule.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct Without(u8);
 
@@ -255,7 +255,7 @@ fn least() -> u64 {
     manager_minimum(LEASE, SLACK, drift).expect("it fits")
 }
 
-/// T1: with a manager's lease that is long enough, at most one agent works on a task at any time, however
+/// `ExclusiveExecution`: with a manager's lease that is long enough, at most one agent works on a task at any time, however
 /// long the messages take.
 #[test]
 fn at_most_one_agent_works_at_a_time() {

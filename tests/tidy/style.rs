@@ -247,7 +247,7 @@ fn every_rule_of_the_contract_net_cites_its_source() {
         "Vickrey 1961",
         "Gray and Cheriton 1989",
         "State table",
-        "Guarantee G",
+        "Guarantee `",
         "Task list, ",
     ];
     assert!(rules_that_cite("src/contract_net", &sources) >= 19);

@@ -8,9 +8,9 @@
 //! - **Crashes** come at any moment, up to `manager_crashes` and `contractor_crashes` times. A node restarts
 //!   from its disk.
 //! - **Timers** that are armed may expire at any moment, because the model has no durations. So leases
-//!   protect nothing here, and the guarantees G1 to G12 must hold through epochs and fences alone. T1, at
+//!   protect nothing here, and the guarantees must hold through epochs and fences alone. `ExclusiveExecution`, at
 //!   most one agent works on a task at a time, does not hold, and a witness shows that. The model
-//!   [`contract-net-timed`](crate::contract_net_timed) checks T1.
+//!   [`contract-net-timed`](crate::contract_net_timed) checks it.
 //! - **Hosts** answer whenever they like. A contractor's host bids, and finishes its work. With `passes=1` it
 //!   may also decline to bid, and with `failures=1` it may fail.
 //!
@@ -36,28 +36,13 @@
 //!   So states that differ only in names are all explored.
 //! - **Capabilities.** Every contractor can do more than any task needs.
 //! - **Different results.** The protocol never looks at a result, so all are equal.
-//! - **Durations**, and with them T1.
+//! - **Durations**, and with them `ExclusiveExecution`.
 //! - **All faults at once.** The profiles have up to three contractors. None with two tasks and two contractors has
 //!   crashes, expiries and second rounds all together.
 //!
 //! # Invariants
 //!
-//! Most invariants are in [`althing::contract_net::invariants`]. Comments name the guarantees by these labels:
-//!
-//! | guarantee | property |
-//! |---|---|
-//! | G1 | `SingleAward` |
-//! | G2 | `EpochsAscend` |
-//! | G3 | `AcceptedOnce`, `PaidOnce` |
-//! | G4 | `AcceptedCurrent` |
-//! | G5 | `StartedOnce` |
-//! | G6 | `AwardOnBid`, `RejectsLosers`, `RaiseIsNeeded`, `HoldsOnStandingBid` |
-//! | G7 | `WithinCapacity` |
-//! | G8 | `DurableBeforeAward` |
-//! | G9 | `ReleaseOnDecline`, `ReleaseOnFailure`, `ReleaseOnExpiry` |
-//! | G10 | `ReleaseBeforeAward` |
-//! | G11 | `Fenced` |
-//! | G12 | `DependenciesFirst` |
+//! Most invariants are in [`althing::contract_net::invariants`].
 //!
 //! `BestWins` has no mutant. The seeded bug `worse-match-wins-tie` in `models/bugs` shows that it can fail.
 //!

@@ -1,5 +1,5 @@
 //! The model `contract-net-timed` explores the [contract net](althing::contract_net), exactly as it ships,
-//! with clocks. It checks T1: at most one agent works on a task at any time, if the leases are as long as
+//! with clocks. It checks `ExclusiveExecution`: at most one agent works on a task at any time, if the leases are as long as
 //! [`lease`](althing::contract_net::lease) says.
 //!
 //! Only the leases of the manager and the contractors have durations, and [`clocks`] says which. All other
@@ -9,7 +9,7 @@
 //!
 //! The manager waits for a lease `L_m` before it awards a task again. A contractor stops `L_c` after its last renewal, by
 //! its own clock and at most `slack` late. If every clock runs at a rate between `1 - rho` and `1 + rho`, no two agents
-//! work on a task as long as `L_m >= (L_c + slack)(1 + rho)/(1 - rho)`. The model is explored at this bound, where T1
+//! work on a task as long as `L_m >= (L_c + slack)(1 + rho)/(1 - rho)`. The model is explored at this bound, where `ExclusiveExecution`
 //! holds, and one unit below, where it fails. [`clocks`] explains why whole ticks are enough.
 //!
 //! ```sh
@@ -26,7 +26,7 @@
 //! | contractors that decline to bid, join late or leave | a bid that never arrives has the same effect on a lease |
 //! | cancelled tasks | they are never awarded again |
 //! | limits on lost and repeated messages | any message may be lost or repeated |
-//! | most of G1 to G12 | the [untimed model](crate::contract_net) checks them for all durations |
+//! | most other guarantees | the [untimed model](crate::contract_net) checks them for all durations |
 
 pub mod clocks;
 pub mod mutants;

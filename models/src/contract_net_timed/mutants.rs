@@ -1,7 +1,7 @@
 //! Deliberate bugs in the leases: each breaks one rule, or the host, and names the invariant that must catch
-//! it. That is T1 for all but one.
+//! it. That is `ExclusiveExecution` for all but one.
 //!
-//! The numbers refer to the [table of mutants](althing::contract_net#mutants).
+//! See also the [table of mutants](althing::contract_net#mutants).
 
 use althing::clock::Drift;
 use althing::contract_net::contractor::{self, Write};
@@ -73,28 +73,28 @@ const EXACT: Bounds = Bounds { contractor_lease: 1, drift: 0, claims: 1, ..Bound
 pub static MUTANTS: [Mutant; 9] = [
     Mutant::of_rules(
         "no-margin",
-        "14: the manager's lease has no margin (manager_lease)",
+        "the manager's lease has no margin (manager_lease)",
         Broken::ManagerLease,
         "ExclusiveExecution",
         Bounds { contractor_lease: 1, claims: 1, ..Bounds::DEFAULT },
     ),
     Mutant::of_rules(
         "lease-begins-at-go",
-        "15: the contractor's lease begins with the grant (lease_begins)",
+        "the contractor's lease begins with the grant (lease_begins)",
         Broken::LeaseBegins,
         "ExclusiveExecution",
         EXACT,
     ),
     Mutant::of_rules(
         "work-begins-at-award",
-        "16: work begins with the award (starts)",
+        "work begins with the award (starts)",
         Broken::Starts,
         "ExclusiveExecution",
         EXACT,
     ),
     Mutant::of_rules(
         "late-go-counts",
-        "17: a grant counts after the lease of its claim (go_counts)",
+        "a grant counts after the lease of its claim (go_counts)",
         Broken::GoCounts,
         "ExclusiveExecution",
         EXACT,
@@ -108,7 +108,7 @@ pub static MUTANTS: [Mutant; 9] = [
     ),
     Mutant::of_host(
         "stops-too-late",
-        "18: the host takes longer than slack to stop",
+        "the host takes longer than slack to stop",
         || Tamper { tardy: a_tick_late, ..Tamper::default() },
         "ExclusiveExecution",
         Bounds { contractor_lease: 1, slack: 1, drift: 0, claims: 1, ..Bounds::DEFAULT },

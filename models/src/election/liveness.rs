@@ -57,7 +57,7 @@ pub(super) fn is_led<C: Credential, R: Rules>(servers: &[&Election<C, R>]) -> bo
 pub static MUTANTS: [Mutant; 5] = [
     Mutant::of_host(
         "stale-leader-not-told",
-        "L1: stale heartbeats go unanswered, with pre-vote and check-quorum (5.1)",
+        "stale heartbeats go unanswered, with pre-vote and check-quorum (5.1)",
         || Tamper { ignores: ignores_stale_heartbeat, ..Tamper::default() },
         "LeaderEmerges",
         Bounds { nodes: 3, terms: 2, pre_vote: true, check_quorum: true, symmetry: true, ..Bounds::DEFAULT },
@@ -85,7 +85,7 @@ pub static MUTANTS: [Mutant; 5] = [
     ),
     Mutant::of_host(
         "heartbeat-does-not-reassure",
-        "L4: a heartbeat does not reset the election timeout, with pre-vote (5.2)",
+        "a heartbeat does not reset the election timeout, with pre-vote (5.2)",
         || Tamper { performs: without_rearming, ..Tamper::default() },
         "LeaderStays",
         Bounds { nodes: 2, terms: 1, pre_vote: true, ..Bounds::DEFAULT },

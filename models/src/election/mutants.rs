@@ -2,7 +2,7 @@
 //! catch it.
 //!
 //! Apart from that the machine is the one that ships. Its rules are a type parameter, and the host is not
-//! part of it. Numbers such as B1 or L4 name [published bugs](crate::raft::mutants#published-bugs).
+//! part of it. Several mutants are [published bugs](crate::raft::mutants#published-bugs).
 
 use althing::machine::Event;
 use althing::outbox::Op;
@@ -28,56 +28,56 @@ const MUTANT: Bounds = Bounds { reduce: false, ..Bounds::DEFAULT };
 pub static MUTANTS: [Mutant; 34] = [
     Mutant::of_host(
         "vote-after-reply",
-        "B1: the vote is written after the reply is sent (Figure 2)",
+        "the vote is written after the reply is sent (Figure 2)",
         || Tamper { performs: votes_last, ..Tamper::default() },
         "ElectionSafety",
         Bounds { nodes: 3, terms: 1, crashes: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "step-down-forgets-vote",
-        "B2: a server that steps down forgets its vote (ballot_entering)",
+        "a server that steps down forgets its vote (ballot_entering)",
         Broken::BallotEntering,
         "ElectionSafety",
         Bounds { nodes: 3, terms: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "outdated-candidate",
-        "B4: outdated candidates get votes (is_up_to_date)",
+        "outdated candidates get votes (is_up_to_date)",
         Broken::IsUpToDate,
         "LeaderCompleteness",
         Bounds { nodes: 3, terms: 1, credentials: 2, ..MUTANT },
     ),
     Mutant::of_rules(
         "half-quorum",
-        "B6: half of the votes are enough (wins)",
+        "half of the votes are enough (wins)",
         Broken::Wins,
         "ElectionSafety",
         Bounds { nodes: 2, terms: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "duplicate-vote",
-        "B7: a vote that arrives twice counts twice (tally)",
+        "a vote that arrives twice counts twice (tally)",
         Broken::Tally,
         "ElectionSafety",
         Bounds { nodes: 4, terms: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "vote-heard-twice",
-        "B7: a repeated vote changes the count (tally)",
+        "a repeated vote changes the count (tally)",
         Broken::Tally,
         "NoSurprise",
         Bounds { nodes: 4, terms: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "wrong-reduction",
-        "B7: a repeated vote counts, but the checker forgets it as dead (tally)",
+        "a repeated vote counts, but the checker forgets it as dead (tally)",
         Broken::Tally,
         "DeadIsDead",
         Bounds { nodes: 4, terms: 1, reduce: true, ..MUTANT },
     ),
     Mutant::of_rules(
         "old-vote",
-        "B8: votes of earlier terms count (is_of_term)",
+        "votes of earlier terms count (is_of_term)",
         Broken::IsOfTerm,
         "ElectionSafety",
         Bounds { nodes: 3, terms: 2, ..MUTANT },
@@ -231,7 +231,7 @@ pub static MUTANTS: [Mutant; 34] = [
     ),
     Mutant::of_host(
         "not-reassured",
-        "L4: a heartbeat does not reset the election timeout (5.2)",
+        "a heartbeat does not reset the election timeout (5.2)",
         || Tamper { performs: without_rearming, ..Tamper::default() },
         "HeartbeatReassures",
         Bounds { nodes: 2, terms: 1, ..MUTANT },

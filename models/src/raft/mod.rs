@@ -43,18 +43,7 @@
 //!
 //! The invariants are in [`althing::raft::invariants`], except for `Recoverability` and `TransferSucceeds`, which run the
 //! cluster further and so are part of the model. `LeaderAppendOnly` has
-//! [no mutant](mutants#an-invariant-without-a-mutant). Comments use these labels:
-//!
-//! | label | property | label | property |
-//! |---|---|---|---|
-//! | I1 | `ElectionSafety` | I9 | `Monotonic` |
-//! | I2 | `VoteOnce` | I10 | `Ordering` |
-//! | I3 | `LeaderAppendOnly` | I11 | `PersistBeforeSend` |
-//! | I4 | `LogMatching` | I12 | `Progress` |
-//! | I5 | `LeaderCompleteness` | I13 | `MembershipInLog`, `MembershipPath`, `MembersStand` |
-//! | I6 | `StateMachineSafety` | I14 | `LinearizableRead`, `ReadAsksAnew` |
-//! | I7 | `CommittedOnQuorum` | I15 | `NoSurprise` |
-//! | I8 | `CommitsOwnTerm` | I16 | `Recoverability` |
+//! [no mutant](mutants#an-invariant-without-a-mutant).
 //!
 //! # Liveness
 //!

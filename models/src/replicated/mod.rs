@@ -254,7 +254,7 @@ fn invariants<R: Rules>(cluster: Cluster<Replica<R>, Outside>) -> Cluster<Replic
         .each_node("OwnTimers", |node| node.machine.machine().is_none_or(|counter| !counter.is_surprised))
 }
 
-/// R3: each write was applied to the state that it was decided on.
+/// Each write was applied to the state that it was decided on.
 fn is_right<R: Rules>(node: &Cell<Replica<R>>) -> bool {
     node.machine.committed().is_some_and(|total| !total.is_wrong)
 }

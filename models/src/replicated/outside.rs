@@ -19,11 +19,11 @@ pub struct Outside {
     pub most: u8,
     /// The numbers that were told to those who counted something, as bits.
     counted: u128,
-    /// An answer belongs to a step that happened after a later incarnation had begun (R1).
+    /// An answer belongs to a step that happened after a later incarnation had begun.
     pub is_late: bool,
-    /// An answer was released before an earlier one, or before its writes were committed (R2).
+    /// An answer was released before an earlier one, or before its writes were committed.
     pub is_early: bool,
-    /// An answer contradicts an earlier one, so it cannot come from a single counter (R5).
+    /// An answer contradicts an earlier one, so it cannot come from a single counter.
     pub is_contradiction: bool,
 }
 

@@ -6,9 +6,9 @@
 //!
 //! # What it covers
 //!
-//! - **All guarantees of the contract net**, G1 to G12, while leaders are replaced. A [single manager](one_manager) is
+//! - **All guarantees of the contract net**, while leaders are replaced. A [single manager](one_manager) is
 //!   run beside the replicas, and must always be equal to the one that runs there.
-//! - **Clocks.** So T1 must hold too: at most one agent works on a task at any time. The leases are those of the model
+//! - **Clocks.** So `ExclusiveExecution` must hold too: at most one agent works on a task at any time. The leases are those of the model
 //!   [`contract-net-timed`](crate::contract_net_timed::clocks). Other timers expire whenever they like.
 //! - **Writes that are too large.** The manager restarts instead of making them.
 //! - **Faults** of any kind, in any number, in random walks.

@@ -1,5 +1,5 @@
 //! The formula for the manager's lease is exact. With a lease of that length, no two agents ever work on the
-//! task at the same time (T1); with one unit less, two can.
+//! task at the same time; with one unit less, two can.
 
 use althing::clock::Drift;
 use althing::contract_net::lease::manager_minimum;
@@ -12,7 +12,7 @@ use althing_test_support::{is_large, sized};
 
 use crate::common::quiet;
 
-const T1: &str = "ExclusiveExecution";
+const EXCLUSIVE: &str = "ExclusiveExecution";
 
 /// One claim of an award, unless a test says otherwise.
 const ONE_CLAIM: Bounds = Bounds { claims: 1, ..Bounds::DEFAULT };
@@ -32,18 +32,18 @@ fn holds(bounds: Bounds) {
     assert!(findings.is_ok(), "{bounds:?}: {findings}");
 }
 
-/// Checks that T1 is violated within these bounds, and nothing else. Returns the counterexample, which must
+/// Checks that `ExclusiveExecution` is violated within these bounds, and nothing else. Returns the counterexample, which must
 /// replay.
 fn two_work(bounds: Bounds) -> Trace {
     let report = space(bounds).check(&quiet());
     let violated = report.properties.into_iter().filter(|property| property.status == Status::Violated);
     let mut violated: Vec<_> = violated.collect();
     let names: Vec<_> = violated.iter().map(|property| property.name).collect();
-    assert_eq!(names, [T1], "{bounds:?}");
+    assert_eq!(names, [EXCLUSIVE], "{bounds:?}");
     let trace = violated.remove(0).trace.expect("a counterexample");
     let header = model().header(&bounds.text(), None);
     let replay = space(bounds).replay(&header, &trace.lines).expect("the machines repeat the counterexample");
-    assert_eq!(replay.violation, Some((trace.lines.len() as u64, vec![T1])), "{bounds:?}");
+    assert_eq!(replay.violation, Some((trace.lines.len() as u64, vec![EXCLUSIVE])), "{bounds:?}");
     trace
 }
 

@@ -243,7 +243,7 @@ impl<R: Rules> Contractor<R> {
     }
 
     /// Stops the timers of an award. If the host is working on it, tells it to stop; the slot is free only
-    /// after it has (G7).
+    /// after it has (`WithinCapacity`).
     fn stop_work(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
         let Some(&work) = self.works.get(task).filter(|work| !work.stopping) else { return };
         out.disarm(Timer::Claim(task));

@@ -1,38 +1,39 @@
-//! The guarantees of a contract net, G1 to G12 and T1, as functions that check them.
+//! The guarantees of a contract net, as functions that check them.
 //!
 //! The model checker, the property tests and the fuzzer call these functions. They do not use the machines'
 //! [rules](crate::contract_net::rules), and take the past from records of their own, the [`Chronicle`] and its
-//! [`Hosts`]. Otherwise, a wrong rule could hide its own effects.
+//! [`Hosts`]. Otherwise, a wrong rule could hide its own effects. The checker writes their names in camel case, such as
+//! `ReleaseBeforeAward`.
 //!
-//! | | invariant | checks |
-//! |---|---|---|
-//! | G1 | [`single_award`]: each epoch of a task is awarded to at most one agent | the past |
-//! | G2 | [`epochs_ascend`]: each award of a task has a higher epoch than the one before | the past |
-//! | G3 | [`accepted_once`]: at most one result of a task is accepted | the past |
-//! | G3 | [`paid_once`]: each accepted result is paid for exactly once | all nodes and the past |
-//! | G4 | [`accepted_current`]: a result is accepted only under the award that is in force | the past |
-//! | G5 | [`started_once`]: an agent starts a task at most once per award, and never under an earlier award | the past |
-//! | G6 | [`award_on_bid`]: the winner bid in that round, for at most the price | the past |
-//! | G6 | [`rejects_losers`]: the winner of a round is not rejected | the past |
-//! | G6 | [`raise_is_needed`]: the price rises only if nobody is willing to do the task for it | the past |
-//! | G6 | [`holds_on_standing_bid`]: a contractor takes an award only while its bid is valid | the past |
-//! | G7 | [`within_capacity`]: no host works on more tasks than its contractor has room for | the past |
-//! | G7 | [`within_slots`]: the same, according to the contractor | one node |
-//! | G8 | [`durable_before_award`]: an award is durable before it is sent | one step |
-//! | G9 | [`release_on_decline`]: an award is released as declined only if its holder declined it | the past |
-//! | G9 | [`release_on_failure`]: an award is released as failed only if its holder reports that | the past |
-//! | G9 | [`release_on_expiry`]: an award is released as expired only if its latest lease expires | the past |
-//! | G10 | [`release_before_award`]: an award is released before the task is awarded again | the past |
-//! | G11 | [`fenced`]: a fenced resource changes once per award, and never under an earlier award | the past |
-//! | G12 | [`dependencies_first`]: a task begins only when all tasks that it depends on are done | all nodes and the past |
-//! | T1 | [`exclusive_execution`]: at most one agent works on a task at any time, if leases are long enough | the past |
-//! | | [`award_fits`]: the winner is a member that can do the task and has room, and the price is within the reserve | one step |
-//! | | [`durable_before_report`]: what a contractor tells the manager about an award is durable | one step |
-//! | | [`compare_and_set`]: the ledger refuses commands about earlier rounds and awards | one node |
-//! | | [`timers_run`]: every timer runs that the tables of the machines list | one node and its timers |
-//! | | [`tells_ends`]: the application is told when a task ends | one step |
-//! | | [`stops_with_reason`]: a host must stop its work only when the award or its lease is over | one step |
-//! | | [`sound`]: the fields of a machine are consistent | one node |
+//! | invariant | checks |
+//! |---|---|
+//! | [`single_award`]: each epoch of a task is awarded to at most one agent | the past |
+//! | [`epochs_ascend`]: each award of a task has a higher epoch than the one before | the past |
+//! | [`accepted_once`]: at most one result of a task is accepted | the past |
+//! | [`paid_once`]: each accepted result is paid for exactly once | all nodes and the past |
+//! | [`accepted_current`]: a result is accepted only under the award that is in force | the past |
+//! | [`started_once`]: an agent starts a task at most once per award, and never under an earlier award | the past |
+//! | [`award_on_bid`]: the winner bid in that round, for at most the price | the past |
+//! | [`rejects_losers`]: the winner of a round is not rejected | the past |
+//! | [`raise_is_needed`]: the price rises only if nobody is willing to do the task for it | the past |
+//! | [`holds_on_standing_bid`]: a contractor takes an award only while its bid is valid | the past |
+//! | [`within_capacity`]: no host works on more tasks than its contractor has room for | the past |
+//! | [`within_slots`]: the same, according to the contractor | one node |
+//! | [`durable_before_award`]: an award is durable before it is sent | one step |
+//! | [`release_on_decline`]: an award is released as declined only if its holder declined it | the past |
+//! | [`release_on_failure`]: an award is released as failed only if its holder reports that | the past |
+//! | [`release_on_expiry`]: an award is released as expired only if its latest lease expires | the past |
+//! | [`release_before_award`]: an award is released before the task is awarded again | the past |
+//! | [`fenced`]: a fenced resource changes once per award, and never under an earlier award | the past |
+//! | [`dependencies_first`]: a task begins only when all tasks that it depends on are done | all nodes and the past |
+//! | [`exclusive_execution`]: at most one agent works on a task at any time, if leases are long enough | the past |
+//! | [`award_fits`]: the winner is a member that can do the task and has room, and the price is within the reserve | one step |
+//! | [`durable_before_report`]: what a contractor tells the manager about an award is durable | one step |
+//! | [`compare_and_set`]: the ledger refuses commands about earlier rounds and awards | one node |
+//! | [`timers_run`]: every timer runs that the tables of the machines list | one node and its timers |
+//! | [`tells_ends`]: the application is told when a task ends | one step |
+//! | [`stops_with_reason`]: a host must stop its work only when the award or its lease is over | one step |
+//! | [`sound`]: the fields of a machine are consistent | one node |
 
 mod chronicle;
 mod hosts;
@@ -53,22 +54,22 @@ use crate::machine;
 use crate::observe::{Cause, Step};
 use crate::outbox::Op;
 
-/// G1: each award, identified by its task and epoch, is sent to at most one agent.
+/// Each award, identified by its task and epoch, is sent to at most one agent.
 pub fn single_award(chronicle: &Chronicle) -> bool {
     !chronicle.broken().single_award
 }
 
-/// G2: each award that is written for a task has a higher epoch than the one before.
+/// Each award that is written for a task has a higher epoch than the one before.
 pub fn epochs_ascend(chronicle: &Chronicle) -> bool {
     !chronicle.broken().epochs_ascend
 }
 
-/// G3: at most one result of a task is accepted.
+/// At most one result of a task is accepted.
 pub fn accepted_once(chronicle: &Chronicle) -> bool {
     !chronicle.broken().accepted_once
 }
 
-/// G3: each accepted result is paid for exactly once. So an agent's earnings are the sum of the prices of its
+/// Each accepted result is paid for exactly once. So an agent's earnings are the sum of the prices of its
 /// accepted results.
 pub fn paid_once<'a, A: AwardRule, R: Rules>(
     participants: impl Iterator<Item = &'a Participant<A, R>>,
@@ -79,49 +80,49 @@ pub fn paid_once<'a, A: AwardRule, R: Rules>(
         .all(|manager| manager.ledger().agents().all(|(id, agent)| agent.earned == chronicle.owed(id)))
 }
 
-/// G4: a result is accepted only from the agent and in the epoch of the award that is in force. And an agent is told
+/// A result is accepted only from the agent and in the epoch of the award that is in force. And an agent is told
 /// that its result was accepted if, and only if, it was.
 pub fn accepted_current(chronicle: &Chronicle) -> bool {
     !chronicle.broken().accepted_current
 }
 
-/// G5: an agent starts a task at most once per award, and each time under a higher epoch. An idempotent task
+/// An agent starts a task at most once per award, and each time under a higher epoch. An idempotent task
 /// may start again after a restart.
 pub fn started_once(chronicle: &Chronicle) -> bool {
     !chronicle.broken().started_once
 }
 
-/// G6: the winner of a task bid in that round, for at most the price. If it has bid several times, its latest
+/// The winner of a task bid in that round, for at most the price. If it has bid several times, its latest
 /// bid counts.
 pub fn award_on_bid(chronicle: &Chronicle) -> bool {
     !chronicle.broken().award_on_bid
 }
 
-/// G6: the winner of a round is not rejected in that round. Otherwise it might decline the award.
+/// The winner of a round is not rejected in that round. Otherwise it might decline the award.
 pub fn rejects_losers(chronicle: &Chronicle) -> bool {
     !chronicle.broken().rejects_losers
 }
 
-/// G6: a round ends without an award only if there is no acceptable bid from an agent that has room. The price rises
+/// A round ends without an award only if there is no acceptable bid from an agent that has room. The price rises
 /// only if nobody was willing to do the task for it. An agent that merely lacked room was willing.
 pub fn raise_is_needed(chronicle: &Chronicle) -> bool {
     !chronicle.broken().raise_is_needed
 }
 
-/// G6: a contractor takes an award only if it made the winning bid and that bid has not expired. If so, it declines
+/// A contractor takes an award only if it made the winning bid and that bid has not expired. If so, it declines
 /// only if it has no slot.
 pub fn holds_on_standing_bid(hosts: &Hosts) -> bool {
     !hosts.breaks_word()
 }
 
-/// G7: no host works on more tasks than its contractor has room for. A task counts from when the host is told
+/// No host works on more tasks than its contractor has room for. A task counts from when the host is told
 /// to start until it reports that it has finished or stopped. A host must also stop the work under an earlier
 /// award before it begins the same task again.
 pub fn within_capacity(hosts: &Hosts) -> bool {
     !hosts.is_over_capacity()
 }
 
-/// G7, according to the contractor's own fields.
+/// [`within_capacity`], according to the contractor's own fields.
 pub fn within_slots<A: AwardRule, R: Rules>(participant: &Participant<A, R>) -> bool {
     participant.contractor().is_none_or(|contractor| {
         let busy = contractor.works().filter(|(_, work)| work.executing || work.stopping).count();
@@ -129,7 +130,7 @@ pub fn within_slots<A: AwardRule, R: Rules>(participant: &Participant<A, R>) -> 
     })
 }
 
-/// G8: when the manager sends an award, that award is in force on its disk.
+/// When the manager sends an award, that award is in force on its disk.
 pub fn durable_before_award<A: AwardRule, R: Rules>(step: &Step<'_, Participant<A, R>>) -> bool {
     step.sends().all(|(disk, to, message)| match message {
         Message::Award { task, epoch, .. } => disk.ledger.task(*task).is_some_and(|task| {
@@ -161,34 +162,34 @@ pub fn durable_before_report<A: AwardRule, R: Rules>(step: &Step<'_, Participant
     })
 }
 
-/// G9: an award is released as declined only if its holder declined that award.
+/// An award is released as declined only if its holder declined that award.
 pub fn release_on_decline(chronicle: &Chronicle) -> bool {
     !chronicle.broken().release_on_decline
 }
 
-/// G9: an award is released as failed only when its holder reports that it has failed.
+/// An award is released as failed only when its holder reports that it has failed.
 pub fn release_on_failure(chronicle: &Chronicle) -> bool {
     !chronicle.broken().release_on_failure
 }
 
-/// G9: an award is released as expired only when the lease of the latest granted claim expires. A timer that
+/// An award is released as expired only when the lease of the latest granted claim expires. A timer that
 /// was stopped may still expire late, and must not end a later award.
 pub fn release_on_expiry(chronicle: &Chronicle) -> bool {
     !chronicle.broken().release_on_expiry
 }
 
-/// G10: an award is released before the task is awarded again.
+/// An award is released before the task is awarded again.
 pub fn release_before_award(chronicle: &Chronicle) -> bool {
     !chronicle.broken().release_before_award
 }
 
-/// G11: a resource that is protected by a [`Gate`](crate::contract_net::fence::Gate) changes once per award,
+/// A resource that is protected by a [`Gate`](crate::contract_net::fence::Gate) changes once per award,
 /// and never under an earlier award than the latest one that changed it.
 pub fn fenced(chronicle: &Chronicle) -> bool {
     !chronicle.broken().fenced
 }
 
-/// G12: nobody is asked for bids for a task, is awarded it or starts it before all tasks that it depends on are
+/// Nobody is asked for bids for a task, is awarded it or starts it before all tasks that it depends on are
 /// done. If one of them is cancelled or given up, so is the task. And the ledger counts those that are not done.
 pub fn dependencies_first<'a, A: AwardRule, R: Rules>(
     participants: impl Iterator<Item = &'a Participant<A, R>>,
@@ -331,7 +332,7 @@ pub fn stops_with_reason<A: AwardRule, R: Rules>(step: &Step<'_, Participant<A, 
     })
 }
 
-/// T1: at most one agent works on a task at any time. This needs a manager's lease of at least
+/// At most one agent works on a task at any time. This needs a manager's lease of at least
 /// [`manager_minimum`](crate::contract_net::lease::manager_minimum), so a model without time cannot promise
 /// it.
 pub fn exclusive_execution(hosts: &Hosts) -> bool {

@@ -13,7 +13,7 @@ pub trait Rules: contract_net::Rules {
         announced
     }
 
-    /// Guarantee G10, for keys: a job is offered and awarded only when no attempt has its key, not even one at a removed job.
+    /// Guarantee `ReleaseBeforeAward`, for keys: a job is offered and awarded only when no attempt has its key, not even one at a removed job.
     fn may_offer(&self, has_attempt: bool) -> bool {
         !has_attempt
     }
@@ -24,23 +24,23 @@ pub trait Rules: contract_net::Rules {
         has_failed || is_still_stopping
     }
 
-    /// Guarantee G4: the result of a removed job is not that of a new job with the same key.
+    /// Guarantee `AcceptedCurrent`: the result of a removed job is not that of a new job with the same key.
     fn result_counts(&self, is_withdrawn: bool) -> bool {
         !is_withdrawn
     }
 
-    /// Guarantee G5: a contractor ignores announcements up to the latest attempt that it has forgotten. Otherwise, copies of
+    /// Guarantee `StartedOnce`: a contractor ignores announcements up to the latest attempt that it has forgotten. Otherwise, copies of
     /// old messages could start that work again.
     fn is_new_attempt(&self, attempt: TaskId, forgotten: TaskId) -> bool {
         attempt > forgotten
     }
 
-    /// Guarantee G5, for sessions: a message of an earlier link does not count. The new link has settled what it was about.
+    /// Guarantee `StartedOnce`, for sessions: a message of an earlier link does not count. The new link has settled what it was about.
     fn is_current_link(&self, said: u64, current: u64) -> bool {
         said == current
     }
 
-    /// Guarantee G5: only the batch after those that were received counts. An earlier one would start work again.
+    /// Guarantee `StartedOnce`: only the batch after those that were received counts. An earlier one would start work again.
     fn batch_order(&self, position: u64, received: u64) -> Ordering {
         position.cmp(&received)
     }

@@ -189,7 +189,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
     }
 
-    /// Makes the award durable and then sends it (G8). Returns whether the ledger accepted it.
+    /// Makes the award durable and then sends it (`DurableBeforeAward`). Returns whether the ledger accepted it.
     fn commit_award(&mut self, award: Command, task: TaskId, out: &mut impl Effects<Self>) -> bool {
         let Some(Event::Awarded { tenure, .. }) = self.commit(award, out) else { return false };
         let holder = self.send_award(task, out);

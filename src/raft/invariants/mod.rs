@@ -83,7 +83,7 @@ impl<T, R> Clone for Member<'_, T, R> {
 
 impl<T, R> Copy for Member<'_, T, R> {}
 
-/// I1, Election Safety (Figure 3): each term has at most one leader, ever.
+/// Election Safety (Figure 3): each term has at most one leader, ever.
 pub fn election_safety(chronicle: &Chronicle) -> bool {
     election::invariants::election_safety(chronicle.elections())
 }
@@ -100,7 +100,7 @@ pub fn pre_vote_earned(chronicle: &Chronicle) -> bool {
     election::invariants::pre_vote_earned(chronicle.elections())
 }
 
-/// I3, Leader Append-Only (Figure 3): a leader never overwrites or deletes entries in its log. It only
+/// Leader Append-Only (Figure 3): a leader never overwrites or deletes entries in its log. It only
 /// appends new ones.
 pub fn leader_append_only<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let (before, after) = (step.before, step.after);
@@ -129,7 +129,7 @@ fn agree<T: Command>(a: &Log<T>, b: &Log<T>, through: Index) -> bool {
     same
 }
 
-/// I4, Log Matching (Figure 3): if two logs contain an entry with the same index and term, they are identical
+/// Log Matching (Figure 3): if two logs contain an entry with the same index and term, they are identical
 /// up to that entry.
 pub fn log_matching<T: Command, R: Rules>(members: &[Member<'_, T, R>]) -> bool {
     let pairs = members.iter().enumerate().flat_map(|(i, a)| members[..i].iter().map(move |b| (a, b)));
@@ -144,7 +144,7 @@ pub fn log_matching<T: Command, R: Rules>(members: &[Member<'_, T, R>]) -> bool 
     })
 }
 
-/// I5, Leader Completeness (Figure 3): an entry that was committed in some term is in the logs of the leaders
+/// Leader Completeness (Figure 3): an entry that was committed in some term is in the logs of the leaders
 /// of all later terms.
 pub fn leader_completeness<T: Command, R: Rules>(
     members: &[Member<'_, T, R>],
@@ -175,7 +175,7 @@ fn holds<T: Command>(
     true
 }
 
-/// I6, State Machine Safety (Figure 3): no two servers ever apply different entries at the same index. Also,
+/// State Machine Safety (Figure 3): no two servers ever apply different entries at the same index. Also,
 /// each server has told its application about everything that it has committed.
 pub fn state_machine_safety<T: Command, R: Rules>(
     members: &[Member<'_, T, R>],
@@ -196,7 +196,7 @@ pub fn state_machine_safety<T: Command, R: Rules>(
         })
 }
 
-/// I7: every committed entry is on the disks of a majority. If it was committed during a membership change,
+/// Every committed entry is on the disks of a majority. If it was committed during a membership change,
 /// it is on those of a majority of the old voters and a majority of the new ones.
 pub fn committed_on_quorum<T: Command, R: Rules>(
     members: &[Member<'_, T, R>],
@@ -214,7 +214,7 @@ pub fn committed_on_quorum<T: Command, R: Rules>(
     })
 }
 
-/// I8 (5.4.2): the last entry that a leader commits is from its own term. Earlier entries are committed only
+/// Paper 5.4.2: the last entry that a leader commits is from its own term. Earlier entries are committed only
 /// along with one.
 pub fn commits_own_term<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let (before, after) = (step.before, step.after);
@@ -227,7 +227,7 @@ pub fn commits_own_term<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bo
     }
 }
 
-/// I9: the term and the end of the snapshot never go back, neither in memory, nor on the disk, nor in a restart.
+/// The term and the end of the snapshot never go back, neither in memory, nor on the disk, nor in a restart.
 /// The commit index goes back only in a restart, and then no further than to the end of the snapshot.
 pub fn monotonic<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let (before, after) = (step.before, step.after);
@@ -243,7 +243,7 @@ pub fn monotonic<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
         && of_election(step, |step| election::invariants::monotonic(step))
 }
 
-/// I10: compacted entries are committed, committed entries are in the log, and no entry has a later term than
+/// Compacted entries are committed, committed entries are in the log, and no entry has a later term than
 /// its server. A leader has begun its term with an entry of its own.
 pub fn ordering<T: Command, R: Rules>(server: &Raft<T, R>) -> bool {
     let log = server.log();
@@ -272,7 +272,7 @@ fn finds_commands<T: Command>(log: &Log<T>, commit: Index) -> bool {
     log.commands(Index::default(), commit).map(|(index, _)| index).eq(expected.filter(|at| is_command(*at)))
 }
 
-/// I11: what a server sends is already on its disk: its term, its vote, and every entry that it acknowledges.
+/// What a server sends is already on its disk: its term, its vote, and every entry that it acknowledges.
 pub fn persist_before_send<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let vouched = step.sends().all(|(disk, _, message)| {
         let durable = match message {
@@ -292,7 +292,7 @@ pub fn persist_before_send<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) ->
     vouched && of_election(step, |step| election::invariants::persist_before_send(step))
 }
 
-/// I2 (5.2): a server votes once in each term, and its vote is durable.
+/// Paper 5.2: a server votes once in each term, and its vote is durable.
 pub fn vote_once<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     of_election(step, |step| election::invariants::vote_once(step))
 }
@@ -307,7 +307,7 @@ pub fn check_quorum(chronicle: &Chronicle) -> bool {
     election::invariants::check_quorum(chronicle.elections())
 }
 
-/// I12: a leader is right about what is durable. Its own disk and those of its followers have its log as far
+/// A leader is right about what is durable. Its own disk and those of its followers have its log as far
 /// as it assumes. It sends its log to all other members, and to nobody else.
 pub fn progress<T: Command, R: Rules>(members: &[Member<'_, T, R>]) -> bool {
     members.iter().all(|Member { server: leader, disk: own }| {
@@ -338,7 +338,7 @@ pub fn progress<T: Command, R: Rules>(members: &[Member<'_, T, R>]) -> bool {
     })
 }
 
-/// I13 (thesis 4.1): a server uses the latest membership in its log.
+/// Thesis 4.1: a server uses the latest membership in its log.
 pub fn membership_in_log<T: Command, R: Rules>(server: &Raft<T, R>) -> bool {
     let (index, membership) = membership_up_to(server, server.log().last().index);
     // If the membership's entry was compacted, its index may be the snapshot's or the original one, so both
@@ -365,7 +365,7 @@ fn membership_up_to<T: Command, R: Rules>(server: &Raft<T, R>, through: Index) -
     }
 }
 
-/// I13 (thesis 4.3): memberships change only in steps whose majorities overlap.
+/// Thesis 4.3: memberships change only in steps whose majorities overlap.
 ///
 /// A step enters a joint membership, or leaves a committed one for the new voters, or changes only the
 /// learners. A log contains at most one such step that is not committed.
@@ -395,7 +395,7 @@ pub fn membership_path<T: Command, R: Rules>(members: &[Member<'_, T, R>], chron
     })
 }
 
-/// I13 (thesis 4.3): only a voter of its own membership stands for election. The exception (thesis 4.2.2) is
+/// Thesis 4.3: only a voter of its own membership stands for election. The exception (thesis 4.2.2) is
 /// a server that has lost its vote by an entry that it does not know to be committed.
 pub fn members_stand<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let votes_for_itself = |op: &Op<Raft<T, R>>| match op {
@@ -485,13 +485,13 @@ pub fn timers_run<T: Command, R: Rules>(server: &Raft<T, R>, running: &[Timer]) 
         && election::invariants::timers_run(server.election(), running)
 }
 
-/// I14 (thesis 6.4): a read is answered from a state that includes everything that was committed when the
+/// Thesis 6.4: a read is answered from a state that includes everything that was committed when the
 /// read began.
 pub fn linearizable_read(chronicle: &Chronicle) -> bool {
     !chronicle.has_stale_read()
 }
 
-/// I14 (thesis 6.4): a read begins a new round. So no answer to an earlier message confirms it.
+/// Thesis 6.4: a read begins a new round. So no answer to an earlier message confirms it.
 pub fn read_asks_anew<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool {
     let reads = |server: &Raft<T, R>| {
         server.leading().map(|leading| (leading.reads().tokens().count(), leading.reads().round()))
@@ -502,7 +502,7 @@ pub fn read_asks_anew<T: Command, R: Rules>(step: &Step<'_, Raft<T, R>>) -> bool
     }
 }
 
-/// I15: no server sends messages to itself, and if a message arrives twice, the second one changes nothing.
+/// No server sends messages to itself, and if a message arrives twice, the second one changes nothing.
 ///
 /// The checking kit itself checks that nothing panics. A proposal that a follower passes on is an exception:
 /// if it arrives twice, it is appended twice, and the client's session makes sure that it is applied only

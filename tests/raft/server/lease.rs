@@ -162,7 +162,7 @@ fn a_request_that_was_not_handed_in_counts_as_the_next_read() {
 }
 
 /// Thesis 6.4.1: the host may reuse the number of a read, because these numbers play no part in
-/// confirming a lease (R3).
+/// confirming a lease.
 #[test]
 fn a_number_that_is_used_again_gives_no_lease() {
     let (mut leader, mut lease) = (Subject::leader(sticky(3)), lease());
@@ -236,7 +236,7 @@ fn a_lease_rests_on_stickiness() {
 
 /// Thesis 6.4.1, 3.10: servers that hear the leader still vote for the target of a transfer. The target
 /// may get the request after the transfer was given up, so the leader has no more leases in this term
-/// (R4).
+/// (`lease-survives-transfer`).
 #[test]
 fn a_leader_that_handed_over_has_no_lease() {
     let (mut leader, mut lease) = leaseholder();

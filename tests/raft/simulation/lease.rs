@@ -31,7 +31,7 @@ pub(crate) const HONEST: Leases =
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Missing {
     Nothing,
-    /// R4: the leader keeps its lease after it has told another server to start an election.
+    /// The leader keeps its lease after it has told another server to start an election.
     MayLease,
     /// A late answer makes a follower forget its leader.
     HeedsAnswers,

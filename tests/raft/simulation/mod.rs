@@ -162,7 +162,7 @@ fn an_outdated_expiry_allows_a_stale_read() {
     assert!(find_stale_read(Disaster::StaleExpiry, HONEST).is_some());
 }
 
-/// R4 of the published bugs, lease-survives-transfer.
+/// The published bug lease-survives-transfer.
 #[test]
 fn a_lease_that_survives_a_transfer_allows_a_stale_read() {
     assert!(find_stale_read(Disaster::Transfer, Leases { missing: Missing::MayLease, ..HONEST }).is_some());

@@ -1,8 +1,8 @@
 //! Deliberate bugs in the contract net: each breaks one rule, or the host, and names the invariant that must
 //! catch it.
 //!
-//! The numbers refer to the [table of mutants](althing::contract_net#mutants). Numbers 14 to 18 need clocks,
-//! so the [timed model](crate::contract_net_timed) has them. Only 16 is here too, because it also leaves a
+//! The [mutants](althing::contract_net#mutants) of the leases need clocks, so the
+//! [timed model](crate::contract_net_timed) has them. `work-without-a-grant` is here, because it also leaves a
 //! contractor's fields inconsistent.
 //!
 //! # Rules without a mutant here
@@ -10,7 +10,7 @@
 //! | rule | why |
 //! |---|---|
 //! | `is_capable` | every contractor can do every task; the model [`task-list`](crate::task_list) has a mutant |
-//! | `claim_counts`, `go_counts`, `lease_begins`, `manager_lease` | they only matter to T1, which this model does not check |
+//! | `claim_counts`, `go_counts`, `lease_begins`, `manager_lease` | they only matter to `ExclusiveExecution`, which this model does not check |
 
 mod hosts;
 pub(super) mod reserve;
@@ -180,112 +180,112 @@ const MUTANT: Bounds = Bounds { reduce: false, ..Bounds::DEFAULT };
 pub static MUTANTS: [Mutant; 36] = [
     Mutant::of_rules(
         "eager-bidder",
-        "1: a contractor takes awards without a free slot (has_slot)",
+        "a contractor takes awards without a free slot (has_slot)",
         Broken::HasSlot,
         "WithinCapacity",
         Bounds { tasks: 2, contractors: 1, rounds: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "stale-bid",
-        "2: a bid for an earlier round counts (is_of_round)",
+        "a bid for an earlier round counts (is_of_round)",
         Broken::IsOfRound,
         "AwardOnBid",
         Bounds { contractors: 1, rounds: 2, ..MUTANT },
     ),
     Mutant::of_rules(
         "never-sent-again",
-        "3: lost messages are never sent again (resends)",
+        "lost messages are never sent again (resends)",
         Broken::Resends,
         "Recoverability",
         Bounds { contractors: 1, rounds: 1, ..MUTANT },
     ),
     Mutant::of_host(
         "award-never-sent",
-        "3: the award is always lost (Smith 1980)",
+        "the award is always lost (Smith 1980)",
         || Tamper { performs: no_award_messages, ..Tamper::default() },
         "Recoverability",
         Bounds { contractors: 1, rounds: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "same-epoch-again",
-        "4: the next award has the same epoch (award_epoch)",
+        "the next award has the same epoch (award_epoch)",
         Broken::AwardEpoch,
         "SingleAward",
         Bounds { rounds: 2, ..MUTANT },
     ),
     Mutant::of_rules(
         "epochs-stand-still",
-        "4: the same epoch again, with one contractor (award_epoch)",
+        "the same epoch again, with one contractor (award_epoch)",
         Broken::AwardEpoch,
         "EpochsAscend",
         Bounds { contractors: 1, rounds: 2, ..MUTANT },
     ),
     Mutant::of_rules(
         "zombie",
-        "5: a report counts after its award is over (report_counts)",
+        "a report counts after its award is over (report_counts)",
         Broken::ReportCounts,
         "AcceptedCurrent",
         Bounds { contractors: 1, rounds: 2, ..MUTANT },
     ),
     Mutant::of_rules(
         "accepted-again",
-        "6: a repeated report is accepted again (awaits_report)",
+        "a repeated report is accepted again (awaits_report)",
         Broken::AwaitsReportWhenDone,
         "AcceptedOnce",
         Bounds { contractors: 1, rounds: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "paid-again",
-        "6: a repeated report is paid again (awaits_report)",
+        "a repeated report is paid again (awaits_report)",
         Broken::AwaitsReportWhenDone,
         "PaidOnce",
         Bounds { contractors: 1, rounds: 1, ..MUTANT },
     ),
     Mutant::of_host(
         "award-before-write",
-        "7: an award is sent before it is written",
+        "an award is sent before it is written",
         || Tamper { performs: writes_last, ..Tamper::default() },
         "DurableBeforeAward",
         Bounds { rounds: 1, ..MUTANT },
     ),
     Mutant::of_host(
         "award-lost-in-a-crash",
-        "7: an award is sent, and a crash comes before it is written",
+        "an award is sent, and a crash comes before it is written",
         || Tamper { performs: writes_last, ..Tamper::default() },
         "SingleAward",
         Bounds { rounds: 2, manager_crashes: 1, ..MUTANT },
     ),
     Mutant::of_host(
         "epoch-forgotten",
-        "8: the manager forgets epochs in a crash",
+        "the manager forgets epochs in a crash",
         || Tamper { performs: no_awards, ..Tamper::default() },
         "SingleAward",
         Bounds { rounds: 2, manager_crashes: 1, ..MUTANT },
     ),
     Mutant::of_host(
         "fence-forgotten",
-        "9: a contractor forgets its fence in a crash",
+        "a contractor forgets its fence in a crash",
         || Tamper { performs: no_fences, ..Tamper::default() },
         "StartedOnce",
         Bounds { contractors: 1, rounds: 1, contractor_crashes: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "award-taken-twice",
-        "10: a contractor takes an award twice (may_hold)",
+        "a contractor takes an award twice (may_hold)",
         Broken::MayHold,
         "StartedOnce",
         Bounds { contractors: 1, rounds: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "late-decline",
-        "11: a decline counts for another award (decline_counts)",
+        "a decline counts for another award (decline_counts)",
         Broken::DeclineCounts,
         "ReleaseOnDecline",
         Bounds { contractors: 1, rounds: 2, ..MUTANT },
     ),
     Mutant::of_rules(
         "late-failure",
-        "5: a failure counts after its award is over (report_counts)",
+        "a failure counts after its award is over (report_counts)",
         Broken::ReportCounts,
         "ReleaseOnFailure",
         Bounds { contractors: 1, rounds: 2, ..MUTANT },
@@ -306,14 +306,14 @@ pub static MUTANTS: [Mutant; 36] = [
     ),
     Mutant::of_rules(
         "resurrected",
-        "12: a late report completes a cancelled task (awaits_report)",
+        "a late report completes a cancelled task (awaits_report)",
         Broken::AwaitsReportWhenCancelled,
         "AcceptedCurrent",
         Bounds { contractors: 1, rounds: 1, cancels: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "awarded-twice",
-        "13: a task is awarded while another agent has it (is_open)",
+        "a task is awarded while another agent has it (is_open)",
         Broken::IsOpen,
         "ReleaseBeforeAward",
         Bounds { rounds: 2, ..MUTANT },
@@ -376,7 +376,7 @@ pub static MUTANTS: [Mutant; 36] = [
     ),
     Mutant::of_rules(
         "late-result-in-the-ledger",
-        "5: the ledger accepts a result under an earlier award (report_counts)",
+        "the ledger accepts a result under an earlier award (report_counts)",
         Broken::ReportCounts,
         "CompareAndSet",
         Bounds { contractors: 1, rounds: 2, ..MUTANT },
@@ -411,7 +411,7 @@ pub static MUTANTS: [Mutant; 36] = [
     ),
     Mutant::of_rules(
         "work-without-a-grant",
-        "16: work begins with the award (starts)",
+        "work begins with the award (starts)",
         Broken::StartsAtAward,
         "Sound",
         Bounds { contractors: 1, rounds: 1, ..MUTANT },

@@ -9,7 +9,7 @@ use super::{Bounds, Broken, MUTANT, Mutant};
 pub static MEMBERSHIP_MUTANTS: [Mutant; 17] = [
     Mutant::of_rules(
         "one-server-at-once",
-        "C1: one server is added before any commit (step_towards, may_change)",
+        "one server is added before any commit (step_towards, may_change)",
         Broken::SingleServer,
         "MembershipPath",
         // Losing an entry this way takes four servers and three terms, which are too many states to search.
@@ -32,14 +32,14 @@ pub static MEMBERSHIP_MUTANTS: [Mutant; 17] = [
     ),
     Mutant::of_rules(
         "new-voters-commit",
-        "C2: the new voters commit alone (is_replicated)",
+        "the new voters commit alone (is_replicated)",
         Broken::NewCommit,
         "CommittedOnQuorum",
         Bounds { nodes: 3, terms: 1, log: 0, change: 1, ..MUTANT },
     ),
     Mutant::of_rules(
         "old-voters-elect",
-        "C3: the old voters elect alone (wins_jointly)",
+        "the old voters elect alone (wins_jointly)",
         Broken::OldElect,
         "LeaderCompleteness",
         // The new voter commits the entry that removes the old leader. The old leader loses that entry in a
@@ -58,21 +58,21 @@ pub static MEMBERSHIP_MUTANTS: [Mutant; 17] = [
     ),
     Mutant::of_rules(
         "leave-early",
-        "C4: joint consensus ends before it is committed (may_leave_joint)",
+        "joint consensus ends before it is committed (may_leave_joint)",
         Broken::LeaveEarly,
         "MembershipPath",
         Bounds { nodes: 2, terms: 1, log: 2, change: 1, heartbeats: false, ..MUTANT },
     ),
     Mutant::of_rules(
         "old-voters-commit",
-        "C6: the old voters commit alone (is_replicated)",
+        "the old voters commit alone (is_replicated)",
         Broken::OldCommit,
         "CommittedOnQuorum",
         Bounds { nodes: 2, voters: 1, terms: 1, log: 0, change: 3, heartbeats: false, ..MUTANT },
     ),
     Mutant::of_rules(
         "never-left",
-        "C7: joint consensus never ends (may_leave_joint)",
+        "joint consensus never ends (may_leave_joint)",
         Broken::LeaveNever,
         "Recoverability",
         Bounds { nodes: 2, voters: 1, terms: 1, log: 0, change: 3, heartbeats: false, ..MUTANT },
@@ -128,21 +128,21 @@ pub static MEMBERSHIP_MUTANTS: [Mutant; 17] = [
     ),
     Mutant::of_rules(
         "learner-stands",
-        "C8: a learner stands for election (may_stand)",
+        "a learner stands for election (may_stand)",
         Broken::MayStand,
         "MembersStand",
         Bounds { nodes: 2, voters: 1, terms: 1, log: 0, change: 1, learners: 2, heartbeats: false, ..MUTANT },
     ),
     Mutant::of_host(
         "learner-refuses-to-vote",
-        "C8: a new voter refuses until it knows that it may vote (4.2.1)",
+        "a new voter refuses until it knows that it may vote (4.2.1)",
         || Tamper { ignores: learner_refuses, ..Tamper::default() },
         "Recoverability",
         Bounds { nodes: 2, voters: 1, terms: 1, log: 0, change: 3, crashes: 1, heartbeats: false, ..MUTANT },
     ),
     Mutant::of_rules(
         "membership-outlasts-its-entry",
-        "C9: a membership outlasts its entry (membership)",
+        "a membership outlasts its entry (membership)",
         Broken::Membership,
         "MembershipInLog",
         Bounds { nodes: 3, terms: 2, candidates: 2, log: 0, change: 3, heartbeats: false, ..MUTANT },

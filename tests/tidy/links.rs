@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The documents that people read as files. What `cargo doc` shows, it checks itself.
-const PAGES: [&str; 10] = [
+const PAGES: [&str; 11] = [
     "README.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
+    "CONTRIBUTING.md",
     "docs",
     "fuzz/README.md",
     "crates/check/README.md",
@@ -17,7 +18,7 @@ const PAGES: [&str; 10] = [
     "src/contract_net/front.md",
 ];
 
-fn root() -> &'static Path {
+pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("`tests` is in the repository")
 }
 

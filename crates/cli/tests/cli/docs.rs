@@ -22,7 +22,7 @@ fn read(path: impl AsRef<Path>) -> String {
 /// The README and the pages of `docs/`, with their names.
 fn pages() -> Vec<(String, String)> {
     let mut names = pages_in("docs");
-    names.extend(["README.md", "fuzz/README.md"].map(str::to_owned));
+    names.extend(["README.md", "CONTRIBUTING.md", "fuzz/README.md"].map(str::to_owned));
     names.sort();
     names.into_iter().map(|name| (name.clone(), read(name))).collect()
 }

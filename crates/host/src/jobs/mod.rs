@@ -52,6 +52,19 @@
 //! do not. [`Manager::submit`] refuses such a task and says why, and such a result fails its job. If a map with integer keys is
 //! under `flatten`, `tag` or `untagged`, the manager's and the contractors' types must have the same fields.
 //!
+//! # Limits of large tasks and of bids
+//!
+//! - A large task may take any time to transfer, because lease renewals overtake it. But the lease must be at least 10 × (20
+//!   ms + the time to send 8 KiB).
+//! - Renewals wait while the manager syncs its disk. One sync has at most 256 KiB of tasks and as much of results, plus one
+//!   more of each. The disk must write that within a quarter of the lease.
+//! - With up to 16 contractors, each calls `bid` about once for every job, and two to three times if its bids depend on its
+//!   load. `bid` blocks its thread, so keep it quick.
+//! - A contractor whose bids depend on its load wins at most one job in each round trip.
+//! - In a backlog, tasks of about 20 KiB or more no longer go reliably to their cheapest contractors, because a contractor
+//!   is offered only a few at a time. With a capacity of 1, this starts at 8 KiB. Pass large data by reference, such as a
+//!   path or URL.
+//!
 //! # Very short jobs
 //!
 //! After a series of jobs under 2 ms, a contractor *prefetches*: it accepts up to eight awards beyond its capacity. It still

@@ -1,4 +1,4 @@
-//! Runs the Rust in these pages as doctests.
+//! Runs the Rust in these pages as doctests. `tests/tidy/blocks.rs` covers the other pages of the guide.
 
 #[cfg(doctest)]
 #[doc = include_str!("../../README.md")]

@@ -1,5 +1,6 @@
-//! Tests of the repository itself: the style of the sources, the links in the documents, and the layers of modules.
+//! Tests of the repository itself: the style of the sources, the links and the Rust in the documents, and the layers of modules.
 
+mod blocks;
 mod layers;
 mod links;
 mod proofs;

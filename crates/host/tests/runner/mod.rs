@@ -14,6 +14,8 @@ mod failover_times;
 mod fixtures;
 #[cfg(feature = "jobs")]
 mod jobs;
+#[cfg(all(feature = "election", feature = "jobs"))]
+mod manual;
 #[cfg(feature = "election")]
 mod new_groups;
 #[cfg(all(unix, feature = "jobs"))]

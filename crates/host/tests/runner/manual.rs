@@ -1,0 +1,100 @@
+//! The manual's Rust blocks about the host, with the definitions that they leave out. They use fixed ports, so they
+//! are only compiled. `tests/tidy/blocks.rs` checks that the manual shows this text.
+#![expect(dead_code, reason = "nothing calls these functions")]
+
+use std::time::Duration;
+
+use althing::{Event, Machine, Outbox};
+use althing_check::Cluster;
+use althing_host::jobs::Contractor;
+use serde::{Deserialize, Serialize};
+
+type Fallible<T> = Result<T, Box<dyn std::error::Error>>;
+
+async fn elect(id: u8, orchestrate: impl AsyncFn(u64)) -> Fallible<()> {
+    use althing_host::election::Election;
+    use althing_host::{Setup, Timing, told_to_stop};
+
+    tracing_subscriber::fmt::init(); // Shows who leads, and which peers cannot be reached.
+    let peers = ["127.0.0.1:7300", "127.0.0.1:7301", "127.0.0.1:7302"];
+    let setup = Setup::new("orchestrator", id, format!("data/{id}"));
+    let mut election = Election::join(setup, peers, Timing::default()).await?;
+    let result = tokio::select! {
+        result = election.lead(|lease| orchestrate(lease.token())) => result.map_err(Box::from),
+        signal = told_to_stop() => signal.map_err(Box::from),
+    };
+    election.shutdown().await?; // This hands over, so call it after an error too.
+    result
+}
+
+#[derive(Serialize, Deserialize, PartialEq)]
+struct Text {
+    body: String,
+}
+
+type Count = usize;
+
+async fn count(text: Text) -> Result<Count, String> {
+    Ok(text.body.len())
+}
+
+#[expect(unused_imports, reason = "the page's next block needs `Contractor`")]
+async fn manage(text: Text) -> Fallible<Count> {
+    use althing_host::jobs::{Contractor, Manager};
+    use althing_host::{Setup, Timing};
+
+    let setup = Setup::new("word-count", 0, "data/0");
+    let manager = Manager::<Text, Count>::start(setup, "127.0.0.1:7500", Timing::default()).await?;
+    manager.submit("chapter-1", &text).await?; // Now it is on the disk.
+    let count = manager.result("chapter-1").await?;
+    manager.remove("chapter-1").await?;
+    Ok(count)
+}
+
+async fn contract() -> Fallible<()> {
+    tracing_subscriber::fmt::init(); // Shows why the manager cannot be reached, and tasks of another type.
+    let bid = |text: &Text| Some(text.body.len() as u64); // Return `None` to decline a task.
+    let work = |text: Text, _lease| async move { count(text).await };
+    let contractor = Contractor::join("word-count", "127.0.0.1:7500").capacity(4);
+    contractor.run_until(bid, work, althing_host::told_to_stop()).await?;
+    Ok(())
+}
+
+async fn retry(contractor: Contractor, bid: fn(&Text) -> Option<u64>) -> Fallible<()> {
+    use althing_host::jobs::Retry;
+
+    let work = |text: Text, _lease| async move {
+        count(text).await.map_err(|error| Retry::after(Duration::from_secs(5), error))
+    };
+    contractor.run_with_retries(bid, work, althing_host::told_to_stop()).await?;
+    Ok(())
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct YourMachine {
+    holds_lock: bool,
+}
+
+impl Machine for YourMachine {
+    type Config = ();
+    type Durable = ();
+    type Input = ();
+    type Message = ();
+    type Timer = ();
+    type Output = ();
+
+    fn restart((): (), (): (), _: &mut Outbox<Self>) -> Self {
+        Self { holds_lock: false }
+    }
+
+    fn durable(&self) {}
+
+    fn step(&mut self, _: Event<Self>, _: &mut Outbox<Self>) {}
+}
+
+fn audit(files: &[&str]) -> Fallible<althing_check::audit::Audited> {
+    let audited = Cluster::<YourMachine>::recorded()
+        .always("OneHolder", |view| view.machines().filter(|node| node.holds_lock).count() <= 1)
+        .audit(files)?;
+    Ok(audited)
+}

@@ -46,7 +46,7 @@ pub(crate) const TASKS: [(&str, u64, u64, &[u64]); 12] = [
     ("design the interface", DESIGN, 8, &[]),
     ("design the storage", DESIGN, 6, &[]),
     ("code the parser", CODE, 10, &[0]),
-    ("code the storage", CODE, 12, &[1]),
+    ("code the storage", CODE, 20, &[1]),
     ("test the parser", TEST, 6, &[2]),
     ("test the storage", TEST, 7, &[3]),
     ("review the parser", REVIEW, 4, &[2]),
@@ -168,7 +168,7 @@ fn manage(mut host: Host<Manager>) -> Result<()> {
     // A round counts even if all agents are busy, so these terms don't limit the rounds. Each round writes to
     // the disk, so create a long list of tasks only as agents become free.
     for (task, (_, skill, _, after)) in (0..).map(TaskId::new).zip(TASKS) {
-        let terms = Terms::new(Money::new(100)).needing(Capabilities::from_bits(skill));
+        let terms = Terms::new(Money::new(200)).needing(Capabilities::from_bits(skill));
         let terms = terms.after(after.iter().copied().map(TaskId::new));
         host.input(manager::Input::Create { task, terms });
     }

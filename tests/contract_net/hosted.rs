@@ -81,7 +81,7 @@ fn a_worker_stops_at_its_deadline_without_being_told() {
 fn the_judge_notices_each_fault() {
     let began = Instant::now();
     let at = |second| began + Duration::from_secs(second);
-    // Task 3 runs from second 301 to 312, and depends on task 1.
+    // Task 3 runs from second 301 to 320, and depends on task 1.
     let mut good = Log::new();
     for (task, (_, _, length, _)) in (0..).zip(TASKS) {
         let winner = attempt(TaskId::new(task), 2);

@@ -94,7 +94,8 @@ impl Fit {
     /// applications", 1988, section 6.1).
     ///
     /// Even if the best law has no peak, there may be one beyond some number of agents. `None` if no law
-    /// with a peak fits about as well. This takes up to four hundred fits of two coefficients.
+    /// with a peak fits about as well. This takes up to four hundred fits of two coefficients, or twice as many with
+    /// repetitions.
     ///
     /// # Errors
     /// [`FitError::NoConvergence`] if one of these fits does not converge.
@@ -184,8 +185,10 @@ pub(super) fn aicc(rows: usize, coefficients: usize, ssr: f64) -> Option<f64> {
 }
 
 pub(super) fn r_squared(points: &[Point], ssr: f64) -> Option<f64> {
-    let mean = points.iter().map(|point| point.throughput / points.len() as f64).sum::<f64>();
-    let from_mean = points.iter().map(|point| point.throughput - mean);
+    let weight = |point: &Point| 1.0 / (point.noise * point.noise);
+    let weights: f64 = points.iter().map(weight).sum();
+    let mean = points.iter().map(|point| point.throughput * weight(point) / weights).sum::<f64>();
+    let from_mean = points.iter().map(|point| (point.throughput - mean) / point.noise);
     let total: f64 = from_mean.map(|it| it * it).sum();
     Some(1.0 - ssr / total).filter(|_| total > 0.0 && total.is_finite())
 }

@@ -18,11 +18,15 @@
 //! is the number of measurements, and `p` the number of coefficients that are not at a bound. The errors of the
 //! measurements are taken to be independent and normal.
 //!
-//! The values and their standard errors assume that all errors are of equal size. Timings seldom are like
-//! that. So each interval also contains those of three weighted fits, unless the measurements rule them out:
-//! for errors that are proportional to the throughput, for equal errors of the run time, and for equal errors
-//! of the latency. In simulations of all four kinds, at least 92 of 100 intervals contain the true value (see
+//! The values and standard errors of [`fit`] assume that all errors are of equal size, and those of
+//! [`fit_proportional`] that they are proportional to the throughput. The run times or the latencies may have
+//! equal errors instead. So each interval contains those for all four kinds of noise, unless the measurements
+//! rule them out. In simulations of each kind, at least 92 of 100 intervals contain the true value (see
 //! `tests/coordination/usl/coverage.rs`).
+//!
+//! Repeated runs of one team size are seldom independent, because they share that size's deviation from the law.
+//! So each interval also contains the one for the means of the sizes, if there are at least four sizes. The
+//! standard errors and the [`Choice`] still count every run, and may overstate the certainty.
 //!
 //! A coefficient at a bound, such as `kappa = 0`, has no interval. The others are calculated as if that value
 //! were certain, so they may be too narrow. For example, with a true `kappa` of 1e-4, 8 rows up to 32 agents
@@ -59,7 +63,7 @@ pub struct Fit {
     pub kappa: Coefficient,
     /// The measured throughput minus the predicted one, for each measurement.
     pub residuals: Vec<f64>,
-    /// The sum of the squared residuals.
+    /// The sum of the squared residuals. [`fit_proportional`] weights them.
     pub ssr: f64,
     /// The number of measurements minus the number of coefficients that are not at a bound. At least 1.
     pub degrees_of_freedom: usize,
@@ -72,7 +76,7 @@ pub struct Fit {
     pub choice: Choice,
     points: Vec<Point>,
     noise: Noise,
-    /// The fits for other kinds of noise that the measurements do not rule out.
+    /// The fits for other kinds of noise that the measurements do not rule out, and for the means of repetitions.
     rivals: Vec<Self>,
     covariance: [[f64; 3]; 3],
     /// Half the width of a 95% interval, in standard errors.
@@ -124,9 +128,26 @@ pub struct Interval {
 /// # Errors
 /// [`FitError`] names the row, counted from 1, and the field that is wrong.
 pub fn fit(points: &[(f64, f64)]) -> Result<Fit, FitError> {
+    fit_assuming(points, Noise::Equal)
+}
+
+/// Like [`fit`], but for errors that are proportional to the throughput. Use it if you measured times: with
+/// equal errors of `1 / time`, the longest runs would hardly count.
+///
+/// The residuals are still differences of throughput. For the sums of squares and the statistics that follow
+/// from them, each is divided by its predicted throughput and multiplied by the highest measured one. If the
+/// weighted fit does not converge, the values are those of [`fit`].
+///
+/// # Errors
+/// The same as for [`fit`].
+pub fn fit_proportional(points: &[(f64, f64)]) -> Result<Fit, FitError> {
+    fit_assuming(points, Noise::Proportional)
+}
+
+fn fit_assuming(points: &[(f64, f64)], noise: Noise) -> Result<Fit, FitError> {
     data::check(points)?;
     let points: Vec<_> = points.iter().map(|&(k, throughput)| Point { k, throughput, noise: 1.0 }).collect();
-    Ok(least_squares(&points)?.with_rivals())
+    Fit::with_rivals(&points, noise)
 }
 
 fn least_squares(points: &[Point]) -> Result<Fit, FitError> {
@@ -162,7 +183,12 @@ impl Fit {
             r_squared: infer::r_squared(points, full.ssr),
             aicc: infer::aicc(points.len(), full.free_count(), full.ssr),
             choice: infer::choose(points.len(), &full, amdahl),
-            residuals: full.residuals,
+            residuals: full
+                .residuals
+                .iter()
+                .zip(points)
+                .map(|(weighted, point)| weighted * point.noise)
+                .collect(),
             points: points.to_vec(),
             noise: Noise::Equal,
             rivals: Vec::new(),

@@ -1,17 +1,20 @@
 //! Widens the intervals for errors of unequal size. A few rows seldom show how the errors are distributed, so the law
-//! is fitted once for each kind that they do not rule out, by weighted least squares.
+//! is fitted once for each kind that they do not rule out, by weighted least squares. With repetitions, the same is
+//! done for the mean of each team size.
 
 use alloc::vec::Vec;
 
 use crate::coordination::numbers::Agents;
 use crate::coordination::usl::solve::Point;
-use crate::coordination::usl::{Fit, Interval, least_squares};
+use crate::coordination::usl::{Fit, FitError, Interval, least_squares};
 
-/// A kind of noise is ruled out if its log-likelihood is this far below that of equal errors.
+/// A kind of noise is ruled out if its log-likelihood is this far below that of the assumed kind.
 const MAX_SHORTFALL: f64 = 6.0;
 /// How often the law is fitted with new weights. They come from the previous fit, and the unweighted one is poor at small
 /// throughputs.
 const ROUNDS: usize = 2;
+/// The fit whose values are reported gets more rounds, so that they do not depend on that poor start.
+const REPORTED_ROUNDS: usize = 12;
 
 /// How the errors of the measurements compare.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -38,13 +41,37 @@ impl Noise {
 }
 
 impl Fit {
-    /// Fits the law again for each other kind of noise, keeps the plausible fits, and widens the intervals to contain
-    /// theirs. `self` must assume equal errors.
-    pub(super) fn with_rivals(mut self) -> Self {
-        let least = self.log_likelihood() - MAX_SHORTFALL;
+    /// Fits the law for the `assumed` noise, with intervals that contain those of every other plausible fit.
+    pub(super) fn with_rivals(points: &[Point], assumed: Noise) -> Result<Self, FitError> {
+        let (mut fit, rivals) = Self::plausible(points, assumed)?;
+        fit.rivals = rivals;
+        // All runs of one team size share its deviation from the law, so repeating them does not average it out.
+        // The fits of the rows stay, because only they show how much a single run varies.
+        let means = means(points);
+        if (FitError::LEAST_ROWS..points.len()).contains(&means.len())
+            && let Ok((of_means, rivals)) = Self::plausible(&means, assumed)
+        {
+            fit.rivals.push(of_means);
+            fit.rivals.extend(rivals);
+        }
+        Ok(fit.widened())
+    }
+
+    /// The fit for the `assumed` noise, and the fits for the other kinds that the points do not rule out.
+    fn plausible(points: &[Point], assumed: Noise) -> Result<(Self, Vec<Self>), FitError> {
+        let equal = least_squares(points)?;
         let others = [Noise::Proportional, Noise::EqualInTime, Noise::EqualInLatency];
-        let rivals = others.into_iter().filter_map(|noise| self.weighted(noise));
-        self.rivals = rivals.filter(|rival| rival.log_likelihood() > least).collect();
+        let rounds = |noise| if noise == assumed { REPORTED_ROUNDS } else { ROUNDS };
+        let weighted = others.map(|noise| equal.weighted(noise, rounds(noise)));
+        let mut fits: Vec<_> = [equal].into_iter().chain(weighted.into_iter().flatten()).collect();
+        // If the weighted fit does not converge, the unweighted one is better than none.
+        let fit = fits.remove(fits.iter().position(|fit| fit.noise == assumed).unwrap_or(0));
+        let least = fit.log_likelihood() - MAX_SHORTFALL;
+        fits.retain(|rival| rival.log_likelihood() > least);
+        Ok((fit, fits))
+    }
+
+    fn widened(mut self) -> Self {
         for rival in &self.rivals {
             let own = [&mut self.lambda, &mut self.sigma, &mut self.kappa];
             for (own, other) in own.into_iter().zip([rival.lambda, rival.sigma, rival.kappa]) {
@@ -62,10 +89,10 @@ impl Fit {
     }
 
     /// `None` if the fit does not converge.
-    fn weighted(&self, noise: Noise) -> Option<Self> {
+    fn weighted(&self, noise: Noise, rounds: usize) -> Option<Self> {
         let highest = self.highest();
         let mut fit = self.clone();
-        for _ in 0..ROUNDS {
+        for _ in 0..rounds {
             let weigh = |point: &Point| {
                 let noise = noise.size(point.k, fit.usl.throughput(Agents::new(point.k).ok()?), highest);
                 noise.is_normal().then_some(Point { noise, ..*point })
@@ -79,6 +106,17 @@ impl Fit {
     fn log_likelihood(&self) -> f64 {
         self.points.iter().map(|point| -libm::log(point.noise) - libm::log(self.ssr) / 2.0).sum()
     }
+}
+
+/// One point for each team size, with its mean throughput.
+fn means(points: &[Point]) -> Vec<Point> {
+    let mut sorted = points.to_vec();
+    sorted.sort_by(|one, other| one.k.total_cmp(&other.k));
+    let mean = |runs: &[Point]| {
+        let sum: f64 = runs.iter().map(|run| run.throughput).sum();
+        Point { throughput: sum / runs.len() as f64, ..runs[0] }
+    };
+    sorted.chunk_by(|one, next| one.k == next.k).map(mean).collect()
 }
 
 impl Interval {

@@ -1,6 +1,6 @@
 //! Checks intervals and bands against independent calculations.
 
-use althing::coordination::usl::{Fit, fit};
+use althing::coordination::usl::{Fit, fit, fit_proportional};
 
 use crate::usl::{SPECSDM91, agents, close, coefficients, read, ssr, tails};
 
@@ -84,4 +84,19 @@ fn bands_match_the_delta_method() {
     let fit = fit(&points).expect("the fit converges");
     [1.0, 20.0, 96.5, 300.0].into_iter().for_each(|k| check_band(&fit, &points, k));
     assert_eq!(fit.predict(agents(1.0)).prediction.low, 0.0, "90, and 115 more or less");
+}
+
+/// Copies of the rows add no knowledge.
+#[test]
+fn repeating_each_row_leaves_the_intervals_as_they_are() {
+    for method in [fit, fit_proportional] {
+        let [once, repeated] = [1, 5].map(|copies| {
+            let fit = method(&read(SPECSDM91).repeat(copies)).expect("the fit converges");
+            let peak = fit.peak_interval().expect("it converges").expect("the law has a peak");
+            let sigma = fit.sigma.estimate.expect("the coefficient is not at a bound").interval;
+            let band = fit.predict(agents(50.0)).confidence;
+            [peak.low, peak.high.expect("an upper end"), sigma.low, sigma.high, band.low, band.high]
+        });
+        repeated.into_iter().zip(once).for_each(|(repeated, once)| close(repeated, once, 1e-6));
+    }
 }

@@ -1,6 +1,6 @@
 //! Checks fits against published results, and against searches for a better one.
 
-use althing::coordination::usl::{FitError, Model, fit};
+use althing::coordination::usl::{FitError, Model, fit, fit_proportional};
 use althing_test_support::sized;
 use proptest::prelude::*;
 use rand::{Rng, SeedableRng};
@@ -93,6 +93,31 @@ fn measures_of_fit_match_their_definitions() {
     close(choice.p, tails(f.sqrt(), 4), 1e-6);
     assert!(choice.p < 0.05);
     assert_eq!(self::fit(&points[..5]).expect("the fit converges").aicc, None, "too few rows for it");
+}
+
+/// At the best lambda, the relative errors cancel. With equal errors, those of the small throughputs are left over.
+#[test]
+fn the_proportional_fit_balances_relative_errors() {
+    let mut random = ChaCha8Rng::seed_from_u64(6);
+    for _ in 0..sized(50, 1_000) {
+        let truth = law(0.01, random.random_range(0.0..0.2), random.random_range(0.0..0.002));
+        let points = [1.0, 2.0, 4.0, 8.0, 16.0, 64.0]
+            .map(|k| (k, truth.throughput(agents(k)) * random.random_range(0.7..1.3)));
+        let fit = fit_proportional(&points).expect("the fit converges");
+        let rows = points.map(|(k, measured)| (measured, fit.usl.throughput(agents(k))));
+        let sum = |term: &dyn Fn(f64, f64) -> f64| rows.iter().map(|row| term(row.0, row.1)).sum::<f64>();
+        close(sum(&|measured, predicted| measured / predicted), 6.0, 1e-5);
+        for ((measured, predicted), residual) in rows.iter().zip(&fit.residuals) {
+            close(predicted + residual, *measured, 1e-12);
+        }
+        let squares = sum(&|measured, predicted| (measured / predicted - 1.0).powi(2));
+        let highest = points.iter().map(|point| point.1).fold(0.0, f64::max);
+        close(fit.ssr, squares * highest * highest, 1e-4);
+        let mean = sum(&|measured, predicted| measured / predicted.powi(2))
+            / sum(&|_, predicted| predicted.powi(-2));
+        let total = sum(&|measured, predicted| ((measured - mean) / predicted).powi(2));
+        close(fit.r_squared.expect("the throughputs differ"), 1.0 - squares / total, 1e-4);
+    }
 }
 
 /// Compares the fit of Amdahl's law with a search through all values of sigma.

@@ -1,6 +1,6 @@
 //! Checks invalid measurements, and measurements that no law fits.
 
-use althing::coordination::usl::{Field, FitError, fit};
+use althing::coordination::usl::{Field, FitError, fit, fit_proportional};
 use althing_test_support::sized;
 use rand::SeedableRng;
 use rand::seq::IndexedRandom;
@@ -43,7 +43,12 @@ fn results_are_finite_for_extreme_measurements() {
     for _ in 0..sized(300, 3_000) {
         let mut any = |of: &[f64]| *of.choose(random).expect("there are some");
         let points: Vec<_> = (0..6).map(|_| (any(&ks), any(&xs))).collect();
-        let Ok(fit) = fit(&points) else { continue };
+        let fit = fit(&points);
+        let proportional = fit_proportional(&points);
+        assert_eq!(proportional.as_ref().err(), fit.as_ref().err());
+        let text = format!("{proportional:?}");
+        assert!(!text.contains("NaN") && !text.contains("inf"), "{points:?}\n{text}");
+        let Ok(fit) = fit else { continue };
         fits += 1;
         let text =
             format!("{fit:?} {:?} {:?} {:?}", fit.predict(agents(7.0)), fit.usl.peak(), fit.usl.limit());

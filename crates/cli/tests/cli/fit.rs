@@ -45,10 +45,10 @@ fn specsdm91_has_its_published_fit() {
     let interval = [0, 1].map(|end| it["peak_interval"][end].as_f64().expect("a number"));
     assert!(interval[0] < 96.5 && interval[1] > 96.6, "{interval:?}");
     assert_eq!((number(&it, "degrees_of_freedom"), number(&it, "rows")), (4.0, 7.0));
-    assert_eq!(
-        (&it["choice"]["model"], &it["warnings"], &it["limit"]),
-        (&json!("usl"), &json!([]), &Value::Null)
-    );
+    assert_eq!((&it["choice"]["model"], &it["limit"]), (&json!("usl"), &Value::Null));
+    let miss = "the law misses 1 of 7 rows by more than a quarter: row 2 has a throughput of 64.900, but the law gives \
+        89.995. Check that the right columns were read, and that the rows are one series";
+    assert_eq!(it["warnings"], json!([miss]));
     let squares = it["residuals"].as_array().expect("a list").iter();
     assert_near(squares.map(|it| it.as_f64().expect("a number").powi(2)).sum(), number(&it, "ssr"), 1e-12);
 }
@@ -146,6 +146,45 @@ fn conclusions_that_the_data_do_not_support_have_warnings() {
     }
 }
 
+/// With equal errors of 1 / time, one agent would need 153 s.
+#[test]
+fn slow_runs_count_as_much_as_fast_ones() {
+    let times = [(1, 100), (2, 76), (4, 45), (6, 32), (8, 26), (12, 19)];
+    let rows = times.map(|(k, time)| format!("{k},{time},{},{k},{}\n", k * time, 1.0 / f64::from(time)));
+    let table = format!("threads,elapsed,latency,cells,rate\n{}", rows.concat());
+    let time_of_one = |flags: &[&str]| {
+        let found = fitted(&fit(table.as_bytes(), &[&["--json", "--value-column"], flags].concat()));
+        1.0 / number(&found["lambda"], "value")
+    };
+    for flags in [&["elapsed"][..], &["latency"], &["latency", "--work-column", "cells"]] {
+        assert_near(time_of_one(flags), 119.9, 1e-3);
+    }
+    assert_near(time_of_one(&["rate"]), 152.6, 1e-3);
+}
+
+#[test]
+fn a_law_that_fits_too_badly_or_too_well_gets_a_warning() {
+    let warnings = |rows: &str| {
+        fitted(&fit(format!("threads,seconds\n{rows}").as_bytes(), &["--json"]))["warnings"].to_string()
+    };
+    let series = "1,100\n2,53\n4,29\n8,18\n16,15\n32,17\n";
+    assert_eq!(warnings(series), "[]");
+    assert_eq!(warnings(&format!("{}4,24\n", series.repeat(4))), "[]");
+    for (rows, expected) in [
+        (
+            format!("{}4,22\n", series.repeat(4)),
+            "misses 1 of 25 rows by more than a quarter: row 26 has a time of 22.000",
+        ),
+        (format!("{series}1,50\n2,26\n4,14\n8,9\n"), "the rows are one series"),
+        ("1,30\n2,30\n4,30\n8,30\n".into(), "fits every row exactly"),
+        ("1,80\n2,40\n4,20\n8,10\n".into(), "fits every row exactly"),
+        ("1,80\n1,81\n2,45\n4,30\n".into(), "three different k"),
+    ] {
+        let said = warnings(&rows);
+        assert!(said.contains(expected), "{rows}{said}");
+    }
+}
+
 #[test]
 fn errors_are_one_line_and_name_the_row() {
     let large = format!("{}x", "1,1\n".repeat(5 << 20));
@@ -197,20 +236,20 @@ fn peak(text: &str, arguments: &[&str]) -> String {
 
 #[test]
 fn run_times_latencies_and_exports_have_their_peaks() {
-    assert_eq!(peak(&std::fs::read_to_string(BUILD_TIMES).expect("the example"), &[]), "17.17");
+    assert_eq!(peak(&std::fs::read_to_string(BUILD_TIMES).expect("the example"), &[]), "17.14");
     let times = [(1, 100), (2, 53), (4, 29), (8, 18), (16, 15), (32, 17)];
     let rows = times.map(|(j, time)| format!("make -j{j},{time},1,{time},9,1,0.5,200,{j}\n")).concat();
     assert_eq!(
         peak(&format!("command,mean,stddev,median,user,system,min,max,parameter_j\n{rows}"), &[]),
-        "17.17"
+        "17.14"
     );
     let results = times.map(|(j, time)| {
         json!({"command": format!("make -j{j}"), "mean": time, "stddev": null, "times": [time], "parameters": {"j": j.to_string()}})
     });
-    assert_eq!(peak(&json!({"results": results}).to_string(), &[]), "17.17");
+    assert_eq!(peak(&json!({"results": results}).to_string(), &[]), "17.14");
     assert_eq!(
         peak("clients,latency_ms\n1,15.4\n18,18.1\n36,21.8\n72,38.9\n108,59\n144,81\n216,127\n", &[]),
-        "96.62"
+        "92.67"
     );
     let rows =
         "64,9;1;warm\r\n995,9;18;\r\n1652,4;36;\r\n1853,2;72;\r\n1828,9;108;\r\n1775;144;\r\n1702,2;216;\r\n";
@@ -253,7 +292,7 @@ fn an_ambiguous_table_is_refused_with_the_flag_that_settles_it() {
         (format!("workers;result\n{rows}"), "its name does not say what was measured", ["--as", "time"]),
         (format!("threads;ms\n{thousands}"), "row 2: `100,000` is ambiguous", ["--decimal", "point"]),
         (
-            format!("threads;cold (s);warm (s)\n{}", rows.replace(';', ";7;")),
+            format!("threads;cold (s);warm (s)\n{}", rows.replace(';', ";7;").replacen(";7;", ";9;", 1)),
             "`cold (s)`, `warm (s)`",
             ["--value-column", "warm"],
         ),
@@ -265,7 +304,7 @@ fn an_ambiguous_table_is_refused_with_the_flag_that_settles_it() {
     ] {
         let said = refused(&fit(table.as_bytes(), &[]));
         assert!(said.contains(cause) && said.contains(flags[0]), "{said}");
-        assert_eq!(peak(&table, &flags), "17.17");
+        assert_eq!(peak(&table, &flags), "17.14");
     }
     let warnings = fitted(&fit(rows.as_bytes(), &["--json"]))["warnings"].to_string();
     assert!(warnings.contains("falls with k as run times do; choose with --as"), "{warnings}");
@@ -308,7 +347,7 @@ fn scan(others: u8, last: &Value) -> Output {
 fn a_run_that_failed_is_no_measurement() {
     for code in [json!(1), json!(137), json!(null)] {
         let it = fitted(&scan(0, &code));
-        assert_near(number(&it["peak"], "k"), 17.17, 1e-3);
+        assert_near(number(&it["peak"], "k"), 17.14, 1e-3);
         assert!(it["warnings"].to_string().contains("left out: row 7"), "{it}");
     }
     assert_eq!(fitted(&scan(0, &json!(0)))["rows"], 7);

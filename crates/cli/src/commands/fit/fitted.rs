@@ -1,10 +1,18 @@
 //! Fits the law to the measurements, and warns about conclusions that they do not support.
 
+use std::collections::BTreeSet;
+
 use althing::coordination::usl::{self, Fit, FitError, Model, PeakInterval};
-use althing_table::measurements::Measurements;
+use althing_table::measurements::{Meaning, Measurements};
 
 use super::FLAGS;
 use crate::choices::with_flags;
+use crate::text::figure;
+
+/// The law misses a row if it is off by more than this fraction of the measured value.
+const MAX_MISS: f64 = 0.25;
+/// Real measurements are never all this close to the law.
+const EXACT: f64 = 1e-7;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct Fitted {
@@ -18,12 +26,65 @@ pub struct Fitted {
 
 impl Fitted {
     pub fn new(data: &Measurements) -> Result<Self, FitError> {
-        let fit = usl::fit(&data.points).map_err(|error| error.in_rows(&data.lines))?;
+        let method = if is_timed(data) { usl::fit_proportional } else { usl::fit };
+        let fit = method(&data.points).map_err(|error| error.in_rows(&data.lines))?;
         let peak_interval = fit.peak_interval().ok().flatten();
-        let warnings =
-            [with_flags(&data.warnings, FLAGS), warnings(&fit, peak_interval, data), bounds(&fit)].concat();
-        Ok(Self { fit, peak_interval, warnings })
+        let mut all = with_flags(&data.warnings, FLAGS);
+        all.extend(misread(&fit, data));
+        all.extend(warnings(&fit, peak_interval, data));
+        all.extend(bounds(&fit));
+        all.extend(few_sizes(data));
+        Ok(Self { fit, peak_interval, warnings: all })
     }
+}
+
+/// Whether the throughputs were computed from times.
+pub fn is_timed(data: &Measurements) -> bool {
+    data.meaning != Meaning::Throughput || data.work_column.is_some()
+}
+
+/// A row's value and the law's, both as a run time, a latency or a throughput.
+struct Comparison {
+    line: usize,
+    measured: f64,
+    predicted: f64,
+}
+
+impl Comparison {
+    fn miss(&self) -> f64 {
+        (self.predicted / self.measured - 1.0).abs()
+    }
+}
+
+/// The reader cannot recognise every wrong column or mixed series, but most of them fit too badly or too well.
+fn misread(fit: &Fit, data: &Measurements) -> Option<String> {
+    let compare = |(&(k, throughput), &line): (&(f64, f64), &usize)| {
+        let as_measured = |throughput: f64| match data.meaning {
+            Meaning::Throughput => throughput,
+            Meaning::Time => 1.0 / throughput,
+            Meaning::Latency => k / throughput,
+        };
+        let predicted = as_measured(fit.usl.throughput(k.try_into().ok()?));
+        Some(Comparison { line, measured: as_measured(throughput), predicted })
+    };
+    let rows: Vec<_> = data.points.iter().zip(&data.lines).filter_map(compare).collect();
+    let worst = rows.iter().max_by(|one, other| one.miss().total_cmp(&other.miss()))?;
+    if worst.miss() < EXACT {
+        let text = "the law fits every row exactly, which is rare for measurements. Check that the right columns were read";
+        return Some(text.into());
+    }
+    let missed = rows.iter().filter(|row| row.miss() > MAX_MISS).count();
+    (missed > 0).then(|| {
+        format!(
+            "the law misses {missed} of {} rows by more than a quarter: row {} has a {} of {}, but the law gives {}. \
+             Check that the right columns were read, and that the rows are one series",
+            rows.len(),
+            worst.line,
+            data.meaning.name(),
+            figure(worst.measured, 5),
+            figure(worst.predicted, 5)
+        )
+    })
 }
 
 fn warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Measurements) -> Vec<String> {
@@ -69,4 +130,11 @@ fn bounds(fit: &Fit) -> Vec<String> {
         )
     };
     at_bound.map(|(name, _)| warning(name)).collect()
+}
+
+/// Three coefficients can meet the means of three team sizes, whether or not the law holds.
+fn few_sizes(data: &Measurements) -> Option<String> {
+    let sizes: BTreeSet<_> = data.points.iter().map(|(k, _)| k.to_bits()).collect();
+    let text = "the intervals may be too narrow, because three different k cannot show how well the law fits";
+    (sizes.len() < FitError::LEAST_ROWS).then(|| text.into())
 }

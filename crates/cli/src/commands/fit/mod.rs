@@ -62,10 +62,14 @@ Measurements:
   3 different k are needed. The limits are 16 MiB, 100,000 rows and 1,000 columns.
 
 Statistics:
+  Throughputs are fitted with equal errors; run times and latencies with errors in proportion to the value.
   If a coefficient is at its bound, the others are fitted again with it fixed there. Intervals are two-sided,
   at 95%, by Student's t; the interval of the peak is by profile likelihood. Each interval is widened for
-  errors that grow with the value, unless the rows rule those out. An F test at 5% decides whether kappa is
-  needed. Warnings name conclusions that the measurements do not support.
+  other kinds of errors, unless the rows rule those out. With repetitions, it also contains the interval for
+  the mean of each k. An F test at 5% decides whether kappa is needed.
+
+  Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
+  by more than a quarter, or fits exactly: the table may have been misread.
 
 Examples:
   althing fit examples/data/specsdm91.csv --plot law.svg     measurements with a peak

@@ -6,7 +6,7 @@ use althing::coordination::usl::{Coefficient, Fit, Model};
 use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
-use super::fitted::Fitted;
+use super::fitted::{Fitted, is_timed};
 use super::{FLAGS, FitArgs};
 use crate::choices::with_flags;
 use crate::error::CommandError;
@@ -78,9 +78,10 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     let or_none = |value: Option<f64>, digits| value.map_or_else(|| "-".into(), |it| figure(it, digits));
     let (r_squared, aicc): (String, String) = (or_none(fit.r_squared, 6), or_none(fit.aicc, 5));
     let (ssr, freedom) = (figure(fit.ssr, 9), fit.degrees_of_freedom);
+    let weighted = if is_timed(data) { "weighted " } else { "" };
     writeln!(
         out,
-        "SSR {ssr}, {freedom} degrees of freedom, residual standard error {deviation}; R2 {r_squared}; AICc {aicc}"
+        "{weighted}SSR {ssr}, {freedom} degrees of freedom, residual standard error {deviation}; R2 {r_squared}; AICc {aicc}"
     )?;
     for warning in &fitted.warnings {
         writeln!(out, "warning: {warning}")?;

@@ -1,10 +1,11 @@
 //! Chooses the column with the number of agents and the column with the measured value.
 
 use super::names::{Kind, rank_of_statistic};
+use super::series::REPETITIONS;
 use super::{AGENTS, Meaning, Options, VALUE, WORK, hyperfine};
 use crate::informal::{self, Quantity};
 use crate::number::is_quantity;
-use crate::text::is_among;
+use crate::text::{is_among, words};
 use crate::{Error, Table};
 
 /// How many rows are looked at to see whether a column has numbers.
@@ -19,13 +20,10 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    pub(super) fn choose(table: &Table, options: &Options) -> Result<Self, Error> {
+    /// The `settings` are columns that must not be chosen as the value.
+    pub(super) fn choose(table: &Table, options: &Options, settings: &[usize]) -> Result<Self, Error> {
         let (mut all, is_hyperfine) = (table.columns(), hyperfine::is_export(table));
-        let sample = |column| table.rows().iter().take(SAMPLE_ROWS).map(move |row| row.cell(column));
-        let has_numbers = |column| {
-            sample(column)
-                .any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
-        };
+        let has_numbers = |column| has_numbers(table, column);
         let kinds: Vec<_> =
             (0..=all.last().copied().unwrap_or(0)).map(|it| kind(table, it, is_hyperfine)).collect();
         let chosen =
@@ -41,8 +39,7 @@ impl Columns {
             }
         }
         all.retain(|column| Some(*column) != work);
-        let varies =
-            |column| table.rows().windows(2).any(|pair| pair[0].cell(column) != pair[1].cell(column));
+        let varies = |column| varies(table, column);
         if agents.is_none() {
             let rank = |it: usize| kinds[it].rank_as_agents().map(|rank| (has_numbers(it), varies(it), rank));
             agents = match table.best(AGENTS, |it| rank(it).filter(|_| Some(it) != value && Some(it) != work))
@@ -60,17 +57,21 @@ impl Columns {
         let is_load = |it: usize| is_pair(it) && kinds[all[1]].rank_as_value(None).is_some();
         if value.is_none() {
             let rank = |it: usize| {
-                let rank = kinds[it]
-                    .rank_as_value(work.map(|_| Meaning::Time).or(options.meaning))
-                    .filter(|_| Some(it) != agents && Some(it) != work && !is_load(it))?;
+                let rank = kinds[it].rank_as_value(work.map(|_| Meaning::Time).or(options.meaning)).filter(
+                    |_| Some(it) != agents && Some(it) != work && !is_load(it) && !settings.contains(&it),
+                )?;
                 Some((has_numbers(it), rank, rank_of_statistic(table.name(it))))
             };
             value = table.best(VALUE, rank)?;
         }
         let rest = |taken: Option<usize>| {
             let others: Vec<_> = all.iter().copied().filter(|it| Some(*it) != taken).collect();
-            let is_usable =
-                |it: &usize| has_numbers(*it) && !is_index(table, *it) && kinds[*it] != Kind::SideNote;
+            let is_usable = |it: &usize| {
+                has_numbers(*it)
+                    && !is_index(table, *it)
+                    && kinds[*it] != Kind::SideNote
+                    && !settings.contains(it)
+            };
             let usable: Vec<_> = others.iter().copied().filter(is_usable).collect();
             if all.len() <= 2 { others } else { usable }
         };
@@ -89,6 +90,38 @@ impl Columns {
         }
         Ok(Self { agents: (agents, kinds[agents]), value: (value, kinds[value]), work })
     }
+}
+
+/// The columns that cannot have the measured value, such as the fixed length of a load test. Empty if no column could.
+pub(super) fn settings(table: &Table, options: &Options) -> Vec<usize> {
+    if options.value.is_some() || hyperfine::is_export(table) {
+        return Vec::new();
+    }
+    let wanted = options.work.as_ref().map(|_| Meaning::Time).or(options.meaning);
+    let may_be_measured = |column: &usize| {
+        let name = table.name(*column);
+        let is_suitable = match Kind::of(name) {
+            // A fixed run time is right if the work was measured.
+            Kind::Unknown | Kind::Count => {
+                options.work.is_none() && !words(name).iter().all(|word| is_among(word, REPETITIONS))
+            }
+            // The rank rises if the name has the wanted meaning.
+            kind if wanted.is_some() => kind.rank_as_value(wanted) > kind.rank_as_value(None),
+            kind => kind.rank_as_value(None).is_some(),
+        };
+        is_suitable && has_numbers(table, *column) && varies(table, *column)
+    };
+    let (measured, settings): (Vec<_>, Vec<_>) = table.columns().into_iter().partition(may_be_measured);
+    if measured.is_empty() { Vec::new() } else { settings }
+}
+
+pub(super) fn varies(table: &Table, column: usize) -> bool {
+    table.rows().windows(2).any(|pair| pair[0].cell(column) != pair[1].cell(column))
+}
+
+fn has_numbers(table: &Table, column: usize) -> bool {
+    let mut sample = table.rows().iter().take(SAMPLE_ROWS).map(|row| row.cell(column));
+    sample.any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
 }
 
 fn kind(table: &Table, column: usize, is_hyperfine: bool) -> Kind {

@@ -10,7 +10,7 @@ mod series;
 mod work;
 
 use crate::error::listed;
-use crate::informal::Quantity;
+use crate::informal::{Quantity, plain_count};
 use crate::number::is_number;
 use crate::text::{is_among, quoted, words};
 use crate::{Choice, DecimalMark, Error, Note, Row, Schema, Table, json, unit};
@@ -103,18 +103,44 @@ impl Measurements {
         while table.rows().len() > 1 && table.rows().last().is_some_and(is_footer) {
             table.skip_last();
         }
-        let is_hyperfine = hyperfine::is_export(&table);
-        if is_hyperfine {
+        if hyperfine::is_export(&table) {
             hyperfine::check_parameters(&table)?;
         }
-        let Columns { agents: (agents, agents_kind), value: (value, kind), work } =
-            Columns::choose(&table, options)?;
+        let by_name = Columns::choose(&table, options, &[]);
+        let is_value_in_doubt = match &by_name {
+            Ok(chosen) => !columns::varies(&table, chosen.value.0),
+            Err(error) => error.choice() == Some(Choice::Column(VALUE)),
+        };
+        let settings = if is_value_in_doubt { columns::settings(&table, options) } else { Vec::new() };
+        if settings.is_empty() {
+            return Self::from_columns(table, by_name?, options, failures);
+        }
+        let varying = Columns::choose(&table, options, &settings);
+        varying.and_then(|chosen| Self::from_columns(table.clone(), chosen, options, None)).or_else(|error| {
+            // The constant may be the measurement after all, so a fault in another column does not refuse the table.
+            let Ok(by_name) = by_name else { return Err(error) };
+            let name = quoted(&table.label(by_name.value.0));
+            let text = format!("column {name} never changes, but no other could be read instead: {error}");
+            Self::from_columns(table, by_name, options, Some(Note::new(text, error.choice())))
+        })
+    }
+
+    /// `caveat` is a warning that the caller has found.
+    fn from_columns(
+        mut table: Table,
+        chosen: Columns,
+        options: &Options,
+        caveat: Option<Note>,
+    ) -> Result<Self, Error> {
+        let Columns { agents: (agents, agents_kind), value: (value, kind), work } = chosen;
+        let is_hyperfine = hyperfine::is_export(&table);
         if is_hyperfine {
             hyperfine::check_commands(&table, agents)?;
         }
         check_commas(&table, value)?;
         let uncounted = remove_uncounted(&mut table, agents);
         let ks = table.quantities((agents, "k"), &[value], options.decimal_mark, Quantity::Count)?;
+        let suffix = dropped_suffix(&table, agents, &ks.values);
         let used: Vec<_> = [agents, value].into_iter().chain(work).collect();
         let chosen = work.map(|_| Meaning::Time).or(options.meaning);
         let role = match (chosen, kind) {
@@ -152,8 +178,8 @@ impl Measurements {
             work_column: work.map(|column| table.label(column)),
             meaning,
             unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
-            notes: table.notes(&used).into_iter().chain(ks.note).chain(values.note).collect(),
-            warnings: [warning, failures, uncounted, growth].into_iter().flatten().chain(pooled).collect(),
+            notes: table.notes(&used).into_iter().chain(ks.note).chain(suffix).chain(values.note).collect(),
+            warnings: [warning, caveat, uncounted, growth].into_iter().flatten().chain(pooled).collect(),
         };
         if let Some(column) = work {
             read.count_work(&table, column, options.decimal_mark)?;
@@ -203,6 +229,15 @@ fn related_columns(table: &Table, agents: usize) -> Vec<usize> {
 /// Whether a word such as `threads` names agents.
 pub(crate) fn names_agents(word: &str) -> bool {
     word.len() > 1 && Kind::of(word).rank_as_agents().is_some()
+}
+
+/// A number of agents has no unit, so `2m` is 2. That needs a note, unless the suffix only names the agents.
+fn dropped_suffix(table: &Table, agents: usize, ks: &[f64]) -> Option<Note> {
+    let is_dropped = |suffix: &str| !suffix.is_empty() && !is_among(suffix, "x") && !names_agents(suffix);
+    let has_suffix = |row: &Row| plain_count(row.cell(agents)).is_some_and(|count| is_dropped(&count.unit));
+    let (row, k) = table.rows().iter().zip(ks).find(|(row, _)| has_suffix(row))?;
+    let cell = quoted(row.cell(agents));
+    Some(Note::new(format!("{cell} in row {} was read as k = {k}, without its suffix", row.line()), None))
 }
 
 /// Leaves out rows such as `Sequential`, and returns a warning if there are any.

@@ -9,7 +9,7 @@ use crate::text::{is_among, quoted, words};
 use crate::{Error, Note, Table};
 
 /// Names of columns that count the repetitions of one measurement.
-const REPETITIONS: &str = "run trial rep repeat repetition replicate iteration iter i seed sample round attempt try \
+pub(super) const REPETITIONS: &str = "run trial rep repeat repetition replicate iteration iter i seed sample round attempt try \
     pass measurement no nr # lauf durchlauf versuch messung wiederholung";
 /// Noise may explain that two series differ by these factors: on average, and at one k.
 const MEAN_NOISE: f64 = 1.1;

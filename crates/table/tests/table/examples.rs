@@ -1,6 +1,7 @@
 //! Tables as particular programs write them, and tables that must be refused.
 
 use althing_table::measurements::Meaning::{Latency, Throughput, Time};
+use althing_table::measurements::{Measurements, Options};
 use althing_table::{Choice, Error, MAX_BYTES};
 
 use crate::read;
@@ -53,6 +54,41 @@ fn the_header_says_what_was_measured() {
     assert_eq!(chosen("users,latency,errors/s,req/s\n1,2,3,4\n"), "req/s");
     assert_eq!(chosen("users,p99 latency,mean latency,latency stddev\n1,2,3,4\n"), "mean latency");
     assert_eq!(read("n,score\n1,2\n2,3\n").expect("read").warnings[0].choice, Some(Choice::Meaning));
+}
+
+#[test]
+fn a_constant_column_does_not_change_what_is_measured() {
+    for measured in ["ops/s", "elapsed", "p99 latency", "speedup", "requests"] {
+        let expected = read(format!("threads,{measured}\n1,4\n2,7\n")).expect("read");
+        for constant in ["rate", "duration", "mean latency", "runtime", "payload"] {
+            for text in [
+                format!("threads,{constant},{measured}\n1,30,4\n2,30,7\n"),
+                format!("{measured},run,threads,{constant}\n4,1,1,30\n7,2,2,30\n"),
+            ] {
+                let found = read(&text).unwrap_or_else(|error| panic!("{text}{error}"));
+                assert_eq!((found.meaning, &found.points), (expected.meaning, &expected.points), "{text}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_constant_is_the_measurement_if_no_other_column_can_be() {
+    for (others, warnings) in [("run,errors", 0), ("reads,writes", 1), ("score,stddev", 1)] {
+        let found = read(format!("threads,seconds,{others}\n1,30,2,5\n2,30,1,6\n")).expect("read");
+        assert_eq!((found.value_column.as_str(), found.warnings.len()), ("seconds", warnings), "{found:?}");
+    }
+    let choices: [fn(&mut Options); 3] = [
+        |options| options.value = Some("seconds".into()),
+        |options| options.work = Some("ops".into()),
+        |options| options.meaning = Some(Time),
+    ];
+    for choose in choices {
+        let mut options = Options::default();
+        choose(&mut options);
+        let found = Measurements::read(b"threads,seconds,ops\n1,30,4\n2,30,7\n", &options).expect("read");
+        assert_eq!(found.value_column, "seconds", "{options:?}");
+    }
 }
 
 #[test]

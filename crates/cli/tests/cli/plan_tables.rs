@@ -80,6 +80,25 @@ fn the_output_says_how_the_table_was_read() {
 }
 
 #[test]
+fn the_first_line_says_if_the_tasks_count_as_independent() {
+    let first_line = |table: &str, flags: &[&str]| {
+        let text = printed(&althing(&[&["plan", "-"], flags].concat(), table.as_bytes()));
+        text.lines().next().expect("a line").to_owned()
+    };
+    let unread = "task,days,first\nStep 1: Mix,2,\nStep 2: Bake,3,Step 1\n";
+    assert_eq!(
+        first_line(unread, &[]),
+        "Use 2 agents. A verified schedule takes 3.000 days. This assumes that all tasks are independent."
+    );
+    assert_eq!(
+        first_line(unread, &["--after-column", "first"]),
+        "Use 1 agent. A verified schedule takes 5.000 days."
+    );
+    assert!(first_line("task,days,after\na,2,\nb,3,\n", &[]).contains("independent"));
+    assert!(!first_line("task,days\na,2\n", &[]).contains("independent"));
+}
+
+#[test]
 fn errors_name_the_row_the_cause_and_the_flag() {
     let many: String = (0..100_001).map(|task| format!("t{task},1\n")).collect();
     for (rows, expected) in [

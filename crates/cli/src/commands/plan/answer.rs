@@ -19,7 +19,10 @@ pub fn sentences(problem: &PlanProblem, it: &Recommendation) -> Vec<String> {
     let parts = parts.collect::<Vec<_>>().join(" and ");
     let including = if parts.is_empty() { parts } else { format!(", including {parts}") };
     let (agents, predicted) = (of_agents(advice.point.agents), time(advice.predicted));
-    let first = format!("Use {agents}. A verified schedule takes {predicted}{including}.");
+    // A column of predecessors that was not recognised makes the time too short, so the assumption stands next to it.
+    let is_independent = problem.graph().edges() == 0 && problem.task_names.len() > 1;
+    let assumption = if is_independent { " This assumes that all tasks are independent." } else { "" };
+    let first = format!("Use {agents}. A verified schedule takes {predicted}{including}.{assumption}");
     let (near, percent) = (it.smallest_near, 100.0 * NEAR);
     let near = if near.agents < advice.point.agents {
         let vote = advice.predicted - advice.point.time;

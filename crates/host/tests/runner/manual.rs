@@ -4,8 +4,6 @@
 
 use std::time::Duration;
 
-use althing::{Event, Machine, Outbox};
-use althing_check::Cluster;
 use althing_host::jobs::Contractor;
 use serde::{Deserialize, Serialize};
 
@@ -68,33 +66,4 @@ async fn retry(contractor: Contractor, bid: fn(&Text) -> Option<u64>) -> Fallibl
     };
     contractor.run_with_retries(bid, work, althing_host::told_to_stop()).await?;
     Ok(())
-}
-
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct YourMachine {
-    holds_lock: bool,
-}
-
-impl Machine for YourMachine {
-    type Config = ();
-    type Durable = ();
-    type Input = ();
-    type Message = ();
-    type Timer = ();
-    type Output = ();
-
-    fn restart((): (), (): (), _: &mut Outbox<Self>) -> Self {
-        Self { holds_lock: false }
-    }
-
-    fn durable(&self) {}
-
-    fn step(&mut self, _: Event<Self>, _: &mut Outbox<Self>) {}
-}
-
-fn audit(files: &[&str]) -> Fallible<althing_check::audit::Audited> {
-    let audited = Cluster::<YourMachine>::recorded()
-        .always("OneHolder", |view| view.machines().filter(|node| node.holds_lock).count() <= 1)
-        .audit(files)?;
-    Ok(audited)
 }

@@ -86,7 +86,7 @@ fn pasted_run_times_are_fitted() {
     let table = "Build;%0Aseconds;threads%0A100,0;1%0A53;2%0A29;4%0A18;8%0A15;16%0A17;32";
     let (status, fit) = server.get(&format!("/demo/fit?data={table}"));
     assert_eq!(status, 200, "{fit}");
-    assert!((fit["peak"]["k"].as_f64().expect("a peak") - 17.17).abs() < 0.005, "{fit}");
+    assert!((fit["peak"]["k"].as_f64().expect("a peak") - 17.14).abs() < 0.005, "{fit}");
     assert!(fit["reading"].as_str().expect("text").contains("`seconds` as run time"), "{fit}");
 }
 

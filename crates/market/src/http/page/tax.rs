@@ -56,7 +56,9 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
     let data = Measurements::read(pasted.data.as_bytes(), &pasted.options()?);
     let data = data.map_err(|error| anyhow!(with_hint(&error.to_string(), error.choice())))?;
     ensure!(data.points.len() <= ROWS, "there may be {ROWS} rows at most");
-    let (fit, largest) = (usl::fit(&data.points).map_err(|error| error.in_rows(&data.lines))?, data.most());
+    let method = if data.meaning == Meaning::Throughput { usl::fit } else { usl::fit_proportional };
+    let fit = method(&data.points).map_err(|error| error.in_rows(&data.lines))?;
+    let largest = data.most();
     let notes = data.warnings.iter().chain(&data.notes).map(|note| with_hint(&note.text, note.choice));
     let predict = |step: u32| {
         let agents = 1.0 + (1.25 * largest - 1.0) * f64::from(step) / 80.0;

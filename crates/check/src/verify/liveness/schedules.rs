@@ -14,6 +14,10 @@ use crate::space::Space;
 const SHORT_SCHEDULES: usize = 64;
 const SHORT_STEPS: usize = 1000;
 
+/// A goal that is true at first may be lost for good, so it does not count during these steps. A goal that must stay true
+/// has to do so for as many.
+pub(super) const SETTLING_STEPS: usize = SHORT_STEPS / 2;
+
 /// These have a tenth of the steps of the single longest one.
 const LONGER_SCHEDULES: usize = 8;
 
@@ -33,7 +37,7 @@ pub(super) enum Finding {
     Stopped,
 }
 
-/// The greatest number of steps of each schedule, in the order in which they are tried.
+/// The greatest number of steps of each schedule, in ascending order.
 pub(super) fn lengths(space: &Space) -> Vec<usize> {
     let longest = space.settings.fair_steps.max(SHORT_STEPS);
     let short = [SHORT_STEPS; SHORT_SCHEDULES].into_iter();
@@ -50,51 +54,79 @@ pub(super) fn try_each(
     lengths: &[usize],
     stop: Stop<'_>,
 ) -> Finding {
-    for (number, length) in lengths.iter().enumerate() {
-        match follow(space, start, goal, (number, *length), stop) {
+    let Some((longest, others)) = lengths.split_last() else { return Finding::Missed };
+    // A goal may need a rare timing, or many steps. The longest schedule takes turns with the others, so that either kind
+    // of goal costs about twice the steps that it needs.
+    let mut longest = Schedule::new(space, start, goal, others.len(), *longest);
+    let mut of_longest = None;
+    for (number, length) in others.iter().enumerate() {
+        let mut schedule = Schedule::new(space, start, goal, number, *length);
+        match schedule.finish(stop) {
             Finding::Missed => {}
             finding => return finding,
         }
+        match of_longest.or_else(|| longest.advance(schedule.steps, stop)) {
+            Some(finding @ (Finding::Reached | Finding::Stopped)) => return finding,
+            // A breach waits for the other schedules, because a long run with a bad timing can overflow a correct counter.
+            finding => of_longest = finding,
+        }
     }
-    Finding::Missed
+    of_longest.unwrap_or_else(|| longest.finish(stop))
 }
 
-fn follow(
-    space: &Space,
-    start: &Calm,
+/// One schedule, which can be paused.
+struct Schedule<'a> {
+    simulation: Simulation<'a>,
     goal: usize,
-    (number, length): (usize, usize),
-    stop: Stop<'_>,
-) -> Finding {
-    let must_stay = space.settings.goals[goal].1 == How::AtLast;
-    let steps_per_timing = (length / TIMINGS_PER_SCHEDULE).max(SHORT_STEPS);
-    // A goal that is true at first may be lost for good, so it does not count during these steps. A goal that must stay
-    // true has to do so for as many.
-    let settling_steps = length.min(SHORT_STEPS) / 2;
-    // A very long timer would stall a long schedule, and could make a goal seem to stay true.
-    let is_wide =
-        !must_stay && number < SHORT_SCHEDULES && number % SCHEDULES_PER_WIDE == SCHEDULES_PER_WIDE - 1;
-    let timing = Timing::new(number, start.up);
-    let mut simulation = Simulation::new(space, start, if is_wide { timing.widened() } else { timing });
-    let mut steps_true = 0;
-    for step in 0..length {
-        let is_true = simulation.has_reached(goal);
-        steps_true = if is_true { steps_true + 1 } else { 0 };
-        if is_true && (if must_stay { steps_true } else { step }) >= settling_steps {
-            return Finding::Reached;
+    must_stay: bool,
+    number: usize,
+    length: usize,
+    steps: usize,
+    /// For how many steps in a row the goal has been true.
+    steps_true: usize,
+}
+
+impl<'a> Schedule<'a> {
+    fn new(space: &'a Space, start: &Calm, goal: usize, number: usize, length: usize) -> Self {
+        let must_stay = space.settings.goals[goal].1 == How::AtLast;
+        // A very long timer would stall a long schedule, and could make a goal seem to stay true.
+        let is_wide =
+            !must_stay && number < SHORT_SCHEDULES && number % SCHEDULES_PER_WIDE == SCHEDULES_PER_WIDE - 1;
+        let timing = Timing::new(number, start.up);
+        let simulation = Simulation::new(space, start, if is_wide { timing.widened() } else { timing });
+        Self { simulation, goal, must_stay, number, length, steps: 0, steps_true: 0 }
+    }
+
+    fn finish(&mut self, stop: Stop<'_>) -> Finding {
+        self.advance(self.length, stop).unwrap_or(Finding::Missed)
+    }
+
+    /// Takes up to this many further steps. Returns `None` if they decide nothing.
+    fn advance(&mut self, steps: usize, stop: Stop<'_>) -> Option<Finding> {
+        (0..steps.min(self.length - self.steps)).find_map(|_| self.step(stop))
+    }
+
+    fn step(&mut self, stop: Stop<'_>) -> Option<Finding> {
+        let is_true = self.simulation.has_reached(self.goal);
+        self.steps_true = if is_true { self.steps_true + 1 } else { 0 };
+        let settled_steps = if self.must_stay { self.steps_true } else { self.steps };
+        if is_true && settled_steps >= SETTLING_STEPS.min(self.length / 2) {
+            return Some(Finding::Reached);
         }
         if stop() {
-            return Finding::Stopped;
+            return Some(Finding::Stopped);
         }
-        if step > 0 && step.is_multiple_of(steps_per_timing) && !is_true {
-            simulation.change_timing(number * (TIMINGS_PER_SCHEDULE + 1) + step / steps_per_timing);
+        let steps_per_timing = (self.length / TIMINGS_PER_SCHEDULE).max(SHORT_STEPS);
+        if self.steps > 0 && self.steps.is_multiple_of(steps_per_timing) && !is_true {
+            self.simulation
+                .change_timing(self.number * (TIMINGS_PER_SCHEDULE + 1) + self.steps / steps_per_timing);
         }
-        match simulation.step() {
-            Ok(true) => {}
-            Ok(false) if is_true => return Finding::Reached,
-            Ok(false) => break,
-            Err(cause) => return Finding::Breach(Breach { events: simulation.events(), cause }),
+        self.steps += 1;
+        match self.simulation.step() {
+            Ok(true) => None,
+            Ok(false) if is_true => Some(Finding::Reached),
+            Ok(false) => Some(Finding::Missed),
+            Err(cause) => Some(Finding::Breach(Breach { events: self.simulation.events(), cause })),
         }
     }
-    Finding::Missed
 }

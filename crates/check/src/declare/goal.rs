@@ -14,7 +14,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     ///
     /// In that search, timers expire anywhere within their [windows](Self::timed). Without windows, all run equally long, so
     /// a protocol that breaks ties with random timeouts needs [`live`](Self::live) there. [Random runs](crate::walk#the-goals)
-    /// try random timeouts by themselves. No node is down, unless you call [`may_stay_down`](Self::may_stay_down).
+    /// guess the timeouts, and need windows if one timer must run much longer than another.
+    /// No node is down, unless you call [`may_stay_down`](Self::may_stay_down).
     #[must_use]
     pub fn eventually(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
         self.options.goals.push((name, How::Eventually));
@@ -22,7 +23,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self
     }
 
-    /// Like [`eventually`](Self::eventually), but from some moment on, `reached` must stay true for ever.
+    /// Like [`eventually`](Self::eventually), but from some moment on, `reached` must stay true for ever. Random runs
+    /// watch it [only briefly](crate::walk#the-goals), so use [`test`](Self::test) too.
     #[must_use]
     pub fn eventually_always(mut self, name: &'static str, reached: fn(&[&M]) -> bool) -> Self {
         self.options.goals.push((name, How::AtLast));

@@ -7,6 +7,7 @@ use althing::node::NodeSet;
 use super::calm::{Breach, Calm, End, Happens, SILENT, TICK};
 use super::graph::Reductions;
 use super::runs::Runs;
+use super::verdict::may_be_tie;
 use super::{LivenessCheck, Miss};
 use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
@@ -30,6 +31,12 @@ const EXTRA_TIME: Duration = Duration::from_secs(2);
 
 /// How many lost messages a story names.
 const NAMED_LOSSES: usize = 6;
+
+/// The likeliest reasons why a correct protocol fails after faults have ended.
+const UNDECLARED_DURATIONS: &str = "the durations of the timers were guessed; if one must run much longer than another, as \
+                                    a watchdog does, declare them with Cluster::timed";
+const SMALL_COUNTER: &str = "a counter may be too small: after faults have ended, the run ignores the bounds and can take \
+                             thousands of steps, so count in u32 or u64";
 
 impl LivenessCheck<'_> {
     /// Reconstructs a run that misses a goal, or makes it panic, after faults end like this. Under symmetry the nodes
@@ -80,6 +87,9 @@ pub(super) fn tell(
         return Some(space.trace(&before, name).because(&format!("{OF_GOAL}{panic}\n{cause}")));
     }
     cause = format!("{OF_GOAL}is missed although {cause}");
+    if may_be_tie(space, graph, &lasso) {
+        cause += &format!("\n{UNDECLARED_DURATIONS}");
+    }
     // The budgets that timers spend must run out, too.
     for _ in 0..ROUNDS + space.settings.budgets.finite() {
         let start = state.clone();
@@ -111,12 +121,13 @@ pub(super) fn tell_evidence(
 ) -> Option<Trace> {
     let (actions, end) = unfold(space, before, fair_run)?;
     let (count, longest) = (lengths.len(), lengths.last()?);
+    let is_declared = space.settings.is_timed || space.settings.has_expires;
+    let advice = if is_declared { String::new() } else { format!("\n{UNDECLARED_DURATIONS}") };
     let cause = format!(
-        "{OF_GOAL}{EVIDENCE}, although {end}\n\
+        "{OF_GOAL}{EVIDENCE}, although {end}{advice}\n\
          {count} schedules were tried from there, with random delays and timeouts and up to {longest} steps; the story \
          shows how the first begins\n\
-         this is evidence, and no proof; if the goal needs more steps, raise that limit with Cluster::fair_steps, and if it \
-         needs particular timeouts, declare them with Cluster::timed"
+         this is evidence, and no proof; if the goal needs more steps, raise that limit with Cluster::fair_steps"
     );
     Some(space.trace(&actions, space.settings.goals[goal].0).because(&cause))
 }
@@ -148,6 +159,13 @@ pub(super) fn tell_breach(
         "{}\n{end}\nfrom then on, timers expire whatever the budgets and the environment say",
         breach.cause
     );
+    // A subtraction that overflows is a bug in any type.
+    if ["add", "multiply"]
+        .iter()
+        .any(|verb| breach.cause.contains(&format!("attempt to {verb} with overflow")))
+    {
+        cause = format!("{SMALL_COUNTER}\n{cause}");
+    }
     if space.after(&actions).is_none_or(|last| space.is_true(CONTRACT, &last)) {
         cause += "\nthe story ends before that step, because the run is too long or its messages don't fit into the network";
     }

@@ -149,13 +149,13 @@ pub(super) fn examine_by_schedules(
 }
 
 /// Whether real timers might end this cycle: either it takes no time, or it may rest on a tie.
-fn is_doubtful(space: &Space, graph: &Runs<Calm, Happens>, miss @ (lasso, _): &Miss) -> bool {
+fn is_doubtful(space: &Space, graph: &Runs<Calm, Happens>, (lasso, _): &Miss) -> bool {
     let stops_time = !lasso.cycle.is_empty() && !lasso.cycle.contains(&TICK);
-    stops_time && graph.state(lasso.end).timer_count() > 0 || may_be_tie(space, graph, miss)
+    stops_time && graph.state(lasso.end).timer_count() > 0 || may_be_tie(space, graph, lasso)
 }
 
 /// Whether a cycle has several timers that run equally long, although the cluster declares no durations.
-fn may_be_tie(space: &Space, graph: &Runs<Calm, Happens>, (lasso, _): &Miss) -> bool {
+pub(super) fn may_be_tie(space: &Space, graph: &Runs<Calm, Happens>, lasso: &Lasso<Happens>) -> bool {
     let settings = &space.settings;
     // Nodes with a digest get no schedules, so for them the cycle has to stand.
     let is_undeclared = !settings.is_timed && !settings.has_expires && settings.digests.is_none();
@@ -173,7 +173,7 @@ fn expiries(space: &Space, lasso: &Lasso<Happens>) -> usize {
 
 /// Whether random timeouts end a cycle of the exhaustive check, which then only shows a tie.
 pub(super) fn breaks_tie(space: &Space, graph: &Runs<Calm, Happens>, goal: usize, miss: &Miss) -> bool {
-    let is_broken = may_be_tie(space, graph, miss)
+    let is_broken = may_be_tie(space, graph, &miss.0)
         && matches!(try_all(space, graph.state(miss.0.end), goal, &|| false), Finding::Reached);
     if is_broken {
         note_tie(space, miss);

@@ -7,8 +7,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use sysinfo::{MemoryRefreshKind, System};
-
 /// How often the limits of a running search are checked.
 pub(crate) const LOOK: Duration = Duration::from_millis(50);
 
@@ -133,11 +131,22 @@ pub fn memory_held() -> Option<u64> {
 /// How many bytes of memory are still available, on the machine and in the Linux container that this process runs in.
 /// `None` if the system does not say.
 pub fn memory_available() -> Option<u64> {
-    let mut system = System::new().ok()?;
-    system.refresh_memory_specifics(MemoryRefreshKind::nothing().with_ram());
-    let machine = (system.total_memory() > 0).then(|| system.available_memory())?;
+    let machine = left_on_machine()?;
     let groups = read_to_string("/proc/self/cgroup").unwrap_or_default();
     Some(left_in_groups(Path::new("/sys/fs/cgroup"), &groups).map_or(machine, |left| left.min(machine)))
+}
+
+/// Reading this one line spares each first build the crate `sysinfo`.
+#[cfg(target_os = "linux")]
+fn left_on_machine() -> Option<u64> {
+    number_after(Path::new("/proc/meminfo"), "MemAvailable:")?.checked_mul(1024)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn left_on_machine() -> Option<u64> {
+    let mut system = sysinfo::System::new().ok()?;
+    system.refresh_memory_specifics(sysinfo::MemoryRefreshKind::nothing().with_ram());
+    (system.total_memory() > 0).then(|| system.available_memory())
 }
 
 /// The least memory that these control groups and their parents have left. Cached files do not count as used.
@@ -178,6 +187,13 @@ mod tests {
         assert!(is_out(None, 900, Some(100)) && !is_out(None, 800, Some(200)) && !is_out(None, 900, None));
         assert!(!is_out(Some(950), 900, Some(100)), "a limit that was chosen may come closer");
         assert!(is_out(Some(950), 950, None) && is_out(Some(950), 900, Some(10)));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_available_memory_is_in_bytes() {
+        let total_kib = number_after(Path::new("/proc/meminfo"), "MemTotal:").expect("Linux reports it");
+        assert!(left_on_machine().is_some_and(|left| total_kib < left && left <= total_kib * 1024));
     }
 
     #[test]

@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-use rand::{RngCore, SeedableRng};
-use rand_chacha::ChaCha8Rng;
+use chacha20::ChaCha8Rng;
+use chacha20::rand_core::{Rng, SeedableRng};
 
 use crate::base::bounds::Number;
 
@@ -60,6 +60,20 @@ fn scaled(bits: u32, among: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Users have saved seeds with releases that used that crate.
+    #[test]
+    fn a_seed_gives_the_same_numbers_as_with_rand_chacha() {
+        use rand::{RngCore, SeedableRng};
+        for seed in (0..20).chain([u64::MAX]) {
+            for purpose in [Purpose::Choices, Purpose::Bounds, Purpose::Phases] {
+                let mut released = rand_chacha::ChaCha8Rng::seed_from_u64(seed);
+                released.set_stream(purpose as u64);
+                let mut draw = Draw::new(seed, purpose);
+                assert!((0..300).all(|_| draw.bits() == released.next_u32()), "seed {seed}");
+            }
+        }
+    }
 
     #[test]
     fn every_number_of_a_range_is_drawn_and_no_other() {

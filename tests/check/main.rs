@@ -13,6 +13,7 @@ mod late_timers;
 mod lease;
 mod liveness;
 mod named_bounds;
+mod page;
 mod prologue;
 mod published;
 mod testing;

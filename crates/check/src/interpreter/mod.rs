@@ -415,6 +415,11 @@ impl Behaviour for Interpreter {
         }
     }
 
+    fn type_name(&self, cell: u32) -> Option<String> {
+        let text = catch(|| debug(self.machines.parts(self.values.cells.get(cell)).machine)).ok()?;
+        trace::type_name(&text).map(str::to_owned)
+    }
+
     fn describe_fully(&self, cell: u32) -> String {
         let cell = self.values.cells.get(cell);
         let CellParts { disk, behind, behind_count, synced, clocks, .. } = self.machines.parts(cell);

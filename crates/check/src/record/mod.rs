@@ -22,6 +22,12 @@ impl Space {
         let rewound = actions.first().filter(|it| **it == REWIND).and_then(|it| self.apply(&state, *it));
         let cells = &self.cells(rewound.as_ref().unwrap_or(&state))[..self.settings.nodes];
         let initial = cells.iter().map(|cell| self.behaviour.describe(*cell)).collect();
+        let type_name = |state: &State, node| self.behaviour.type_name(self.cell(state, node));
+        let mut roles: Vec<_> = self.nodes().iter().map(|node| type_name(&state, node)).collect();
+        // A name that all nodes share is no role, and nor is one that changes.
+        if roles.iter().all(|role| *role == roles[0]) {
+            roles.fill(None);
+        }
         let mut lines = Vec::new();
         let mut windows = BTreeSet::new();
         for (step, action) in (1..).zip(actions) {
@@ -34,10 +40,12 @@ impl Space {
                 }
             };
             line.state = description + &line.state + &narrate::remarks(self, &state, *action, &mut windows);
+            roles[line.node.index()].take_if(|role| type_name(&next, line.node).as_ref() != Some(role));
             lines.push(line);
             state = next;
         }
         let trace = Trace { property: property.to_owned(), nodes: self.nodes(), initial, lines, cycle: None };
+        let trace = trace.with_roles(&roles);
         match self.settings.sentences.get(property) {
             Some(sentence) => trace.prefaced(&format!("{property} requires"), sentence),
             None => trace,

@@ -139,6 +139,8 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// The machine of a cell, in words.
     fn describe(&self, cell: u32) -> String;
+    /// The name with which the `Debug` output of a cell's machine begins.
+    fn type_name(&self, cell: u32) -> Option<String>;
     /// The machine of a cell with its disk and timers, in words.
     fn describe_fully(&self, cell: u32) -> String;
     /// The `Debug` output of a cell.

@@ -5,6 +5,7 @@
 //! | `-- step: ` | the caption of a step that no [`Happening`](crate::trace::Happening) names. A replay compares it |
 //! | `-- note: ` | a remark for the reader |
 //! | `-- window: ` | how long a timer runs, where it first appears |
+//! | `-- role: ` | in a node's initial description, its role if the descriptions don't name it. Only the page shows it |
 //! | `-- preface: ` | in the first node's initial description, a labelled line that introduces the story. Files omit it |
 //! | `-- cause: ` | in the last description, the cause of the violation |
 
@@ -13,6 +14,7 @@ use crate::trace::{Line, Trace};
 pub(crate) const CAPTION: &str = "\n-- step: ";
 pub(crate) const NOTE: &str = "\n-- note: ";
 pub(crate) const WINDOW: &str = "\n-- window: ";
+pub(super) const ROLE: &str = "\n-- role: ";
 const PREFACE: &str = "\n-- preface: ";
 const SEPARATOR: &str = "\n-- cause: ";
 
@@ -105,7 +107,9 @@ impl Line {
 
 /// A text up to its first annotation.
 pub(crate) fn unannotated(text: &str) -> &str {
-    let end =
-        [CAPTION, NOTE, WINDOW, PREFACE, SEPARATOR].into_iter().filter_map(|marker| text.find(marker)).min();
+    let end = [CAPTION, NOTE, WINDOW, ROLE, PREFACE, SEPARATOR]
+        .into_iter()
+        .filter_map(|marker| text.find(marker))
+        .min();
     &text[..end.unwrap_or(text.len())]
 }

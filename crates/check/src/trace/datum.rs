@@ -19,6 +19,13 @@ impl Datum {
         self.json.get()
     }
 
+    /// The same value, whose text lacks the tuple variant with this name around it.
+    pub(super) fn inside(&self, variant: &str) -> Self {
+        let inner =
+            self.words.strip_prefix(variant).and_then(|rest| rest.strip_prefix('(')?.strip_suffix(')'));
+        Self { words: inner.unwrap_or(&self.words).to_owned(), json: self.json.clone() }
+    }
+
     /// Without `json`, the value's text is written as a JSON string.
     fn new(value: &dyn Debug, json: Option<serde_json::Result<Box<RawValue>>>) -> Self {
         let words = format!("{value:?}");

@@ -32,7 +32,8 @@ impl Trace {
     /// node, with the fields that have changed. Without JavaScript, it shows the [story](Self::story).
     ///
     /// Fields are read from the [descriptions](crate::Cluster::describe) of the nodes: `Debug` text, or any text with
-    /// commas between its parts. If all descriptions of a node begin with the same type name, that is shown as its role.
+    /// commas between its parts. If a node's descriptions or its `Debug` text always begin with the same type name,
+    /// that heads its column as its role, and the labels of its steps don't repeat it.
     ///
     /// ```no_run
     /// # fn save(report: althing_check::Report) -> std::io::Result<()> {
@@ -87,11 +88,14 @@ impl Trace {
         let nodes: Vec<_> = self.nodes.iter().chain(named).collect::<BTreeSet<_>>().into_iter().collect();
         let lane = |node: NodeId| nodes.binary_search(&node).ok();
         let initial = self.initial_words();
+        let roles: BTreeMap<_, _> = nodes.iter().map(|node| (*node, self.heading(*node))).collect();
         let node = |node: &NodeId| {
             let state = printable(initial.get(node).copied().unwrap_or_default());
-            json!({ "name": node.to_string(), "role": self.role(*node), "state": state })
+            json!({ "name": node.to_string(), "role": roles[node], "state": state })
         };
         let step = |(line, sent): (&Line, usize)| {
+            let role = roles.get(&line.node).copied().flatten();
+            let line = &role.map_or_else(|| line.clone(), |role| line.without_role(role));
             let message = line.message().map(|(from, message)| {
                 json!({ "from": lane(from), "sent": sent, "text": printable(&message.to_string()) })
             });

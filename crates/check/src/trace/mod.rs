@@ -33,6 +33,7 @@ pub(crate) use datum::Codec;
 pub use datum::Datum;
 pub use file::{Header, TraceError, VERSION, read_header, read_lines};
 pub use html::SHARED_PAGE_FILES;
+pub(crate) use role::type_name;
 pub(crate) use story::{describe_effects, describe_event, shortened};
 pub(crate) use text::printable;
 
@@ -141,7 +142,7 @@ pub struct Trace {
     pub property: String,
     /// The nodes.
     pub nodes: NodeSet,
-    /// A description of each node before the first step. The first may be followed by the property's
+    /// A description of each node before the first step. A line with its role may follow. The first may also have the property's
     /// [sentence](crate::Model::explains) and, if there are no steps, by the [cause](Self::cause).
     pub initial: Vec<String>,
     /// The steps, in order.

@@ -1,9 +1,9 @@
-//! The roles of nodes, as their descriptions name them.
+//! The roles of nodes, as their descriptions or their types name them.
 
 use althing::node::NodeId;
 
-use crate::trace::Trace;
-use crate::trace::annotation::{DOWN, NOT_STARTED, unannotated};
+use crate::trace::annotation::{DOWN, NOT_STARTED, ROLE, unannotated};
+use crate::trace::{Effect, Event, Line, Trace};
 
 impl Trace {
     /// The type name with which every description of this node begins, such as `Replica` in `Replica { value: 7 }`. A
@@ -15,10 +15,49 @@ impl Trace {
         let first = names.next()??;
         names.all(|name| name == Some(first)).then_some(first)
     }
+
+    /// Adds the role of each node whose [descriptions](crate::Cluster::describe) don't name one.
+    pub(crate) fn with_roles(mut self, roles: &[Option<String>]) -> Self {
+        for (node, role) in self.nodes.iter().zip(roles) {
+            if let Some(role) = role.as_ref().filter(|_| self.role(node).is_none()) {
+                self.initial[node.index()] += &format!("{ROLE}{role}");
+            }
+        }
+        self
+    }
+
+    /// The role that heads a node's column: the one that was [added](Self::with_roles), or that of its descriptions.
+    pub(super) fn heading(&self, node: NodeId) -> Option<&str> {
+        let added = self.initial.get(node.index()).and_then(|words| words.split_once(ROLE));
+        added.map(|(_, role)| unannotated(role)).or_else(|| self.role(node))
+    }
+}
+
+impl Line {
+    /// The same step, with `Bid` for an input, timer, write or output such as `Contractor(Bid)`.
+    pub(super) fn without_role(&self, role: &str) -> Self {
+        let event = |event| {
+            Ok(match event {
+                Event::Input(input) => Event::Input(input.inside(role)),
+                Event::Timer(timer) => Event::Timer(timer.inside(role)),
+                Event::Message { .. } => event,
+            })
+        };
+        let effect = |effect: &Effect| {
+            Ok(match effect {
+                Effect::Write(write) => Effect::Write(write.inside(role)),
+                Effect::Arm(timer) => Effect::Arm(timer.inside(role)),
+                Effect::Disarm(timer) => Effect::Disarm(timer.inside(role)),
+                Effect::Output(output) => Effect::Output(output.inside(role)),
+                Effect::Sync | Effect::Send { .. } => effect.clone(),
+            })
+        };
+        self.clone().try_map(&event, &effect).unwrap_or_else(|_| self.clone())
+    }
 }
 
 /// The name at the beginning of the `Debug` text of a struct or variant.
-fn type_name(description: &str) -> Option<&str> {
+pub(crate) fn type_name(description: &str) -> Option<&str> {
     let end = description.find(|char: char| !char.is_alphanumeric() && char != '_');
     let (name, rest) = description.split_at(end.unwrap_or(description.len()));
     let is_debug = rest.is_empty() || rest.starts_with('(') || rest.starts_with(" {");

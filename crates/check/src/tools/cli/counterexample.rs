@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{file_name, stdout};
+use crate::tools::cli::selection::brief;
 use crate::tools::model::{Model, Mutant};
 use crate::trace::{Header, Trace};
 
@@ -88,7 +89,7 @@ impl OutputArgs {
 pub(crate) fn with_origin(trace: &Trace, model: &Model, bounds: &str, mutant: Option<&Mutant>) -> Trace {
     let mut trace = trace.clone().prefaced("model", model.name);
     if !bounds.is_empty() {
-        trace = trace.prefaced("bounds", bounds);
+        trace = trace.prefaced("bounds", &brief(model, bounds));
     }
     match mutant {
         Some(Mutant { name, rule: "", .. }) => trace.prefaced("mutant", name),

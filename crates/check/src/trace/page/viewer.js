@@ -7,7 +7,7 @@ import { abridged, compare, parse, showFields, unwrap } from './fields.js';
 const { property, cause, cycle, nodes, steps } = JSON.parse($('trace').textContent);
 const COLOURS = { message: 'data', input: 'ask', timer: 'quiet', tick: 'quiet', crash: 'no', loss: 'no', cut: 'no', heal: 'yes' };
 const [PITCH, MARGIN, MIN_LANE_WIDTH] = [48, 40, 56];
-const [MAX_LABEL_CHARS, MAX_NOTE_CHARS, MAX_OUTPUT_CHARS] = [44, 36, 22];
+const [MAX_LABEL_CHARS, MAX_NOTE_CHARS, MAX_OUTPUT_CHARS] = [44, 36, 28];
 
 let current = 0;
 let diagram;

@@ -12,6 +12,7 @@ mod liveness;
 mod network;
 mod outages;
 mod protocols;
+mod random_reports;
 mod reduced;
 mod resumed;
 mod searches;

@@ -14,20 +14,20 @@ thread_local! {
 
 /// Runs a function. If it panics, returns words such as "panics at src/lock.rs:7:5: no owner".
 pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
-    let outer = enter();
+    prepare();
+    let outer = IS_CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     IS_CATCHING.set(outer);
     result.map_err(|payload| describe(&*payload))
 }
 
-/// Returns whether the thread was inside [`catch`] already.
-fn enter() -> bool {
+/// Installs the hook that [`catch`] needs, unless that has been done.
+pub(crate) fn prepare() {
     static HOOK: Once = Once::new();
     // A thread that is panicking may not change the hook.
     if !HOOK.is_completed() && !std::thread::panicking() {
         HOOK.call_once(install_hook);
     }
-    IS_CATCHING.replace(true)
 }
 
 /// Only a panic hook learns the place. This one passes on every panic outside [`catch`], and all of them if the user

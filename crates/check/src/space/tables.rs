@@ -100,6 +100,8 @@ pub(crate) struct Tables {
     pub(crate) has_no_first: AtomicBool,
     /// The states from which no random schedule has reached a goal, each with that goal.
     pub(crate) hopeless: parking_lot::Mutex<rustc_hash::FxHashSet<Vec<u32>>>,
+    /// The goals that random runs have evaluated after faults had ended, and whether each was ever false.
+    pub(crate) sampled_goals: parking_lot::Mutex<std::collections::BTreeMap<&'static str, bool>>,
     /// The variant of the last fair run that has failed.
     pub(crate) failed_variant: std::sync::atomic::AtomicU8,
     /// The number of required crash points in a step that has too many, and their limit.
@@ -149,6 +151,7 @@ impl Tables {
             has_broken_tie: AtomicBool::new(false),
             has_no_first: AtomicBool::new(false),
             hopeless: Default::default(),
+            sampled_goals: Default::default(),
             failed_variant: Default::default(),
             excess_points: OnceLock::new(),
             spends: Numbers::default(),

@@ -39,19 +39,20 @@
 //!
 //! | if the fair run | then |
 //! |---|---|
-//! | reaches every goal | nothing is reported. The run goes on for up to 64 ticks, so a goal that is lost later goes unnoticed |
+//! | reaches every goal | it passes. The run goes on for up to 64 ticks, so a goal that is lost later goes unnoticed. For `eventually_always`, a note says so |
 //! | has a step that panics, or violates `Contract` in another way | `Contract` is violated |
 //! | comes to a standstill or into a cycle while a goal is false | the goal is violated, except in the next two cases |
 //! | has a cycle that takes no time, or one with several timers whose durations are not declared | random schedules start in the cycle, and decide |
-//! | has left out a copy of a message, or takes 3,000 steps while a goal is false | random schedules start where the faults ended, and decide |
+//! | has left out a copy of a message, or takes 3,000 steps or enters an unfair cycle while a goal is false | random schedules start where the faults ended, and decide |
 //!
 //! A *schedule* is a run with random durations: messages take time, a timer can expire while they are in flight, and time
 //! jumps to the next event. Timers keep their [windows](crate::Cluster::timed). Those of [`live`](crate::Cluster::live) take
 //! up to twice as long as declared. Otherwise, each kind of timer gets a random duration, so that some schedules have short
 //! heartbeats and long timeouts. These durations differ by a factor of up to 32, or in a few schedules up to 2,048.
 //!
-//! There are 73 schedules: 64 of 1,000 steps, 8 of 10,000 and [one of 100,000](crate::Cluster::fair_steps). If one of them
-//! reaches the goal, nothing is reported. A goal counts if it is true when nothing can happen any more, or at some step after
+//! There are 73 schedules: 64 of 1,000 steps, 8 of 10,000 and [one of 100,000](crate::Cluster::fair_steps), which takes
+//! turns with the others. If one of them reaches the goal, nothing is reported.
+//! A goal counts if it is true when nothing can happen any more, or at some step after
 //! the first 500. A goal of [`eventually_always`](crate::Cluster::eventually_always) has to stay true for 500 steps. **If no
 //! schedule reaches the goal, it is reported as violated.** Without a cycle that is evidence and no proof, and the story says so.
 //!
@@ -68,6 +69,7 @@ mod draw;
 mod hunt;
 mod scheduler;
 mod search;
+mod sightings;
 mod violation;
 mod weights;
 
@@ -75,6 +77,7 @@ pub use draw::Draw;
 pub(crate) use draw::Purpose;
 pub use hunt::Hunt;
 pub(crate) use hunt::walk_briefly;
+pub(crate) use sightings::Sightings;
 pub use violation::Violation;
 pub use weights::{Kind, Weights};
 
@@ -93,6 +96,7 @@ use crate::verify::liveness::verdict::{self, Verdict};
 use crate::verify::liveness::{caveats_of_fair_runs, retell};
 use crate::verify::{declaration, digests};
 use scheduler::{Halt, Scheduler};
+use sightings::Lookout;
 
 /// One in three fair runs begins within this many steps of the initial state.
 const EARLY_STEPS: usize = 24;
@@ -109,6 +113,7 @@ pub struct Walk<'a> {
     replayed: Option<(usize, State)>,
     /// The last check of the goals.
     checked: Option<GoalCheck>,
+    lookout: Lookout,
 }
 
 #[derive(Clone, Copy)]
@@ -141,6 +146,7 @@ impl<'a> Walk<'a> {
             state: OnceLock::new(),
             replayed: None,
             checked: None,
+            lookout: Lookout::default(),
         }
     }
 
@@ -210,9 +216,10 @@ impl<'a> Walk<'a> {
     }
 
     /// What the declaration has kept the walks of this space from doing so far, such as delivering a third copy of a message.
-    /// These are the [caveats](crate::Findings::caveats) of a search that also apply to random runs.
+    /// These are the [caveats](crate::Findings::caveats) of a search that also apply to random runs, and one for the goals that
+    /// must stay true. A single walk does not look for witnesses; a [hunt](Space::hunt) does.
     pub fn caveats(&self) -> Vec<String> {
-        caveats(self.space)
+        caveats(self.space).into_iter().chain(sample::watched_briefly(self.space)).collect()
     }
 
     /// The number of steps that count towards the limit of [`wander`](Self::wander).
@@ -256,8 +263,16 @@ impl<'a> Walk<'a> {
         stop: &mut dyn FnMut(&LiveRun<'a>) -> bool,
     ) -> Result<(), Violation> {
         let has_room = self.run.steps() < steps;
-        let watch = &mut |run: &LiveRun<'a>| stop(run) || run.steps() >= steps;
-        self.schedule(watch, &mut |scheduler| if has_room { scheduler.play(codes) } else { Ok(()) })?;
+        let mut lookout = self.lookout;
+        lookout.see(&self.run);
+        let watch = &mut |run: &LiveRun<'a>| {
+            lookout.see(run);
+            stop(run) || run.steps() >= steps
+        };
+        let played =
+            self.schedule(watch, &mut |scheduler| if has_room { scheduler.play(codes) } else { Ok(()) });
+        self.lookout = lookout;
+        played?;
         match catch(|| self.run.judge_recovery()) {
             Ok(Ok(())) => Ok(()),
             Ok(Err(Alarm)) | Err(_) => Err(Violation::confirm(self.space, self.run.suspects())),

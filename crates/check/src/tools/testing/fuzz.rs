@@ -16,7 +16,7 @@ use crate::tools::testing::{Failure, notes};
 use crate::trace::Trace;
 use crate::verify::declaration;
 use crate::verify::liveness::verdict::Verdict;
-use crate::walk::{Violation, Walk, choices};
+use crate::walk::{Sightings, Violation, Walk, choices};
 
 /// A short input is continued at random, once to each of these numbers of steps. A fuzzer begins with a few bytes and lengthens
 /// them only slowly, so it would otherwise spend its first minutes on runs that are too short for most bugs. And its own work
@@ -32,15 +32,26 @@ const RUNS_PER_FAIR_RUN: u64 = 16;
 /// [`fuzz`] begins with a new space after this many messages and crashes have got numbers. A larger one would be slower, too.
 const MAX_VALUES: usize = 8000;
 
+/// A fuzzer has no last input, so [`fuzz`] says after this many which witnesses are missing, and stops looking for them.
+const WATCHED_INPUTS: u64 = 1000;
+
 thread_local! {
-    /// The space that [`fuzz`] keeps, and the function that has declared it.
-    static KEPT: RefCell<Option<(TypeId, Space)>> = const { RefCell::new(None) };
+    static KEPT: RefCell<Option<Kept>> = const { RefCell::new(None) };
+}
+
+/// What [`fuzz`] keeps between inputs.
+struct Kept {
+    /// The function that has declared the space.
+    owner: TypeId,
+    space: Space,
+    sightings: Sightings,
+    inputs: u64,
 }
 
 /// The body of a fuzz target: `fuzz_target!(|bytes: &[u8]| fuzz(cluster, bytes))`.
 ///
 /// It does what [`cluster().fuzz(bytes)`](Space::fuzz) does, but it declares the cluster only once, which is faster. Its memory
-/// is bounded.
+/// is bounded. After 1,000 inputs, a note names the witnesses that have not occurred and the goals that were never false.
 ///
 /// `cluster` must always declare the same cluster. So it is a function or a closure that captures nothing; anything else does
 /// not compile.
@@ -50,13 +61,25 @@ thread_local! {
 #[track_caller]
 pub fn fuzz<M: Machine, H: History<M>, F: Fn() -> Cluster<M, H> + 'static>(cluster: F, bytes: &[u8]) {
     const { assert!(size_of::<F>() == 0, "pass a function, or a closure that captures nothing") };
-    let space = match KEPT.take().filter(|(owner, _)| *owner == TypeId::of::<F>()) {
-        Some((_, space)) if space.behaviour.size() > MAX_VALUES => space.anew(),
-        Some((_, space)) => space,
-        None => cluster().into_space().without_digests(),
-    };
-    space.fuzz(bytes);
-    KEPT.set(Some((TypeId::of::<F>(), space)));
+    let owner = TypeId::of::<F>();
+    let mut kept = KEPT.take().filter(|kept| kept.owner == owner).unwrap_or_else(|| {
+        let space = cluster().into_space().without_digests();
+        Kept { owner, space, sightings: Sightings::default(), inputs: 0 }
+    });
+    if kept.space.behaviour.size() > MAX_VALUES {
+        kept.space = kept.space.anew();
+    }
+    kept.inputs += 1;
+    let sightings = (kept.inputs <= WATCHED_INPUTS).then_some(&kept.sightings);
+    if let Err(failure) = run_bytes(&kept.space, bytes, sightings) {
+        panic!("{failure}");
+    }
+    if kept.inputs == WATCHED_INPUTS {
+        for note in kept.sightings.notes() {
+            notes::show(&format!("in the first {WATCHED_INPUTS} inputs, {note}"));
+        }
+    }
+    KEPT.set(Some(kept));
 }
 
 /// Fuzzes the cluster.
@@ -102,33 +125,34 @@ impl Space {
     /// # Errors
     /// The story, if an invariant is violated.
     pub fn try_fuzz(&self, bytes: &[u8]) -> Result<(), Failure> {
-        if let Some(space) = self.by_pasts() {
-            return space.try_fuzz(bytes);
-        }
-        let codes: Vec<_> = bytes.as_chunks().0.iter().map(|code| u32::from_le_bytes(*code)).collect();
-        let hash = bytes.iter().fold(0, |hash, byte| mix(hash, (*byte).into()));
-        let mut script = Script { max_steps: codes.len() * STEPS_PER_MOVE, codes, ..Script::default() };
-        let mut given = 0;
-        for steps in CONTINUATIONS {
-            if steps <= given {
-                continue;
-            }
-            let seed = mix(hash, steps as u64);
-            script.continuation = Some((seed, steps));
-            script.fair_run = seed.is_multiple_of(RUNS_PER_FAIR_RUN).then_some(seed);
-            let walk = script.run(self).map_err(|defect| {
-                let trace = script.tell(self, &defect);
-                Failure::new(trace.to_string(), Some(trace))
-            })?;
-            // Collecting the caveats takes as long as many steps.
-            if script.fair_run.is_some() {
-                notes::show_new(walk.caveats());
-            }
-            // If the moves alone take more steps than this, shorter continuations would add nothing.
-            given = walk.steps();
-        }
-        Ok(())
+        run_bytes(self.by_pasts().as_ref().unwrap_or(self), bytes, None)
     }
+}
+
+fn run_bytes(space: &Space, bytes: &[u8], sightings: Option<&Sightings>) -> Result<(), Failure> {
+    let codes: Vec<_> = bytes.as_chunks().0.iter().map(|code| u32::from_le_bytes(*code)).collect();
+    let hash = bytes.iter().fold(0, |hash, byte| mix(hash, (*byte).into()));
+    let mut script = Script { max_steps: codes.len() * STEPS_PER_MOVE, codes, ..Script::default() };
+    let mut given = 0;
+    for steps in CONTINUATIONS {
+        if steps <= given {
+            continue;
+        }
+        let seed = mix(hash, steps as u64);
+        script.continuation = Some((seed, steps));
+        script.fair_run = seed.is_multiple_of(RUNS_PER_FAIR_RUN).then_some(seed);
+        let walk = script.run(space, sightings).map_err(|defect| {
+            let trace = script.tell(space, &defect);
+            Failure::new(trace.to_string(), Some(trace))
+        })?;
+        // Collecting the caveats takes as long as many steps.
+        if script.fair_run.is_some() {
+            notes::show_new(walk.caveats());
+        }
+        // If the moves alone take more steps than this, shorter continuations would add nothing.
+        given = walk.steps();
+    }
+    Ok(())
 }
 
 /// Everything that decides a run.
@@ -143,9 +167,13 @@ pub(super) struct Script {
 }
 
 impl Script {
-    pub(super) fn run<'a>(&self, space: &'a Space) -> Result<Walk<'a>, Defect> {
+    pub(super) fn run<'a>(
+        &self,
+        space: &'a Space,
+        sightings: Option<&Sightings>,
+    ) -> Result<Walk<'a>, Defect> {
         declaration::misdeclared(space).map_err(Defect::Flaw)?;
-        let mut walk = Walk::new(space);
+        let mut walk = sightings.map_or_else(|| Walk::new(space), |sightings| sightings.walk(space));
         // The first code only draws a style.
         let has_moves = self.codes.len() > 1;
         if has_moves || self.continuation.is_none() {
@@ -158,7 +186,12 @@ impl Script {
             declaration::idle_at_first(space).map_err(Defect::Flaw)?;
         }
         match self.fair_run.map_or(Ok(()), |seed| walk.check_goals(seed, &|| false)) {
-            Ok(()) => Ok(walk),
+            Ok(()) => {
+                if let Some(sightings) = sightings {
+                    sightings.add(&walk);
+                }
+                Ok(walk)
+            }
             Err(violation) if matches!(walk.verdict(), Some(Verdict::ViolatedBySchedules(_))) => {
                 Err(Defect::OfSchedules(violation))
             }
@@ -170,7 +203,7 @@ impl Script {
     /// a new space, unless the defect does not show there.
     pub(super) fn tell(&self, space: &Space, defect: &Defect) -> Trace {
         let anew = space.anew();
-        self.run(&anew).map_or_else(|again| again.trace(&anew), |_| defect.trace(space))
+        self.run(&anew, None).map_or_else(|again| again.trace(&anew), |_| defect.trace(space))
     }
 }
 

@@ -1,18 +1,24 @@
 //! Random runs of a cluster, as a strategy for proptest.
 
-use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::{fmt, thread};
 
 use althing::machine::Machine;
 use althing::observe::History;
 use parking_lot::Mutex;
 use proptest::prelude::{Strategy, TestCaseError, any};
 
+use crate::base::panics::prepare;
 use crate::declare::cluster::Cluster;
 use crate::space::Space;
 use crate::tools::testing::fuzz::{Defect, Script};
 use crate::tools::testing::notes;
 use crate::trace::Trace;
+use crate::walk::Sightings;
+
+/// The stack of a thread that builds a story. It is that of a main thread, on which the steps may have run before.
+const STACK_BYTES: usize = 8 << 20;
 
 /// Draws runs of the cluster.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
@@ -38,7 +44,9 @@ impl Space {
     /// ```
     pub fn runs(&self, steps: usize) -> impl Strategy<Value = Run> + use<> {
         let space = Arc::new(self.without_digests());
-        let slow_failure = Arc::new(Mutex::new(None));
+        let series = Arc::new(Series::default());
+        // A run may first be replayed for the message of a panic, when no thread can install a hook.
+        prepare();
         // A smaller code is no simpler, so only the list shrinks.
         let code = any::<u32>().no_shrink();
         // The first code draws the habits of the run, so it stays while the others go.
@@ -49,7 +57,7 @@ impl Space {
             let codes = [first].into_iter().chain(others).collect();
             Run {
                 space: space.clone(),
-                slow_failure: Arc::clone(&slow_failure),
+                series: Arc::clone(&series),
                 script: Script { codes, max_steps, continuation: None, fair_run: Some(first.into()) },
             }
         })
@@ -62,19 +70,37 @@ pub struct Run {
     /// It computes nothing. Each use takes a new space, so that memory does not grow with the number of cases.
     space: Arc<Space>,
     script: Script,
-    /// The last run of this strategy that has failed in the random schedules, and its error.
-    slow_failure: Arc<Mutex<Option<(Script, TestCaseError)>>>,
+    series: Arc<Series>,
+}
+
+/// What the runs of one strategy share.
+#[derive(Default)]
+struct Series {
+    /// The last run that has failed in the random schedules, and its error.
+    slow_failure: Mutex<Option<(Script, TestCaseError)>>,
+    has_failed: AtomicBool,
+    sightings: Sightings,
+}
+
+impl Drop for Series {
+    fn drop(&mut self) {
+        // A failure ends the series early, so it would be no surprise if a witness were missing.
+        if !*self.has_failed.get_mut() && !thread::panicking() {
+            notes::show_new(self.sightings.notes());
+        }
+    }
 }
 
 impl Run {
-    /// Checks the invariants after each step, and then the [liveness goals](crate::walk#the-goals). Witnesses are not
-    /// checked. Each [caveat](crate::walk::Walk::caveats) is written to standard error once.
+    /// Checks the invariants after each step, and then the [liveness goals](crate::walk#the-goals). Each
+    /// [caveat](crate::walk::Walk::caveats) is written to standard error once. After the last run of the strategy, a note names
+    /// the witnesses that have not occurred and the goals that were never false.
     ///
     /// # Errors
     /// The name of the invariant or the goal that is violated. If random schedules have shown that, proptest's attempts to
     /// shrink the run are rejected, because each would repeat them all. The story is shrunk all the same.
     pub fn check(&self) -> Result<(), TestCaseError> {
-        match &*self.slow_failure.lock() {
+        match &*self.series.slow_failure.lock() {
             Some((failed, error)) if *failed == self.script => return Err(error.clone()),
             // The first code never shrinks, so it identifies a case.
             Some((failed, _)) if failed.codes[0] == self.script.codes[0] => {
@@ -83,16 +109,17 @@ impl Run {
             _ => {}
         }
         let space = self.space.anew();
-        let defect = match self.script.run(&space) {
+        let defect = match self.script.run(&space, Some(&self.series.sightings)) {
             Ok(walk) => {
                 notes::show_new(walk.caveats());
                 return Ok(());
             }
             Err(defect) => defect,
         };
+        self.series.has_failed.store(true, Ordering::Relaxed);
         let error = TestCaseError::fail(format!("{} is violated", defect.property()));
         if matches!(defect, Defect::OfSchedules(_)) {
-            *self.slow_failure.lock() = Some((self.script.clone(), error.clone()));
+            *self.series.slow_failure.lock() = Some((self.script.clone(), error.clone()));
         }
         Err(error)
     }
@@ -101,7 +128,7 @@ impl Run {
     /// `property` is empty.
     pub fn trace(&self) -> Trace {
         let space = self.space.anew();
-        match self.script.run(&space) {
+        match self.script.run(&space, None) {
             Ok(walk) => space.trace(walk.actions(), ""),
             Err(defect) => defect.trace(&space),
         }
@@ -110,7 +137,13 @@ impl Run {
 
 impl fmt::Debug for Run {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let trace = self.trace();
+        // proptest formats a failing run inside its panic. If a step panicked again on that thread, the process would abort.
+        let replay_elsewhere = || {
+            let builder = thread::Builder::new().stack_size(STACK_BYTES);
+            thread::scope(|scope| builder.spawn_scoped(scope, || self.trace()).ok()?.join().ok())
+        };
+        let trace = if thread::panicking() { replay_elsewhere() } else { Some(self.trace()) };
+        let Some(trace) = trace else { return f.write_str("a run that could not be replayed") };
         match trace.property.is_empty() {
             true => write!(f, "a run that violates no invariant:\n\n{}", trace.story().trim_end()),
             false => write!(f, "{trace}"),

@@ -10,12 +10,14 @@ use std::sync::atomic::Ordering;
 use super::calm::{self, Breach, Calm, Happens, SILENT, TICK};
 use super::graph::with_instants;
 use super::runs::Runs;
+use super::schedules::SETTLING_STEPS;
 use super::{Miss, judge_goal};
 use crate::base::claim::How;
 use crate::base::dice::mix;
 use crate::base::panics::catch;
 use crate::space::Space;
 use crate::space::state::State;
+use crate::verify::vacuity::naming;
 
 /// A run is given up once it has this many states.
 const MAX_STATES: usize = 3000;
@@ -28,7 +30,8 @@ const MAX_STATES_BY_PAST: usize = 500;
 
 /// How many ticks the goals must stay true before a run ends without a cycle, by variant. Most runs are brief, because a
 /// protocol with a counter in its heartbeat never repeats a state.
-const PATIENCE: [usize; 8] = [0, 0, 0, 0, 4, 4, 16, 64];
+const PATIENCE: [usize; 8] = [0, 0, 0, 0, 4, 4, 16, MAX_PATIENCE];
+const MAX_PATIENCE: usize = 64;
 
 /// Returns whether a fair run must end now, without a result.
 pub(crate) type Stop<'a> = &'a dyn Fn() -> bool;
@@ -56,6 +59,9 @@ struct Course {
     last_false: Vec<Option<(usize, usize)>>,
     is_settled: bool,
     is_given_up: bool,
+    /// Whether the latest state lacks a goal, and has a successor. If the run ends there without a miss, it has entered an
+    /// unfair cycle, which shows nothing: for example, ticks pass for ever while a timer without a deadline could expire.
+    is_stalled: bool,
     /// Whether a message was left out, because too many equal ones were in flight.
     has_merged: bool,
     /// The first step that has violated `Contract`: its state, its event and the cause.
@@ -66,6 +72,17 @@ struct Course {
 pub(crate) fn asked_goals(space: &Space) -> impl Iterator<Item = usize> {
     let goals = space.settings.goals.iter().enumerate();
     goals.filter(|(_, (name, _))| space.settings.only.as_deref().is_none_or(|it| it == *name)).map(|it| it.0)
+}
+
+/// The caveat of random runs that pass although they cannot tell whether a goal stays true for ever.
+pub(crate) fn watched_briefly(space: &Space) -> Option<String> {
+    let goals = asked_goals(space).map(|goal| space.settings.goals[goal]);
+    let lasting = goals.filter(|(_, how)| *how == How::AtLast).map(|(name, _)| name.to_owned());
+    let statement = format!(
+        "a random run passes once these goals have held for at most {MAX_PATIENCE} ticks or {SETTLING_STEPS} steps; only \
+         test() or verify_liveness() decides whether they stay true"
+    );
+    naming(&statement, lasting.collect())
 }
 
 /// One way in which faults can end in this state. The variant decides which nodes are down, and which is first.
@@ -106,6 +123,10 @@ pub(super) fn follow(space: &Space, start: &Calm, variant: u8, stop: Stop<'_>) -
     };
     let graph = Runs::explore([start.clone()], successors, |_| !stop())?;
     let mut course = course.into_inner();
+    for (goal, last_false) in goals.iter().zip(&course.last_false) {
+        *space.tables.sampled_goals.lock().entry(space.settings.goals[*goal].0).or_default() |=
+            last_false.is_some();
+    }
     if let Some((state, event, cause)) = course.breach.take() {
         let (_, mut events) = graph.way_to(graph.states().position(|other| *other == state)? as u32);
         events.push(event);
@@ -120,7 +141,8 @@ pub(super) fn follow(space: &Space, start: &Calm, variant: u8, stop: Stop<'_>) -
         goals.iter().filter_map(|goal| Some((*goal, judge_goal(space, &graph, *goal).1?))).collect();
     if misses.is_empty() {
         let missing = course.unreached(space, &goals);
-        return (course.is_given_up && !missing.is_empty()).then_some(Ending::GivenUp(missing));
+        let is_open = course.is_given_up || course.is_stalled;
+        return (is_open && !missing.is_empty()).then_some(Ending::GivenUp(missing));
     }
     Some(Ending::Missed { graph: Box::new(graph), misses, has_merged: course.has_merged })
 }
@@ -135,6 +157,7 @@ impl Course {
             last_false: vec![None; goals],
             is_settled: false,
             is_given_up: false,
+            is_stalled: false,
             has_merged: false,
             breach: None,
         }
@@ -166,6 +189,7 @@ impl Course {
     /// Adds the edges of a state.
     fn go_on(&mut self, space: &Space, state: &Calm, variant: u8, next: &mut Vec<(Happens, Calm)>) {
         if self.is_settled || self.is_given_up || self.breach.is_some() {
+            self.is_stalled = false;
             return next.push((SILENT, Calm::unexplored()));
         }
         // Half of the variants keep their priorities, because many cycles need the same order in every round.
@@ -175,6 +199,8 @@ impl Course {
             options.push((priority(space, state, happens, options.len(), salt), options.len()));
         });
         self.options += options.len();
+        let lacks_goal = self.last_false.iter().flatten().any(|(step, _)| step + 1 == self.steps);
+        self.is_stalled = lacks_goal && !options.is_empty();
         let chosen = options.iter().min().map(|(_, place)| *place);
         let is_draw = !calm::draws(space, state).is_empty();
         calm::go_on(space, state, false, &mut |happens, after| {

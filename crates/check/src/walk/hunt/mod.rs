@@ -22,14 +22,14 @@ use crate::space::live::LiveRun;
 use crate::space::settings::Settings;
 use crate::verify::caveats::{GOALS_UNCHECKED, are_alike, common_caveats, endless_pasts, unchecked};
 use crate::verify::findings::Findings;
-use crate::verify::liveness::sample::asked_goals;
+use crate::verify::liveness::sample::{asked_goals, watched_briefly};
 use crate::verify::liveness::verdict::Verdict;
 use crate::verify::liveness::{INVARIANTS_UNCHECKED, untold_miss};
 use crate::verify::report::Status;
 use crate::verify::{blamed, declaration, flawed};
 use crate::walk::search::Sample;
 use crate::walk::violation::misnamed;
-use crate::walk::{Draw, Purpose, Violation, Walk};
+use crate::walk::{Draw, Purpose, Sightings, Violation, Walk};
 use ladder::{Ladder, Rung, split};
 use occurred::{Occurred, Round};
 
@@ -54,6 +54,7 @@ struct Hunter {
     watcher: Watcher,
     ladder: Ladder,
     occurred: Occurred,
+    sightings: Sightings,
     /// How long the fair runs have taken, and the walks before them.
     fair_time: Duration,
     walk_time: Duration,
@@ -157,6 +158,7 @@ impl Hunter {
             watcher: Watcher::new(&space, limits),
             ladder: Ladder::new(&space.settings),
             occurred: Occurred::new(&space),
+            sightings: Sightings::default(),
             fair_time: Duration::ZERO,
             walk_time: Duration::ZERO,
             has_long_fair_runs: false,
@@ -288,6 +290,7 @@ impl Hunter {
         let met = space.claims().iter().zip(&sample.found).filter(|(_, way)| way.is_some());
         met.for_each(|(claim, _)| self.hunt.unwitnessed.retain(|name| *name != claim.name));
         self.occurred.add_round(space, &round);
+        self.sightings.add_goals(space);
         if !seeks_cycle {
             self.note(super::caveats(space));
         }
@@ -350,6 +353,9 @@ impl Hunter {
 
     fn finish(mut self) -> Hunt {
         self.note(endless_pasts(&self.space).filter(|_| self.ladder.has_postponed));
+        if !self.hunt.has_searched_goals {
+            self.note(self.sightings.notes().into_iter().chain(watched_briefly(&self.space)));
+        }
         let size = |rung: &Rung| {
             (rung.iter().filter(|it| **it > 0).count(), rung.iter().map(|it| u32::from(*it)).sum::<u32>())
         };

@@ -17,7 +17,7 @@ use crate::tools::cli::session::{LimitArgs, Session, progress_bar};
 use crate::tools::cli::verdict::Verdict;
 use crate::tools::cli::{Program, selection};
 use crate::tools::model::{Model, Mutant};
-use crate::walk::{Kind, Walk};
+use crate::walk::{Kind, Sightings, Walk};
 use print::Summary;
 use seeds::{Seeds, Shard};
 
@@ -71,10 +71,10 @@ fn parse_bounds(text: &str) -> Result<String, &'static str> {
 }
 
 /// What to walk through: a model, or a mutant of it.
-#[derive(Clone, Copy)]
 struct Course<'a> {
     model: &'a Model,
     mutant: Option<&'a Mutant>,
+    sightings: Sightings,
 }
 
 /// What happened on a walk.
@@ -135,15 +135,16 @@ fn courses<'a>(
 ) -> Result<Vec<Course<'a>>, CommandError> {
     let selected = selection::select(models, !args.models.is_empty(), &args.bounds)?;
     let is_selected = |model: &Model| selected.iter().any(|it| std::ptr::eq(it.model, model));
+    let course = |model, mutant| Course { model, mutant, sightings: Sightings::default() };
     let courses: Vec<_> = match &args.mutant {
         Some(name) => {
             let mutants = program.mutants(models, Some(name), |model| &model.mutants);
             let of_goals =
                 |error| program.mutants(models, Some(name), |it| &it.liveness_mutants).or(Err(error));
             let mutants = mutants.or_else(of_goals)?.into_iter();
-            mutants.map(|(model, mutant)| Course { model, mutant: Some(mutant) }).collect()
+            mutants.map(|(model, mutant)| course(model, Some(mutant))).collect()
         }
-        None => models.iter().map(|model| Course { model, mutant: None }).collect(),
+        None => models.iter().map(|model| course(model, None)).collect(),
     };
     Ok(courses.into_iter().filter(|course| is_selected(course.model)).collect())
 }
@@ -157,11 +158,12 @@ impl Course<'_> {
         is_stopped: impl Fn() -> bool,
     ) -> Result<Option<Walked>, CommandError> {
         let (bounds, space) = self.draw(seed, args)?;
-        let mut walk = Walk::new(&space);
+        let mut walk = self.sightings.walk(&space);
         let violated = walk.wander(seed, args.steps, &is_stopped).err().map(|violation| violation.property);
         if violated.is_none() && is_stopped() {
             return Ok(None);
         }
+        self.sightings.add(&walk);
         let taken = |which: fn(Kind) -> bool| {
             Kind::ALL.into_iter().filter(|kind| which(*kind)).map(|kind| walk.taken(kind)).sum()
         };

@@ -15,7 +15,7 @@ use crate::verify::caveats::are_alike;
 
 impl Course<'_> {
     /// The line of a walk. It depends on nothing but the model, the seed and the options that change the walk.
-    pub(super) fn to_json(self, walked: &Walked) -> Value {
+    pub(super) fn to_json(&self, walked: &Walked) -> Value {
         json!({
             "model": self.model.name,
             "mutant": self.mutant.map(|mutant| mutant.name),
@@ -127,7 +127,14 @@ impl<'a> Summary<'a> {
                 writeln!(out, "{name}: no walk took these transitions: {}", untaken.join("; "))?;
             }
         }
-        let noted = self.totals.iter().map(|total| Noted::of_walks(total.course.model, &total.caveats));
+        let with_sightings =
+            |total: &Total<'_>| [total.caveats.clone(), total.course.sightings.notes()].concat();
+        let caveats: Vec<_> = self.totals.iter().map(with_sightings).collect();
+        let noted = self
+            .totals
+            .iter()
+            .zip(&caveats)
+            .map(|(total, caveats)| Noted::of_walks(total.course.model, caveats));
         Ok(notes.tell_notes(&noted.collect::<Vec<_>>())?)
     }
 }

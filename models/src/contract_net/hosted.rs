@@ -4,6 +4,7 @@
 //! So each answer that the host owes is a timer here, and its expiry gives the input.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use althing::contract_net::award::Pricing;
 use althing::contract_net::contractor::{self, Work};
@@ -16,10 +17,17 @@ use serde::{Deserialize, Serialize};
 use super::{Bids, Node, RESULT};
 
 /// The participant that ships, and its host.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Hosted<R> {
     pub(super) node: Node<R>,
     bids: Bids,
+}
+
+/// A story's page takes the role of a node from the first word of this text.
+impl<R: fmt::Debug> fmt::Debug for Hosted<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.node.fmt(f)
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

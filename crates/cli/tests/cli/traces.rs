@@ -219,3 +219,9 @@ fn leads_to(cluster: &Space, actions: &[Action], wanted: impl Fn(&State) -> bool
     }
     wanted(&state)
 }
+
+#[test]
+fn a_story_shows_only_the_bounds_that_differ_from_the_defaults() {
+    let output = run(&["mutants", "contract-net", "--mutant", "awarded-twice"]);
+    assert!(text(&output.stdout).contains("\nbounds: reduce=0\n"), "{}", text(&output.stdout));
+}

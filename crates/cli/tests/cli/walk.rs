@@ -39,6 +39,13 @@ fn a_violation_can_be_repeated_from_its_seed_and_replayed() {
 }
 
 #[test]
+fn walks_name_the_witnesses_that_none_of_them_has_reached() {
+    let output = run(&["walk", "raft-election", "--seeds", "0..2", "--steps", "1"]);
+    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+    assert!(text(&output.stdout).contains("note: no random run has reached these witnesses: "));
+}
+
+#[test]
 fn wrong_seeds_and_shards_are_refused() {
     for arguments in [["--seeds", "5..5"], ["--seeds", "x"], ["--shard", "3/2"], ["--bounds", "nodes"]] {
         let output = run(&[&["walk", "raft"][..], &arguments].concat());

@@ -12,11 +12,11 @@ pub enum Node {
     Client(Client),
 }
 
-/// Three replicas, and two clients that share one write and two reads. Without the write-back, ABD has a bug.
+/// Three replicas, a client that writes once, and one that reads twice. Without the write-back, ABD has a bug.
 pub fn cluster(writes_back: bool) -> Cluster<Node> {
-    let client = Node::Client(Config { replicas: NodeSet::first(3), writes_back });
+    let client = |is_writer| Node::Client(Config { replicas: NodeSet::first(3), is_writer, writes_back });
     let calls = [Node::Client(Some(7)), Node::Client(None)];
-    Cluster::<Node>::new([Node::Replica(()); 3].into_iter().chain([client; 2]))
+    Cluster::<Node>::new([Node::Replica(()); 3].into_iter().chain([true, false].map(client)))
         .inputs(calls)
         .budgets([1, 2], move |event| calls.iter().position(|call| *event == Event::Input(*call)))
         .crashes(1)

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// A value with its version. The greater one is newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Versioned {
-    version: u8,
+    version: u32,
     value: u8,
 }
 
@@ -24,13 +24,13 @@ impl Durable for Versioned {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
     /// Asks a replica for its value.
-    Get(u8),
+    Get(u32),
     /// The reply to `Get`.
-    Has(u8, Versioned),
+    Has(u32, Versioned),
     /// Asks a replica to keep this value, unless it has a newer one.
-    Put(u8, Versioned),
+    Put(u32, Versioned),
     /// The reply to `Put`.
-    Stored(u8),
+    Stored(u32),
 }
 
 /// Keeps a copy of the register on its disk.
@@ -76,6 +76,8 @@ impl Machine for Replica {
 pub struct Config {
     /// The nodes that are replicas.
     pub replicas: NodeSet,
+    /// Whether this client writes or reads. It ignores calls of the other kind.
+    pub is_writer: bool,
     /// Whether a read stores what it has read before it answers. Without that, a later read can see an older value.
     pub writes_back: bool,
 }
@@ -85,7 +87,7 @@ pub struct Config {
 pub struct Client {
     config: Config,
     /// How many calls have ended.
-    calls: u8,
+    calls: u32,
     open: Option<Call>,
 }
 
@@ -146,7 +148,7 @@ impl Machine for Client {
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         match (event, self.open) {
-            (Event::Input(write), None) => {
+            (Event::Input(write), None) if write.is_some() == self.config.is_writer => {
                 let (request, newest) = (Message::Get(self.calls), Versioned::default());
                 self.ask(Call { write, request, replied: NodeSet::EMPTY, newest }, out);
             }

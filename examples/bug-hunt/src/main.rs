@@ -28,7 +28,8 @@ fn main() -> ExitCode {
         eprintln!("usage: bug-hunt {} [PROPERTY]", names.join("|"));
         return ExitCode::from(2);
     };
-    let hunt = arguments[1..].iter().fold(space(), |space, name| space.only(name)).hunt(&Limits::default());
-    println!("{hunt}");
+    let space = arguments[1..].iter().fold(space(), |space, name| space.only(name));
+    let hunt = space.hunt(&Limits::default());
+    println!("{hunt}"); // Its notes say what the hunt has left out.
     if hunt.counterexample().is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }

@@ -89,7 +89,7 @@ pub fn test_instructions(backend: &Backend) -> Result<usize> {
             .flat_map(|it| OPERATIONS.iter().filter_map(move |(name, _)| arithmetic(name, *it, a, b)));
         let inputs = [("a", a), ("b", b)];
         let model: Model = inputs.map(|(name, value)| (Term::variable(u128::BITS, name), value)).into();
-        for (lines, expected) in operations.chain(others(a, b, &mut random)) {
+        for (lines, expected) in operations.chain(others(a, b, &mut random)).chain(funnel_shifts(a, b)) {
             for fixed in [&inputs[..], &inputs[..1], &inputs[1..], &[]] {
                 let found = execute(&lines, fixed, &model, &mut oracle)?;
                 let mut agrees = Evaluator::new(&model).value(found) == expected;
@@ -168,6 +168,22 @@ fn arithmetic(name: &str, (width, natively): Native, a: u128, b: u128) -> Option
     };
     let operands = format!("%x = trunc i128 %a to i{width}; %y = trunc i128 %b to i{width}");
     Some((format!("{operands}; {line}; %r = zext i{result} %z to i128"), expected))
+}
+
+/// `llvm.fshl` on the two halves of `a`, and as a rotation of its low half. It shifts by `b`, and by amounts at the edges.
+fn funnel_shifts(a: u128, b: u128) -> impl Iterator<Item = Case> {
+    let amounts = [("%by", b as u32), ("0", 0), ("63", 63), ("64", 64)];
+    amounts.into_iter().flat_map(move |(by, amount)| {
+        let shifted = a << (amount % 64) >> 64;
+        let rotated = (a as u64).rotate_left(amount).into();
+        [("%high", shifted), ("%low", rotated)].map(|(first, expected)| {
+            let lines = format!(
+                "%x = lshr i128 %a, 64; %high = trunc i128 %x to i64; %low = trunc i128 %a to i64; %by = trunc i128 %b to i64; \
+                 %z = call i64 @llvm.fshl.i64(i64 {first}, i64 %low, i64 {by}); %r = zext i64 %z to i128"
+            );
+            (lines, expected)
+        })
+    })
 }
 
 /// The instructions for casts, pairs, memory and control flow.

@@ -51,6 +51,13 @@ pub(super) fn sign_extended(value: Term, width: u32) -> Term {
     is_negative(value).select(!(!value).resize(width), value.resize(width))
 }
 
+/// Joins two values of 64 bits, shifts them left by `by` modulo 64, and returns the high half. Rotations compile to this.
+pub(super) fn funnel_shift_left(high: Term, low: Term, by: Term) -> Term {
+    let [high, low, by] = [high, low, by].map(|operand| operand.resize(u128::BITS));
+    let joined = high.apply(Op::Shl, high.like(64)) | low;
+    joined.apply(Op::Shl, by & by.like(63)).extract(64, 64)
+}
+
 fn is_negative(value: Term) -> Term {
     value.extract(value.width() - 1, 1)
 }

@@ -28,6 +28,23 @@ macro_rules! one_of {
 }
 pub(crate) use one_of;
 
+/// Like `one_of`, but lets the compiler select the value without a branch, so that paths split only where the code looks.
+/// The highest set bit of the index chooses, because the compiler would turn comparisons into a jump table. For a large
+/// value, use it in a function that is never inlined.
+macro_rules! any_of {
+    ($index:expr, [$($case:tt),+ $(,)?]) => {{
+        let index = $index;
+        let cases = [$($case),+];
+        let chosen = (0..).zip(cases).fold(cases[0], |chosen, (place, case)| if index >> place & 1 == 1 { case } else { chosen });
+        #[allow(unused, reason = "only the exhaustiveness matters")]
+        match chosen {
+            $($case => {})+
+        }
+        chosen
+    }};
+}
+pub(crate) use any_of;
+
 impl Any {
     fn bits(&self, name: &str, width: u32) -> u128 {
         let mut value = 0;
@@ -63,5 +80,26 @@ impl Any {
 impl Recorder for Any {
     fn record(&mut self, verb: &'static str, name: &'static str, values: &[u128]) {
         (self.record)(verb, name, values);
+    }
+}
+
+/// The inputs whose names have this prefix.
+pub(crate) struct Part<'a>(pub(crate) &'a Any, pub(crate) &'a str);
+
+impl Part<'_> {
+    pub(crate) fn get<T>(&self, read: fn(&Any, &str) -> T, name: &str) -> T {
+        read(self.0, &(String::from(self.1) + name))
+    }
+
+    pub(crate) fn number(&self, name: &str) -> u64 {
+        self.get(Any::number, name)
+    }
+
+    pub(crate) fn small_number(&self, name: &str) -> u32 {
+        self.get(Any::small_number, name)
+    }
+
+    pub(crate) fn flag(&self, name: &str) -> bool {
+        self.get(Any::flag, name)
     }
 }

@@ -42,7 +42,7 @@ impl<'a> Job<'a> {
             );
         } else {
             let status = if ok { status } else { status.to_uppercase() };
-            println!("{status:<12} {name:<26} {seconds:>5.1} s  {}", text.replace('\n', "\n    "));
+            println!("{status:<12} {name:<29} {seconds:>5.1} s  {}", text.replace('\n', "\n    "));
         }
         ok
     }

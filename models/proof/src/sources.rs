@@ -24,7 +24,7 @@ struct Machine {
     others: &'static str,
 }
 
-const MACHINES: [Machine; 3] = [
+const MACHINES: [Machine; 5] = [
     Machine {
         check: "election/methods",
         name: "Election",
@@ -62,6 +62,33 @@ const MACHINES: [Machine; 3] = [
              Books::unlink Books::leave_phase Books::enter_phase Index::open Index::close Index::hold Index::let_go \
              Index::forget Index::join Index::leave Index::depends \
              Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents Ledger::forget_agent",
+    },
+    Machine {
+        check: "one-worker/methods/contractor",
+        name: "Contractor",
+        folder: "src/contract_net/contractor",
+        harness: "models/proof/harness/src/one_worker/contractor.rs",
+        entries: "Contractor::restart Contractor::step Config::new Config::with_rules Contractor::config",
+        // `step` and `restart` call these. The last one is outside the proof, and only `jobs` calls it.
+        others: "Contractor::start Contractor::receive Contractor::expire Contractor::handle Contractor::answer_announcement \
+                 Contractor::send_bid Contractor::refuse_to_bid Contractor::drop_rejected_bid Contractor::bid_expires \
+                 Contractor::forget_call Contractor::answer_award Contractor::resume_after_restart Contractor::send_claim \
+                 Contractor::work_under_grant Contractor::lease_runs_out Contractor::finish_work Contractor::record_outcome \
+                 Contractor::send_report Contractor::settle Contractor::forget",
+    },
+    Machine {
+        check: "one-worker/methods/manager",
+        name: "Manager",
+        folder: "src/contract_net/manager",
+        harness: "models/proof/harness/src/one_worker/manager.rs",
+        entries: "Manager::restart Manager::step Config::new Config::with_award Config::with_windows Config::with_rules \
+                  Manager::config",
+        // `step` and `restart` call these. The last one is outside the proof, and only `jobs` calls it.
+        others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::commit Manager::announce \
+                 Manager::invite Manager::leave Manager::receive_answer Manager::end_bidding Manager::award_choice \
+                 Manager::reject_bidders Manager::send_award Manager::resend Manager::answer_claim Manager::begin_lease \
+                 Manager::answer_decline Manager::lease_ran_out Manager::answer_report Manager::release Manager::cancel \
+                 Manager::clear Auction::invite Auction::remove Auction::answer Manager::forget_agent",
     },
 ];
 

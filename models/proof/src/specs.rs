@@ -13,6 +13,7 @@ pub(crate) struct Specs {
     pub(crate) award: Arc<Spec>,
     pub(crate) paxos: Arc<Spec>,
     pub(crate) log: Arc<Spec>,
+    pub(crate) one_worker: Arc<Spec>,
     bootstrap: Arc<Spec>,
     leases: Arc<Spec>,
     /// Both of those, so that one pass over the paths serves both. They share no state.
@@ -37,6 +38,7 @@ impl Specs {
             award: spec("award")?,
             paxos: spec("paxos")?,
             log: spec("log")?,
+            one_worker: spec("one-worker")?,
             bootstrap: spec("bootstrap")?,
             leases: spec("leases")?,
             leadership: Spec::parse(&(nodes + &without_run("bootstrap")? + &without_run("leases")?))?,
@@ -51,6 +53,7 @@ impl Specs {
             ("paxos", &self.paxos),
             ("bootstrap", &self.bootstrap),
             ("leases", &self.leases),
+            ("one-worker", &self.one_worker),
         ];
         all.into_iter().flat_map(move |(name, spec)| {
             [

@@ -24,10 +24,14 @@ const BUILD: &str = "rustc -q --locked -p althing-harness --profile proof --mess
 const MESSAGES: [&str; 3] = ["confirm", "acknowledge", "dismiss"];
 const DIRECT: [&str; 8] = ["confirm", "acknowledge", "dismiss", "offer", "award", "accept", "pay", "revive"];
 
+/// The actions of `one-worker.lisp`, by the machine that takes them.
+const OF_CONTRACTOR: [&str; 7] = ["store", "ask", "work", "stop", "finish", "end-lease", "forget-claims"];
+const OF_MANAGER: [&str; 6] = ["award", "release", "close", "wait", "grant", "dismiss"];
+
 static HARNESS: LazyLock<Result<Harness>> = LazyLock::new(build);
 
 pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
-    let Specs { election, award, paxos, .. } = specs;
+    let Specs { election, award, paxos, one_worker, .. } = specs;
     let proves = |name, spec: &'a Spec, subject, what: &'a str, elsewhere: &'a [&str]| {
         Job::new(name, "proved", move || {
             let (paths, actions) = match check(spec, subject, 0, backend)? {
@@ -80,6 +84,27 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
         proves("award/record", award, Subject::LedgerRecord, "a change to any one record", &MESSAGES),
         proves("award/paths", award, Subject::Ledger, "Ledger::apply and the task list's calls", &MESSAGES),
         proves("award/neighbour", award, Subject::LedgerNeighbour, "a call about another task", &DIRECT),
+        proves(
+            "one-worker/contractor",
+            one_worker,
+            Subject::Contractor,
+            "a Contractor with two tasks",
+            &OF_MANAGER,
+        ),
+        proves(
+            "one-worker/manager",
+            one_worker,
+            Subject::Manager,
+            "a Manager with two agents",
+            &OF_CONTRACTOR,
+        ),
+        proves(
+            "one-worker/neighbour",
+            one_worker,
+            Subject::ManagerNeighbour,
+            "a Manager with two tasks",
+            &OF_CONTRACTOR,
+        ),
         proves("paxos/paths", paxos, Subject::Acceptor, "the acceptor", &["narrow", "propose", "learn"]),
         rejects(
             "election/broken-rules",

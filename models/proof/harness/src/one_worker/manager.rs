@@ -1,0 +1,207 @@
+//! Any step or restart of a small `Manager`. It loops over its tasks and agents, so a manager of any size has infinitely
+//! many paths.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use althing::capabilities::Capabilities;
+use althing::contract_net::ledger::{Agent, Command, Task};
+use althing::contract_net::manager::auction::Reply;
+use althing::contract_net::manager::{Auction, Config, Input, Timer};
+use althing::contract_net::{Epoch, Ledger, Manager, Message, Phase, Published, Round, TaskId};
+use althing::outbox::Persistent;
+use althing::{Event, Machine, Outbox};
+
+use super::message::{bid, claim, message};
+use super::tie::manager::Tie;
+use super::winners::AnyWinners;
+use crate::any::{Any, Part, any_of, one_of};
+use crate::ledger::{account, any_task, forgotten, positive, terms};
+
+/// The prefixes of the inputs for each task and each agent. The tie judges the first task.
+const TASKS: [&str; 2] = ["", "other-"];
+const AGENTS: [&str; 2] = ["first-", "second-"];
+
+/// The manager has any record of one task or none, and up to two agents. Returns `None` if the invariant refuses the inputs.
+pub(crate) fn with_two_agents(any: &Any) -> Option<()> {
+    let mut agents = BTreeMap::new();
+    for prefix in AGENTS.into_iter().take_while(|prefix| Part(any, prefix).flag("exists")) {
+        let (agent, account) = account(&Part(any, prefix));
+        // The accounts are alike, so one order covers both.
+        agents.keys().all(|earlier| *earlier < agent).then_some(())?;
+        agents.insert(agent, account);
+    }
+    let tasks = [TaskId::new(any.number("task"))];
+    run(&tasks, Ledger::of(records(&tasks, any), agents, forgotten(any)), any)
+}
+
+/// The manager has one agent, and any records of two tasks or none. Either task may depend on the other. They need no
+/// capabilities, because those would multiply the paths by about ten.
+pub(crate) fn with_two_tasks(any: &Any) -> Option<()> {
+    let tasks = TASKS.map(|prefix| TaskId::new(Part(any, prefix).number("task")));
+    (tasks[0] != tasks[1]).then_some(())?;
+    let (agent, account) = account(&Part(any, AGENTS[0]));
+    let mut agents = BTreeMap::new();
+    agents.insert(agent, Agent { is_member: true, ..account });
+    let mut records = records(&tasks, any);
+    records.values_mut().for_each(|record| record.terms.needs = Capabilities::NONE);
+    run(&tasks, Ledger::of(records, agents, forgotten(any)), any)
+}
+
+fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
+    let id = any.node("id");
+    let config =
+        Config { id, award: AnyWinners::new(any), rules: Published, windows: any.flag("has-windows") };
+    if any.flag("configures") {
+        // The constructors only set those fields.
+        let built = Config::new(id).with_award(config.award).with_rules(Published);
+        assert!(built.id == id && !built.windows && built.with_windows().windows);
+        return Some(());
+    }
+    is_consistent(&ledger).then_some(())?;
+    let task = tasks[0];
+    let subject = tasks[any.choice("event-task").min(tasks.len() - 1)];
+    let life = any.number("life");
+    let mut out = Outbox::new();
+    let (tie, after) = if any.flag("restarts") {
+        let mut tie = Tie::begin(task, life, ledger.clone(), None, any);
+        // `Manager` has no input for this, so a user applies it to the ledger before a restart.
+        let forget = Command::Forget { task: subject };
+        if any.flag("forgets") && ledger.apply(forget.clone()).is_ok() {
+            tie.store(&forget);
+        }
+        (tie, Manager::restart(config, ledger, &mut out))
+    } else {
+        let mut manager = manager(config, ledger.clone(), tasks, any);
+        let event = event(subject, tasks, any);
+        // These events are the same for each subject, so one covers all.
+        if subject != task
+            && matches!(event, Event::Input(Input::Clear(_) | Input::Join { .. } | Input::Leave(_)))
+        {
+            return None;
+        }
+        let mut tie = Tie::begin(task, life, ledger, manager.lease(task), any);
+        tie.receive(&event);
+        manager.step(event, &mut out);
+        (tie, manager)
+    };
+    tie.finish(out.drain(), &after);
+    assert!(after.config().id == id && is_consistent(after.ledger()) && memory_fits_ledger(&after, task));
+    Some(())
+}
+
+/// The invariant of the disk: a task is open or awarded only if its dependencies are done, and an awarded task has a holder.
+fn is_consistent(ledger: &Ledger) -> bool {
+    let is_done = |task: &TaskId| ledger.task(*task).is_some_and(|record| record.phase == Phase::Done);
+    let mut begun =
+        ledger.tasks().filter(|(_, record)| matches!(record.phase, Phase::Bidding | Phase::Awarded));
+    begun.all(|(_, record)| {
+        record.terms.after.iter().all(is_done) && (record.phase == Phase::Bidding || record.award.is_some())
+    })
+}
+
+/// The invariant of the memory. [`manager`] can return every state that meets it.
+fn memory_fits_ledger(manager: &Manager<AnyWinners>, task: TaskId) -> bool {
+    let record = manager.ledger().task(task);
+    let phase = record.map(|record| record.phase);
+    let is_sound = |auction: &Auction| {
+        Some(auction.round) == record.map(|record| record.round)
+            && auction.silent == count_silent(&auction.invited)
+            && auction.invited.is_sorted_by(|first, second| first.0 < second.0)
+            && auction.invited().all(|node| manager.ledger().agent(node.into()).is_some())
+    };
+    manager.leases.contains_key(&task) == (phase == Some(Phase::Awarded))
+        && manager.auctions.contains_key(&task) == (phase == Some(Phase::Bidding))
+        && manager.auctions.get(&task).is_none_or(is_sound)
+}
+
+fn records(tasks: &[TaskId], any: &Any) -> BTreeMap<TaskId, Task> {
+    let mut records = BTreeMap::new();
+    // A ledger has no cycles, so at most one task has a dependency.
+    let dependent = any.choice("dependent");
+    for (place, (task, prefix)) in tasks.iter().zip(TASKS).enumerate() {
+        let any = &Part(any, prefix);
+        if any.flag("exists") {
+            let mut record = any_task(any);
+            record.terms.after.extend(tasks.iter().filter(|other| *other != task && dependent == place));
+            records.insert(*task, record);
+        }
+    }
+    records
+}
+
+fn manager(config: Config<AnyWinners>, ledger: Ledger, tasks: &[TaskId], any: &Any) -> Manager<AnyWinners> {
+    let mut auctions = BTreeMap::new();
+    let mut leases = BTreeMap::new();
+    for (task, prefix) in tasks.iter().zip(TASKS) {
+        let any = &Part(any, prefix);
+        let Some(record) = ledger.task(*task) else { continue };
+        if record.phase == Phase::Bidding {
+            auctions.insert(*task, auction(&ledger, record.round, any));
+        } else if record.phase == Phase::Awarded {
+            leases.insert(*task, claim(any, "running"));
+        }
+    }
+    Manager { config, ledger: Persistent::restored(ledger), auctions, leases }
+}
+
+/// Any agents are invited, and each has any answer or none.
+fn auction(ledger: &Ledger, round: Round, any: &Part<'_>) -> Auction {
+    let mut invited = Vec::new();
+    for ((agent, _), prefix) in ledger.agents().zip(AGENTS) {
+        let prefix = String::from(any.1) + prefix;
+        let any = &Part(any.0, &prefix);
+        if any.flag("is-invited") {
+            invited.push((agent.node(), reply(any)));
+        }
+    }
+    Auction { round, silent: count_silent(&invited), invited, busy: any.flag("busy") }
+}
+
+#[inline(never)]
+fn reply(any: &Part<'_>) -> Reply {
+    let bid = bid(any);
+    any_of!(any.small_number("reply"), [(Reply::Silent), (Reply::Refused), (Reply::Bid(bid))])
+}
+
+fn count_silent<T>(invited: &[(T, Reply)]) -> u64 {
+    invited.iter().map(|(_, reply)| u64::from(matches!(reply, Reply::Silent))).sum()
+}
+
+fn event(task: TaskId, tasks: &[TaskId], any: &Any) -> Event<Manager<AnyWinners>> {
+    let from @ node = any.node("from");
+    let part = &Part(any, "event-");
+    let epoch = Epoch::new(part.number("epoch"));
+    let claim = claim(part, "claim");
+    let terms = terms(part);
+    let capabilities = Capabilities::from_bits(part.number("capabilities"));
+    let capacity = part.get(positive, "capacity");
+    let window = BTreeSet::new();
+    let placeholder = Message::Cancel { task, epoch };
+    let mut event = one_of!(
+        any.choice("event"),
+        [
+            (Event::Message { from, message: placeholder }),
+            (Event::Timer(Timer::Bids(task))),
+            (Event::Timer(Timer::Resend(task))),
+            (Event::Timer(Timer::Lease(task, epoch, claim))),
+            (Event::Input(Input::Create { task, terms })),
+            (Event::Input(Input::Cancel(task))),
+            (Event::Input(Input::Clear(window))),
+            (Event::Input(Input::Join { node, capabilities, capacity })),
+            (Event::Input(Input::Leave(node))),
+        ]
+    );
+    // Choosing these earlier would multiply the paths of the other events.
+    let some_tasks = tasks
+        .iter()
+        .zip(TASKS)
+        .filter(|(_, prefix)| Part(any, prefix).flag("is-named"))
+        .map(|(task, _)| task);
+    match &mut event {
+        Event::Message { message: placeholder, .. } => *placeholder = message(task, any),
+        Event::Input(Input::Create { terms, .. }) => terms.after.extend(some_tasks),
+        Event::Input(Input::Clear(window)) => window.extend(some_tasks),
+        Event::Timer(_) | Event::Input(_) => {}
+    }
+    event
+}

@@ -1,0 +1,11 @@
+//! Takes any step of a `Contractor` or a `Manager`, and ties it to `spec/one-worker.lisp`.
+//!
+//! The ties judge one task, which has any number. The event may be about that task or about another one.
+//!
+//! Conditions here often use `&` and `|` in place of `&&` and `||`, because each branch would multiply the paths.
+
+pub(crate) mod contractor;
+pub(crate) mod manager;
+mod message;
+mod tie;
+pub(crate) mod winners;

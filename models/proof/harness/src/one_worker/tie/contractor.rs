@@ -1,0 +1,182 @@
+//! Ties `Contractor` to `spec/one-worker.lisp`.
+
+use std::mem::take;
+
+use althing::contract_net::contractor::{Input, Output, Promise, Timer, Work, Write};
+use althing::contract_net::{Claim, Contractor, Epoch, Promises, TaskId};
+use althing::{Durable, Event, Machine, NodeId, Op};
+
+use super::{Locals, message_facts, rank};
+use crate::any::Any;
+use crate::ties::{Mode, Recorder, node};
+
+/// One step or restart.
+pub(crate) struct Tie {
+    id: NodeId,
+    manager: NodeId,
+    task: TaskId,
+    /// What is durable so far.
+    disk: Promises,
+    unsynced: Vec<Write>,
+    /// The work before the step.
+    before: Option<Work>,
+    /// The epoch under which the host works, judged by its inputs and the machine's outputs.
+    working: Option<Epoch>,
+    /// Lease timers that have expired or were stopped. The host must hear `Stop` before the next sync, or the step's end.
+    ended_leases: Vec<Claim>,
+    out: Any,
+}
+
+impl Tie {
+    /// After a crash, there is no `work`.
+    pub(crate) fn begin(
+        id: NodeId,
+        manager: NodeId,
+        task: TaskId,
+        disk: Promises,
+        work: Option<Work>,
+        out: &Any,
+    ) -> Self {
+        let mut tie = Self {
+            id,
+            manager,
+            task,
+            disk,
+            unsynced: Vec::new(),
+            before: work,
+            working: working(work),
+            ended_leases: Vec::new(),
+            out: Any { ..*out },
+        };
+        let promise = tie.disk.get(task).copied();
+        locals(promise, work).record(Mode::Know, node(id), &mut tie.out);
+        if promise.is_none() {
+            tie.out.initial();
+        }
+        tie.facts(Mode::Know, promise, work);
+        tie
+    }
+
+    pub(crate) fn receive(&mut self, event: &Event<Contractor>) {
+        match *event {
+            // Another node may be the manager of other tasks with the same numbers.
+            Event::Message { from, message } if from == self.manager => {
+                message_facts(Mode::Know, self.task, self.id, message, &mut self.out);
+            }
+            Event::Timer(Timer::Lease(task, claim)) if task == self.task => self.ended_leases.push(claim),
+            // After `Stop`, only `Failed` says that the work has ended.
+            Event::Input(Input::Finished { .. }) if self.before.is_some_and(|work| work.stopping) => {}
+            Event::Input(Input::Finished { task, epoch, .. } | Input::Failed { task, epoch })
+                if task == self.task && self.working == Some(epoch) =>
+            {
+                self.working = None;
+                self.out.act("finish", &[]);
+            }
+            Event::Message { .. } | Event::Timer(_) | Event::Input(_) => {}
+        }
+    }
+
+    pub(crate) fn finish(mut self, ops: impl Iterator<Item = Op<Contractor>>, after: &Contractor) {
+        let work = after.work(self.task).copied();
+        let held = granted(work);
+        // A renewal has no output, so only the new claim shows it.
+        let was_held = granted(self.before);
+        if let Some(epoch) = self.working.filter(|_| (was_held > 0) & (held > 0) & (held != was_held)) {
+            self.out.act("work", &[epoch.get().into(), held]);
+        }
+        ops.for_each(|op| self.perform(op, held));
+        self.end_leases();
+        if work.is_none_or(|work| work.stopping) {
+            self.out.act("forget-claims", &[]);
+        }
+        assert!(self.unsynced.is_empty());
+        // The next step begins with the copy in memory, and a checkpoint stores `durable()`.
+        for disk in [&*after.promises, &after.durable()] {
+            let promise = disk.get(self.task).copied();
+            assert!(promise.is_some() == self.disk.get(self.task).is_some());
+            self.facts(Mode::Claim, promise, work);
+            locals(promise, work).record(Mode::Claim, node(self.id), &mut self.out);
+        }
+    }
+
+    fn perform(&mut self, op: Op<Contractor>, held: u128) {
+        match op {
+            Op::Write(write) => self.unsynced.push(write),
+            Op::Sync => {
+                self.end_leases();
+                take(&mut self.unsynced).iter().for_each(|write| self.store(write));
+            }
+            Op::Send { to, message } => {
+                assert!(to == self.manager);
+                message_facts(Mode::Claim, self.task, self.id, message, &mut self.out);
+            }
+            Op::Arm(Timer::Lease(task, claim)) if task == self.task => self.out.act("ask", &[rank(claim)]),
+            Op::Disarm(Timer::Lease(task, claim)) if task == self.task => self.ended_leases.push(claim),
+            Op::Output(Output::Start { task, epoch }) if task == self.task => {
+                assert!(self.working.replace(epoch).is_none(), "the host would work on the task twice");
+                self.out.act("work", &[epoch.get().into(), held]);
+            }
+            Op::Output(Output::Stop { task, epoch }) if task == self.task && self.working == Some(epoch) => {
+                self.out.act("stop", &[]);
+            }
+            Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {}
+        }
+    }
+
+    /// A crash can leave any write as the last one, so each must justify all that a restart learns from it.
+    fn store(&mut self, write: &Write) {
+        self.disk.apply(write);
+        let promise = self.disk.get(self.task).copied();
+        let Locals { fence, limit, is_open, .. } = locals(promise, None);
+        assert!(promise.is_none() || fence > 0);
+        self.out.act("store", &[fence, limit, is_open.into()]);
+        self.facts(Mode::Claim, promise, None);
+    }
+
+    fn end_leases(&mut self) {
+        for claim in take(&mut self.ended_leases) {
+            self.out.act("end-lease", &[rank(claim)]);
+        }
+    }
+
+    fn facts(&mut self, mode: Mode, promise: Option<Promise>, work: Option<Work>) {
+        let Some(promise) = promise else { return };
+        let me = node(self.id);
+        let fence = promise.fence.get().into();
+        self.out.fact(mode, "awarded", &[me, fence]);
+        if !is_open(&promise) {
+            self.out.fact(mode, "ended", &[me, fence]);
+        }
+        if let Some(work) = work.filter(|work| !work.stopping) {
+            self.out.fact(mode, "asked", &[me, fence, rank(work.latest)]);
+        }
+    }
+}
+
+/// Whether the contractor may still work under this award.
+pub(crate) fn is_open(promise: &Promise) -> bool {
+    promise.outcome.is_none() & !promise.settled
+}
+
+/// Without a `work`, the locals are as the fault `crash` leaves them.
+fn locals(promise: Option<Promise>, work: Option<Work>) -> Locals {
+    let limit = rank(promise.map(|promise| Claim { start: promise.start, number: u32::MAX }));
+    Locals {
+        fence: promise.map_or(0, |promise| promise.fence.get().into()),
+        limit,
+        is_open: promise.as_ref().is_some_and(is_open),
+        latest: work.filter(|work| !work.stopping).map_or(limit, |work| rank(work.latest)),
+        pending: rank(work.and_then(|work| work.pending)),
+        held: granted(work),
+        working: working(work).unwrap_or_default().get().into(),
+        ..Locals::default()
+    }
+}
+
+fn granted(work: Option<Work>) -> u128 {
+    rank(work.and_then(|work| work.granted))
+}
+
+fn working(work: Option<Work>) -> Option<Epoch> {
+    work.filter(|work| work.executing | work.stopping).map(|work| work.epoch)
+}

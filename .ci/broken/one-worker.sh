@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# Bugs in the leases of `Contractor` and `Manager` that let two contractors work on one task. .ci/prove-broken sources this.
+# Each must break a named guard or fact, with inputs that the machine code confirms. So a solver's timeout is no catch.
+
+work=src/contract_net/contractor/work.rs
+tenure=src/contract_net/manager/tenure.rs
+net_rules=src/contract_net/rules.rs
+
+# A contractor works only under a running lease of its own award.
+notices grant-of-previous-award one-worker/contractor work/is-granted $work "work.epoch == epoch && !work.stopping" \
+    "(work.epoch == epoch || epoch.next() == Some(work.epoch)) && !work.stopping"
+notices repeated-claim-restarts-lease one-worker/contractor ask/is-new $work "Some(pending) => pending," \
+    "Some(pending) => { if pending.number > 1_000 { out.arm(Timer::Lease(task, pending)); } pending }"
+notices restarts-reuse-claims one-worker/contractor ask/is-new src/contract_net/contractor/mod.rs " && promise.start < u32::MAX" ""
+notices one-work-never-stops one-worker/contractor end-lease/has-let-go $work "} else if work.granted == Some(claim) {" \
+    "} else if work.granted == Some(claim) && claim.number != 1 << 20 {"
+notices failure-reported-before-stop one-worker/contractor 'nothing justifies `ended`' $work \
+    "} else if work.granted == Some(claim) {
+            self.stop_work(task, out);" "} else if work.granted == Some(claim) {
+            self.stop_work(task, out); if claim.start > 100 { self.record_outcome(task, Outcome::Failed, out); }"
+
+# The manager's lease begins after each claim that it grants, and the task stays with the holder until that lease ends.
+notices claims-compared-without-restarts one-worker/manager grant/lease-has-restarted $tenure "*running < claim" \
+    "*running < claim && running.number < claim.number"
+notices expiries-alias one-worker/manager release/work-has-stopped $net_rules "expired == running" \
+    "expired.0.get() as u32 == running.0.get() as u32 && expired.1 == running.1"
+notices leaving-releases-award one-worker/manager release/work-has-stopped src/contract_net/manager/bidding.rs \
+    "let capabilities = self.ledger.agent(agent)" \
+    "let held = self.ledger.tasks().find_map(|(task, known)| Some((task, known.tenure()?)));
+        if let Some((task, tenure)) = held.filter(|(_, tenure)| tenure.agent == agent) { self.answer_decline(task, tenure, out); }
+        let capabilities = self.ledger.agent(agent)"
+notices expiry-of-another-task one-worker/neighbour release/work-has-stopped $tenure "let (in_force, running) =" \
+    "let task = self.leases.keys().copied().find(|known| known.get() as u32 == task.get() as u32).unwrap_or(task);
+        let (in_force, running) ="
+
+# Cancellation is final.
+notices cancelled-task-opens-again one-worker/manager "differ in is-closed" src/contract_net/ledger/decide.rs \
+    "self.forgotten >= Some(task)" "self.forgotten > Some(task)"

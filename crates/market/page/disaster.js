@@ -12,7 +12,7 @@ const FIRST = 'raft-election.step-down-forgets-vote';
 const MODELS = { 'raft-election': 'Electing a leader', raft: 'Replicating the log', 'raft-membership': 'Changing the members' };
 
 /** The description of a mutant, without the references that are meant for developers. */
-const plain = (rule) => rule.replace(/^\w+\d: | \([^(]*\)$/g, '');
+const plain = (rule) => rule.replace(/ \([^(]*\)$/, '');
 
 export default async function show(link, signal) {
   const [recording, at] = [latest('demo/recording', signal), number(link, 'at', 0, 1e6)];

@@ -6,8 +6,8 @@ use std::fs;
 
 use crate::links::root;
 
-/// `cargo test` builds these files, except for the template `abd`, which `.ci/template` builds.
-const COMPILED: [&str; 7] = [
+/// `cargo test` builds these files, except for `abd` and `bug-hunt`, which `.ci/run` compiles.
+const COMPILED: [&str; 10] = [
     "examples/election.rs",
     "crates/host/tests/runner/manual.rs",
     "crates/check/examples/lease.rs",
@@ -15,15 +15,19 @@ const COMPILED: [&str; 7] = [
     "examples/abd/src/main.rs",
     "examples/abd/tests/abd.rs",
     "examples/abd/fuzz/fuzz_targets/abd.rs",
+    "examples/bug-hunt/src/main.rs",
+    "examples/bug-hunt/src/noraft.rs",
+    "examples/bug-hunt/src/yrs.rs",
 ];
 
-const PAGES: [&str; 8] = [
+const PAGES: [&str; 9] = [
     "README.md",
     "docs/library/choosing.md",
     "docs/library/election.md",
     "docs/library/contract-net.md",
     "docs/library/coordination.md",
     "docs/checking/check-your-own.md",
+    "docs/checking/find-bugs.md",
     "fuzz/README.md",
     "docs/project/building.md",
 ];

@@ -35,7 +35,7 @@ impl Signals {
 
 /// Lets the guard survive a supervisor that signals all processes, so that it can still report the program's exit code.
 ///
-/// This installs handlers, which `exec` resets. The program would inherit a signal that is ignored or blocked.
+/// This uses handlers, because `exec` resets them. If the guard ignored or blocked the signals, the program would too.
 pub(crate) fn survive() -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     runtime.block_on(async { Signals::listen().map(drop) })

@@ -1,6 +1,6 @@
 //! A contractor bids for tasks, works on those that it wins, and reports the results (Smith 1980).
 //!
-//! For a complete run with a manager, see the [example](crate::contract_net#example).
+//! For a complete host with a manager, see `examples/contract_net.rs`.
 //!
 //! | purpose | file |
 //! |---|---|
@@ -15,18 +15,18 @@
 //! - [`Output::Start`]: work on the task, then send [`Input::Finished`] or [`Input::Failed`].
 //! - [`Output::Stop`]: stop the work, then send [`Input::Failed`], even if the work has just finished.
 //!
-//! A task never has two workers only if the host also keeps these rules:
+//! To keep two workers off one task, the host must also follow these rules:
 //!
 //! 1. **Work on another thread, and keep stepping.** Otherwise the lease is not renewed, and the manager gives
 //!    the task to another contractor while the work goes on.
 //! 2. **Let the worker watch its own deadline,** because `Stop` comes late if the event loop is stuck in a sync.
-//!    After each step, the deadline is the expiry of the [`Timer::Lease`] of the claim [`Work::granted`]. The work
-//!    must stop within `slack` of it. The manager's lease allows for that time: see [`lease`].
+//!    After each step, read [`Work::granted`], the latest claim that the manager has granted. The deadline is when its
+//!    [`Timer::Lease`] expires. The work may overrun it by the `slack` that the manager's [`lease`] allows for.
 //! 3. **Handle due timers before messages.** Otherwise a late grant can start work under an expired lease.
 //! 4. **Send `Failed` or `Finished` only after the work has stopped.** The manager may at once award the task
 //!    again, or start those that depend on it.
-//! 5. **Never obey a `Start` after you have sent either for its award.** If outputs or jobs wait in a queue,
-//!    remove that `Start` first.
+//! 5. **Ignore a `Start` once you have sent `Failed` or `Finished` for its task and epoch.** If outputs or jobs wait
+//!    in a queue, remove that `Start` first.
 //! 6. **Stop all work before a restart,** including child processes. A restart reports unfinished work as failed,
 //!    or starts it again.
 //!

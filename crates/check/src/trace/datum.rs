@@ -19,7 +19,7 @@ impl Datum {
         self.json.get()
     }
 
-    /// The same value, whose text lacks the tuple variant with this name around it.
+    /// Strips this variant from the text, so `Contractor(Bid)` becomes `Bid`. The JSON is unchanged.
     pub(super) fn inside(&self, variant: &str) -> Self {
         let inner =
             self.words.strip_prefix(variant).and_then(|rest| rest.strip_prefix('(')?.strip_suffix(')'));

@@ -143,7 +143,7 @@ pub struct Trace {
     /// The nodes.
     pub nodes: NodeSet,
     /// A description of each node before the first step. A line with its role may follow. The first may also have the property's
-    /// [sentence](crate::Model::explains) and, if there are no steps, by the [cause](Self::cause).
+    /// [sentence](crate::Model::explains) and, if there are no steps, the [cause](Self::cause).
     pub initial: Vec<String>,
     /// The steps, in order.
     pub lines: Vec<Line>,

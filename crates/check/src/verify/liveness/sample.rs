@@ -79,7 +79,7 @@ pub(crate) fn watched_briefly(space: &Space) -> Option<String> {
     let goals = asked_goals(space).map(|goal| space.settings.goals[goal]);
     let lasting = goals.filter(|(_, how)| *how == How::AtLast).map(|(name, _)| name.to_owned());
     let statement = format!(
-        "a random run passes once these goals have held for at most {MAX_PATIENCE} ticks or {SETTLING_STEPS} steps; only \
+        "a random run watches these goals for at most {MAX_PATIENCE} ticks or {SETTLING_STEPS} steps; only \
          test() or verify_liveness() decides whether they stay true"
     );
     naming(&statement, lasting.collect())

@@ -14,7 +14,8 @@
 //! 2. **Restarts.** After a crash, call [`Machine::restart`] with what is on the disk: every write up to the
 //!    last `Sync`, and perhaps some of the later ones, in order. A crash may happen between any two
 //!    operations. The first start is a restart with an empty disk. A machine cannot tell that from a lost
-//!    disk, so your host must refuse to restart without its data.
+//!    disk, so your host must refuse to restart without its data. If you restart a machine within a running
+//!    process, first drop its timers and their queued expiries.
 //! 3. **Timers.** [`Op::Arm`](crate::Op::Arm) starts a timer, or restarts it if it is running;
 //!    [`Op::Disarm`](crate::Op::Disarm) stops it. The machine only names its timers, and you choose how long
 //!    they run. A bad duration can prevent progress. Raft's log and Paxos are safe with any durations, but

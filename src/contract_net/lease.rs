@@ -21,7 +21,9 @@
 //! L_m >= (L_c + slack)(1 + rho)/(1 - rho)
 //! ```
 //!
-//! No bound on message delays is needed.
+//! No bound on message delays is needed. But each host must start a timer when it performs the `Arm`: the
+//! contractor's no later, and the manager's no earlier. `L_m` must suffice for every contractor, also for a
+//! lease that began before you shortened the durations.
 //!
 //! The manager may also award the task again once the contractor reports a failure. That is safe too: the
 //! contractor reports it only after its host has stopped, which may take up to `slack`.

@@ -22,13 +22,14 @@
 //! 2. **Let the worker watch its own deadline,** because `Stop` comes late if the event loop is stuck in a sync.
 //!    After each step, read [`Work::granted`], the latest claim that the manager has granted. The deadline is when its
 //!    [`Timer::Lease`] expires. The work may overrun it by the `slack` that the manager's [`lease`] allows for.
+//!    After `Stop`, the last deadline still applies.
 //! 3. **Handle due timers before messages.** Otherwise a late grant can start work under an expired lease.
 //! 4. **Send `Failed` or `Finished` only after the work has stopped.** The manager may at once award the task
 //!    again, or start those that depend on it.
 //! 5. **Ignore a `Start` once you have sent `Failed` or `Finished` for its task and epoch.** If outputs or jobs wait
 //!    in a queue, remove that `Start` first.
 //! 6. **Stop all work before a restart,** including child processes. A restart reports unfinished work as failed,
-//!    or starts it again.
+//!    or starts it again. Drop queued inputs and outputs too, because an old `Failed` would count for the new work.
 //!
 //! If the work changes a shared resource, pass the epoch along, and protect the resource with a
 //! [`Gate`](crate::contract_net::fence::Gate).

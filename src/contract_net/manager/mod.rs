@@ -107,6 +107,7 @@ pub enum Timer {
     Resend(TaskId),
     /// The lease of this claim has expired, so the contractor must have stopped. If no claim was granted yet,
     /// this is `Claim::default()`. Late expiries are harmless, because they name their award and claim.
+    /// But none may survive a restart, after which the manager uses these names again.
     Lease(TaskId, Epoch, Claim),
 }
 

@@ -29,6 +29,12 @@ notices leaving-releases-award one-worker/manager release/work-has-stopped src/c
     "let held = self.ledger.tasks().find_map(|(task, known)| Some((task, known.tenure()?)));
         if let Some((task, tenure)) = held.filter(|(_, tenure)| tenure.agent == agent) { self.answer_decline(task, tenure, out); }
         let capabilities = self.ledger.agent(agent)"
+notices leaver-loses-all-awards one-worker/neighbour release/work-has-stopped $tenure \
+    "self.release(task, said, ReleaseReason::Declined, out);" "self.release(task, said, ReleaseReason::Declined, out);
+        let other = self.leases.keys().find(|other| **other != task).and_then(|other| Some((*other, self.in_force(*other)?.0)));
+        if let Some((other, tenure)) = other.filter(|_| self.ledger.agent(said.agent).is_some_and(|agent| !agent.is_member)) {
+            self.release(other, tenure, ReleaseReason::Declined, out);
+        }"
 notices expiry-of-another-task one-worker/neighbour release/work-has-stopped $tenure "let (in_force, running) =" \
     "let task = self.leases.keys().copied().find(|known| known.get() as u32 == task.get() as u32).unwrap_or(task);
         let (in_force, running) ="

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::capabilities::Capabilities;
-use althing::contract_net::ledger::{Agent, Command, Task};
+use althing::contract_net::ledger::{Command, Task};
 use althing::contract_net::manager::auction::Reply;
 use althing::contract_net::manager::{Auction, Config, Input, Timer};
 use althing::contract_net::{Epoch, Ledger, Manager, Message, Phase, Published, Round, TaskId};
@@ -41,7 +41,7 @@ pub(crate) fn with_two_tasks(any: &Any) -> Option<()> {
     (tasks[0] != tasks[1]).then_some(())?;
     let (agent, account) = account(&Part(any, AGENTS[0]));
     let mut agents = BTreeMap::new();
-    agents.insert(agent, Agent { is_member: true, ..account });
+    agents.insert(agent, account);
     let mut records = records(&tasks, any);
     records.values_mut().for_each(|record| record.terms.needs = Capabilities::NONE);
     run(&tasks, Ledger::of(records, agents, forgotten(any)), any)
@@ -90,7 +90,7 @@ fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
 }
 
 /// The invariant of the disk: a task is open or awarded only if its dependencies are done, and an awarded task has a holder.
-fn is_consistent(ledger: &Ledger) -> bool {
+pub(super) fn is_consistent(ledger: &Ledger) -> bool {
     let is_done = |task: &TaskId| ledger.task(*task).is_some_and(|record| record.phase == Phase::Done);
     let mut begun =
         ledger.tasks().filter(|(_, record)| matches!(record.phase, Phase::Bidding | Phase::Awarded));

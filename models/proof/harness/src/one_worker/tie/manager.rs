@@ -9,6 +9,7 @@ use althing::{Durable, Event, Machine, NodeId, Op};
 
 use super::{Locals, message_facts, rank};
 use crate::any::Any;
+use crate::one_worker::manager::is_consistent;
 use crate::ties::{Mode, Recorder, node};
 
 /// The constant `manager` of the specification.
@@ -75,6 +76,7 @@ impl Tie {
     pub(crate) fn store(&mut self, command: &Command) {
         let before = Standing::of(self.task, &self.disk);
         Durable::apply(&mut self.disk, command);
+        assert!(is_consistent(&self.disk));
         let after = Standing::of(self.task, &self.disk);
         if after == before {
             return;

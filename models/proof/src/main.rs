@@ -84,6 +84,7 @@ fn run(arguments: &Arguments) -> Result<bool> {
     let backend = Backend::new(solver, Duration::from_secs((*timeout).into()))?;
     let specs = specs::Specs::read()?;
     let mut jobs = symbolic::jobs(&specs, &backend);
+    jobs.extend(symbolic::mutant_jobs(&specs, &backend));
     jobs.extend(sources::jobs());
     jobs.extend(specs.jobs(&backend));
     jobs.extend(explored::jobs(&specs, (*walks).into()));

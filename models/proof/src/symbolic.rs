@@ -51,24 +51,6 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
             Verdict::Rejected(why) => bail!(why),
         })
     };
-    let rejects = |name, spec: &'a Spec, subject, variants: BTreeSet<(usize, String)>| {
-        Job::new(name, "rejected", move || {
-            let lines = variants.iter().map(|(variant, name)| {
-                match check(spec, subject, *variant, backend).context(name.clone())? {
-                    Verdict::Proved { .. } => bail!("{name} passes"),
-                    Verdict::Rejected(why) => {
-                        Ok(format!("\n{name}: {}", why.lines().next().unwrap_or_default()))
-                    }
-                }
-            });
-            Ok(format!("with inputs that the machine code confirms:{}", lines.collect::<Result<String>>()?))
-        })
-    };
-    let mutants = MUTANTS.iter().filter(|it| {
-        it.broken != Broken::Nothing && it.name != HARMLESS && ELECTION_INVARIANTS.contains(&it.expected)
-    });
-    let bugs = ElectionBug::ALL.iter().map(|bug| format!("{bug:?}")).enumerate();
-    let truncating = BTreeSet::from([(0, "Truncating".into())]);
     vec![
         proves("election/paths", election, Subject::Election, "Election::step and restart", &[]),
         Job::new("executor/instructions", "tested", || {
@@ -106,6 +88,31 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
             &OF_CONTRACTOR,
         ),
         proves("paxos/paths", paxos, Subject::Acceptor, "the acceptor", &["narrow", "propose", "learn"]),
+    ]
+}
+
+/// The checks that the ties reject broken code.
+pub(crate) fn mutant_jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
+    let Specs { election, award, paxos, .. } = specs;
+    let rejects = |name, spec: &'a Spec, subject, variants: BTreeSet<(usize, String)>| {
+        Job::new(name, "rejected", move || {
+            let lines = variants.iter().map(|(variant, name)| {
+                match check(spec, subject, *variant, backend).context(name.clone())? {
+                    Verdict::Proved { .. } => bail!("{name} passes"),
+                    Verdict::Rejected(why) => {
+                        Ok(format!("\n{name}: {}", why.lines().next().unwrap_or_default()))
+                    }
+                }
+            });
+            Ok(format!("with inputs that the machine code confirms:{}", lines.collect::<Result<String>>()?))
+        })
+    };
+    let mutants = MUTANTS.iter().filter(|it| {
+        it.broken != Broken::Nothing && it.name != HARMLESS && ELECTION_INVARIANTS.contains(&it.expected)
+    });
+    let bugs = ElectionBug::ALL.iter().map(|bug| format!("{bug:?}")).enumerate();
+    let truncating = BTreeSet::from([(0, "Truncating".into())]);
+    vec![
         rejects(
             "election/broken-rules",
             election,

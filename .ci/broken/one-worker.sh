@@ -39,6 +39,6 @@ notices expiry-of-another-task one-worker/neighbour release/work-has-stopped $te
     "let task = self.leases.keys().copied().find(|known| known.get() as u32 == task.get() as u32).unwrap_or(task);
         let (in_force, running) ="
 
-# Cancellation is final.
-notices cancelled-task-opens-again one-worker/manager "differ in is-closed" src/contract_net/ledger/decide.rs \
+# Cancellation is final, even after the task is forgotten. The tie takes a task that opens again for a released one.
+notices cancelled-task-opens-again one-worker/manager release/work-has-stopped src/contract_net/ledger/decide.rs \
     "self.forgotten >= Some(task)" "self.forgotten > Some(task)"

@@ -223,7 +223,7 @@ fn contract(mut host: Host<Contractor>) -> Result<()> {
                             };
                         let _ = inbox.send(Some(Event::Input(input)));
                     })),
-                    // `Failed` frees the task for another agent, so the worker says it, once it has stopped.
+                    // `Failed` frees the task for another agent, so the worker sends it only after it stops.
                     Output::Stop { task, .. } => drop(lock(deadlines).remove(&task)),
                     Output::Settled { task, epoch, ack: Ack::Accepted } => {
                         news.send(News::Logged(Attempt { agent, task, epoch }, Progress::Accepted))?;

@@ -74,7 +74,7 @@ pub(crate) fn asked_goals(space: &Space) -> impl Iterator<Item = usize> {
     goals.filter(|(_, (name, _))| space.settings.only.as_deref().is_none_or(|it| it == *name)).map(|it| it.0)
 }
 
-/// The caveat of random runs that pass although they cannot tell whether a goal stays true for ever.
+/// A note that names the `eventually_always` goals, because a random run cannot show that they stay true.
 pub(crate) fn watched_briefly(space: &Space) -> Option<String> {
     let goals = asked_goals(space).map(|goal| space.settings.goals[goal]);
     let lasting = goals.filter(|(_, how)| *how == How::AtLast).map(|(name, _)| name.to_owned());

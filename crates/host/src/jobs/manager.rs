@@ -93,7 +93,7 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// because their contractors died, lost their leases or asked for a [retry](super::Retry). An attempt that was given back does not count.
     ///
     /// The last attempt does not share its contractor with a job that has been on a dying contractor before. So a job that
-    /// kills its contractors fails alone, if the limit is at least 2.
+    /// kills its contractors can end another job's last attempt only with its first kill since the manager started.
     ///
     /// # Errors
     /// The same, and if the limit is 0 or the job exists with another one.

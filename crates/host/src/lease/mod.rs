@@ -86,8 +86,9 @@ impl Lease {
     ///   duration, the voter or contractor logs a warning, at most once a minute.
     /// - Tasks, threads and processes that the work has spawned go on, unless dropping it stops them. That includes
     ///   `spawn_blocking`, and each call of `tokio::fs`.
-    /// - If a destructor joins a thread, give that thread its own stop flag. The lease is renewed until the work's
-    ///   destructors have finished, even after a panic, so joining a thread that watches only the lease would deadlock.
+    /// - If a destructor joins a thread, give that thread its own stop flag. If the work returns or panics, the lease is still
+    ///   renewed while its destructors run, so joining a thread that watches only the lease would deadlock. If the work is
+    ///   cancelled, they must finish within a quarter of the lease's duration.
     ///
     /// # Panics
     /// Outside a tokio runtime with timers.

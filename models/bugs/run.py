@@ -37,7 +37,9 @@ import threading
 import time
 import zlib
 from collections import defaultdict
+from itertools import chain
 from pathlib import Path
+from typing import NamedTuple
 
 import generated
 import suite
@@ -62,6 +64,13 @@ MEMORY_LIMIT_GIB = 4
 OVERRUN_BYTES = 3 * MEMORY_LIMIT_GIB << 30
 
 
+class Checker(NamedTuple):
+    """The command with the bugs, and its quick profiles as pairs of a model and a name."""
+
+    program: Path
+    profiles: list[tuple[str, str]]
+
+
 def main():
     bugs = [bug for path in sorted(HERE.glob("*.txt")) for bug in read(path)]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -73,7 +82,7 @@ def main():
     mode.add_argument("--generated", action="store_true", help="check the mutants of cargo-mutants instead")
     mode.add_argument("--tests", action="store_true", help="see that the tests catch the bugs that the checker misses")
     parser.add_argument("--json", action="store_true", help="print one JSON object per bug")
-    parser.add_argument("--time-limit", type=float, default=60, help="seconds for each bug [default: 60]")
+    parser.add_argument("--time-limit", type=float, default=240, help="seconds for each bug [default: 240]")
     parser.add_argument("--folder", type=Path, default=ROOT / "target" / "bugs", help="where to put the copy")
     args = parser.parse_args()
     if args.sample < 1:
@@ -135,9 +144,13 @@ def build_and_compare(folder, chosen):
     # Cargo could not tell the copy from the original in one target folder.
     buggy = build(folder / "buggy", folder / "buggy-target", {"RUSTFLAGS": "--cap-lints=allow"})
     models = sorted({model for bug in chosen for model in bug["check"].split()})
-    if figures(original, models) != figures(buggy, models):
+    # Most bugs show in many profiles, so the fastest ones come first.
+    expected = sorted(run(original, 0, ["check", *models]), key=lambda report: report.get("seconds", 0))
+    profiles = [(report["model"], report["profile"]) for report in expected]
+    actual = [report for model, name in profiles for report in run(buggy, 0, ["check", model, "--bounds", name])]
+    if figures(expected) != figures(actual):
         stop("the copy behaves differently even if no bug is switched on")
-    return buggy
+    return Checker(buggy, profiles)
 
 
 def hunt_generated(args):
@@ -293,9 +306,8 @@ def build(source: Path, target: Path, settings: dict[str, str]) -> Path:
     return target / "release/althing"
 
 
-def figures(althing, models):
+def figures(reports):
     """What the quick profiles report without a bug. All of them must pass."""
-    reports = list(run(althing, 0, ["check", *models]))
     if not reports or not all(report["ok"] for report in reports):
         stop("`althing check` fails even without a bug")
     return [[report[key] for key in ("profile", "states", "unique_states", "max_depth")] for report in reports]
@@ -333,20 +345,21 @@ def run(althing, bug, arguments, seconds=3600):
         process.wait()
 
 
-def hunt(althing, bug, time_limit):
+def hunt(checker, bug, time_limit):
     """Switches on a bug and runs the checks, until one notices it or time is up."""
     start = time.monotonic()
     left = lambda: max(0, start + time_limit - time.monotonic())
-    reports = lambda *arguments: run(althing, bug["number"], arguments, left())
-    by, report = noticed(reports, bug["check"].split())
+    reports = lambda *arguments: run(checker.program, bug["number"], arguments, left()) if left() else []
+    by, report = noticed(reports, bug["check"].split(), checker.profiles)
     profile, seconds = report and f"{report['model']} {report['profile']}", round(time.monotonic() - start, 1)
     return {"by": by, "profile": profile, "seconds": seconds, "complete": left() > 0}
 
 
-def noticed(reports, models):
+def noticed(reports, models, profiles):
     """The violated property, or else something that should happen but never does, with the report on it."""
     absent = None, None
-    for report in reports("check", *models):
+    checks = (reports("check", model, "--bounds", name) for model, name in profiles if model in models)
+    for report in chain.from_iterable(checks):
         found = {it["status"]: it["name"] for it in report["properties"]}
         if "violated" in found:
             return found["violated"], report

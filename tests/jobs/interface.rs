@@ -11,7 +11,7 @@ use althing::contract_net::jobs::{
 };
 use althing::contract_net::{TaskId, contractor, manager};
 use althing::raft::Command;
-use althing::{Event, Machine, NodeId};
+use althing::{Event, Machine, NodeId, Op};
 use althing_test_support::cluster::node;
 use althing_test_support::subject::Subject;
 
@@ -125,6 +125,22 @@ fn a_missed_bid_deadline_is_reported_only_if_an_auction_has_waited_for_it() {
         manager.expire(Timer::Session(session::Timer::Bids(node(1)), Timing::default()));
         assert_eq!(manager.told(), (!is_busy).then_some(ManagerOutput::Unanswered(node(1))).as_slice());
     }
+}
+
+/// The protocol allows several bids in a batch, although our contractors send each one separately.
+#[test]
+fn all_jobs_that_are_declined_in_one_batch_back_off() {
+    let batch =
+        |position, replies| Message::Session(session::Message::Replies { link: 1, position, replies });
+    let keys = ["first", "second"];
+    let mut manager = start(config(0).with_setback_reports(true));
+    manager.hear(1, JOIN);
+    keys.iter().for_each(|key| manager.ask(submit(key, "")));
+    manager.hear(1, batch(0, vec![Reply::Capacity(1, 0)]));
+    manager.hear(1, batch(1, vec![Reply::Bid(1, None), Reply::Bid(2, None)]));
+    assert_eq!(manager.told(), keys.map(|key| ManagerOutput::Unwanted(key.into())));
+    let backoffs = manager.ops.iter().filter(|op| matches!(op, Op::Arm(Timer::Backoff(..))));
+    assert_eq!(backoffs.count(), 2);
 }
 
 #[test]

@@ -37,9 +37,10 @@ import threading
 import time
 import zlib
 from collections import defaultdict
+from collections.abc import Iterator
 from itertools import chain
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import generated
 import suite
@@ -60,6 +61,8 @@ TESTS = [f"--test={name}" for name in ("election", "raft", "replicated", "contra
 LIMITS = ("time limit", "memory limit", "interrupted")
 # The command looks at its limits between steps. If it overruns them this far, a step never ends.
 OVERRUN_SECONDS = 20
+# A bug can make a profile's state space infinite, so one profile may use only this fraction of the bug's time limit.
+MAX_SHARE_OF_PROFILE = 1 / 8
 MEMORY_LIMIT_GIB = 4
 OVERRUN_BYTES = 3 * MEMORY_LIMIT_GIB << 30
 
@@ -115,7 +118,8 @@ def main():
         outcome = result["by"] or ("harmless" if result["harmless"] else "MISSED")
         if outcome == "MISSED":
             missed.add(bug["name"])
-        line = f"{bug['name']:34} {result['seconds']:5.1f} s  {outcome}  {result['profile'] or ''}"
+        where = result["profile"] or ("" if result["complete"] else "(time limit)")
+        line = f"{bug['name']:34} {result['seconds']:5.1f} s  {outcome}  {where}"
         print(json.dumps(result) if args.json else line, flush=True)
     print(f"{counted - len(missed)} of {counted} bugs were noticed", file=sys.stderr)
     surprises = missed ^ (documented & {bug["name"] for bug in chosen})
@@ -349,10 +353,18 @@ def hunt(checker, bug, time_limit):
     """Switches on a bug and runs the checks, until one notices it or time is up."""
     start = time.monotonic()
     left = lambda: max(0, start + time_limit - time.monotonic())
-    reports = lambda *arguments: run(checker.program, bug["number"], arguments, left()) if left() else []
+    is_complete = True
+
+    def reports(*arguments: str) -> Iterator[dict[str, Any]]:
+        nonlocal is_complete
+        seconds = min(left(), time_limit * MAX_SHARE_OF_PROFILE) if arguments[0] == "check" else left()
+        for report in run(checker.program, bug["number"], arguments, seconds) if seconds else []:
+            is_complete &= report.get("incomplete") not in LIMITS
+            yield report
+
     by, report = noticed(reports, bug["check"].split(), checker.profiles)
     profile, seconds = report and f"{report['model']} {report['profile']}", round(time.monotonic() - start, 1)
-    return {"by": by, "profile": profile, "seconds": seconds, "complete": left() > 0}
+    return {"by": by, "profile": profile, "seconds": seconds, "complete": is_complete and left() > 0}
 
 
 def noticed(reports, models, profiles):

@@ -69,6 +69,10 @@ impl Schedule {
         self.latest = tokens.last().copied().unwrap_or(self.latest);
         if !self.auctions.may_protect {
             self.require(Promise::OfferedInOrder, self.is_everybody_asked());
+            // An offer's number is the job's position in the manager's queue. Awards seldom reveal a wrong order, because
+            // an auction usually ends before the bid for the next job arrives.
+            let is_in_order = self.queue.waiting().filter_map(|job| job.number).is_sorted();
+            self.require(Promise::OfferedInOrder, is_in_order);
             self.require(Promise::NobodyIsDelayed, self.is_nobody_delayed());
         }
         self.follow_reoffer(step, after);

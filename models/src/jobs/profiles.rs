@@ -87,7 +87,10 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("session-limit", LIMITED),
     ("session-retry", Bounds { retries: true, lingers: true, results: false, attempts: 2, ..SESSION }),
     ("session-retry-crash", Bounds { retries: true, results: false, crashes: 1, links: 2, ..ALONE }),
-    ("session-replaced-crash", Bounds { replaces: true, results: false, crashes: 1, links: 2, ..ALONE }),
+    (
+        "session-replaced-crash",
+        Bounds { replaces: true, results: false, attempts: 1, crashes: 1, links: 2, ..ALONE },
+    ),
     ("session-checks-bid", CHECKS_BID),
     ("session-gives-back", Bounds { leaves: true, lingers: true, limit: 1, ..SESSION }),
     ("two-sessions", Bounds { disconnects: true, results: true, newcomer: true, ..SESSION_RIVALS }),

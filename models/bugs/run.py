@@ -68,7 +68,7 @@ OVERRUN_BYTES = 3 * MEMORY_LIMIT_GIB << 30
 
 
 class Checker(NamedTuple):
-    """The command with the bugs, and its quick profiles as pairs of a model and a name."""
+    """The `althing` binary with the bugs compiled in, and its quick profiles as (model, profile) pairs."""
 
     program: Path
     profiles: list[tuple[str, str]]

@@ -20,7 +20,7 @@ fn open(postcard: &[u8], json: &str) -> JobManager {
     assert_eq!((mark, postcard::to_stdvec(&disk).as_deref()), (7, Ok(postcard)));
     assert_eq!(serde_json::from_str::<Disk>(json).expect("it opens"), disk);
     assert_eq!(serde_json::to_string(&disk).expect("it can be encoded"), json.trim_end());
-    // Unlike those two, MessagePack stores the number of fields.
+    // Unlike postcard and JSON, MessagePack stores the number of fields.
     let packed = rmp_serde::to_vec(&(&disk, 7)).expect("it can be encoded");
     assert_eq!(rmp_serde::from_slice::<(Disk, u8)>(&packed).expect("it opens"), (disk.clone(), 7));
     JobManager::restart(config(), disk, &mut Outbox::new())

@@ -92,8 +92,8 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// Like [`submit`](Self::submit), but the job [fails](Error::Failed) once this many attempts have ended without a result,
     /// because their contractors died, lost their leases or asked for a [retry](super::Retry). An attempt that was given back does not count.
     ///
-    /// The last attempt does not share its contractor with a job that has been on a dying contractor before. So a job that
-    /// kills its contractors can end another job's last attempt only with its first kill since the manager started.
+    /// The last attempt does not share its contractor with a job that has been on a dying contractor before. So once a job
+    /// has killed a contractor, it cannot make another job's last attempt fail. A restarted manager forgets these deaths.
     ///
     /// # Errors
     /// The same, and if the limit is 0 or the job exists with another one.

@@ -88,7 +88,7 @@ impl Lease {
     ///   `spawn_blocking`, and each call of `tokio::fs`.
     /// - If a destructor joins a thread, give that thread its own stop flag. If the work returns or panics, the lease is still
     ///   renewed while its destructors run, so joining a thread that watches only the lease would deadlock. If the work is
-    ///   cancelled, they must finish within a quarter of the lease's duration.
+    ///   cancelled, its destructors must finish within a quarter of the lease's duration.
     ///
     /// # Panics
     /// Outside a tokio runtime with timers.

@@ -51,6 +51,20 @@ fn prefetching_widens_a_window() {
 }
 
 #[test]
+fn a_large_team_gets_four_offers_of_a_job_or_two_if_it_prefetches() {
+    for (prefetch, offers) in [(0, 4), (8, 2)] {
+        let mut net = silent();
+        for _ in 0..17 {
+            let node = net.add(Node::Session, 1);
+            net.tell(node, Input::Prefetch(prefetch));
+        }
+        net.run(10);
+        net.submit(1);
+        assert_eq!(net.offers, offers, "a prefetch of {prefetch}");
+    }
+}
+
+#[test]
 fn a_large_task_does_not_go_to_a_contractor_that_has_another_offer() {
     let mut net = silent();
     net.add(Node::Session, 8);

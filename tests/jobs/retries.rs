@@ -129,10 +129,12 @@ fn a_retry_goes_to_an_idle_contractor_although_the_broken_one_bids_less() {
 
 #[test]
 fn contractors_take_turns_once_all_have_failed_at_a_job() {
-    let mut net = Net::with_sessions(2, 1, |node, _| Some(HOUR + node as u64));
-    net.submit(1);
-    run_with_broken(&mut net, &[1, 2], Duration::ZERO, 1_700);
-    assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), [1, 2, 1, 2, 1, 2]);
+    for (contractors, winners) in [(2, [1, 2, 1, 2, 1, 2]), (3, [1, 2, 3, 1, 2, 3])] {
+        let mut net = Net::with_sessions(contractors, 1, |node, _| Some(HOUR + node as u64));
+        net.submit(1);
+        run_with_broken(&mut net, &[1, 2, 3], Duration::ZERO, 1_700);
+        assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), winners);
+    }
 }
 
 #[test]

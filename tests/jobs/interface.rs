@@ -36,6 +36,10 @@ fn submit(key: &str, task: &str) -> ManagerInput {
     ManagerInput::Submit(key.into(), task.into())
 }
 
+fn batch(position: u64, replies: Vec<Reply>) -> Message {
+    Message::Session(session::Message::Replies { link: 1, position, replies })
+}
+
 fn assert_ignores<M: Machine + Clone + PartialEq + Debug>(
     subject: &mut Subject<M>,
     act: impl FnOnce(&mut Subject<M>),
@@ -112,16 +116,13 @@ fn setbacks_are_reported_only_if_configured_and_the_end_of_a_job_always() {
 
 #[test]
 fn a_missed_bid_deadline_is_reported_only_if_an_auction_has_waited_for_it() {
-    let batch = |position, reply| {
-        Message::Session(session::Message::Replies { link: 1, position, replies: vec![reply] })
-    };
     for is_busy in [false, true] {
         let mut manager = start(config(0).with_setback_reports(true));
         manager.hear(1, JOIN);
         manager.ask(submit("first", ""));
         manager.ask(submit("second", ""));
-        manager.hear(1, batch(0, Reply::Capacity(1, 0)));
-        manager.hear(1, batch(1, Reply::Bid(1, is_busy.then(Default::default))));
+        manager.hear(1, batch(0, vec![Reply::Capacity(1, 0)]));
+        manager.hear(1, batch(1, vec![Reply::Bid(1, is_busy.then(Default::default))]));
         manager.expire(Timer::Session(session::Timer::Bids(node(1)), Timing::default()));
         assert_eq!(manager.told(), (!is_busy).then_some(ManagerOutput::Unanswered(node(1))).as_slice());
     }
@@ -130,8 +131,6 @@ fn a_missed_bid_deadline_is_reported_only_if_an_auction_has_waited_for_it() {
 /// The protocol allows several bids in a batch, although our contractors send each one separately.
 #[test]
 fn all_jobs_that_are_declined_in_one_batch_back_off() {
-    let batch =
-        |position, replies| Message::Session(session::Message::Replies { link: 1, position, replies });
     let keys = ["first", "second"];
     let mut manager = start(config(0).with_setback_reports(true));
     manager.hear(1, JOIN);

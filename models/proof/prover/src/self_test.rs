@@ -93,7 +93,8 @@ pub fn test_instructions(backend: &Backend) -> Result<usize> {
             for fixed in [&inputs[..], &inputs[..1], &inputs[1..], &[]] {
                 let found = execute(&lines, fixed, &model, &mut oracle)?;
                 let mut agrees = Evaluator::new(&model).value(found) == expected;
-                if fixed.is_empty() {
+                // A product with a constant has its own encoding for cvc5.
+                if fixed.is_empty() || lines.contains(" mul ") {
                     agrees &= oracle.computes(found, &model, expected)?;
                 }
                 ensure!(agrees, "Rust computes {expected:#x} for a={a:#x} b={b:#x}, unlike {lines}");

@@ -15,6 +15,8 @@ use crate::term::{Evaluator, Model, Node, Term, subterms};
 const GUESSES: usize = 300;
 /// Counting is easy in sets of this many nodes.
 const SMALL_SET: usize = 10;
+/// cvc5 grows larger and slower with each question, despite `pop`. So a new process takes over after this many.
+const QUESTIONS_PER_PROCESS: usize = 50;
 
 pub(crate) struct Oracle {
     backend: Backend,
@@ -166,6 +168,9 @@ impl Oracle {
         let key = (conditions.to_vec(), counts);
         if let Some(known) = self.answers.get(&key) {
             return Ok(known.clone());
+        }
+        if self.backend.is_cvc5() && self.answers.len().is_multiple_of(QUESTIONS_PER_PROCESS) {
+            self.solver = self.backend.start(Logic::BitVectors)?;
         }
         let script = script(conditions, counts, &self.backend);
         let answer = if counts == Counts::Exact {

@@ -77,6 +77,11 @@ fn definition(node: Node, width: u32, counts: Counts, backend: &Backend) -> Opti
             });
             format!("(bvand {set} {above})")
         }
+        // cvc5 times out on array offsets such as `(a - b) * 48`, unless the product is written as a sum of shifts.
+        Node::Binary(Op::Mul, term, Term::Constant { value: factor, .. }) if backend.is_cvc5() => {
+            let shifts = (0..width).filter(|bit| factor >> bit & 1 == 1).map(|bit| term.like(bit.into()));
+            shifts.fold(term.like(0).to_string(), |sum, by| format!("(bvadd {sum} (bvshl {term} {by}))"))
+        }
         Node::Binary(op, left, right) => {
             let name = match op {
                 Op::Eq => return Some(format!("(ite (= {left} {right}) #b1 #b0)")),

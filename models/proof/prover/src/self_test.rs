@@ -93,7 +93,7 @@ pub fn test_instructions(backend: &Backend) -> Result<usize> {
             for fixed in [&inputs[..], &inputs[..1], &inputs[1..], &[]] {
                 let found = execute(&lines, fixed, &model, &mut oracle)?;
                 let mut agrees = Evaluator::new(&model).value(found) == expected;
-                // The solver also gets products with a fixed factor, because cvc5 has its own encoding of those.
+                // We encode multiplication by a constant differently for cvc5, so the solver checks that case too.
                 if fixed.is_empty() || lines.contains(" mul ") {
                     agrees &= oracle.computes(found, &model, expected)?;
                 }

@@ -15,7 +15,7 @@ use crate::term::{Evaluator, Model, Node, Term, subterms};
 const GUESSES: usize = 300;
 /// Counting is easy in sets of this many nodes.
 const SMALL_SET: usize = 10;
-/// cvc5 grows larger and slower with each question, despite `pop`. So a new process takes over after this many.
+/// cvc5 uses more memory and slows down with each query, despite `pop`, so we restart it at this interval.
 const QUESTIONS_PER_PROCESS: usize = 50;
 
 pub(crate) struct Oracle {

@@ -145,3 +145,21 @@ fn a_history_that_looks_at_ignored_events_is_pointed_out() {
     let findings = Cluster::<Toy, WasAsked>::new(configs(1, |_, _, _| {})).inputs([()]).verify(&quiet());
     assert!(notes(&findings, "on ignored events"), "{findings}");
 }
+
+#[test]
+fn a_crash_counts_as_a_step_only_if_its_budget_allows_it() {
+    let counts_starts: Rule = |toy, _, out| {
+        toy.disk.record(toy.disk.0 + 1, out);
+        toy.disk.record(toy.disk.0 + 1, out);
+    };
+    let with_budget = |budget| {
+        verify(
+            below(1, toys(2, counts_starts))
+                .crashes(1)
+                .budgets([budget], |_| None)
+                .crashes_spend(|_| Some(0)),
+        )
+    };
+    assert!(with_budget(1).is_ok());
+    fails(&with_budget(0), "Declaration", &["no step is possible"]);
+}

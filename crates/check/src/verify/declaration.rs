@@ -119,7 +119,9 @@ pub(crate) fn idle_at_first(space: &Space) -> Result<(), Flaw> {
 pub(crate) fn idle(space: &Space) -> Result<(), Flaw> {
     let initial = space.initial();
     let is_news = |message| !initial.network.contains(message);
-    let mut crashes = space.tables.crashes().map(|(_, crash)| crash);
+    // The crashes within a first start are computed even if no budget allows them, and must not count then.
+    let computed = space.tables.crashes().map(|(_, crash)| crash);
+    let mut crashes = computed.filter(|crash| space.can_pay_for_crash(&initial, crash.node));
     if space.tables.steps().next().is_some()
         || crashes.any(|crash| space.changes_node(crash) || crash.sends.iter().any(is_news))
     {

@@ -50,14 +50,39 @@ fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
     std::mem::take(&mut shown.lock().expect("no panic"))
 }
 
+/// Checks that the kit and the naive explorer reach the same nodes, disks and histories, and returns the kit's.
+///
+/// There is one exception: the kit skips an outage that only lets a message arrive before the restart sends an equal one.
+/// Its report must then suggest raising `copies` by one, and a check with that value must reach what was missing.
+fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
+    let expected = naively_reached(case)?;
+    let found = reached(case);
+    prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+    let mut missed = &expected - &found;
+    if !missed.is_empty() && sends_at_start(case) && advises_another_copy(case) {
+        let mut larger = case.clone();
+        larger.faults.copies = case.faults.copies.map(|copies| copies + 1);
+        missed = &missed - &reached(&larger);
+    }
+    prop_assert_eq!(missed.iter().next(), None, "the kit misses this");
+    Ok(found)
+}
+
+fn sends_at_start(case: &Case) -> bool {
+    let mut effects = case.table.starts.iter().flat_map(|start| &start.effects);
+    effects.any(|effect| matches!(effect, machine::Effect::Broadcast(_) | machine::Effect::SendTo(..)))
+}
+
+fn advises_another_copy(case: &Case) -> bool {
+    let findings = with_properties(cluster::<Past>(case), case, Past::clone).verify(&limits(case));
+    findings.caveats().iter().any(|caveat| caveat.contains("more equal messages were sent"))
+}
+
 #[test]
 fn the_kit_reaches_what_a_crash_between_any_two_operations_does() {
     for_random_cases(40, &["outputs", "restart writes", "first inputs", "ordered"], |case, count| {
         let case = &crashing(case);
-        let expected = naively_reached(case)?;
-        let found = reached(case);
-        prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
-        prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+        let found = compare_reached(case)?;
         let mut starts = case.table.starts.iter().flat_map(|start| &start.effects);
         let kinds = [
             (found.iter().any(|(_, past)| past.latest.values().any(|code| code / 10 == 1)), "outputs"),
@@ -115,10 +140,7 @@ fn the_kit_reaches_what_an_outage_after_any_crash_does() {
             ("output", machine::Effect::Output(1))
         };
         case.table.starts.iter_mut().for_each(|start| start.effects.push(effect));
-        let expected = naively_reached(&case)?;
-        let found = reached(&case);
-        prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
-        prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+        compare_reached(&case)?;
         count(kind);
         Ok(())
     });
@@ -148,10 +170,7 @@ fn the_kit_reaches_what_a_crash_with_messages_in_the_socket_does() {
         table.rules[0] = Some(rule(1, &[Broadcast(0), Broadcast(0), Broadcast(1)]));
         table.rules[4] = Some(rule(2, &[Write(1)]));
         table.rules[5] = Some(rule(3, &[Output(1)]));
-        let expected = naively_reached(&case)?;
-        let found = reached(&case);
-        prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
-        prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
+        let found = compare_reached(&case)?;
         found
             .iter()
             .any(|(nodes, _)| nodes[1].0.phase == 3 && nodes[1].1 == 0)

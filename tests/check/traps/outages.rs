@@ -260,3 +260,19 @@ fn a_node_that_cannot_crash_goes_down_only_between_steps() {
     assert!(notes(&live(|toy| toy.id == n(1)), "can_crash() spares a node"));
     assert!(!notes(&live(|toy| toy.id == n(0)), "only between two steps"));
 }
+
+#[test]
+fn a_restart_that_repeats_a_message_needs_another_copy() {
+    // After a crash between the send and the write, n0 sends again. n1 could get the first message while n0 is down.
+    let rule: Rule = |toy, event, out| {
+        toy.x += u32::from(event.is_some());
+        if toy.id == n(0) && toy.disk.0 == 0 {
+            out.send(n(1), 0);
+            toy.disk.record(1, out);
+        }
+    };
+    let cluster = || below(2, toys(2, rule)).network(Network::InFlight).crashes(1);
+    let merged = verify(cluster());
+    assert!(merged.is_ok() && notes(&merged, "copies(2) allows one more"), "{merged}");
+    violation(&verify(cluster().copies(2)), "Small");
+}

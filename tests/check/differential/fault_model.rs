@@ -63,6 +63,10 @@ fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
         let mut larger = case.clone();
         larger.faults.copies = case.faults.copies.map(|copies| copies + 1);
         missed = &missed - &reached(&larger);
+        if !missed.is_empty() && !case.events.prologue.is_empty() {
+            // The prologue delivers the extra copies too, so it may end in a state from which less is reachable.
+            missed = &missed & &naively_reached(&larger)?;
+        }
     }
     prop_assert_eq!(missed.iter().next(), None, "the kit misses this");
     Ok(found)

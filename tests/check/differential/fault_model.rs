@@ -50,10 +50,11 @@ fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
     std::mem::take(&mut shown.lock().expect("no panic"))
 }
 
-/// Checks that the kit and the naive explorer reach the same nodes, disks and histories, and returns the kit's.
+/// Checks that the kit and the naive explorer reach the same nodes, disks and histories, and returns what the kit reaches.
 ///
 /// There is one exception: the kit skips an outage that only lets a message arrive before the restart sends an equal one.
 /// Its report must then suggest raising `copies` by one, and a check with that value must reach what was missing.
+/// With a prologue, it need only reach what the naive explorer still reaches with that value.
 fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
     let expected = naively_reached(case)?;
     let found = reached(case);
@@ -64,7 +65,7 @@ fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
         larger.faults.copies = case.faults.copies.map(|copies| copies + 1);
         missed = &missed - &reached(&larger);
         if !missed.is_empty() && !case.events.prologue.is_empty() {
-            // The prologue delivers the extra copies too, so it may end in a state from which less is reachable.
+            // The prologue delivers the extra copies too, which can change the initial state.
             missed = &missed & &naively_reached(&larger)?;
         }
     }

@@ -12,8 +12,8 @@
 //! | sends on ordered links | Its messages take room |
 //! | sends messages that must arrive, at a node that may stay down | A liveness goal could rely on them |
 //!
-//! The table assumes that [`copies`](crate::Cluster::copies) lets each message of the restart be in flight beside any equal
-//! ones. If not, the report has a note.
+//! The table assumes that [`copies`](crate::Cluster::copies) is high enough to keep a resent message apart from the
+//! original. If not, the report has a note.
 //!
 //! During an outage, the node takes no steps and its messages wait. Invariants of states don't apply, because they could
 //! not tell that it is down. They are checked after the restart, which can come at any moment and changes no other node.

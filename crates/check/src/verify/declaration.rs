@@ -119,7 +119,7 @@ pub(crate) fn idle_at_first(space: &Space) -> Result<(), Flaw> {
 pub(crate) fn idle(space: &Space) -> Result<(), Flaw> {
     let initial = space.initial();
     let is_news = |message| !initial.network.contains(message);
-    // The crashes within a first start are computed even if no budget allows them, and must not count then.
+    // Crashes during a first start are computed regardless of the budgets, so skip those that cannot happen.
     let computed = space.tables.crashes().map(|(_, crash)| crash);
     let mut crashes = computed.filter(|crash| space.can_pay_for_crash(&initial, crash.node));
     if space.tables.steps().next().is_some()

@@ -203,8 +203,14 @@ fn a_hunt_and_a_test_report_what_the_search_of_the_goals_finds_or_leaves_out() {
         // Unlike the search, a hunt tries random timeouts. They may break a tie, or lead to a step that panics.
         let is_tie = text.contains("if all timers run equally long");
         let is_reported = hunt.counterexample().is_some() || is_tie;
-        prop_assert!(violated.is_none() || is_reported, "{hunt}\n{findings}");
         prop_assert!(violated.is_some() || !text.contains("the goal Goal is violated"), "{hunt}\n{findings}");
+        // A hunt searches the goals only after it has raised every budget and fault to the declared value. With an
+        // unlimited fault, the time can end before that. The report must then say that only walks checked the goals.
+        if text.contains("Every run was searched only within these bounds") {
+            prop_assert!(text.contains("checked only after walks"), "{hunt}");
+            return Err(TestCaseError::reject("the hunt ran out of time"));
+        }
+        prop_assert!(violated.is_none() || is_reported, "{hunt}\n{findings}");
         prop_assume!(violated.is_some() || !is_reported);
         prop_assert_eq!(space.try_test(&quiet()).is_ok(), findings.is_ok());
         match violated {

@@ -78,7 +78,9 @@ impl Space {
     /// `Contract` is always checked, so a panic ends any hunt.
     ///
     /// After a walk the faults end, and [fair runs](crate::walk#the-goals) must reach the liveness goals. A goal that they miss
-    /// is reported as a counterexample. Once all that was declared is searched, so are the goals.
+    /// is reported as a counterexample. The goals are searched exhaustively only after every budget and fault has been raised to
+    /// its declared value, which takes 255 searches for an unlimited one. If the time ends first, the report says that only walks
+    /// checked the goals. [`verify_liveness`](Self::verify_liveness) searches them at the declared values from the start.
     ///
     /// It never says that a property holds. Which counterexample comes first can depend on the speed of the machine, and confirming
     /// and shrinking it can outlast the time limit. To look past a known bug, hunt for [one property or goal](Self::only).

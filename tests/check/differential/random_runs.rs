@@ -205,7 +205,7 @@ fn a_hunt_and_a_test_report_what_the_search_of_the_goals_finds_or_leaves_out() {
         let is_reported = hunt.counterexample().is_some() || is_tie;
         prop_assert!(violated.is_some() || !text.contains("the goal Goal is violated"), "{hunt}\n{findings}");
         // A hunt searches the goals only after it has raised every budget and fault to the declared value. With an
-        // unlimited fault, the time can end before that. The report must then say that only walks checked the goals.
+        // unlimited fault, time can run out before that. The report must then say that only walks checked the goals.
         if text.contains("Every run was searched only within these bounds") {
             prop_assert!(text.contains("checked only after walks"), "{hunt}");
             return Err(TestCaseError::reject("the hunt ran out of time"));

@@ -79,7 +79,7 @@ impl Space {
     ///
     /// After a walk the faults end, and [fair runs](crate::walk#the-goals) must reach the liveness goals. A goal that they miss
     /// is reported as a counterexample. The goals are searched exhaustively only after every budget and fault has been raised to
-    /// its declared value, which takes 255 searches for an unlimited one. If the time ends first, the report says that only walks
+    /// its declared value, which can take 255 searches for an unlimited one. If time runs out, the report says that only walks
     /// checked the goals. [`verify_liveness`](Self::verify_liveness) searches them at the declared values from the start.
     ///
     /// It never says that a property holds. Which counterexample comes first can depend on the speed of the machine, and confirming

@@ -61,13 +61,16 @@ def of_help(command: str, text: str) -> Facts:
     >>> list(of_help("a", text))
     ['a: command', 'a: requires argument 1', 'a -n: value', 'a --num: value', 'a --num: default 1', \
 'a --num: accepts 1', 'a --num: accepts 2']
+    >>> list(of_help("a", "Usage: a\\n  SIGTERM  waits for\\n           --timeout. Then it exits"))
+    ['a: command']
     """
     yield f"{command}: command"
     usage = text.partition("Usage: ")[2].splitlines()[0]
     yield from (f"{command}{REQUIRES}{flag}" for flag in re.findall(r" (--[\w-]+)", usage))
     arguments = re.findall(r"<[^>]+>", re.sub(r"--[\w-]+ <[^>]+>", "", usage))
     yield from (f"{command}{REQUIRES}argument {number + 1}" for number in range(len(arguments)))
-    for short, flag, value, about in re.findall(r"^ +(?:(-\w), )?(--[\w-]+)( <\S+>)?(.*)", text, re.MULTILINE):
+    # clap indents flags by at most six spaces. Deeper lines are prose, even if they begin with a flag's name.
+    for short, flag, value, about in re.findall(r"^ {1,6}(?:(-\w), )?(--[\w-]+)( <\S+>)?(.*)", text, re.MULTILINE):
         yield from (f"{command} {name}: {'value' if value else 'switch'}" for name in (short, flag) if name)
         # A default with spaces is a description, which may be reworded.
         yield from (f"{command} {flag}: default {it}" for it in re.findall(r"\[default: ([^ \]]+)\]", about))

@@ -12,6 +12,7 @@ import probes_0_2
 import probes_0_3
 import probes_0_4
 import probes_0_5
+import probes_0_6
 from facts import Facts, additions, breaks, with_additions
 
 HERE = Path(__file__).resolve().parent
@@ -28,6 +29,12 @@ RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
         "althing-lead": probes_0_5.lead,
         "althing-market": probes_0_5.market,
         "kv": probes_0_5.kv,
+    },
+    "6f9c3445": {
+        "althing": probes_0_6.althing,
+        "althing-lead": probes_0_6.lead,
+        "althing-market": probes_0_6.market,
+        "kv": probes_0_6.kv,
     },
 }
 

@@ -49,7 +49,7 @@ const PACKAGES: [&str; 7] = ["src", "tests", "crates", "models", "benches", "fuz
 
 /// The maximum lines of code per file, without comments, blank lines and tests.
 const FILE_LIMIT: usize = 400;
-/// The maximum lines per function, from its `fn` to its closing brace.
+/// The maximum lines of code per function, from its `fn` to its closing brace, without comments and blank lines.
 const FUNCTION_LIMIT: usize = 70;
 
 /// The sections of the paper and the thesis that the sources may cite.
@@ -174,7 +174,6 @@ fn files_are_short() {
     assert!(too_long.is_empty(), "these files have more than {FILE_LIMIT} lines of code: {too_long:#?}");
 }
 
-/// rustfmt indents the closing brace of a function like its first line.
 #[test]
 fn functions_fit_on_a_page() {
     let (mut functions, mut too_long) = (0, Vec::new());
@@ -185,18 +184,36 @@ fn functions_fit_on_a_page() {
             if !mentions(code, "fn ") || code.trim_end().ends_with([';', '}']) {
                 continue;
             }
-            let indent = &line[..line.len() - line.trim_start().len()];
-            let close = format!("{indent}}}");
-            let body = lines[start..].iter().position(|line| line.starts_with(&close));
-            let length = body.map_or(0, |length| length + 1);
+            let length = function_length(&lines[start..]);
             if length > FUNCTION_LIMIT {
                 too_long.push(format!("{}:{}: {length} lines", source.path, start + 1));
             }
             functions += usize::from(length > 1);
         }
     }
-    assert!(too_long.is_empty(), "these functions have more than {FUNCTION_LIMIT} lines: {too_long:#?}");
+    assert!(
+        too_long.is_empty(),
+        "these functions have more than {FUNCTION_LIMIT} lines of code: {too_long:#?}"
+    );
     assert!(functions > 100, "only {functions} functions were found");
+}
+
+/// The lines of code in the function that begins in the first of these lines, or 0 if it has no closing brace.
+fn function_length(lines: &[&str]) -> usize {
+    // rustfmt indents the closing brace of a function like its first line.
+    let indent = &lines[0][..lines[0].len() - lines[0].trim_start().len()];
+    let close = format!("{indent}}}");
+    let Some(end) = lines.iter().position(|line| line.starts_with(&close)) else { return 0 };
+
+    let is_code = |line: &str| !line.is_empty() && !line.starts_with("//");
+    lines[..=end].iter().filter(|line| is_code(line.trim())).count()
+}
+
+#[test]
+fn blank_lines_and_comments_do_not_lengthen_a_function() {
+    let lines =
+        ["fn f() {", "    // Why.", "    if a() {", "    } // So.", "", "    b();", "}", "fn g() {", "}"];
+    assert_eq!(function_length(&lines), 5);
 }
 
 #[test]

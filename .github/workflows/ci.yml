@@ -20,6 +20,6 @@ jobs:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - run: cargo fmt --all --check
-      - run: cargo run --locked
+      - run: cargo run --locked -p althing-stateright
       - run: cargo test --locked
       - run: cargo clippy --locked --workspace --all-targets --all-features -- -D warnings

@@ -4,13 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The documents that people read as files. What `cargo doc` shows, it checks itself.
-const PAGES: [&str; 11] = [
+const PAGES: [&str; 12] = [
     "README.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "docs",
     "fuzz/README.md",
+    "models/stateright/README.md",
     "crates/check/README.md",
     "examples/data/README.md",
     "examples/maelstrom/README.md",

@@ -22,7 +22,9 @@ fn read(path: impl AsRef<Path>) -> String {
 /// The README and the pages of `docs/`, with their names.
 fn pages() -> Vec<(String, String)> {
     let mut names = pages_in("docs");
-    names.extend(["README.md", "CONTRIBUTING.md", "fuzz/README.md"].map(str::to_owned));
+    names.extend(
+        ["README.md", "CONTRIBUTING.md", "fuzz/README.md", "models/stateright/README.md"].map(str::to_owned),
+    );
     names.sort();
     names.into_iter().map(|name| (name.clone(), read(name))).collect()
 }
@@ -139,7 +141,7 @@ fn has_test(folder: &Path, name: &str) -> bool {
 }
 
 /// The folders of the packages that the documents name.
-const PACKAGES: [&str; 14] = [
+const PACKAGES: [&str; 16] = [
     "",
     "benches/",
     "crates/check/",
@@ -153,6 +155,8 @@ const PACKAGES: [&str; 14] = [
     "examples/word-count/",
     "fuzz/bodies/",
     "models/",
+    "models/stateright/",
+    "tests/",
     "tests/simulation/",
 ];
 

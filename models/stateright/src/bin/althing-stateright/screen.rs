@@ -1,0 +1,189 @@
+//! Runs the checks, and prints each result as soon as it is known. The last line is the verdict.
+
+use std::io::{self, Write};
+
+use althing_stateright::check::Failure;
+
+use crate::Verdict;
+use crate::amdahl::{self, Team};
+use crate::examples::Example;
+
+/// If everything passes, the output fits a terminal of 80 columns and 24 rows.
+pub(crate) fn check_all(out: &mut impl Write, examples: &[Example], teams: &[Team]) -> io::Result<Verdict> {
+    let mut failures = Vec::new();
+
+    for group in examples.chunk_by(|a, b| a.guarantee == b.guarantee) {
+        let (initial, rest) = group[0].guarantee.split_at(1);
+        writeln!(out, "{}{rest}", initial.to_uppercase())?;
+        for example in group {
+            failures.extend(check_example(out, example)?);
+        }
+        writeln!(out)?;
+    }
+    failures.extend(check_teams(out, teams)?);
+
+    writeln!(out, "\nFor larger checks and more protocols, use `cargo run`.")?;
+    if failures.is_empty() {
+        writeln!(out, "PASSED: both guarantees hold in these searches, and each run is within bounds.")?;
+        Ok(Verdict::Passed)
+    } else {
+        writeln!(out, "FAILED: {}.", failures.join("; "))?;
+        Ok(Verdict::Failed)
+    }
+}
+
+/// Prints the run in which the example's mutant violates the guarantee.
+pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result<Verdict> {
+    let Example { bug, cluster, guarantee, .. } = example;
+    writeln!(out, "The mutant has {bug}.\nThe search has {cluster}.\n")?;
+
+    let result = (example.search_mutant)();
+    if let Err(failure) = &result {
+        writeln!(out, "{failure}\n")?;
+    }
+
+    if steps_to_violate(guarantee, &result).is_some() {
+        writeln!(out, "PASSED: \"{guarantee}\" catches the mutant.")?;
+        Ok(Verdict::Passed)
+    } else {
+        writeln!(out, "FAILED: \"{guarantee}\" misses the mutant.")?;
+        Ok(Verdict::Failed)
+    }
+}
+
+/// Returns what has failed, if anything.
+fn check_example(out: &mut impl Write, example: &Example) -> io::Result<Option<String>> {
+    let Example { bug, cluster, faults, guarantee, .. } = example;
+
+    let states = match (example.search)() {
+        Ok(states) => states,
+        Err(failure) => {
+            writeln!(out, "  FAILS for {cluster}.\n{failure}")?;
+            return Ok(Some(match failure {
+                Failure::Violated { property, .. } => format!("\"{property}\" is violated"),
+                Failure::Unreached { property } => format!("\"{property}\" is never reached"),
+            }));
+        }
+    };
+    writeln!(out, "  holds for {cluster}:")?;
+    writeln!(out, "    {} states with {faults}.", with_commas(states))?;
+    if let Some(caveat) = example.caveat {
+        writeln!(out, "    {caveat}")?;
+    }
+
+    // A search that misses the mutant is too small to support the guarantee.
+    let Some(steps) = steps_to_violate(guarantee, &(example.search_mutant)()) else {
+        writeln!(out, "    But the same search MISSES {bug}.")?;
+        return Ok(Some(format!("\"{guarantee}\" misses its mutant")));
+    };
+    writeln!(out, "    The same search catches {bug}, in {steps} steps.")?;
+    Ok(None)
+}
+
+/// Returns what has failed, if anything.
+fn check_teams(out: &mut impl Write, teams: &[Team]) -> io::Result<Vec<String>> {
+    let mut failures = Vec::new();
+    writeln!(out, "Amdahl's law: {}", amdahl::project())?;
+    writeln!(out, "  agents   Amdahl (no syncing)   lower bound   simulated   upper bound")?;
+
+    for team in teams {
+        let Team { agents, amdahl, time } = team;
+        writeln!(
+            out,
+            "  {agents:>6}   {amdahl:>17.1} h   {:>9.1} h   {:>7.1} h   {:>9.1} h",
+            time.lower, time.simulated, time.upper
+        )?;
+        if !team.is_within_bounds() {
+            failures.push(format!("the team of {agents} is outside its bounds"));
+        }
+    }
+    Ok(failures)
+}
+
+fn steps_to_violate(guarantee: &str, result: &Result<usize, Failure>) -> Option<usize> {
+    match result {
+        Err(Failure::Violated { property, steps, .. }) if *property == guarantee => Some(steps.len()),
+        Ok(_) | Err(_) => None,
+    }
+}
+
+fn with_commas(number: usize) -> String {
+    if number < 1_000 {
+        return number.to_string();
+    }
+    format!("{},{:03}", with_commas(number / 1_000), number % 1_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    type Search = fn() -> Result<usize, Failure>;
+
+    const HOLDS: Search = || Ok(1_002_003);
+    const VIOLATED: Search = || violated("safety");
+    const VIOLATED_ELSEWHERE: Search = || violated("durability");
+    const UNREACHED: Search = || Err(Failure::Unreached { property: "progress" });
+
+    fn violated(property: &'static str) -> Result<usize, Failure> {
+        Err(Failure::Violated { property, steps: Vec::new(), history: String::new() })
+    }
+
+    fn example(search: Search, search_mutant: Search) -> Example {
+        Example {
+            name: "example",
+            guarantee: "safety",
+            cluster: String::new(),
+            faults: String::new(),
+            caveat: None,
+            bug: "a bug",
+            search,
+            search_mutant,
+            explore: |_| {},
+        }
+    }
+
+    fn assert_fails(print: impl FnOnce(&mut Vec<u8>) -> io::Result<Verdict>, last_line: &str) {
+        let mut out = Vec::new();
+        assert_eq!(print(&mut out).unwrap(), Verdict::Failed);
+        assert_eq!(String::from_utf8(out).unwrap().lines().last(), Some(last_line));
+    }
+
+    #[test]
+    fn a_failed_search_or_a_missed_mutant_fails_the_screen() {
+        for (search, search_mutant, last_line) in [
+            (VIOLATED, VIOLATED, "FAILED: \"safety\" is violated."),
+            (UNREACHED, VIOLATED, "FAILED: \"progress\" is never reached."),
+            (HOLDS, HOLDS, "FAILED: \"safety\" misses its mutant."),
+            (HOLDS, VIOLATED_ELSEWHERE, "FAILED: \"safety\" misses its mutant."),
+        ] {
+            let examples = [example(search, search_mutant), example(HOLDS, VIOLATED)];
+            assert_fails(|out| check_all(out, &examples, &[]), last_line);
+        }
+    }
+
+    #[test]
+    fn a_missed_mutant_fails_its_command() {
+        let example = example(HOLDS, HOLDS);
+        assert_fails(|out| show_mutant(out, &example), "FAILED: \"safety\" misses the mutant.");
+    }
+
+    #[test]
+    fn a_run_outside_its_bounds_fails_the_screen() {
+        let errors: [fn(&mut Team); 3] = [
+            |team| team.time.simulated = team.time.lower - 0.01,
+            |team| team.time.simulated = team.time.upper + 0.01,
+            |team| team.amdahl = team.time.lower + 0.01,
+        ];
+        for put_error in errors {
+            let mut teams = amdahl::teams();
+            put_error(&mut teams[1]);
+            assert_fails(|out| check_all(out, &[], &teams), "FAILED: the team of 4 is outside its bounds.");
+        }
+    }
+
+    #[test]
+    fn commas_separate_thousands() {
+        assert_eq!([999, 1_000, 1_002_003].map(with_commas), ["999", "1,000", "1,002,003"]);
+    }
+}

@@ -1,0 +1,97 @@
+//! Two ways to check a [`System`]: [`search`] visits every state, and [`walk`] follows one run.
+
+use std::{error, fmt};
+
+use stateright::{Checker, Expectation, HasDiscoveries, Model};
+
+use crate::odds;
+use crate::run::Run;
+use crate::system::{Scenario, System};
+
+/// Lets stateright visit every reachable state, and returns the number of states.
+pub fn search<S: Scenario + Send + Sync + 'static>(system: System<S>) -> Result<usize, Failure> {
+    let checker = system.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+    let system = checker.model();
+
+    let mut unreached = None;
+    for property in system.properties() {
+        match (property.expectation, checker.discovery(property.name)) {
+            (Expectation::Always, Some(path)) => {
+                return Err(violation(&Run::replay(system, path.into_actions())));
+            }
+            (Expectation::Sometimes, None) => unreached = Some(property.name),
+            (Expectation::Always, None) | (Expectation::Sometimes, Some(_)) => {}
+            (Expectation::Eventually, _) => panic!("a system has no fairness, so it cannot check liveness"),
+        }
+    }
+
+    match unreached {
+        Some(property) => Err(Failure::Unreached { property }),
+        None => Ok(checker.unique_state_count()),
+    }
+}
+
+/// Follows one run, and checks the invariants in each of its states. Each pair of bytes chooses the next action.
+pub fn walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
+    let run = random_run(system, bytes);
+    match run.violated {
+        Some(_) => Err(violation(&run)),
+        None => Ok(()),
+    }
+}
+
+/// The invariant that the same [`walk`] violates. This is faster, because it does not shrink the run.
+pub fn violated_by_walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Option<&'static str> {
+    random_run(system, bytes).violated
+}
+
+/// Why a check has failed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Failure {
+    /// A run violates an invariant.
+    Violated {
+        /// The name of the invariant.
+        property: &'static str,
+        /// The run in words, shrunk until every step is needed.
+        steps: Vec<String>,
+        /// What the scenario had observed by the end of the run.
+        history: String,
+    },
+    /// No run reaches a `sometimes` property, so the invariants may hold only because too little happens.
+    Unreached {
+        /// The name of the property.
+        property: &'static str,
+    },
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Violated { property, steps, history } => {
+                writeln!(f, "This run violates \"{property}\":")?;
+                for (number, step) in (1..).zip(steps) {
+                    writeln!(f, "{number:>4}. {step}")?;
+                }
+                write!(f, "The hosts have seen: {history}")
+            }
+            Self::Unreached { property } => write!(f, "No run reaches \"{property}\"."),
+        }
+    }
+}
+
+impl error::Error for Failure {}
+
+fn violation<S: Scenario>(run: &Run<'_, S>) -> Failure {
+    let shrunk = run.shrink();
+    Failure::Violated {
+        property: shrunk.violated.expect("a run that has failed fails again"),
+        steps: shrunk.steps_in_words(),
+        history: format!("{:?}", shrunk.state.history),
+    }
+}
+
+fn random_run<'a, S: Scenario>(system: &'a System<S>, bytes: &[u8]) -> Run<'a, S> {
+    let (pairs, _) = bytes.as_chunks();
+    let mut pairs = pairs.iter();
+    Run::follow(system, |actions| odds::choose(actions, *pairs.next()?))
+}

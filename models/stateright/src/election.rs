@@ -1,0 +1,112 @@
+//! **One leader per term:** in Raft's election, no two servers are ever the leader of the same term.
+//!
+//! The properties judge only what the hosts see: the leaders that servers report, their messages and their disks.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use althing::raft::election::{Ballot, Config, Election, Message, Rules, Term, Timer};
+use althing::{NodeId, NodeSet, Op};
+use stateright::Property;
+
+use crate::system::{Scenario, System};
+
+/// The guarantee (Election Safety, in Figure 3 of the Raft paper).
+pub const ONE_LEADER_PER_TERM: &str = "one leader per term";
+/// The guarantee rests on this: a server that forgets its vote in a crash could vote again.
+pub const VOTES_ARE_SYNCED: &str = "a vote is synced before it is sent";
+
+/// Servers that elect a leader.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Servers<R> {
+    /// The number of servers.
+    pub count: u8,
+    /// A server in this term starts no further election.
+    pub last_term: Term,
+    /// Turns off pre-vote and check-quorum, which are on by default, and lets only election timers expire.
+    pub is_basic: bool,
+    /// `Published`, or a mutant.
+    pub rules: R,
+}
+
+/// What the hosts have seen.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct History {
+    /// Every server that anybody has reported as the leader of each term.
+    leaders: BTreeMap<Term, BTreeSet<NodeId>>,
+    sent_unsynced_vote: bool,
+}
+
+impl<R: Rules> Scenario for Servers<R> {
+    type Node = Election<(), R>;
+    type History = History;
+
+    fn properties() -> Vec<Property<System<Self>>> {
+        vec![
+            Property::<System<Self>>::always(ONE_LEADER_PER_TERM, |_, state| {
+                state.history.leaders.values().all(|leaders| leaders.len() == 1)
+            }),
+            Property::<System<Self>>::always(VOTES_ARE_SYNCED, |_, state| !state.history.sent_unsynced_vote),
+            // Without this, servers that never elect anybody would pass.
+            Property::<System<Self>>::sometimes("every term has a leader", |system, state| {
+                state.history.leaders.len() as u64 == system.scenario.last_term.get()
+            }),
+        ]
+    }
+
+    fn observe_op(history: &mut History, id: NodeId, op: &Op<Self::Node>, disk: &Ballot) {
+        match *op {
+            Op::Output(report) => {
+                if let Some(leader) = report.leader {
+                    history.leaders.entry(report.term).or_default().insert(leader);
+                }
+            }
+            // A candidate votes for itself.
+            Op::Send { message: Message::RequestVote { term, .. }, .. } => {
+                history.sent_unsynced_vote |= *disk != Ballot { term, vote: Some(id) };
+            }
+            Op::Send { to, message: Message::VoteReply { term, granted: true } } => {
+                history.sent_unsynced_vote |= *disk != Ballot { term, vote: Some(to) };
+            }
+            _ => {}
+        }
+    }
+
+    fn configs(&self) -> BTreeMap<NodeId, Config<(), R>> {
+        let voters = NodeSet::first(self.count);
+        let mut configs = BTreeMap::new();
+
+        for id in voters {
+            let mut config = Config::new(id, voters).expect("each server is a voter").with_rules(self.rules);
+            if self.is_basic {
+                config = config.with_pre_vote(false).with_check_quorum(false);
+            }
+            configs.insert(id, config);
+        }
+        configs
+    }
+
+    /// Even a timer that is not armed may expire, because a host can deliver an expiry late.
+    fn timeouts(&self, server: &Self::Node, _armed: &BTreeSet<Timer>) -> Vec<Timer> {
+        let mut timers = Vec::new();
+        if server.term() < self.last_term {
+            timers.push(Timer::Election);
+        }
+        if !self.is_basic {
+            timers.extend([Timer::Lease, Timer::Heartbeat, Timer::Quorum]);
+        }
+        timers
+    }
+}
+
+/// Three servers are the smallest cluster in which a majority leaves somebody out.
+pub fn three_servers<R: Rules>(rules: R) -> System<Servers<R>> {
+    let scenario = Servers { count: 3, last_term: Term::new(1), is_basic: true, rules };
+    System { scenario, max_crashes: 1, max_timeouts: None, duplicates: true }
+}
+
+/// The default settings add so many states that this search has only two servers. Pre-votes and heartbeats can repeat
+/// within a term, so it also limits the timeouts.
+pub fn default_settings<R: Rules>(rules: R) -> System<Servers<R>> {
+    let scenario = Servers { count: 2, last_term: Term::new(2), is_basic: false, rules };
+    System { scenario, max_crashes: 1, max_timeouts: Some(3), duplicates: false }
+}

@@ -1,0 +1,21 @@
+//! Raft's election and the contract net as plain [`stateright`] models, around the machines that ship.
+//!
+//! Read the modules in this order:
+//!
+//! | module | contents |
+//! |---|---|
+//! | [`election`] | the guarantee "one leader per term" |
+//! | [`contract_net`] | the guarantee "no double assignment" |
+//! | [`system`] | the network, disks, timers and crashes, for any machine |
+//! | [`check`] | an exhaustive search, and a random walk for proptest and the fuzzer |
+//! | [`mutants`] | deliberate bugs, which show that the checks can fail |
+//!
+//! These models have no clocks, liveness goals or state-space reductions. The crate `althing-check` has those.
+
+pub mod check;
+pub mod contract_net;
+pub mod election;
+pub mod mutants;
+mod odds;
+mod run;
+pub mod system;

@@ -1,0 +1,109 @@
+//! One run through a system: how to follow it, shrink it and put it into words.
+
+use std::collections::VecDeque;
+
+use stateright::{Expectation, Model};
+
+use crate::system::{Action, Scenario, StateOf, System};
+
+/// A sequence of actions from the initial state. It ends at the first violation, if there is one.
+pub(crate) struct Run<'a, S: Scenario> {
+    system: &'a System<S>,
+    actions: Vec<Action<S::Node>>,
+    /// The state after the last action.
+    pub(crate) state: StateOf<S>,
+    /// The invariant that `state` violates.
+    pub(crate) violated: Option<&'static str>,
+}
+
+impl<'a, S: Scenario> Run<'a, S> {
+    /// Lets `choose` pick one of the possible actions in each state, until it picks none or an invariant fails.
+    pub(crate) fn follow(
+        system: &'a System<S>,
+        mut choose: impl FnMut(Vec<Action<S::Node>>) -> Option<Action<S::Node>>,
+    ) -> Self {
+        let mut invariants = system.properties();
+        invariants.retain(|property| property.expectation == Expectation::Always);
+
+        let mut actions = Vec::new();
+        let mut state = system.init_states().remove(0);
+        loop {
+            if let Some(invariant) =
+                invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
+            {
+                return Self { system, actions, state, violated: Some(invariant.name) };
+            }
+
+            let mut possible = Vec::new();
+            system.actions(&state, &mut possible);
+            let Some(action) = choose(possible) else {
+                return Self { system, actions, state, violated: None };
+            };
+
+            state = system.next_state(&state, action.clone()).expect("the action is possible");
+            actions.push(action);
+        }
+    }
+
+    /// Takes these actions in order. Shrinking leaves gaps among them, so this skips an action that is no longer
+    /// possible, and completes a sync that no action ends.
+    pub(crate) fn replay(system: &'a System<S>, actions: Vec<Action<S::Node>>) -> Self {
+        let mut script = VecDeque::from(actions);
+        Self::follow(system, |possible| {
+            let sync = possible.iter().find(|action| matches!(action, Action::Sync(_)));
+            while let Some(next) = script.front() {
+                if possible.contains(next) {
+                    return script.pop_front();
+                }
+                if sync.is_some() {
+                    break;
+                }
+                script.pop_front();
+            }
+            sync.cloned()
+        })
+    }
+
+    /// Removes one action after another, as long as the same invariant still fails.
+    ///
+    /// proptest alone shrinks a walk badly, because removing a byte changes the meaning of all later ones.
+    pub(crate) fn shrink(&self) -> Self {
+        let mut best = Self::replay(self.system, self.actions.clone());
+        loop {
+            let length_before = best.step_count();
+
+            for index in (0..best.actions.len()).rev() {
+                // One removal can make other actions impossible, and so shorten the run by more than one.
+                if index >= best.actions.len() {
+                    continue;
+                }
+                let mut actions = best.actions.clone();
+                actions.remove(index);
+
+                let candidate = Self::replay(self.system, actions);
+                if candidate.violated == best.violated && candidate.step_count() < best.step_count() {
+                    best = candidate;
+                }
+            }
+
+            if best.step_count() == length_before {
+                return best;
+            }
+        }
+    }
+
+    /// A sentence for each event and each crash. A sync that completes is part of its step, and gets none.
+    pub(crate) fn steps_in_words(&self) -> Vec<String> {
+        let mut steps = Vec::new();
+        for action in &self.actions {
+            if !matches!(action, Action::Sync(_)) {
+                steps.push(self.system.format_action(action));
+            }
+        }
+        steps
+    }
+
+    fn step_count(&self) -> usize {
+        self.actions.iter().filter(|action| !matches!(action, Action::Sync(_))).count()
+    }
+}

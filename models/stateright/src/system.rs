@@ -1,0 +1,327 @@
+//! Machines with a network, disks, timers and crashes, as a [`stateright::Model`].
+//!
+//! This file knows no protocol, and needs only the crates `althing` and `stateright`. To check a machine of your own,
+//! copy the file and implement [`Scenario`].
+//!
+//! - **The network** delivers messages in any order. A message may stay in flight for ever, which covers its loss.
+//! - **A timer** may expire at any moment, because there is no clock.
+//! - **A node** may crash between two steps, or while it waits for its disk. It restarts at once, with its synced
+//!   writes and any prefix of the others.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use althing::machine::{Value, WriteOf};
+use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
+use stateright::{Model, Property};
+
+/// The part of a model that is specific to one protocol: its nodes, what happens to them, and what must hold.
+pub trait Scenario: Sized {
+    /// The machine that every node runs. Its messages must be `Ord`, because the network keeps them sorted.
+    type Node: Machine<Message: Ord>;
+    /// What an outside observer remembers of a run. The properties judge it, and a crash does not erase it.
+    type History: Value + Default;
+
+    /// The invariants, and the situations that some run must reach.
+    fn properties() -> Vec<Property<System<Self>>>;
+
+    /// Records an operation that a node's host is about to perform. `disk` holds that node's synced writes.
+    fn observe_op(history: &mut Self::History, id: NodeId, op: &Op<Self::Node>, disk: &Disk<Self>);
+
+    /// Records an event that a node is about to handle.
+    fn observe_event(_history: &mut Self::History, _id: NodeId, _event: &Event<Self::Node>) {}
+
+    /// The nodes, each with the configuration from which it starts and restarts.
+    fn configs(&self) -> BTreeMap<NodeId, Config<Self>>;
+
+    /// The inputs with which every run begins. No fault interrupts them.
+    fn setup(&self) -> Vec<(NodeId, Input<Self>)> {
+        Vec::new()
+    }
+
+    /// The inputs that the application may give this node now.
+    fn inputs(&self, _node: &Self::Node) -> Vec<Input<Self>> {
+        Vec::new()
+    }
+
+    /// The timers of this node that may expire now.
+    fn timeouts(&self, _node: &Self::Node, armed: &BTreeSet<Timer<Self>>) -> Vec<Timer<Self>> {
+        armed.iter().copied().collect()
+    }
+
+    /// Whether crashes can hit this node.
+    fn may_crash(&self, _id: NodeId) -> bool {
+        true
+    }
+}
+
+type Config<S> = <<S as Scenario>::Node as Machine>::Config;
+type Disk<S> = <<S as Scenario>::Node as Machine>::Durable;
+type Input<S> = <<S as Scenario>::Node as Machine>::Input;
+type Timer<S> = <<S as Scenario>::Node as Machine>::Timer;
+
+/// A scenario, and the faults that one run may have.
+#[derive(Clone, Debug)]
+pub struct System<S> {
+    /// The protocol and the size of its cluster.
+    pub scenario: S,
+    /// The limit on crashes, for all nodes together.
+    pub max_crashes: u8,
+    /// The limit on timeouts, for all nodes together. Without one, the scenario must keep a search finite.
+    pub max_timeouts: Option<u8>,
+    /// Whether a message may arrive any number of times, instead of at most once.
+    pub duplicates: bool,
+}
+
+/// One moment of a run, for the machine `M` and the history `H`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct State<M: Machine, H> {
+    /// What the scenario has observed so far.
+    pub history: H,
+    /// An action changes only one host, so a state shares the others with its predecessor.
+    hosts: BTreeMap<NodeId, Arc<Host<M>>>,
+    /// The messages in flight. They are sorted, so that the order of sending does not make two states differ.
+    network: Vec<Envelope<M::Message>>,
+    /// The node that waits for its disk, and the operations that it will perform after the sync.
+    syncing: Option<(NodeId, Vec<Op<M>>)>,
+    crashes_left: u8,
+    timeouts_left: Option<u8>,
+}
+
+/// The state of a scenario's system.
+pub type StateOf<S> = State<<S as Scenario>::Node, <S as Scenario>::History>;
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Host<M: Machine> {
+    machine: M,
+    disk: M::Durable,
+    unsynced: Vec<WriteOf<M>>,
+    timers: BTreeSet<M::Timer>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+struct Envelope<Message> {
+    from: NodeId,
+    to: NodeId,
+    message: Message,
+}
+
+/// Something that happens to one node.
+#[derive(Clone, PartialEq, Debug)]
+pub enum Action<M: Machine> {
+    /// The node handles a message, a timeout or an input.
+    Step(NodeId, Event<M>),
+    /// The node's disk completes a sync, and the node continues its step.
+    Sync(NodeId),
+    /// The node crashes and restarts.
+    Crash {
+        /// The node.
+        id: NodeId,
+        /// How many of its latest unsynced writes never reach the disk.
+        lost_writes: usize,
+    },
+}
+
+impl<S: Scenario> Model for System<S> {
+    type State = StateOf<S>;
+    type Action = Action<S::Node>;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        let mut state = State {
+            history: S::History::default(),
+            hosts: BTreeMap::new(),
+            network: Vec::new(),
+            syncing: None,
+            crashes_left: 0,
+            timeouts_left: self.max_timeouts,
+        };
+
+        for (id, config) in self.scenario.configs() {
+            self.start(&mut state, id, config, Default::default());
+        }
+        for (id, input) in self.scenario.setup() {
+            self.step(&mut state, id, Event::Input(input));
+        }
+
+        // Crashes begin only now, so no step of the setup has paused at a sync.
+        state.crashes_left = self.max_crashes;
+        vec![state]
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        // A sync either completes or ends in a crash. The other nodes cannot notice it, so they may as well wait.
+        if let Some((id, _)) = state.syncing {
+            actions.push(Action::Sync(id));
+            actions.extend(self.crashes(state, id));
+            return;
+        }
+
+        for &id in state.hosts.keys() {
+            actions.extend(self.events(state, id).into_iter().map(|event| Action::Step(id, event)));
+            actions.extend(self.crashes(state, id));
+        }
+    }
+
+    fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
+        let mut next = state.clone();
+        match action {
+            Action::Step(id, event) => self.step(&mut next, id, event),
+            Action::Sync(id) => {
+                let (_, remaining_ops) = next.syncing.take()?;
+                next.host_mut(id).sync();
+                self.perform(&mut next, id, remaining_ops);
+            }
+            Action::Crash { id, lost_writes } => self.crash(&mut next, id, lost_writes),
+        }
+        Some(next)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        S::properties()
+    }
+
+    fn format_action(&self, action: &Self::Action) -> String {
+        match action {
+            Action::Step(id, Event::Message { from, message }) => {
+                format!("{id} receives from {from}: {message:?}")
+            }
+            Action::Step(id, Event::Timer(timer)) => format!("{id} times out: {timer:?}"),
+            Action::Step(id, Event::Input(input)) => format!("{id} gets an input: {input:?}"),
+            Action::Sync(id) => format!("{id} syncs its disk"),
+            Action::Crash { id, lost_writes: 0 } => format!("{id} crashes and restarts"),
+            Action::Crash { id, lost_writes } => {
+                format!("{id} crashes, and restarts without {lost_writes} of its unsynced writes")
+            }
+        }
+    }
+}
+
+/// What can happen next.
+impl<S: Scenario> System<S> {
+    fn events(&self, state: &StateOf<S>, id: NodeId) -> Vec<Event<S::Node>> {
+        let host = &state.hosts[&id];
+        let mut events = Vec::new();
+
+        for envelope in state.network.iter().filter(|envelope| envelope.to == id) {
+            events.push(Event::Message { from: envelope.from, message: envelope.message.clone() });
+        }
+        if state.timeouts_left != Some(0) {
+            events.extend(self.scenario.timeouts(&host.machine, &host.timers).into_iter().map(Event::Timer));
+        }
+        events.extend(self.scenario.inputs(&host.machine).into_iter().map(Event::Input));
+
+        events
+    }
+
+    fn crashes(&self, state: &StateOf<S>, id: NodeId) -> Vec<Action<S::Node>> {
+        if !self.may_crash(state, id) {
+            return Vec::new();
+        }
+
+        let unsynced = state.hosts[&id].unsynced.len();
+        (0..=unsynced).map(|lost_writes| Action::Crash { id, lost_writes }).collect()
+    }
+
+    fn may_crash(&self, state: &StateOf<S>, id: NodeId) -> bool {
+        state.crashes_left > 0 && self.scenario.may_crash(id)
+    }
+}
+
+/// What a host does.
+impl<S: Scenario> System<S> {
+    fn start(&self, state: &mut StateOf<S>, id: NodeId, config: Config<S>, disk: Disk<S>) {
+        let mut out = Outbox::new();
+        let machine = S::Node::restart(config, disk.clone(), &mut out);
+
+        let host = Host { machine, disk, unsynced: Vec::new(), timers: BTreeSet::new() };
+        state.hosts.insert(id, Arc::new(host));
+        self.perform(state, id, out.drain().collect());
+    }
+
+    fn step(&self, state: &mut StateOf<S>, id: NodeId, event: Event<S::Node>) {
+        S::observe_event(&mut state.history, id, &event);
+
+        match &event {
+            Event::Message { from, message } if !self.duplicates => {
+                let envelope = Envelope { from: *from, to: id, message: message.clone() };
+                let position = state.network.binary_search(&envelope).expect("the message is in flight");
+                state.network.remove(position);
+            }
+            Event::Timer(timer) => {
+                state.host_mut(id).timers.remove(timer);
+                state.timeouts_left = state.timeouts_left.map(|left| left - 1);
+            }
+            Event::Message { .. } | Event::Input(_) => {}
+        }
+
+        let mut out = Outbox::new();
+        state.host_mut(id).machine.step(event, &mut out);
+        self.perform(state, id, out.drain().collect());
+    }
+
+    fn perform(&self, state: &mut StateOf<S>, id: NodeId, ops: Vec<Op<S::Node>>) {
+        let mut ops = ops.into_iter();
+        while let Some(op) = ops.next() {
+            S::observe_op(&mut state.history, id, &op, &state.hosts[&id].disk);
+
+            match op {
+                Op::Write(write) => state.host_mut(id).unsynced.push(write),
+                // The step pauses here, so that a crash can expose a message that left before its write was durable.
+                Op::Sync if self.may_crash(state, id) => {
+                    state.syncing = Some((id, ops.collect()));
+                    return;
+                }
+                Op::Sync => state.host_mut(id).sync(),
+                Op::Send { to, message } => self.send(state, Envelope { from: id, to, message }),
+                Op::Arm(timer) => {
+                    state.host_mut(id).timers.insert(timer);
+                }
+                Op::Disarm(timer) => {
+                    state.host_mut(id).timers.remove(&timer);
+                }
+                Op::Output(_) => {}
+            }
+        }
+    }
+
+    fn send(&self, state: &mut StateOf<S>, envelope: Envelope<<S::Node as Machine>::Message>) {
+        match state.network.binary_search(&envelope) {
+            // The first copy can already arrive any number of times.
+            Ok(_) if self.duplicates => {}
+            Ok(position) | Err(position) => state.network.insert(position, envelope),
+        }
+    }
+
+    fn crash(&self, state: &mut StateOf<S>, id: NodeId, lost_writes: usize) {
+        state.crashes_left -= 1;
+        state.syncing = None;
+
+        // A disk stores writes in order, so the latest ones are lost.
+        let host = state.host_mut(id);
+        host.unsynced.truncate(host.unsynced.len() - lost_writes);
+        host.sync();
+
+        let disk = host.disk.clone();
+        let config = self.scenario.configs().remove(&id).expect("every host has a configuration");
+        self.start(state, id, config, disk);
+    }
+}
+
+impl<M: Machine, H> State<M, H> {
+    /// The machines, in the order of their ids.
+    pub fn machines(&self) -> impl Iterator<Item = &M> {
+        self.hosts.values().map(|host| &host.machine)
+    }
+
+    fn host_mut(&mut self, id: NodeId) -> &mut Host<M> {
+        Arc::make_mut(self.hosts.get_mut(&id).expect("the node is in the scenario"))
+    }
+}
+
+impl<M: Machine> Host<M> {
+    fn sync(&mut self) {
+        for write in self.unsynced.drain(..) {
+            self.disk.apply(&write);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! The system has each fault that it claims to have, and no other. A small machine makes them visible.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use althing::{Durable, Event, Machine, NodeId, Op, Outbox, Persistent};
+use althing_stateright::system::{Scenario, System};
+use stateright::{Checker, Model, Property, StateRecorder};
+
+// The ids have a gap, and the sender starts before the receiver exists.
+const SENDER: NodeId = NodeId::outside(3);
+const RECEIVER: NodeId = NodeId::outside(700);
+
+#[test]
+fn a_crash_keeps_any_prefix_of_the_unsynced_writes() {
+    let disks: BTreeSet<_> = reachable(1, false).into_iter().map(|seen| seen.disk_at_restart).collect();
+    assert_eq!(disks, BTreeSet::from([vec![], vec![1], vec![1, 2]]));
+}
+
+#[test]
+fn a_restart_does_not_merge_a_resent_message_with_its_original() {
+    let most_copies = |crashes| reachable(crashes, false).into_iter().map(|seen| seen.copies).max();
+    assert_eq!([0, 1, 2].map(most_copies), [Some(1), Some(2), Some(3)]);
+}
+
+#[test]
+fn a_message_arrives_again_if_the_network_has_duplicates() {
+    assert_eq!(reachable(0, true).into_iter().map(|seen| seen.copies).max(), Some(MAX_COPIES));
+}
+
+#[test]
+fn a_timer_expires_once_each_time_that_it_is_armed() {
+    let most_timeouts = |crashes| reachable(crashes, false).into_iter().map(|seen| seen.timeouts).max();
+    assert_eq!([0, 1].map(most_timeouts), [Some(1), Some(2)]);
+}
+
+fn reachable(max_crashes: u8, duplicates: bool) -> Vec<Seen> {
+    let (recorder, states) = StateRecorder::new_with_accessor();
+    let system = System { scenario: Pair, max_crashes, max_timeouts: None, duplicates };
+    system.checker().visitor(recorder).spawn_bfs().join();
+    states().into_iter().map(|state| state.history).collect()
+}
+
+/// At each start, the sender reports its disk, sends one message and arms one timer. When the timer expires, it writes
+/// the numbers 1 and 2, unless it has done so before.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Probe(Persistent<Log>);
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Log(Vec<u8>);
+
+impl Durable for Log {
+    type Write = u8;
+
+    fn apply(&mut self, number: &u8) {
+        self.0.push(*number);
+    }
+}
+
+impl Machine for Probe {
+    type Config = NodeId;
+    type Durable = Log;
+    type Input = ();
+    type Message = ();
+    type Timer = ();
+    type Output = Log;
+
+    fn restart(id: NodeId, log: Log, out: &mut Outbox<Self>) -> Self {
+        if id == SENDER {
+            out.output(log.clone());
+            out.send(RECEIVER, ());
+            out.arm(());
+        }
+        Self(Persistent::restored(log))
+    }
+
+    fn durable(&self) -> Log {
+        Log::clone(&self.0)
+    }
+
+    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+        if event == Event::Timer(()) && *self.0 == Log::default() {
+            self.0.record(1, out);
+            self.0.record(2, out);
+        }
+    }
+}
+
+struct Pair;
+
+/// Counting stops here, so that a search with duplicates ends.
+const MAX_COPIES: u8 = 5;
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Seen {
+    disk_at_restart: Vec<u8>,
+    copies: u8,
+    timeouts: u8,
+}
+
+impl Scenario for Pair {
+    type Node = Probe;
+    type History = Seen;
+
+    /// stateright stops when no property is left to decide.
+    fn properties() -> Vec<Property<System<Self>>> {
+        vec![Property::always("keep searching", |_, _| true)]
+    }
+
+    fn observe_op(seen: &mut Seen, _id: NodeId, op: &Op<Probe>, _disk: &Log) {
+        if let Op::Output(Log(numbers)) = op {
+            seen.disk_at_restart = numbers.clone();
+        }
+    }
+
+    fn observe_event(seen: &mut Seen, _id: NodeId, event: &Event<Probe>) {
+        match event {
+            Event::Message { .. } => seen.copies = MAX_COPIES.min(seen.copies + 1),
+            Event::Timer(()) => seen.timeouts += 1,
+            Event::Input(()) => {}
+        }
+    }
+
+    fn configs(&self) -> BTreeMap<NodeId, NodeId> {
+        BTreeMap::from([(SENDER, SENDER), (RECEIVER, RECEIVER)])
+    }
+}

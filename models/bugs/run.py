@@ -56,7 +56,7 @@ static BUG: bug_std::sync::LazyLock<usize> =
 """
 IS_ON = "(*crate::BUG == {})"
 FIRST_ONLY = ".enumerate().take_while(|(position, _)| *position == 0 || !bug!()).map(|(_, element)| element)"
-TESTS = [f"--test={name}" for name in ("election", "raft", "replicated", "contract_net", "jobs", "task_server")]
+TESTS = [f"--test={name}" for name in ("election", "raft", "replicated", "contract_net", "jobs", "task_server", "plain")]
 # The reasons for an incomplete report that say nothing about the protocol.
 LIMITS = ("time limit", "memory limit", "interrupted")
 # The command looks at its limits between steps. If it overruns them this far, a step never ends.

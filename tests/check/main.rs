@@ -14,6 +14,7 @@ mod lease;
 mod liveness;
 mod named_bounds;
 mod page;
+mod plain_models;
 mod prologue;
 mod published;
 mod testing;

@@ -25,7 +25,7 @@ fn fuzz(rules: impl Rules, bytes: &[u8]) {
         contractors: 2 + contractors % 2,
         tasks: 1 + tasks % 3,
         rounds: u32::MAX,
-        is_basic: false,
+        awards_only: false,
         rules,
     };
     let system = System { scenario, max_crashes: 3, max_timeouts: None, duplicates: network % 2 == 0 };

@@ -32,6 +32,8 @@ pub fn search<S: Scenario + Send + Sync + 'static>(system: System<S>) -> Result<
 }
 
 /// Follows one run, and checks the invariants in each of its states. Each pair of bytes chooses the next action.
+///
+/// One run need not reach the `sometimes` properties, so only [`search`] checks those.
 pub fn walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
     let run = random_run(system, bytes);
     match run.violated {
@@ -40,7 +42,7 @@ pub fn walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure
     }
 }
 
-/// The invariant that the same [`walk`] violates. This is faster, because it does not shrink the run.
+/// Like [`walk`], but returns only the name of the violated invariant. That is faster, because nothing is shrunk.
 pub fn violated_by_walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Option<&'static str> {
     random_run(system, bytes).violated
 }
@@ -52,10 +54,8 @@ pub enum Failure {
     Violated {
         /// The name of the invariant.
         property: &'static str,
-        /// The run in words, shrunk until every step is needed.
+        /// The run in words, shrunk until no single step can be removed.
         steps: Vec<String>,
-        /// What the scenario had observed by the end of the run.
-        history: String,
     },
     /// No run reaches a `sometimes` property, so the invariants may hold only because too little happens.
     Unreached {
@@ -67,12 +67,12 @@ pub enum Failure {
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Violated { property, steps, history } => {
-                writeln!(f, "This run violates \"{property}\":")?;
+            Self::Violated { property, steps } => {
+                write!(f, "This run violates \"{property}\":")?;
                 for (number, step) in (1..).zip(steps) {
-                    writeln!(f, "{number:>4}. {step}")?;
+                    write!(f, "\n{number:>4}. {step}")?;
                 }
-                write!(f, "The hosts have seen: {history}")
+                Ok(())
             }
             Self::Unreached { property } => write!(f, "No run reaches \"{property}\"."),
         }
@@ -86,7 +86,6 @@ fn violation<S: Scenario>(run: &Run<'_, S>) -> Failure {
     Failure::Violated {
         property: shrunk.violated.expect("a run that has failed fails again"),
         steps: shrunk.steps_in_words(),
-        history: format!("{:?}", shrunk.state.history),
     }
 }
 

@@ -1,8 +1,8 @@
 //! **No double assignment:** in the contract net, a task never has two awards in force at the same time.
 //!
 //! An award comes into force when the manager sends it. It ends when the manager's lease on it expires, or when the
-//! manager hears that its holder has declined it or failed. The properties judge only what the manager's host sees:
-//! messages, timers and the disk.
+//! manager hears that its holder has declined it or failed. A result does not end it, so a task that is done must not
+//! be awarded again. The properties judge only what the manager's host sees: messages, timers and the disk.
 //!
 //! Whether a former holder stops working in time depends on clocks. The model `contract-net-timed` of `althing check`
 //! covers that.
@@ -21,7 +21,7 @@ use crate::system::{Scenario, System};
 /// The guarantee.
 pub const NO_DOUBLE_ASSIGNMENT: &str = "no double assignment";
 /// An epoch is a fencing token, so it must tell a task's holders apart.
-pub const ONE_WINNER_PER_EPOCH: &str = "one winner per epoch";
+pub const ONE_HOLDER_PER_EPOCH: &str = "one holder per epoch";
 /// The guarantee rests on this: a manager that forgets an award in a crash would award the task again.
 pub const AWARDS_ARE_SYNCED: &str = "an award is synced before it is sent";
 
@@ -40,9 +40,10 @@ pub struct Market<R> {
     pub tasks: u8,
     /// The manager gives a task up after this many rounds of bids.
     pub rounds: u32,
-    /// Leaves out results, resent messages, and the timers and crashes of contractors.
-    pub is_basic: bool,
-    /// `Published`, or a mutant.
+    /// Keeps a search small: work neither finishes nor fails, only the manager crashes, and only the manager's
+    /// timers for bids and leases expire.
+    pub awards_only: bool,
+    /// `Published` for the real protocol, or a mutant.
     pub rules: R,
 }
 
@@ -71,7 +72,7 @@ impl<R: Rules> Scenario for Market<R> {
             Property::<System<Self>>::always(NO_DOUBLE_ASSIGNMENT, |_, state| {
                 !any_pair(&state.history.in_force, |a, b| a.task == b.task)
             }),
-            Property::<System<Self>>::always(ONE_WINNER_PER_EPOCH, |_, state| {
+            Property::<System<Self>>::always(ONE_HOLDER_PER_EPOCH, |_, state| {
                 !any_pair(&state.history.ever_sent, |a, b| a.task == b.task && a.epoch == b.epoch)
             }),
             Property::<System<Self>>::always(AWARDS_ARE_SYNCED, |_, state| {
@@ -87,7 +88,7 @@ impl<R: Rules> Scenario for Market<R> {
     fn observe_op(history: &mut History, _id: NodeId, op: &Op<Self::Node>, disk: &Disk) {
         let Op::Send { to, message } = *op else { return };
 
-        // `Go` lets its receiver work, so it brings even an ended award back into force.
+        // `Go` tells the holder of an award that it may work, so it brings even an ended award back into force.
         if let Message::Award { task, epoch, .. } | Message::Go { task, epoch, .. } = message {
             let award = Award { task, epoch, holder: to };
             history.in_force.insert(award);
@@ -109,6 +110,13 @@ impl<R: Rules> Scenario for Market<R> {
             }
             _ => {}
         }
+    }
+
+    fn describe(history: &History) -> String {
+        let describe =
+            |award: &Award| format!("{} holds {:?} in epoch {}", award.holder, award.task, award.epoch);
+        let awards: Vec<_> = history.in_force.iter().map(describe).collect();
+        format!("awards in force: [{}]", awards.join(", "))
     }
 
     fn configs(&self) -> BTreeMap<NodeId, Config<LowestCost, R>> {
@@ -150,7 +158,7 @@ impl<R: Rules> Scenario for Market<R> {
             }
         }
 
-        if !self.is_basic {
+        if !self.awards_only {
             for (task, work) in contractor.works() {
                 let epoch = work.epoch;
                 if work.executing {
@@ -167,7 +175,7 @@ impl<R: Rules> Scenario for Market<R> {
 
     fn timeouts(&self, _node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
         let mut timers: Vec<_> = armed.iter().copied().collect();
-        if self.is_basic {
+        if self.awards_only {
             timers.retain(|timer| {
                 matches!(timer, Timer::Manager(manager::Timer::Bids(_) | manager::Timer::Lease(..)))
             });
@@ -176,7 +184,7 @@ impl<R: Rules> Scenario for Market<R> {
     }
 
     fn may_crash(&self, id: NodeId) -> bool {
-        id == MANAGER || !self.is_basic
+        id == MANAGER || !self.awards_only
     }
 }
 
@@ -193,6 +201,6 @@ fn any_pair(awards: &BTreeSet<Award>, are_related: impl Fn(&Award, &Award) -> bo
 
 /// Two contractors and two rounds are the least with which a task can change hands.
 pub fn two_contractors<R: Rules>(rules: R) -> System<Market<R>> {
-    let scenario = Market { contractors: 2, tasks: 1, rounds: 2, is_basic: true, rules };
+    let scenario = Market { contractors: 2, tasks: 1, rounds: 2, awards_only: true, rules };
     System { scenario, max_crashes: 1, max_timeouts: None, duplicates: false }
 }

@@ -24,7 +24,7 @@ pub struct Servers<R> {
     pub last_term: Term,
     /// Turns off pre-vote and check-quorum, which are on by default, and lets only election timers expire.
     pub is_basic: bool,
-    /// `Published`, or a mutant.
+    /// `Published` for the real protocol, or a mutant.
     pub rules: R,
 }
 
@@ -69,6 +69,10 @@ impl<R: Rules> Scenario for Servers<R> {
             }
             _ => {}
         }
+    }
+
+    fn describe(history: &History) -> String {
+        format!("leaders by term: {:?}", history.leaders)
     }
 
     fn configs(&self) -> BTreeMap<NodeId, Config<(), R>> {

@@ -1,4 +1,4 @@
-//! Protocols with one rule taken away. A check that passes such a *mutant* would miss the same bug in the real code.
+//! Protocols with one deliberate bug. If a check misses such a *mutant*, it would miss the same bug in the real code.
 
 use std::{env, process};
 

@@ -4,15 +4,13 @@ use std::collections::VecDeque;
 
 use stateright::{Expectation, Model};
 
-use crate::system::{Action, Scenario, StateOf, System};
+use crate::system::{Action, Scenario, System};
 
 /// A sequence of actions from the initial state. It ends at the first violation, if there is one.
 pub(crate) struct Run<'a, S: Scenario> {
     system: &'a System<S>,
     actions: Vec<Action<S::Node>>,
-    /// The state after the last action.
-    pub(crate) state: StateOf<S>,
-    /// The invariant that `state` violates.
+    /// The invariant that fails after the last action.
     pub(crate) violated: Option<&'static str>,
 }
 
@@ -31,13 +29,13 @@ impl<'a, S: Scenario> Run<'a, S> {
             if let Some(invariant) =
                 invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
             {
-                return Self { system, actions, state, violated: Some(invariant.name) };
+                return Self { system, actions, violated: Some(invariant.name) };
             }
 
             let mut possible = Vec::new();
             system.actions(&state, &mut possible);
             let Some(action) = choose(possible) else {
-                return Self { system, actions, state, violated: None };
+                return Self { system, actions, violated: None };
             };
 
             state = system.next_state(&state, action.clone()).expect("the action is possible");
@@ -45,8 +43,8 @@ impl<'a, S: Scenario> Run<'a, S> {
         }
     }
 
-    /// Takes these actions in order. Shrinking leaves gaps among them, so this skips an action that is no longer
-    /// possible, and completes a sync that no action ends.
+    /// Takes these actions in order. Shrinking leaves gaps among them, so the next action may be impossible. If a node
+    /// is waiting for its disk, this completes the sync first. Otherwise it skips the action.
     pub(crate) fn replay(system: &'a System<S>, actions: Vec<Action<S::Node>>) -> Self {
         let mut script = VecDeque::from(actions);
         Self::follow(system, |possible| {
@@ -92,12 +90,24 @@ impl<'a, S: Scenario> Run<'a, S> {
         }
     }
 
-    /// A sentence for each event and each crash. A sync that completes is part of its step, and gets none.
+    /// Describes each event and crash, and how it changes the history. A sync counts as part of its step.
     pub(crate) fn steps_in_words(&self) -> Vec<String> {
-        let mut steps = Vec::new();
+        let mut steps: Vec<String> = Vec::new();
+        let mut state = self.system.init_states().remove(0);
+
         for action in &self.actions {
             if !matches!(action, Action::Sync(_)) {
                 steps.push(self.system.format_action(action));
+            }
+
+            let before = S::describe(&state.history);
+            state = self.system.next_state(&state, action.clone()).expect("the action is possible");
+            let after = S::describe(&state.history);
+
+            if let Some(step) = steps.last_mut()
+                && after != before
+            {
+                step.push_str(&format!("\n      => {after}"));
             }
         }
         steps

@@ -4,7 +4,7 @@
 //! copy the file and implement [`Scenario`].
 //!
 //! - **The network** delivers messages in any order. A message may stay in flight for ever, which covers its loss.
-//! - **A timer** may expire at any moment, because there is no clock.
+//! - **An armed timer** may expire at any moment, because there is no clock.
 //! - **A node** may crash between two steps, or while it waits for its disk. It restarts at once, with its synced
 //!   writes and any prefix of the others.
 
@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use althing::machine::{Value, WriteOf};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
-use stateright::{Model, Property};
+use stateright::{Expectation, Model, Property};
 
 /// The part of a model that is specific to one protocol: its nodes, what happens to them, and what must hold.
 pub trait Scenario: Sized {
@@ -31,20 +31,25 @@ pub trait Scenario: Sized {
     /// Records an event that a node is about to handle.
     fn observe_event(_history: &mut Self::History, _id: NodeId, _event: &Event<Self::Node>) {}
 
+    /// The history in words. A printed run shows this text after each step that changes it.
+    fn describe(history: &Self::History) -> String {
+        format!("{history:?}")
+    }
+
     /// The nodes, each with the configuration from which it starts and restarts.
     fn configs(&self) -> BTreeMap<NodeId, Config<Self>>;
 
-    /// The inputs with which every run begins. No fault interrupts them.
+    /// The inputs with which every run begins. No node crashes during them, but their messages can be lost.
     fn setup(&self) -> Vec<(NodeId, Input<Self>)> {
         Vec::new()
     }
 
-    /// The inputs that the application may give this node now.
+    /// The inputs that the application may give this node now. A search tries each of them in every such state.
     fn inputs(&self, _node: &Self::Node) -> Vec<Input<Self>> {
         Vec::new()
     }
 
-    /// The timers of this node that may expire now.
+    /// The timers of this node that may expire now. To check late expiries, also return timers that are not armed.
     fn timeouts(&self, _node: &Self::Node, armed: &BTreeSet<Timer<Self>>) -> Vec<Timer<Self>> {
         armed.iter().copied().collect()
     }
@@ -78,7 +83,7 @@ pub struct System<S> {
 pub struct State<M: Machine, H> {
     /// What the scenario has observed so far.
     pub history: H,
-    /// An action changes only one host, so a state shares the others with its predecessor.
+    /// Each host is in an `Arc`, because an action changes only one, and the next state can share the others.
     hosts: BTreeMap<NodeId, Arc<Host<M>>>,
     /// The messages in flight. They are sorted, so that the order of sending does not make two states differ.
     network: Vec<Envelope<M::Message>>,
@@ -127,6 +132,8 @@ impl<S: Scenario> Model for System<S> {
     type Action = Action<S::Node>;
 
     fn init_states(&self) -> Vec<Self::State> {
+        self.assert_checkable();
+
         let mut state = State {
             history: S::History::default(),
             hosts: BTreeMap::new(),
@@ -149,7 +156,7 @@ impl<S: Scenario> Model for System<S> {
     }
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
-        // A sync either completes or ends in a crash. The other nodes cannot notice it, so they may as well wait.
+        // A sync either completes or ends in a crash. Other nodes cannot observe it, so pausing them loses no behaviour.
         if let Some((id, _)) = state.syncing {
             actions.push(Action::Sync(id));
             actions.extend(self.crashes(state, id));
@@ -192,6 +199,23 @@ impl<S: Scenario> Model for System<S> {
             Action::Crash { id, lost_writes } => {
                 format!("{id} crashes, and restarts without {lost_writes} of its unsynced writes")
             }
+        }
+    }
+}
+
+impl<S: Scenario> System<S> {
+    /// Refuses the mistakes with which a scenario would pass whatever its machines do.
+    fn assert_checkable(&self) {
+        assert!(!self.scenario.configs().is_empty(), "the scenario has no nodes");
+
+        let properties = S::properties();
+        let has_invariant = properties.iter().any(|property| property.expectation == Expectation::Always);
+        assert!(has_invariant, "the scenario has no `always` property");
+
+        // stateright records its results by name, so one property would get the result of another.
+        let mut names = BTreeSet::new();
+        for property in properties {
+            assert!(names.insert(property.name), "two properties are named {:?}", property.name);
         }
     }
 }
@@ -285,6 +309,11 @@ impl<S: Scenario> System<S> {
     }
 
     fn send(&self, state: &mut StateOf<S>, envelope: Envelope<<S::Node as Machine>::Message>) {
+        // The first start of a node can send to one that has no host yet.
+        let Envelope { from, to, .. } = envelope;
+        let is_known = state.hosts.contains_key(&to) || self.scenario.configs().contains_key(&to);
+        assert!(is_known, "{from} sends to {to}, which is not among the scenario's `configs`");
+
         match state.network.binary_search(&envelope) {
             // The first copy can already arrive any number of times.
             Ok(_) if self.duplicates => {}

@@ -1,4 +1,4 @@
-//! The system has each fault that it claims to have, and no other. A small machine makes them visible.
+//! The system has each fault that it claims to have, and refuses a scenario that would check nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,9 +33,38 @@ fn a_timer_expires_once_each_time_that_it_is_armed() {
     assert_eq!([0, 1].map(most_timeouts), [Some(1), Some(2)]);
 }
 
+#[test]
+#[should_panic(expected = "n3 sends to n700, which is not among")]
+fn a_message_to_an_unknown_node_is_refused() {
+    start(Probes::<1> { nodes: &[SENDER] });
+}
+
+#[test]
+#[should_panic(expected = "no nodes")]
+fn a_scenario_without_nodes_is_refused() {
+    start(Probes::<1> { nodes: &[] });
+}
+
+#[test]
+#[should_panic(expected = "no `always` property")]
+fn a_scenario_without_an_invariant_is_refused() {
+    start(Probes::<0> { nodes: &[SENDER, RECEIVER] });
+}
+
+#[test]
+#[should_panic(expected = "two properties are named")]
+fn two_properties_with_one_name_are_refused() {
+    start(Probes::<2> { nodes: &[SENDER, RECEIVER] });
+}
+
+fn start(scenario: impl Scenario) {
+    System { scenario, max_crashes: 0, max_timeouts: None, duplicates: false }.init_states();
+}
+
 fn reachable(max_crashes: u8, duplicates: bool) -> Vec<Seen> {
     let (recorder, states) = StateRecorder::new_with_accessor();
-    let system = System { scenario: Pair, max_crashes, max_timeouts: None, duplicates };
+    let scenario = Probes::<1> { nodes: &[SENDER, RECEIVER] };
+    let system = System { scenario, max_crashes, max_timeouts: None, duplicates };
     system.checker().visitor(recorder).spawn_bfs().join();
     states().into_iter().map(|state| state.history).collect()
 }
@@ -85,7 +114,10 @@ impl Machine for Probe {
     }
 }
 
-struct Pair;
+/// Probes on these nodes, with this many copies of one invariant.
+struct Probes<const INVARIANTS: usize> {
+    nodes: &'static [NodeId],
+}
 
 /// Counting stops here, so that a search with duplicates ends.
 const MAX_COPIES: u8 = 5;
@@ -97,13 +129,12 @@ struct Seen {
     timeouts: u8,
 }
 
-impl Scenario for Pair {
+impl<const INVARIANTS: usize> Scenario for Probes<INVARIANTS> {
     type Node = Probe;
     type History = Seen;
 
-    /// stateright stops when no property is left to decide.
     fn properties() -> Vec<Property<System<Self>>> {
-        vec![Property::always("keep searching", |_, _| true)]
+        (0..INVARIANTS).map(|_| Property::always("anything goes", |_, _| true)).collect()
     }
 
     fn observe_op(seen: &mut Seen, _id: NodeId, op: &Op<Probe>, _disk: &Log) {
@@ -121,6 +152,6 @@ impl Scenario for Pair {
     }
 
     fn configs(&self) -> BTreeMap<NodeId, NodeId> {
-        BTreeMap::from([(SENDER, SENDER), (RECEIVER, RECEIVER)])
+        self.nodes.iter().map(|&id| (id, id)).collect()
     }
 }

@@ -5,7 +5,7 @@
 //! | [`searches`] | does any order of events violate a guarantee, and does the same search catch each mutant? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
-//! | [`faults`] | does the system have every fault that it claims to have? |
+//! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
 //! [`bad_sync`] has the mutants that send before they sync.

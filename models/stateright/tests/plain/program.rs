@@ -30,6 +30,7 @@ fn each_model_prints_the_run_that_breaks_its_mutant() {
     ] {
         let text = stdout_of_success(&["mutant", model]);
         assert!(text.contains(&format!("This run violates \"{guarantee}\":\n   1. n")), "{text}");
+        assert!(text.contains("\n      => "), "the run must show what the steps cause: {text}");
         assert!(text.ends_with(&format!("PASSED: \"{guarantee}\" catches the mutant.\n")), "{text}");
     }
 }

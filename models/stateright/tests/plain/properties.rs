@@ -41,7 +41,7 @@ pub(crate) fn elections<R: election::Rules>(rules: R) -> impl Strategy<Value = S
 
 pub(crate) fn markets<R: contract_net::Rules>(rules: R) -> impl Strategy<Value = System<Market<R>>> {
     (2..=3_u8, 1..=3_u8, any::<bool>()).prop_map(move |(contractors, tasks, duplicates)| {
-        let scenario = Market { contractors, tasks, rounds: u32::MAX, is_basic: false, rules };
+        let scenario = Market { contractors, tasks, rounds: u32::MAX, awards_only: false, rules };
         System { scenario, max_crashes: 3, max_timeouts: None, duplicates }
     })
 }

@@ -3,7 +3,7 @@
 use althing::contract_net;
 use althing::raft::election;
 use althing_stateright::check::{violated_by_walk, walk};
-use althing_stateright::contract_net::{AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_WINNER_PER_EPOCH};
+use althing_stateright::contract_net::{AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_HOLDER_PER_EPOCH};
 use althing_stateright::election::{ONE_LEADER_PER_TERM, VOTES_ARE_SYNCED};
 use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
 use proptest::prelude::*;
@@ -28,7 +28,7 @@ fn random_runs_catch_each_mutant_of_the_election() {
 fn random_runs_catch_each_mutant_of_the_contract_net() {
     for (_, mutant) in ContractNetMutant::ALL {
         let invariant = match mutant {
-            ContractNetMutant::SameEpochAgain => ONE_WINNER_PER_EPOCH,
+            ContractNetMutant::SameEpochAgain => ONE_HOLDER_PER_EPOCH,
             _ => NO_DOUBLE_ASSIGNMENT,
         };
         assert_caught(markets(mutant), |system, bytes| violated_by_walk(&system, bytes) == Some(invariant));

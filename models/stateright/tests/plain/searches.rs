@@ -4,7 +4,7 @@ use althing::contract_net;
 use althing::raft::election::{self, Term};
 use althing_stateright::check::{Failure, search};
 use althing_stateright::contract_net::{
-    AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_WINNER_PER_EPOCH, two_contractors,
+    AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_HOLDER_PER_EPOCH, two_contractors,
 };
 use althing_stateright::election::{
     ONE_LEADER_PER_TERM, Servers, VOTES_ARE_SYNCED, default_settings, three_servers,
@@ -41,7 +41,7 @@ fn the_searches_catch_mutants_of_the_election() {
 fn the_search_catches_mutants_of_the_contract_net() {
     steps_to_violate(NO_DOUBLE_ASSIGNMENT, two_contractors(ContractNetMutant::AwardedTwice));
     steps_to_violate(NO_DOUBLE_ASSIGNMENT, two_contractors(ContractNetMutant::LateClaim));
-    steps_to_violate(ONE_WINNER_PER_EPOCH, two_contractors(ContractNetMutant::SameEpochAgain));
+    steps_to_violate(ONE_HOLDER_PER_EPOCH, two_contractors(ContractNetMutant::SameEpochAgain));
 }
 
 #[test]

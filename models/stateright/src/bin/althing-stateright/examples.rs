@@ -75,8 +75,8 @@ fn contract_net() -> Example {
         faults: describe_faults(&system),
         caveat: system
             .scenario
-            .is_basic
-            .then_some("Only the manager crashes or times out, and no work finishes."),
+            .awards_only
+            .then_some("Only the manager crashes or times out, and no work finishes or fails."),
         bug: "a manager that awards a task twice",
         search: || search(two_contractors(PublishedContractNet)),
         search_mutant: || search(two_contractors(ContractNetMutant::AwardedTwice)),

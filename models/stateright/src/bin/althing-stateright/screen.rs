@@ -24,7 +24,7 @@ pub(crate) fn check_all(out: &mut impl Write, examples: &[Example], teams: &[Tea
 
     writeln!(out, "\nFor larger checks and more protocols, use `cargo run`.")?;
     if failures.is_empty() {
-        writeln!(out, "PASSED: both guarantees hold in these searches, and each run is within bounds.")?;
+        writeln!(out, "PASSED: both guarantees hold here, and each simulated time is within its bounds.")?;
         Ok(Verdict::Passed)
     } else {
         writeln!(out, "FAILED: {}.", failures.join("; "))?;
@@ -34,8 +34,8 @@ pub(crate) fn check_all(out: &mut impl Write, examples: &[Example], teams: &[Tea
 
 /// Prints the run in which the example's mutant violates the guarantee.
 pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result<Verdict> {
-    let Example { bug, cluster, guarantee, .. } = example;
-    writeln!(out, "The mutant has {bug}.\nThe search has {cluster}.\n")?;
+    let Example { bug, cluster, faults, guarantee, .. } = example;
+    writeln!(out, "Bug:     {bug}\nCluster: {cluster}\nFaults:  {faults}\n")?;
 
     let result = (example.search_mutant)();
     if let Err(failure) = &result {
@@ -51,7 +51,7 @@ pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result
     }
 }
 
-/// Returns what has failed, if anything.
+/// Searches the example and its mutant, prints the results, and returns any failure.
 fn check_example(out: &mut impl Write, example: &Example) -> io::Result<Option<String>> {
     let Example { bug, cluster, faults, guarantee, .. } = example;
 
@@ -80,7 +80,7 @@ fn check_example(out: &mut impl Write, example: &Example) -> io::Result<Option<S
     Ok(None)
 }
 
-/// Returns what has failed, if anything.
+/// Prints the teams' times, and returns a failure for each one that is outside its bounds.
 fn check_teams(out: &mut impl Write, teams: &[Team]) -> io::Result<Vec<String>> {
     let mut failures = Vec::new();
     writeln!(out, "Amdahl's law: {}", amdahl::project())?;
@@ -126,7 +126,7 @@ mod tests {
     const UNREACHED: Search = || Err(Failure::Unreached { property: "progress" });
 
     fn violated(property: &'static str) -> Result<usize, Failure> {
-        Err(Failure::Violated { property, steps: Vec::new(), history: String::new() })
+        Err(Failure::Violated { property, steps: Vec::new() })
     }
 
     fn example(search: Search, search_mutant: Search) -> Example {

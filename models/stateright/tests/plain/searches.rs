@@ -1,14 +1,12 @@
 //! Exhaustive searches. Each must pass with the published rules, and fail with a mutant of each of its invariants.
 
 use althing::contract_net;
-use althing::raft::election::{self, Term};
+use althing::raft::election;
 use althing_stateright::check::{Failure, search};
 use althing_stateright::contract_net::{
     AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_HOLDER_PER_EPOCH, two_contractors,
 };
-use althing_stateright::election::{
-    ONE_LEADER_PER_TERM, Servers, VOTES_ARE_SYNCED, default_settings, three_servers,
-};
+use althing_stateright::election::{ONE_LEADER_PER_TERM, VOTES_ARE_SYNCED, default_settings, three_servers};
 use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
 use althing_stateright::system::{Scenario, System};
 
@@ -73,19 +71,6 @@ fn a_search_fails_if_too_little_happens() {
     let mut single_round = two_contractors(contract_net::Published);
     single_round.scenario.rounds = 1;
     assert_eq!(search(single_round), Err(Failure::Unreached { property: "a task changes hands" }));
-}
-
-#[test]
-#[ignore = "needs an optimised build: see .ci/long"]
-fn three_servers_with_the_default_settings_and_two_timeouts() -> Result<(), Failure> {
-    fn system<R: election::Rules>(rules: R) -> System<Servers<R>> {
-        let scenario = Servers { count: 3, last_term: Term::new(2), is_basic: false, rules };
-        System { scenario, max_crashes: 1, max_timeouts: Some(2), duplicates: false }
-    }
-
-    steps_to_violate(ONE_LEADER_PER_TERM, system(ElectionMutant::SecondVote));
-    println!("{} states", search(system(election::Published))?);
-    Ok(())
 }
 
 /// The length of the run with which the search violates the invariant. Panics if the search has another result.

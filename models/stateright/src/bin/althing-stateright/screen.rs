@@ -22,6 +22,9 @@ pub(crate) fn check_all(out: &mut impl Write, examples: &[Example], teams: &[Tea
     }
     failures.extend(check_teams(out, teams)?);
 
+    // One bug often fails both searches of the election.
+    failures.dedup();
+
     writeln!(out, "\nFor larger checks and more protocols, use `cargo run`.")?;
     if failures.is_empty() {
         writeln!(out, "PASSED: both guarantees hold here, and each simulated time is within its bounds.")?;
@@ -160,6 +163,12 @@ mod tests {
             let examples = [example(search, search_mutant), example(HOLDS, VIOLATED)];
             assert_fails(|out| check_all(out, &examples, &[]), last_line);
         }
+    }
+
+    #[test]
+    fn the_verdict_names_a_repeated_failure_once() {
+        let examples = [example(VIOLATED, VIOLATED), example(VIOLATED, VIOLATED)];
+        assert_fails(|out| check_all(out, &examples, &[]), "FAILED: \"safety\" is violated.");
     }
 
     #[test]

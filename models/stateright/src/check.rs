@@ -17,7 +17,7 @@ pub fn search<S: Scenario + Send + Sync + 'static>(system: System<S>) -> Result<
     for property in system.properties() {
         match (property.expectation, checker.discovery(property.name)) {
             (Expectation::Always, Some(path)) => {
-                return Err(violation(&Run::replay(system, path.into_actions())));
+                return Err(violation(Run::replay(system, path.into_actions())));
             }
             (Expectation::Sometimes, None) => unreached = Some(property.name),
             (Expectation::Always, None) | (Expectation::Sometimes, Some(_)) => {}
@@ -37,7 +37,7 @@ pub fn search<S: Scenario + Send + Sync + 'static>(system: System<S>) -> Result<
 pub fn walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
     let run = random_run(system, bytes);
     match run.violated {
-        Some(_) => Err(violation(&run)),
+        Some(_) => Err(violation(run)),
         None => Ok(()),
     }
 }
@@ -54,7 +54,7 @@ pub enum Failure {
     Violated {
         /// The name of the invariant.
         property: &'static str,
-        /// The run in words, shrunk until no single step can be removed.
+        /// The steps of the counterexample, as text. It is shrunk until no single step can be removed.
         steps: Vec<String>,
     },
     /// No run reaches a `sometimes` property, so the invariants may hold only because too little happens.
@@ -81,10 +81,10 @@ impl fmt::Display for Failure {
 
 impl error::Error for Failure {}
 
-fn violation<S: Scenario>(run: &Run<'_, S>) -> Failure {
+fn violation<S: Scenario>(run: Run<'_, S>) -> Failure {
     let shrunk = run.shrink();
     Failure::Violated {
-        property: shrunk.violated.expect("a run that has failed fails again"),
+        property: shrunk.violated.expect("the run violates an invariant"),
         steps: shrunk.steps_in_words(),
     }
 }

@@ -1,4 +1,4 @@
-//! One run through a system: how to follow it, shrink it and put it into words.
+//! One run through a system: how to follow, shrink and print it.
 
 use std::collections::VecDeque;
 
@@ -64,9 +64,9 @@ impl<'a, S: Scenario> Run<'a, S> {
 
     /// Removes one action after another, as long as the same invariant still fails.
     ///
-    /// proptest alone shrinks a walk badly, because removing a byte changes the meaning of all later ones.
-    pub(crate) fn shrink(&self) -> Self {
-        let mut best = Self::replay(self.system, self.actions.clone());
+    /// proptest alone shrinks a walk badly, because without one action, all later bytes choose other actions.
+    pub(crate) fn shrink(self) -> Self {
+        let mut best = self;
         loop {
             let length_before = best.step_count();
 
@@ -78,7 +78,7 @@ impl<'a, S: Scenario> Run<'a, S> {
                 let mut actions = best.actions.clone();
                 actions.remove(index);
 
-                let candidate = Self::replay(self.system, actions);
+                let candidate = Self::replay(best.system, actions);
                 if candidate.violated == best.violated && candidate.step_count() < best.step_count() {
                     best = candidate;
                 }

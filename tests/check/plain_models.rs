@@ -1,4 +1,4 @@
-//! The kit agrees with the plain models of `althing-stateright`, which share no code with it.
+//! Compares the kit with the plain models of `althing-stateright`, which are implemented without it.
 //!
 //! Both get the same scenario, and each supplies its own network, disks, timers and crashes.
 
@@ -94,7 +94,7 @@ fn cluster<S: Shared>(system: &System<S>) -> Cluster<S::Node, Observer<S>> {
         .crashes(system.max_crashes)
         .can_crash(move |node| scenario.is_set_up(node) && scenario.may_crash(S::id(node)));
 
-    // The plain network never merges equal messages. No run of these scenarios has more than two in flight.
+    // By default, `InFlight` merges equal messages, while the plain model keeps each copy.
     if system.duplicates { cluster } else { cluster.network(Network::InFlight).copies(2) }
 }
 

@@ -20,7 +20,7 @@ use crate::system::{Scenario, System};
 
 /// The guarantee.
 pub const NO_DOUBLE_ASSIGNMENT: &str = "no double assignment";
-/// An epoch is a fencing token, so it must tell a task's holders apart.
+/// An epoch is a fencing token, so two contractors must never get the same epoch of a task.
 pub const ONE_HOLDER_PER_EPOCH: &str = "one holder per epoch";
 /// The guarantee rests on this: a manager that forgets an award in a crash would award the task again.
 pub const AWARDS_ARE_SYNCED: &str = "an award is synced before it is sent";
@@ -199,7 +199,7 @@ fn any_pair(awards: &BTreeSet<Award>, are_related: impl Fn(&Award, &Award) -> bo
     awards.iter().any(|a| awards.iter().any(|b| a != b && are_related(a, b)))
 }
 
-/// Two contractors and two rounds are the least with which a task can change hands.
+/// A task can change hands only with at least two contractors and two rounds.
 pub fn two_contractors<R: Rules>(rules: R) -> System<Market<R>> {
     let scenario = Market { contractors: 2, tasks: 1, rounds: 2, awards_only: true, rules };
     System { scenario, max_crashes: 1, max_timeouts: None, duplicates: false }

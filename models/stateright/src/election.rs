@@ -102,7 +102,7 @@ impl<R: Rules> Scenario for Servers<R> {
     }
 }
 
-/// Three servers are the smallest cluster in which a majority leaves somebody out.
+/// Three servers are the smallest cluster in which a leader does not need every vote.
 pub fn three_servers<R: Rules>(rules: R) -> System<Servers<R>> {
     let scenario = Servers { count: 3, last_term: Term::new(1), is_basic: true, rules };
     System { scenario, max_crashes: 1, max_timeouts: None, duplicates: true }
@@ -110,6 +110,8 @@ pub fn three_servers<R: Rules>(rules: R) -> System<Servers<R>> {
 
 /// The default settings add so many states that this search has only two servers. Pre-votes and heartbeats can repeat
 /// within a term, so it also limits the timeouts.
+///
+/// This search misses bugs that need a third server, such as the mutant `StepDownForgetsVote`.
 pub fn default_settings<R: Rules>(rules: R) -> System<Servers<R>> {
     let scenario = Servers { count: 2, last_term: Term::new(2), is_basic: false, rules };
     System { scenario, max_crashes: 1, max_timeouts: Some(3), duplicates: false }

@@ -12,6 +12,8 @@ const WEIGHTS: [(Kind, usize); 5] =
 
 /// The first byte draws a kind of action by its weight, and the second draws an action of that kind. If each action had
 /// a weight of its own, a network full of messages would crowd out the timeouts and crashes.
+///
+/// One byte can select only among the first 256 actions of a kind.
 pub(crate) fn choose<M: Machine>(mut actions: Vec<Action<M>>, bytes: [u8; 2]) -> Option<Action<M>> {
     let mut tickets = Vec::new();
     for (kind, weight) in WEIGHTS {

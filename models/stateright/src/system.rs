@@ -15,14 +15,14 @@ use althing::machine::{Value, WriteOf};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 use stateright::{Expectation, Model, Property};
 
-/// The part of a model that is specific to one protocol: its nodes, what happens to them, and what must hold.
+/// The protocol-specific part of a model: its nodes, their inputs and timeouts, and the properties to check.
 pub trait Scenario: Sized {
     /// The machine that every node runs. Its messages must be `Ord`, because the network keeps them sorted.
     type Node: Machine<Message: Ord>;
     /// What an outside observer remembers of a run. The properties judge it, and a crash does not erase it.
     type History: Value + Default;
 
-    /// The invariants, and the situations that some run must reach.
+    /// The invariants (`always`), and the witnesses (`sometimes`) that at least one run must reach.
     fn properties() -> Vec<Property<System<Self>>>;
 
     /// Records an operation that a node's host is about to perform. `disk` holds that node's synced writes.
@@ -31,7 +31,7 @@ pub trait Scenario: Sized {
     /// Records an event that a node is about to handle.
     fn observe_event(_history: &mut Self::History, _id: NodeId, _event: &Event<Self::Node>) {}
 
-    /// The history in words. A printed run shows this text after each step that changes it.
+    /// Describes the history. A printed run shows this text after each step that changes it.
     fn describe(history: &Self::History) -> String {
         format!("{history:?}")
     }
@@ -44,7 +44,7 @@ pub trait Scenario: Sized {
         Vec::new()
     }
 
-    /// The inputs that the application may give this node now. A search tries each of them in every such state.
+    /// The inputs that the application may give this node now.
     fn inputs(&self, _node: &Self::Node) -> Vec<Input<Self>> {
         Vec::new()
     }
@@ -54,7 +54,7 @@ pub trait Scenario: Sized {
         armed.iter().copied().collect()
     }
 
-    /// Whether crashes can hit this node.
+    /// Whether this node may crash.
     fn may_crash(&self, _id: NodeId) -> bool {
         true
     }
@@ -74,7 +74,7 @@ pub struct System<S> {
     pub max_crashes: u8,
     /// The limit on timeouts, for all nodes together. Without one, the scenario must keep a search finite.
     pub max_timeouts: Option<u8>,
-    /// Whether a message may arrive any number of times, instead of at most once.
+    /// Whether the network duplicates messages. If it does not, each message arrives at most once.
     pub duplicates: bool,
 }
 

@@ -11,7 +11,7 @@ use althing_stateright::election::Servers;
 use althing_stateright::system::System;
 use proptest::prelude::*;
 
-/// Enough runs to catch every mutant with any seed: see `random_mutants`.
+/// `random_mutants` checks that this many runs catch every mutant, with each of 20 seeds.
 pub(crate) const CASES: u32 = 2_500;
 const ACTIONS_PER_RUN: usize = 200;
 

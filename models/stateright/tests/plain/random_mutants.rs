@@ -63,7 +63,7 @@ fn a_failed_property_prints_a_shrunk_run_in_words() {
     assert!(!message.contains("\n  16. "), "{message}");
 }
 
-/// Panics unless, with each seed, `is_caught` holds for one of as many cases as a property draws.
+/// Draws up to `CASES` cases with each seed, and panics unless `is_caught` holds for one of them.
 #[track_caller]
 fn assert_caught<T: Strategy>(systems: T, is_caught: impl Fn(T::Value, &[u8]) -> bool) {
     let strategy = (systems, choices());

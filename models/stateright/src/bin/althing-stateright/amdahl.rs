@@ -34,7 +34,7 @@ impl Team {
     }
 }
 
-/// The project in words.
+/// Describes the project for the table's heading.
 pub(crate) fn project() -> String {
     let hours = parallel_hours();
     let total: f64 = hours.iter().sum();
@@ -52,7 +52,7 @@ fn team(agents: u32) -> Result<Team, Box<dyn Error>> {
     let total_work = SERIAL_HOURS + parallel_work;
     let speedup = amdahl(Fraction::new(parallel_work / total_work)?, size.into());
 
-    // No schedule beats the work and span laws, and no greedy schedule is slower than Graham's bound.
+    // The work and span laws give the lower bound. The upper bound is Graham's, for greedy schedules.
     let load = Load::new(Positive::new(parallel_work)?, Positive::new(TASK_HOURS[0])?)?;
     let sync = SyncCost { price: NonNegative::new(SYNC_HOURS)?, shape: Shape::Linear }.at(size);
     let time = Sandwich {

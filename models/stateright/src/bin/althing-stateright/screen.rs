@@ -35,7 +35,7 @@ pub(crate) fn check_all(out: &mut impl Write, examples: &[Example], teams: &[Tea
     }
 }
 
-/// Prints the run in which the example's mutant violates the guarantee.
+/// Searches the example's mutant, and prints the counterexample.
 pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result<Verdict> {
     let Example { bug, cluster, faults, guarantee, .. } = example;
     writeln!(out, "Bug:     {bug}\nCluster: {cluster}\nFaults:  {faults}\n")?;

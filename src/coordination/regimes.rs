@@ -109,6 +109,9 @@ impl Job {
 }
 
 /// The cost model `T(k, b)` for one job.
+///
+/// If `sync` or `staleness` is a table of measured costs, the methods that take `k_max` consider only the teams
+/// that [the table covers](SyncCost::known).
 #[derive(Clone, PartialEq, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(deny_unknown_fields))]
 pub struct Surface {
@@ -252,10 +255,11 @@ impl Surface {
         self.teams(k_max).map(of).reduce(|best, next| if next.time < best.time { next } else { best })
     }
 
-    /// The team sizes that can be the best.
+    /// The team sizes that can be the best. A table of measured costs says nothing about larger teams.
     fn teams(&self, k_max: Count) -> impl Iterator<Item = Count> + use<> {
         let useful = self.job.load.useful().get().max(2);
-        (2..=useful.min(k_max.get())).map(Count::nearest)
+        let known = self.sync.known().min(self.staleness.known());
+        (2..=useful.min(k_max.min(known).get())).map(Count::nearest)
     }
 
     fn largest_batch(&self) -> Count {

@@ -7,6 +7,7 @@ mod advisor;
 mod intervals;
 mod lambert;
 mod laws;
+mod measured;
 mod numbers;
 mod ooda;
 mod planner;

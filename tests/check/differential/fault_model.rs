@@ -51,36 +51,12 @@ fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
 }
 
 /// Checks that the kit and the naive explorer reach the same nodes, disks and histories, and returns what the kit reaches.
-///
-/// There is one exception: the kit skips an outage that only lets a message arrive before the restart sends an equal one.
-/// Its report must then suggest raising `copies` by one, and a check with that value must reach what was missing.
-/// With a prologue, it need only reach what the naive explorer still reaches with that value.
 fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
     let expected = naively_reached(case)?;
     let found = reached(case);
     prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");
-    let mut missed = &expected - &found;
-    if !missed.is_empty() && sends_at_start(case) && advises_another_copy(case) {
-        let mut larger = case.clone();
-        larger.faults.copies = case.faults.copies.map(|copies| copies + 1);
-        missed = &missed - &reached(&larger);
-        if !missed.is_empty() && !case.events.prologue.is_empty() {
-            // The prologue delivers the extra copies too, which can change the initial state.
-            missed = &missed & &naively_reached(&larger)?;
-        }
-    }
-    prop_assert_eq!(missed.iter().next(), None, "the kit misses this");
+    prop_assert_eq!(expected.difference(&found).next(), None, "the kit misses this");
     Ok(found)
-}
-
-fn sends_at_start(case: &Case) -> bool {
-    let mut effects = case.table.starts.iter().flat_map(|start| &start.effects);
-    effects.any(|effect| matches!(effect, machine::Effect::Broadcast(_) | machine::Effect::SendTo(..)))
-}
-
-fn advises_another_copy(case: &Case) -> bool {
-    let findings = with_properties(cluster::<Past>(case), case, Past::clone).verify(&limits(case));
-    findings.caveats().iter().any(|caveat| caveat.contains("more equal messages were sent"))
 }
 
 #[test]
@@ -147,6 +123,22 @@ fn the_kit_reaches_what_an_outage_after_any_crash_does() {
         case.table.starts.iter_mut().for_each(|start| start.effects.push(effect));
         compare_reached(&case)?;
         count(kind);
+        Ok(())
+    });
+}
+
+/// In few of the other cases does a restart resend a message whose original is still in flight.
+#[test]
+fn the_kit_reaches_what_an_outage_before_a_resent_message_does() {
+    for_random_cases(20, &["resent"], |case, count| {
+        let mut case = crashing(case);
+        case.links = None;
+        case.faults = case::Faults { copies: Some(1), crashes: 1, duplicates: 0, ..case.faults };
+        for start in &mut case.table.starts {
+            start.effects.push(machine::Effect::Broadcast(0));
+        }
+        compare_reached(&case)?;
+        count("resent");
         Ok(())
     });
 }

@@ -30,6 +30,23 @@ fn equal_messages_in_flight_are_one_unless_copies_allows_more() {
     }
 }
 
+/// As in Dijkstra and Scholten's detection of termination, n0 counts the acknowledgements of its messages.
+#[test]
+fn a_protocol_that_counts_equal_messages_is_accused_without_copies() {
+    let rule: Rule = |toy, event, out| match event {
+        None if toy.id == n(0) => [1, 2].into_iter().for_each(|work| out.send(n(1), work)),
+        Some(Event::Message { .. }) if toy.id == n(1) => out.send(n(0), 0),
+        Some(_) => toy.x += 1,
+        None => {}
+    };
+    let cluster = || toys(2, rule).network(Network::InFlight).eventually("Terminates", |toys| toys[0].x == 2);
+
+    let merged = cluster().into_space().verify_liveness(&quiet());
+    assert_eq!(merged.goals[0].status, Status::Violated);
+    let exact = cluster().copies(2).into_space().verify_liveness(&quiet());
+    assert!(exact.is_ok(), "{exact}");
+}
+
 #[test]
 fn copies_have_the_same_numbers_when_a_search_on_disk_is_resumed() {
     let (folder, limits) = (tempfile::tempdir().unwrap(), quiet());

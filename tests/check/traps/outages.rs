@@ -4,6 +4,7 @@ use althing::observe::{Cause, History, Step};
 use althing::{NodeSet, Op};
 use althing_check::time::Window;
 use althing_check::{Liveness, Network};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 
 use super::*;
 
@@ -261,18 +262,37 @@ fn a_node_that_cannot_crash_goes_down_only_between_steps() {
     assert!(!notes(&live(|toy| toy.id == n(0)), "only between two steps"));
 }
 
-#[test]
-fn a_restart_that_repeats_a_message_needs_another_copy() {
-    // After a crash between the send and the write, n0 sends again. n1 could get the first message while n0 is down.
+/// An outbox. n0 stores an order, sends it, and marks it as sent. A restart resends an order that is not marked. n1 is the
+/// bank, and `x` counts its charges. Unless it `DEDUPLICATES`, it charges each copy.
+fn outbox<const DEDUPLICATES: bool>() -> Cluster<Toy> {
+    const STORED: u32 = 1;
+    const SENT: u32 = 2;
     let rule: Rule = |toy, event, out| {
-        toy.x += u32::from(event.is_some());
-        if toy.id == n(0) && toy.disk.0 == 0 {
+        match event {
+            Some(Event::Message { .. }) if DEDUPLICATES => toy.x = 1,
+            Some(Event::Message { .. }) => toy.x += 1,
+            Some(Event::Input(())) if toy.id == n(0) && toy.disk.0 == 0 => toy.disk.record(STORED, out),
+            Some(_) | None => {}
+        }
+        if toy.disk.0 == STORED {
             out.send(n(1), 0);
-            toy.disk.record(1, out);
+            toy.disk.record(SENT, out);
         }
     };
-    let cluster = || below(2, toys(2, rule)).network(Network::InFlight).crashes(1);
-    let merged = verify(cluster());
-    assert!(merged.is_ok() && notes(&merged, "copies(2) allows one more"), "{merged}");
-    violation(&verify(cluster().copies(2)), "Small");
+    below(2, toys(2, rule)).inputs([()]).network(Network::InFlight).crashes(1)
+}
+
+/// The resent order would merge with the original, unless that arrives during the outage.
+#[test]
+fn a_resent_message_can_arrive_after_its_original() {
+    violation(&verify(outbox::<false>()), "Small");
+    let correct = verify(outbox::<true>());
+    assert!(correct.is_ok(), "{correct}");
+
+    let hunt = outbox::<false>().hunt(&quiet());
+    violation(hunt.counterexample().expect("a double charge"), "Small");
+
+    let config = Config { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..Config::default() };
+    let runs = TestRunner::new(config).run(&outbox::<false>().runs(50), |run| run.check());
+    assert!(runs.is_err_and(|error| error.to_string().contains("Small is violated")));
 }

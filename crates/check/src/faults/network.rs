@@ -22,7 +22,8 @@ pub enum Network {
     /// that its node is handling, but no other.
     ///
     /// This has more states than `Monotone`, and fewer behaviours. Use it if your protocol relies on
-    /// messages that arrive only once.
+    /// messages that arrive only once, and add [`copies(2)`](crate::Cluster::copies). Otherwise the checker accuses a
+    /// correct protocol that counts equal messages, such as acknowledgements.
     InFlight,
 }
 

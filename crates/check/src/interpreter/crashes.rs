@@ -145,7 +145,9 @@ impl Interpreter {
         let matters = |op: OpKind| match op {
             OpKind::Output => settings.has_history && !can_wait,
             OpKind::Send(_) => {
-                settings.link_capacity.is_some() || settings.keeps_messages() && self.may_be_down(cell.node)
+                settings.link_capacity.is_some()
+                    || settings.keeps_messages() && self.may_be_down(cell.node)
+                    || settings.network == Network::InFlight && !can_wait
             }
             OpKind::Write | OpKind::Sync | OpKind::Timer => false,
         };

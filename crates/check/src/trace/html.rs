@@ -1,12 +1,13 @@
 //! Writes a trace as one web page. Its style sheets and scripts are in the folder `page`.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 
 use althing::node::NodeId;
 use serde_json::{Value, json};
 
 use crate::trace::annotation::unannotated;
-use crate::trace::{Effect, Event, Happening, Line, Trace, describe_effects, printable};
+use crate::trace::deliveries::{Deliveries, Sent};
+use crate::trace::{Event, Happening, Line, Trace, describe_effects, printable};
 
 /// The names and contents of the files that the page of `althing-market` uses too. They may change in any version.
 #[doc(hidden)]
@@ -109,34 +110,17 @@ impl Trace {
                 "state": printable(unannotated(&line.state)),
             })
         };
+
+        let Deliveries { origins, in_flight } = self.deliveries();
+        let undelivered = |Sent { step, from, to, message }: &Sent| json!({ "from": lane(*from), "to": lane(*to), "sent": step, "text": printable(&message.to_string()) });
         json!({
             "property": printable(&self.property),
             "cause": self.cause().map(printable),
             "cycle": self.cycle.filter(|cycle| *cycle < self.lines.len()),
             "nodes": nodes.iter().map(node).collect::<Vec<_>>(),
-            "steps": self.lines.iter().zip(self.origins()).map(step).collect::<Vec<_>>(),
+            "steps": self.lines.iter().zip(origins).map(step).collect::<Vec<_>>(),
+            "inFlight": in_flight.iter().map(undelivered).collect::<Vec<_>>(),
         })
-    }
-
-    /// For each step, the position of the step that sent its message, or 0 if none did. Equal messages are taken to
-    /// arrive in the order in which they were sent, and the last of them any number of times.
-    fn origins(&self) -> Vec<usize> {
-        let mut sent = BTreeMap::<_, (VecDeque<usize>, usize)>::new();
-        let mut origins = Vec::new();
-        for (position, line) in (1..).zip(&self.lines) {
-            let key = line.message().map(|(from, message)| (from, line.node, message.json()));
-            origins.push(key.and_then(|key| sent.get_mut(&key)).map_or(0, |(waiting, last)| {
-                let stays = matches!(line.input, Happening::Duplicate(_));
-                if stays { waiting.front().copied() } else { waiting.pop_front() }.unwrap_or(*last)
-            }));
-            for effect in &line.effects {
-                let Effect::Send { to, message } = effect else { continue };
-                let (waiting, last) = sent.entry((line.node, *to, message.json())).or_default();
-                waiting.push_back(position);
-                *last = position;
-            }
-        }
-        origins
     }
 }
 

@@ -35,7 +35,7 @@ impl Trace {
         }
         let mut vars = vec!["action".to_owned(), "node".into(), "sent".into()];
         vars.extend(nodes().map(|(name, _)| name));
-        let description = format!("{} is violated", self.property);
+        let description = self.outcome();
         let mut trace = json!({
             "#meta": { "format": "ITF", "format-description": FORMAT, "description": description },
             "vars": vars,

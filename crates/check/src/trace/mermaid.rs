@@ -3,12 +3,13 @@
 use std::fmt::Write as _;
 
 use crate::trace::changes::changed_fields;
+use crate::trace::deliveries::Sent;
 use crate::trace::{Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a sequence diagram in Mermaid's language. Each message that arrives or is lost is
-    /// an arrow. Everything else is a note, and so is each change of a node. A node is shown with its role, if
-    /// all its descriptions begin with the same type name.
+    /// an arrow. Everything else is a note, and so is each change of a node. The last eight messages that are still in
+    /// flight follow as dashed arrows. A node is shown with its role, if all its descriptions begin with the same type name.
     pub fn mermaid(&self) -> String {
         let mut text = String::from("sequenceDiagram\n");
         for node in self.nodes {
@@ -35,7 +36,11 @@ impl Trace {
         if self.cycle.is_some_and(|cycle| cycle < self.lines.len()) {
             text += "    end\n";
         }
-        let _ = writeln!(text, "    Note over {all}: {} is violated", escape(&self.property));
+        for Sent { step, from, to, message } in self.deliveries().in_flight {
+            let message = escape(&format!("{message:?}"));
+            let _ = writeln!(text, "    {from}--){to}: in flight since step {step}: {message}");
+        }
+        let _ = writeln!(text, "    Note over {all}: {}", escape(&self.outcome()));
         text
     }
 
@@ -117,6 +122,21 @@ sequenceDiagram
     Note over n0,n2: Answered is violated
 ";
         assert_eq!(sample::trace().mermaid(), expected);
+    }
+
+    #[test]
+    fn a_diagram_ends_with_the_latest_messages_in_flight() {
+        let mut trace = sample::trace();
+        trace.lines.truncate(2);
+        let ending = "    n0--)n2: in flight since step 1: Ping
+    n1--)n0: in flight since step 2: Pong
+    Note over n0,n2: Answered is violated
+";
+        assert!(trace.mermaid().ends_with(ending), "{}", trace.mermaid());
+
+        trace.lines = vec![trace.lines[0].clone(); 5];
+        assert_eq!(trace.mermaid().matches("in flight").count(), 8);
+        assert!(!trace.mermaid().contains("since step 1:"));
     }
 
     #[test]

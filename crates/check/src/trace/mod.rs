@@ -13,6 +13,7 @@ pub(crate) mod annotation;
 mod changes;
 mod conformance;
 mod datum;
+mod deliveries;
 mod file;
 mod html;
 mod itf;
@@ -135,10 +136,10 @@ impl Line {
     }
 }
 
-/// A run that violates a property.
+/// A run of a cluster, which usually violates a property.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Trace {
-    /// The property that is violated by the last step, or by the cycle if there is one.
+    /// The property that is violated by the last step, or by the cycle if there is one. Empty if none is.
     pub property: String,
     /// The nodes.
     pub nodes: NodeSet,

@@ -72,11 +72,20 @@ impl Trace {
         printable(&text)
     }
 
-    /// The words that say which property is violated.
+    /// Names the property that is violated, or says that none is.
+    pub(super) fn outcome(&self) -> String {
+        if self.property.is_empty() {
+            "no invariant is violated".into()
+        } else {
+            format!("{} is violated", self.property)
+        }
+    }
+
+    /// The [outcome](Self::outcome), which also says whether it concerns a goal, and how certain it is.
     pub(crate) fn verdict(&self) -> String {
         let kind = if self.is_of_goal() { OF_GOAL } else { "" };
         let doubt = if self.is_evidence() { ", as far as random runs can tell" } else { "" };
-        format!("{kind}{} is violated{doubt}", self.property)
+        format!("{kind}{}{doubt}", self.outcome())
     }
 
     /// A description of each node before the first step.

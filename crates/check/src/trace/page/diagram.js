@@ -28,9 +28,10 @@ export class Diagram {
 
   /**
    * A row has a `lane`, and perhaps a `note` with its `colour`. Its `arrow`, if any, has a `label`, a `colour`, the lane
-   * that it comes `from`, the step in which it was `sent`, and whether it is `lost`. The `ending` follows the last row.
+   * that it comes `from`, the step in which it was `sent`, and whether it is `lost` or still `pending`. The `ending`
+   * follows the last row.
    */
-  draw(rows, ending) {
+  draw(rows, ending, endingColour = 'no') {
     const last = this.after + rows.length;
     const height = this.y(last) + 60;
     const lines = Array.from({ length: this.lanes }, (_, lane) => svg('path', { d: `M${this.x(lane)} 0V${height}`, stroke: 'var(--line)' }));
@@ -45,7 +46,7 @@ export class Diagram {
       }
       notes.push(note ? this.tag(x, y, note, colour ?? 'quiet') : svg('circle', { cx: x, cy: y, r: 2, fill: 'var(--quiet)' }));
     });
-    if (ending) notes.push(this.tag(this.x(), this.y(last) + 40, ending, 'no'));
+    if (ending) notes.push(this.tag(this.x(), this.y(last) + 40, ending, endingColour));
     const attributes = { viewBox: `0 0 ${this.width} ${height}`, 'font-size': 11, 'text-anchor': 'middle', role: 'img' };
     return svg('svg', { ...attributes, 'aria-label': `Sequence diagram of ${count(last, 'step')}` }, lines, labels, notes);
   }
@@ -59,12 +60,12 @@ export class Diagram {
     ];
   }
 
-  #arrow(x, y, { from, sent, colour, label, lost }, step) {
+  #arrow(x, y, { from, sent, colour, label, lost, pending }, step) {
     const [fromX, fromY] = [this.x(from), this.y(sent)];
     const [stroke, direction] = [`var(--${lost ? 'no' : colour})`, Math.sign(x - fromX) || 1];
     const transform = `translate(${x} ${y}) scale(${direction} 1)`;
     const line = svg('g', { stroke, fill: 'none', 'stroke-width': 1.3, class: 'arrow', 'data-step': step },
-      svg('path', { d: `M${fromX} ${fromY}Q${fromX + (x - fromX) / 5} ${y} ${x} ${y}`, 'stroke-dasharray': lost ? 3 : 0, opacity: 0.65 }),
+      svg('path', { d: `M${fromX} ${fromY}Q${fromX + (x - fromX) / 5} ${y} ${x} ${y}`, 'stroke-dasharray': lost || pending ? 3 : 0, opacity: 0.65 }),
       svg('path', { d: lost ? 'M-4-4 4 4M-4 4 4-4' : 'M-8-4 0 0-8 4', transform }),
     );
     const { text, width } = this.#fitted(label, 0);

@@ -4,15 +4,17 @@ import { Diagram, shortened } from './diagram.js';
 import { $, count, html, svg } from './elements.js';
 import { abridged, compare, parse, showFields, unwrap } from './fields.js';
 
-const { property, cause, cycle, nodes, steps } = JSON.parse($('trace').textContent);
+const { property, cause, cycle, nodes, steps, inFlight } = JSON.parse($('trace').textContent);
 const COLOURS = { message: 'data', input: 'ask', timer: 'quiet', tick: 'quiet', crash: 'no', loss: 'no', cut: 'no', heal: 'yes' };
 const [PITCH, MARGIN, MIN_LANE_WIDTH] = [48, 40, 56];
 const [MAX_LABEL_CHARS, MAX_NOTE_CHARS, MAX_OUTPUT_CHARS] = [44, 36, 28];
+const outcome = property ? `${property} is violated` : 'No invariant is violated';
 
 let current = 0;
 let diagram;
 
 function summary() {
+  if (!property) return `This run has ${count(steps.length, 'step')}.`;
   if (cycle !== null) return `From step ${cycle + 1} on, this run repeats for ever.`;
   return steps.length > 0 ? `This run shows it in ${count(steps.length, 'step')}.` : 'It happens before the first step.';
 }
@@ -27,6 +29,12 @@ function row({ node, kind, text, message, effects }) {
   return { lane: node, arrow, note: brief(outputs, MAX_OUTPUT_CHARS), colour: 'yes' };
 }
 
+/** The row of a message that has not arrived by the last step. */
+function pendingRow({ to, ...message }) {
+  const arrow = { ...message, label: brief(message.text, MAX_LABEL_CHARS), colour: 'data', pending: true };
+  return { lane: to, arrow, note: 'in flight' };
+}
+
 /** The top of the band that belongs to a step. */
 const topOf = (step) => diagram.y(step) - 33;
 
@@ -34,7 +42,7 @@ function drawDiagram() {
   const width = Math.max($('sequence').clientWidth, MARGIN + MIN_LANE_WIDTH * nodes.length);
   if (width === diagram?.width) return;
   diagram = new Diagram({ lanes: nodes.length, width, pitch: PITCH, margin: MARGIN, letter: 6.7 });
-  const drawing = diagram.draw(steps.map(row), `${property} is violated`);
+  const drawing = diagram.draw([...steps.map(row), ...inFlight.map(pendingRow)], outcome, property ? 'no' : 'yes');
   const band = (step, attributes, title) => svg('rect', { y: topOf(step), width, height: PITCH, ...attributes }, title);
   if (cycle !== null) drawing.prepend(band(cycle + 1, { id: 'cycle', width: MARGIN - 6, height: PITCH * (steps.length - cycle), rx: 8 }));
   drawing.prepend(band(0, { id: 'now' }));
@@ -107,8 +115,8 @@ function stepCard(inspected) {
       list('changes', inspected[step.node].changes.map(change)),
       list('does', step.effects.map((effect) => html('li', {}, effect))),
     ),
-    current === steps.length && html('div', { id: 'verdict' },
-      html('strong', {}, `${property} is violated.`),
+    current === steps.length && html('div', { id: 'verdict', class: property ? '' : 'passed' },
+      html('strong', {}, `${outcome}.`),
       cycle !== null && ` The run goes on with step ${cycle + 1}.`,
       cause && html('p', { class: 'code' }, cause),
     ),

@@ -81,5 +81,5 @@ pub fn all() -> Vec<Model> {
         paxos::model(),
         paxos::register_model(),
     ];
-    models.map(omissions::acknowledge).into()
+    models.map(omissions::acknowledge).map(sentences::warn_of_settings).into()
 }

@@ -43,6 +43,11 @@ pub struct Series {
     pub is_right: bool,
 }
 
+/// A series whose values belong to the axis on the left.
+pub fn series(name: &str, colour: RGBColor, mark: Mark, points: Vec<(f64, f64)>) -> Series {
+    Series { name: name.to_owned(), colour, mark, points, is_right: false }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Mark {
     Line,

@@ -39,6 +39,8 @@ Examples:
   althing walk raft --seeds 0..1000                      a thousand walks of one model
   althing walk raft --seeds 17 --steps 5000              a longer walk from one seed
   althing walk raft --bounds nodes=5,pre_vote=1          fix some bounds; each seed draws the others
+  althing walk raft-election --seeds 11 --bounds nodes=3 --steps 12 --show
+                                                         the steps of an election that succeeds
   althing walk raft-election --mutant old-vote           walks that find a mutant
   althing walk --seeds 0..100000 --shard 2/5 --json      the second of five machines; merge their lines with `cat`";
 

@@ -20,7 +20,7 @@ use std::process::ExitCode;
 use althing_check::cli::Program;
 use clap::{Arg, ArgAction, FromArgMatches, Subcommand};
 
-use commands::{auction, fit, overview, plan};
+use commands::{amdahl, auction, fit, overview, plan};
 use error::CommandError;
 
 const ABOUT: &str = "\
@@ -35,18 +35,19 @@ Examples:
   althing                                                check the main guarantees, on one screen
   althing check                                          all quick profiles, with a line for each
   althing check raft-election --bounds nodes=3,terms=3   check one model within your own bounds
-  althing check --list                                   list models, bounds, profiles and mutants
+  althing check --list                                   list the models; name one for its bounds and mutants
   althing mutants raft-election                          remove one rule at a time and see what breaks
   althing walk raft                                      take long random walks through large clusters
   althing auction examples/data/article-market.json      let 5 agents bid for 12 tasks
+  althing amdahl --parallel 0.9 --agents 8               find the speed-up of a team
   althing plan examples/data/article-tax.json            find out how many agents 12 tasks need
   althing fit examples/data/specsdm91.csv                find the number of workers with the highest throughput
 
-Exit codes:
-  0  everything was explored and every property holds
-  1  a property is violated, a mutant is not caught, two searches disagree, or a trace does not conform
-  2  wrong usage or input
-  3  a limit or Ctrl-C ended the search early
+Exit codes, and how the last line of a checking command begins:
+  0  PASSED      everything was explored and every property holds
+  1  FAILED      a property is violated, a mutant is not caught, two searches disagree, or a trace does not conform
+  2              wrong usage or input
+  3  INCOMPLETE  a limit or Ctrl-C ended the search early
 
 `althing COMMAND --help` explains each command with examples.";
 
@@ -55,6 +56,9 @@ enum Command {
     /// Let agents bid for tasks, and show who does what at what price
     #[command(after_long_help = auction::HELP)]
     Auction(auction::AuctionArgs),
+    /// Calculate how much faster a team is than one agent, and which team is best if syncs take time
+    #[command(after_long_help = amdahl::HELP)]
+    Amdahl(amdahl::AmdahlArgs),
     /// Find out how many agents your tasks need, and how they should work together
     #[command(after_long_help = plan::HELP)]
     Plan(plan::PlanArgs),
@@ -81,7 +85,16 @@ pub fn main() -> ExitCode {
                 .help("The same as `check --json`. With a command, put --json after it"),
         )
         .args_conflicts_with_subcommands(true)
-        .get_matches();
+        .try_get_matches();
+    let matches = match matches {
+        Ok(matches) => matches,
+        // The kit refuses the same arguments, but it can correct bounds that are written as options.
+        Err(error) if error.use_stderr() && is_checking_command(&program) => {
+            return althing_check::cli::main(althing_models::all());
+        }
+        Err(error) => error.exit(),
+    };
+
     if matches.get_flag("json") {
         return program.run(&program.command().get_matches_from(["althing", "check", "--json"]));
     }
@@ -93,6 +106,7 @@ pub fn main() -> ExitCode {
     }
     let outcome = match Command::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()) {
         Command::Auction(args) => auction::run(&args),
+        Command::Amdahl(args) => amdahl::run(&args),
         Command::Plan(args) => plan::run(&args),
         Command::Fit(args) => fit::run(&args),
     };
@@ -105,4 +119,9 @@ pub fn main() -> ExitCode {
             ExitCode::from(2)
         }
     }
+}
+
+/// Whether the first argument of the process names a command of the kit.
+fn is_checking_command(program: &Program) -> bool {
+    std::env::args_os().nth(1).is_some_and(|name| program.command().find_subcommand(name).is_some())
 }

@@ -20,6 +20,14 @@ fn main() -> ExitCode {
         "twins" => vec![plain(), plain()],
         "twin-mutants" => vec![plain().with_mutant("a", "Durable", hasty).with_mutant("a", "Durable", hasty)],
         "plain" => vec![plain().with_mutant("hasty", "Durable", hasty)],
+        "traceable" => vec![Model::of("commit", || cluster(3, Bug::None).traceable()).with_mutant(
+            "hasty",
+            "Durable",
+            move || hasty().traceable(),
+        )],
+        "unwitnessed" => {
+            vec![Model::of("commit", || cluster(2, Bug::None).sometimes("a miracle", |_| false))]
+        }
         "bare" => vec![plain()],
         "survivors" => vec![plain().with_mutant("harmless", "Durable", || cluster(3, Bug::None))],
         "typo" => vec![plain().with_mutant("deaf", "it comits", || live(Bug::Deaf, commit::is_decided))],

@@ -19,13 +19,23 @@ impl Outsider {
     }
 
     /// Runs a command that must exit with this code. Returns standard output, followed by standard error.
+    ///
+    /// Every run also checks that the last line agrees with the exit code, if the command has a verdict.
     #[track_caller]
     fn exits(&self, code: i32, arguments: &[&str]) -> String {
         let mut command = Command::new(env!("CARGO_BIN_EXE_outsider"));
         command.args(arguments).env("MODELS", self.models).env("RUST_BACKTRACE", "0");
         let output = command.current_dir(&self.folder).output().expect("it runs");
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("text");
+        let results = String::from_utf8(output.stdout).expect("text");
+        let text = results.clone() + &String::from_utf8(output.stderr).expect("text");
         assert_eq!(output.status.code(), Some(code), "{arguments:?}: {text}");
+
+        let last_line = results.lines().last().unwrap_or_default();
+        let verdicts = [("PASSED: ", 0), ("FAILED: ", 1), ("INCOMPLETE: ", 3)];
+        let told = verdicts.into_iter().find(|(word, _)| last_line.starts_with(word)).map(|(_, code)| code);
+        let has_verdict =
+            code != 2 && !["--json", "--help", "--list"].iter().any(|flag| arguments.contains(flag));
+        assert_eq!(told, has_verdict.then_some(code), "{arguments:?}: {text}");
         text
     }
 
@@ -33,6 +43,55 @@ impl Outsider {
     fn says(&self, code: i32, command: &str, expected: &str) {
         let text = self.exits(code, &command.split_whitespace().collect::<Vec<_>>());
         assert!(text.contains(expected), "{command}: no `{expected}` in:\n{text}");
+    }
+}
+
+/// These searches are too small for a limit to end them. The tests of `althing` have larger ones.
+#[test]
+fn each_command_ends_with_its_verdict_and_a_failure_names_its_property() {
+    for (models, command, code, verdict) in [
+        ("all", "check", 0, "PASSED: 1 of 1 explored completely"),
+        ("guarantees", "check", 1, "FAILED: Durable is violated in hasty\n"),
+        ("unwitnessed", "check", 1, "FAILED: the witness \"a miracle\" never happened in commit\n"),
+        ("all", "check nothing", 2, "unknown model"),
+        ("all", "liveness", 0, "PASSED: 1 of 1 profiles reach their goals, and 1 of 1 mutants miss"),
+        ("hopeless", "liveness one", 1, "FAILED: it commits is violated in one default\n"),
+        ("vacuous", "liveness", 1, "FAILED: the check of commit default is vacuous: it commits"),
+        ("all", "liveness nothing", 2, "unknown model"),
+        ("all", "mutants", 0, "PASSED: 1 of 1 mutants caught"),
+        ("survivors", "mutants", 1, "FAILED: Durable does not catch the mutant harmless\n"),
+        ("all", "mutants nothing", 2, "unknown model"),
+        ("all", "walk --seeds 1", 0, "PASSED: nothing was violated, after 1 random walk with"),
+        ("all", "walk --mutant hasty --seeds 0..20", 1, "FAILED: Durable is violated in commit-hasty\n"),
+        ("all", "walk --time-limit 0s", 3, "INCOMPLETE: nothing was violated so far"),
+        ("all", "walk nothing", 2, "unknown model"),
+    ] {
+        let program = Outsider::with(models);
+        program.says(code, command, verdict);
+        program.says(code, &format!("{command} --json"), "");
+    }
+}
+
+/// A replay has no limits, so it is never incomplete.
+#[test]
+fn a_replay_ends_with_its_verdict_whatever_the_file_is_called() {
+    let program = Outsider::with("traceable");
+    program.says(0, "walk --seeds 1 --steps 3 --show --trace-out .", "no invariant is violated after");
+    program.says(0, "replay commit-1.jsonl", "PASSED: commit-1.jsonl: ");
+    program.says(0, "mutants --trace-out .", "1 of 1 mutants caught");
+    program.says(
+        1,
+        "replay commit-hasty.jsonl",
+        "FAILED: commit-hasty.jsonl: 3 steps conform; Durable violated",
+    );
+    program.says(2, "replay commit-hasty.html", "not a trace");
+    program.says(0, "replay commit-1.jsonl --json", r#""ok":true"#);
+    program.says(1, "replay commit-hasty.jsonl --json", r#""ok":false"#);
+
+    if cfg!(unix) {
+        let folder = program.folder.path();
+        std::fs::rename(folder.join("commit-hasty.jsonl"), folder.join("a\nPASSED: b")).expect("a new name");
+        program.exits(1, &["replay", "a\nPASSED: b"]);
     }
 }
 
@@ -100,10 +159,15 @@ fn the_summary_claims_only_what_was_shown() {
 #[test]
 fn a_mutant_is_caught_saved_and_replayed() {
     let program = Outsider::with("all");
-    program.says(0, "mutants", "1 of 1 mutants caught, each by the expected property\n`outsider liveness`");
-    program.says(0, "mutants --mutant hasty", "participant n1 as n1 Replica");
+    program.says(0, "mutants", "`outsider liveness` checks the mutants that must miss a goal");
+    let story = program.exits(0, &["mutants", "--mutant", "hasty"]);
+    assert!(story.contains("Durable is violated after 3 steps"), "{story}");
+    assert!(!story.contains("sequenceDiagram"), "{story}");
     program.says(0, "mutants --mutant hasty --trace-out traces", "commit-hasty.html in a browser");
     assert!(program.folder.path().join("traces/commit-hasty.html").is_file());
+    let diagram =
+        std::fs::read_to_string(program.folder.path().join("traces/commit-hasty.mmd")).expect("a diagram");
+    assert!(diagram.contains("participant n1 as n1 Replica"), "{diagram}");
     program.says(1, "replay traces/commit-hasty.jsonl", "3 steps conform; Durable violated after step 3");
     let saved =
         std::fs::read_to_string(program.folder.path().join("traces/commit-hasty.jsonl")).expect("a trace");
@@ -152,7 +216,7 @@ fn nothing_passes_vacuously() {
 #[test]
 fn a_surviving_mutant_fails_and_a_misspelt_property_is_named() {
     let program = Outsider::with("survivors");
-    program.says(1, "mutants --mutant harmless", "0 of 1 mutants caught");
+    program.says(1, "mutants --mutant harmless", "Durable does not catch the mutant harmless");
     for command in ["mutants", "liveness"] {
         Outsider::with("typo").says(2, command, "commit: the mutant `deaf`: `it comits` is not a property");
         Outsider::with("typo").says(2, command, "and the goal `it commits`");

@@ -16,7 +16,7 @@ pub fn model() -> Model {
     })
     .profiles(QUICK, FULL)
     .walks(draw)
-    .guarantees("FinishedOnce", "no task is finished twice", &["agents", "tasks", "crashes"])
+    .guarantees("FinishedOnce", "only the holder finishes a task, once", &["agents", "tasks", "crashes"])
     .mutants(space, MUTANTS, &[])
     .live(liveness::PROFILES)
     .endless(|bounds: Bounds| Bounds { team: 2, ..bounds });

@@ -173,7 +173,7 @@ pub enum BoundsError {
         known: Vec<&'static str>,
     },
     /// The value is not a number.
-    #[error("bound `{key}` needs a number, as in `{key}=2`, not `{value}`")]
+    #[error("bound `{key}` needs a number, as in `{key}=N`, not `{value}`")]
     NotANumber {
         /// The bound.
         key: String,
@@ -222,8 +222,8 @@ mod tests {
     fn errors_name_the_bound_and_the_choices() {
         let refused = |text| Bounds::DEFAULT.parse(text).expect_err("refused").to_string();
         assert_eq!(refused("node=3"), "unknown bound `node`; this model has nodes, terms");
-        assert_eq!(refused("nodes"), "bound `nodes` needs a number, as in `nodes=2`, not ``");
-        assert_eq!(refused("nodes=x"), "bound `nodes` needs a number, as in `nodes=2`, not `x`");
+        assert_eq!(refused("nodes"), "bound `nodes` needs a number, as in `nodes=N`, not ``");
+        assert_eq!(refused("nodes=x"), "bound `nodes` needs a number, as in `nodes=N`, not `x`");
         assert_eq!(refused("nodes=10"), "bound `nodes=10` is out of range: it can be 1 to 9 (servers)");
     }
 }

@@ -16,6 +16,10 @@ use crate::trace::shortened;
 const FIRST_PAUSE: Duration = Duration::from_secs(2);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
+/// How the hint about growing states ends.
+pub(crate) const GROWTH_ADVICE: &str = ". If that has no end, bound it: see Cluster::environment, budgets and bound_states or, for \
+                                        goals, Liveness::within";
+
 pub(crate) struct Watcher {
     /// The user's limits, with a `watch` that also serves this watcher.
     pub(crate) limits: Limits,
@@ -96,16 +100,15 @@ impl Growth {
         };
         let nodes =
             (0..crate::faults::network::MAX_NODES as u8).rev().filter_map(|number| NodeId::new(number).ok());
-        let advice = "If that has no end, bound it: see Cluster::environment, budgets and bound_states or, for goals, Liveness::within";
         let node = nodes.max_by_key(|node| of(*node, old_cells).count())?;
         if let Some(latest) = of(node, old_cells).next_back() {
             let (count, latest) = (of(node, 0).count(), shortened(self.behaviour.describe(latest)));
             return Some(format!(
-                "{node} has had {count} states and keeps getting new ones, such as {latest}. {advice}"
+                "{node} has had {count} states and keeps getting new ones, such as {latest}{GROWTH_ADVICE}"
             ));
         }
         (histories > old_histories)
-            .then(|| format!("the history has had {histories} states and keeps growing. {advice}"))
+            .then(|| format!("the history has had {histories} states and keeps growing{GROWTH_ADVICE}"))
     }
 }
 

@@ -143,7 +143,12 @@ fn engines_that_a_limit_ended_are_not_compared() {
 
 #[test]
 fn list_names_models_bounds_profiles_and_mutants() {
-    let shown = text(&run(&["check", "--list"]).stdout);
+    let models = althing_models::all();
+    let all = text(&run(&["check", "--list"]).stdout);
+    assert_eq!(all.lines().count(), models.len() + 2, "a line for each model, and a hint: {all}");
+    assert!(models.iter().zip(all.lines()).all(|(model, line)| line.starts_with(model.name)), "{all}");
+
+    let shown = text(&run(&["check", "raft-election", "--list"]).stdout);
     for word in ["raft-election", "terms", "quick", "full", "half-quorum"] {
         assert!(shown.contains(word), "{shown}");
     }

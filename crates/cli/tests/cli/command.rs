@@ -50,6 +50,11 @@ pub fn printed(output: &Output) -> String {
     text(&output.stdout)
 }
 
+/// The last line of standard output, which is the verdict of a checking command.
+pub fn last_line(output: &Output) -> String {
+    text(&output.stdout).lines().last().unwrap_or_default().to_owned()
+}
+
 /// The lines that `--json` prints, whatever the exit code.
 pub fn json_lines(output: &Output) -> Vec<Value> {
     text(&output.stdout).lines().map(|line| serde_json::from_str(line).expect("an object per line")).collect()

@@ -6,8 +6,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::{fs, io};
 
-use althing::raft::election::Config;
-use althing::{NodeId, NodeSet};
 use althing_test_support::is_large;
 
 use crate::command::{folder, printed, program, text};
@@ -260,45 +258,23 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
         screen.expect("the page shows the screen").to_owned()
     };
     let shown = screen_in("docs/checking/commands.md");
-    assert!(shown.lines().count() <= 40 && shown.lines().all(|line| line.chars().count() <= 110));
-    let searches: Vec<_> = shown.lines().filter(|line| line.contains(": holds")).collect();
-    assert!(!searches.is_empty());
-    assert_eq!(searches.len(), shown.matches(" steps break it if ").count(), "each search needs a mutant");
-    searches.into_iter().for_each(assert_settings_of_users);
+    assert!(shown.lines().count() <= 30);
+    assert!(shown.lines().all(|line| line.chars().count() <= 80));
     assert!(shown.starts_with(screen_in("README.md").trim_end_matches("...\n")));
     for line in shown.lines().filter_map(|line| line.strip_prefix("  althing ")) {
-        let arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();
+        let mut arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();
+        if arguments == ["check"] {
+            arguments.push("--list"); // Its searches take minutes, and `.ci/explore` runs them.
+        }
         printed(&althing(&arguments, Path::new(ROOT)));
     }
     // The whole run takes too long for a quick test.
     if is_large() {
         let without_seconds = |screen: &str| {
-            let (before, after) = screen.split_once(" passed in ").expect("a total");
+            let (before, after) = screen.split_once(" searches in ").expect("a total");
             format!("{before}{}", after.trim_start_matches(char::is_numeric))
         };
         assert_eq!(without_seconds(&printed(&althing(&[], Path::new(ROOT)))), without_seconds(&shown));
-    }
-}
-
-/// Checks that a search uses the settings that ship by default. A model's own defaults can differ, as with pre-vote.
-fn assert_settings_of_users(line: &str) {
-    let (_, search) = line.split_once(" (").expect("a model");
-    let (model, bounds) = search.split_once("): holds for ").expect("bounds");
-    let bound = |key: &str| -> u8 {
-        let value =
-            bounds.split(',').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('=')?.parse().ok());
-        value.unwrap_or_else(|| panic!("no {key} in: {line}"))
-    };
-    match model {
-        "raft-election" => {
-            let config = Config::new(NodeId::default(), NodeSet::first(3)).expect("a voter");
-            assert_eq!(bound("pre_vote") == 1, config.pre_vote(), "{line}");
-            assert_eq!(bound("check_quorum") == 1, config.check_quorum(), "{line}");
-        }
-        "leadership" => assert_eq!(bound("fast"), bound("nodes"), "{line}"),
-        "jobs" => assert_eq!(bound("sessions"), bound("contractors"), "{line}"),
-        "contract-net" | "contract-net-timed" | "task-plan" | "paxos" | "register" => {}
-        _ => panic!("say here which settings the users of {model} get"),
     }
 }
 

@@ -6,7 +6,7 @@ use std::process::Command;
 use althing_test_support::sized;
 
 use crate::check::{ENDLESS, refused, spawn};
-use crate::command::{idle_memory, json_lines, run, text, with_growing_time};
+use crate::command::{idle_memory, json_lines, last_line, run, text, with_growing_time};
 
 #[test]
 fn bounds_that_would_not_fit_into_memory_are_refused() {
@@ -35,6 +35,21 @@ fn after_a_time_limit_there_are_partial_results_and_exit_3() {
         assert!(!claimed, "an invariant can only hold after a complete exploration");
         (line["unique_states"].as_u64().expect("a number") > 100).then_some(())
     });
+}
+
+#[test]
+fn after_a_limit_the_last_line_says_incomplete() {
+    for command in [
+        "check raft-election --bounds five-servers",
+        "liveness raft-election",
+        "mutants raft --mutant commit-earlier-term",
+        "walk raft-election",
+    ] {
+        let arguments: Vec<_> = command.split(' ').chain(["--time-limit", "0s"]).collect();
+        let output = run(&arguments);
+        assert_eq!(output.status.code(), Some(3), "{command}");
+        assert!(last_line(&output).starts_with("INCOMPLETE: "), "{}", text(&output.stdout));
+    }
 }
 
 /// With `--force`, a check that would be refused starts, and stops soon after the memory limit.

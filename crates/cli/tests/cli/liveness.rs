@@ -97,5 +97,5 @@ fn after_a_time_limit_the_exit_code_is_3() {
 fn a_model_without_goals_has_nothing_to_check() {
     let output = run(&["liveness", "contract-net-timed"]);
     assert_eq!(output.status.code(), Some(0));
-    assert!(text(&output.stdout).starts_with("nothing to check: "), "{}", text(&output.stdout));
+    assert!(text(&output.stdout).starts_with("PASSED: nothing to check: "), "{}", text(&output.stdout));
 }

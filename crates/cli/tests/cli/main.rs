@@ -1,6 +1,8 @@
 //! The command `althing`, as its users call it.
 #![allow(unreachable_pub, reason = "a test exports nothing")]
 
+mod advice;
+mod amdahl;
 mod auction;
 mod check;
 mod command;

@@ -9,7 +9,7 @@ use althing::raft::election::{Config, Election};
 use althing_check::cli::{Highlight, Overview, Program, Verdict};
 use althing_check::{Cluster, Model};
 
-use crate::command::{program, text};
+use crate::command::{last_line, program, text};
 
 /// Names what to break, in a child process.
 const FAULT: &str = "OVERVIEW_FAULT";
@@ -41,12 +41,12 @@ fn run_with(fault: &'static str) -> ExitCode {
             .guarantees(invariant, "one leader", &[]),
         althing_models::election::model(),
     ];
-    let highlight = |model| Highlight { title: "Safety", model, bounds: "", mutant: "alone", fault: "so" };
+    let highlight = |model| Highlight { title: "Other", model, bounds: "", mutant: "alone", fault: "so" };
     // The mutant is caught within its own bounds, but a single server cannot have a rival.
     let vacuous =
         Highlight { bounds: "nodes=1,terms=1", mutant: "half-quorum", ..highlight("raft-election") };
     Program::new(models).named("it").run_overview(&Overview {
-        compared: &[highlight("first")],
+        compared: &[Highlight { title: "First", ..highlight("first") }],
         section: ("the section".into(), if fault == "section" { Verdict::Bad } else { Verdict::Good }),
         others: &[if fault == "vacuous" { vacuous } else { highlight("second") }],
         next_steps: &[],
@@ -64,22 +64,36 @@ fn any_failure_is_told_and_changes_the_exit_code() {
     }
     let story = "OneLeader is violated after 2 steps: model: ";
     let cases: [(&str, i32, &[&str]); 8] = [
-        ("none", 0, &["Safety (first): holds", "Stateright agrees", "2 steps break it if so"]),
+        (
+            "none",
+            0,
+            &["First: holds for 2 nodes", "Stateright agrees", "2 steps break it if so. the section Other"],
+        ),
         (
             "highlight",
             1,
-            &[story, "Safety (first): FAILED", "stateright's own search fails too", "it check first"],
+            &[
+                story,
+                "First: FAILED",
+                "stateright's own search fails too",
+                "it check first",
+                "FAILED: OneLeader is violated in first",
+            ],
         ),
-        ("other", 1, &[story, "Safety (first): holds", "Safety (second): FAILED", "it check second"]),
+        ("other", 1, &[story, "First: holds", "Other: FAILED", "it check second"]),
         (
             "disagreement",
             1,
-            &["the engines disagree on unique_states", "FAILED", "it check first --engine both"],
+            &[
+                "the engines disagree on unique_states",
+                "FAILED: the engines disagree",
+                "it check first --engine both",
+            ],
         ),
-        ("survivor", 1, &["Safety (first): FAILED", "FAILED: the mutant alone must violate OneLeader"]),
+        ("survivor", 1, &["First: FAILED", "FAILED: OneLeader does not catch the mutant alone"]),
         ("guarantee", 2, &["alone is not a mutant of the guarantee of second"]),
         ("section", 1, &["the section"]),
-        ("vacuous", 1, &["(raft-election): FAILED for nodes=1,terms=1", "must violate ElectionSafety"]),
+        ("vacuous", 1, &["Other: FAILED for 1 node, 1 term and no crashes", "must violate ElectionSafety"]),
     ];
     for (fault, code, phrases) in cases {
         let mut child = Command::new(std::env::current_exe().expect("the test has a path"));
@@ -87,6 +101,10 @@ fn any_failure_is_told_and_changes_the_exit_code() {
         let screen =
             (text(&output.stdout) + &text(&output.stderr)).split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(output.status.code(), Some(code), "{fault}: {screen}");
+        if code != 2 {
+            let verdict = if code == 0 { "PASSED: " } else { "FAILED: " };
+            assert!(last_line(&output).starts_with(verdict), "{fault}: {screen}");
+        }
         for phrase in phrases {
             assert!(screen.contains(phrase), "{fault}: no `{phrase}` in {screen}");
         }

@@ -14,7 +14,7 @@ use althing_models::election::mutants::{MUTANTS, Mutant};
 use althing_models::election::{self, Bounds, Server};
 use althing_test_support::is_large;
 
-use crate::command::{run, text};
+use crate::command::{folder, run, text};
 
 /// A goal of the election. A run misses it if n2 never hears from the leader.
 const LIVENESS: &str = "LeaderEmerges";
@@ -221,7 +221,24 @@ fn leads_to(cluster: &Space, actions: &[Action], wanted: impl Fn(&State) -> bool
 }
 
 #[test]
-fn a_story_shows_only_the_bounds_that_differ_from_the_defaults() {
-    let output = run(&["mutants", "contract-net", "--mutant", "awarded-twice"]);
-    assert!(text(&output.stdout).contains("\nbounds: reduce=0\n"), "{}", text(&output.stdout));
+fn a_double_award_is_told_drawn_and_replayed() {
+    let folder = folder("double-award");
+    let path = folder.display().to_string();
+    let story =
+        text(&run(&["mutants", "contract-net", "--mutant", "awarded-twice", "--trace-out", &path]).stdout);
+    assert!(story.contains("\nbounds: reduce=0\n"), "only the bounds that differ from the defaults: {story}");
+
+    let file = folder.join("contract-net-awarded-twice.jsonl");
+    let diagram = std::fs::read_to_string(file.with_extension("mmd")).expect("a diagram");
+    for receiver in ["n1", "n2"] {
+        let is_award =
+            |line: &str| line.contains(&format!("n0--){receiver}: ")) && line.contains(": Award {");
+        assert!(diagram.lines().any(is_award), "{diagram}");
+    }
+
+    let replay = text(&run(&["replay", &file.display().to_string()]).stdout);
+    assert!(
+        replay.contains("is about ReleaseBeforeAward, but Sound breaks earlier, after step 6"),
+        "{replay}"
+    );
 }

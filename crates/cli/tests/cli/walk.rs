@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use althing_test_support::sized;
 
-use crate::command::{folder, json_lines, refused, run, text};
+use crate::command::{folder, json_lines, last_line, printed, refused, run, text};
 
 #[test]
 fn shards_together_print_what_one_run_prints() {
@@ -36,6 +36,38 @@ fn a_violation_can_be_repeated_from_its_seed_and_replayed() {
     let replayed = run(&["replay", &trace.display().to_string()]);
     assert_eq!(replayed.status.code(), Some(1), "{}", text(&replayed.stderr));
     assert!(text(&replayed.stdout).contains(violated["property"].as_str().expect("a name")));
+}
+
+#[test]
+fn a_walk_that_passes_is_shown_saved_and_replayed_on_demand() {
+    let folder = folder("shown-walk");
+    let path = folder.display().to_string();
+    let files = || folder.read_dir().expect("a folder").count();
+    let walk = [
+        "walk",
+        "raft-election",
+        "--seeds",
+        "11..13",
+        "--bounds",
+        "nodes=3",
+        "--steps",
+        "12",
+        "--trace-out",
+        &path,
+    ];
+    assert!(!printed(&run(&walk)).contains("does: "));
+    assert_eq!(files(), 0);
+
+    let story = printed(&run(&[&walk[..], &["--show"]].concat()));
+    assert_eq!(story.matches("no invariant is violated after 12 steps").count(), 1, "{story}");
+    assert!(story.contains("send Heartbeat {"), "the help calls this an election that succeeds: {story}");
+    assert_eq!(files(), 6);
+    let diagram = std::fs::read_to_string(folder.join("raft-election-11.mmd")).expect("a diagram");
+    assert!(diagram.ends_with(": no invariant is violated\n"), "{diagram}");
+
+    let replay = run(&["replay", &folder.join("raft-election-11.jsonl").display().to_string()]);
+    assert!(printed(&replay).contains("12 steps conform"));
+    assert!(last_line(&replay).starts_with("PASSED: "));
 }
 
 #[test]

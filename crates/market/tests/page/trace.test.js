@@ -21,8 +21,8 @@ const folder = mkdtempSync(join(tmpdir(), 'althing-trace-'));
 let browser, page, problems, opened;
 
 before(async () => {
-  for (const [MODELS, command, status] of [['all', 'mutants', 0], ['all', 'liveness', 0], ['broken', 'check', 1], ['hostile', 'check', 1]]) {
-    const result = spawnSync(built('outsider'), [command, '--trace-out', folder], { env: { MODELS }, encoding: 'utf8' });
+  for (const [MODELS, command, status] of [['all', 'mutants', 0], ['all', 'liveness', 0], ['broken', 'check', 1], ['hostile', 'check', 1], ['traceable', 'walk --seeds 1 --steps 3 --show', 0]]) {
+    const result = spawnSync(built('outsider'), [...command.split(' '), '--trace-out', folder], { env: { MODELS }, encoding: 'utf8' });
     assert.equal(result.status, status, result.error ?? result.stderr);
   }
   browser = await launch();
@@ -82,7 +82,8 @@ test('a trace opens at its violation, and keys, buttons and the diagram step thr
 test('it shows roles, messages and only the fields that changed', async () => {
   await open('hasty');
   assert.deepEqual(await texts('#lanes span'), ['Coordinator', 'Replica', 'Replica']);
-  assert.equal(await page.locator('.arrow').count(), 2);
+  assert.equal(await page.locator('.arrow').count(), 3);
+  assert.equal((await texts('svg text')).filter((label) => label === 'in flight').length, 1);
   assert.deepEqual(await texts('#nodes mark'), ['stored: Some(7)', 'is_committed: true']);
   const [sender] = (await text('#happening')).match(/n\d$/);
   assert.deepEqual(await texts('#step li'), [`replicas.${sender}.stored: None → Some(7)`, 'is_committed: false → true', 'say 7']);
@@ -104,6 +105,12 @@ test('a cycle leads back to its first step, and the cause is shown', async () =>
   assert.equal(await page.locator('#cycle').count(), 1);
   await press('ArrowRight', `${cycle + 1} of ${steps}`);
   assert.equal(await text('#step .badge'), 'repeats for ever');
+});
+
+test('a walk that passes accuses no property', async () => {
+  await open('commit-1');
+  assert.equal(await text('#verdict'), 'No invariant is violated.');
+  assert.match(await text('#summary'), /^This run has 3 steps/);
 });
 
 test('a trace without steps shows the initial state', async () => {

@@ -54,7 +54,7 @@ impl OutputArgs {
         Ok(())
     }
 
-    /// Prints a counterexample as a story, and as a diagram unless it was [saved](Self::save) under this name.
+    /// Prints a run as a story, and says where its page is if it was [saved](Self::save) under this name.
     pub(crate) fn tell(&self, title: &str, name: &str, trace: &Trace) -> Result<(), CommandError> {
         let steps = trace.lines.len();
         let when = match trace.cycle {
@@ -70,16 +70,13 @@ impl OutputArgs {
         };
         let out = stdout();
         writeln!(out, "\n{title}: {}{when}:\n\n{}", trace.verdict(), trace.story())?;
-        match &self.trace_out {
-            Some(folder) => {
-                let page = folder.join(format!("{}.html", file_name(name)));
-                writeln!(
-                    out,
-                    "Open {} in a browser. A trace to replay and diagrams are next to it.\n",
-                    page.display()
-                )?
-            }
-            None => writeln!(out, "{}", trace.mermaid())?,
+        if let Some(folder) = &self.trace_out {
+            let page = folder.join(format!("{}.html", file_name(name)));
+            writeln!(
+                out,
+                "Open {} in a browser. A trace to replay and diagrams are next to it.\n",
+                page.display()
+            )?;
         }
         Ok(())
     }
@@ -104,5 +101,6 @@ pub(crate) fn to_json(trace: &Trace, header: &Header) -> Value {
 }
 
 fn file(trace: &Trace, header: &Header) -> String {
-    trace.to_file(&Header { property: Some(trace.property.clone()), ..header.clone() })
+    // Without a property in the header, the file gets the trace's own.
+    trace.to_file(&Header { property: None, ..header.clone() })
 }

@@ -76,5 +76,5 @@ fn choices(program: &str, name: &str, known: &[&'static str]) -> String {
     names.truncate(MOST);
     let similar =
         if names.is_empty() { String::new() } else { format!("similar ones: {}; ", names.join(", ")) };
-    format!("{similar}`{program} check --list` shows them all")
+    format!("{similar}`{program} check MODEL --list` shows those of a model")
 }

@@ -15,10 +15,10 @@ pub(crate) const HELP: &str = "The page is stateright's Explorer. It is served u
 #[derive(Args)]
 pub(crate) struct ExploreArgs {
     /// The model to explore; `check --list` shows all models
-    model: String,
+    pub(super) model: String,
     /// A profile, or bounds as KEY=N,... [default: the default bounds]
     #[arg(long, default_value = "", hide_default_value = true)]
-    bounds: String,
+    pub(super) bounds: String,
     /// Address and port of the web page
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:3000")]
     listen: SocketAddr,

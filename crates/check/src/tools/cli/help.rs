@@ -2,16 +2,16 @@
 
 use clap::Command;
 
-use super::output::file_name;
+use super::output::{file_name, word};
 use super::{Program, check};
 use crate::tools::model::{Model, Mutant};
 
 const EXIT_CODES: &str = "\
-Exit codes:
-  0  everything was explored and every property holds
-  1  a property is violated, a mutant is not caught, or a trace does not conform
-  2  wrong usage or input, or no model has anything for the command to check
-  3  a limit or Ctrl-C ended the search early";
+Exit codes, and how the last line begins:
+  0  PASSED      everything was explored and every property holds
+  1  FAILED      a property is violated, a mutant is not caught, or a trace does not conform
+  2              wrong usage or input, or no model has anything for the command to check
+  3  INCOMPLETE  a limit or Ctrl-C ended the search early";
 
 /// The arguments of an example, and what they do.
 type Example = (String, &'static str);
@@ -66,7 +66,7 @@ fn examples(program: &Program, command: &str) -> Vec<Example> {
             bound.map(|(model, key)| {
                 (format!("check {} --bounds {}={}", word(model), key.name, key.default), "set a bound")
             }),
-            Some(("check --list".into(), "list the models and their mutants")),
+            Some((format!("check {name} --list"), "list its bounds and mutants")),
         ],
         "mutants" => vec![
             safety.map(|_| ("mutants".into(), "check that each mutant is caught")),
@@ -79,6 +79,7 @@ fn examples(program: &Program, command: &str) -> Vec<Example> {
         "walk" => vec![
             Some((format!("walk {name} --seeds 0..1000"), "take a thousand random walks")),
             Some((format!("walk {name} --seeds 17 --steps 5000"), "a longer walk from one seed")),
+            Some((format!("walk {name} --seeds 1 --steps 20 --show"), "see the steps of a short walk")),
             safety.map(|it| (one("walk", it), "walks that look for a mutant's bug")),
         ],
         "explore" => vec![Some((format!("explore {name}"), "then open http://127.0.0.1:3000/"))],
@@ -92,12 +93,6 @@ fn examples(program: &Program, command: &str) -> Vec<Example> {
         _ => Vec::new(),
     };
     examples.into_iter().flatten().collect()
-}
-
-/// A name as one word of a shell command.
-fn word(name: &str) -> String {
-    let is_plain = name.chars().all(|char| char.is_alphanumeric() || "-_./%".contains(char));
-    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
 }
 
 /// The examples under a heading, in two columns. Empty if there are none.

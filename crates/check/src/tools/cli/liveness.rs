@@ -12,8 +12,8 @@ use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::symmetry::SymmetryArgs;
 use crate::tools::cli::table::{right, table};
-use crate::tools::cli::verdict::Verdict;
-use crate::tools::cli::{Program, counterexample, selection};
+use crate::tools::cli::verdict::{Conclusion, Verdict};
+use crate::tools::cli::{Program, counterexample, hints, mutants, selection};
 use crate::tools::model::{Model, Mutant};
 use crate::trace::Header;
 use crate::verify::findings::Findings;
@@ -42,7 +42,7 @@ pub(crate) struct LivenessArgs {
     #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
-    output: OutputArgs,
+    pub(super) output: OutputArgs,
     #[command(flatten)]
     notes: NoteArgs,
 }
@@ -55,7 +55,7 @@ struct Case<'a> {
     mutant: Option<&'a Mutant>,
 }
 
-pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, CommandError> {
+pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Conclusion, CommandError> {
     let models = program.models(&args.models)?;
     let cases = cases(program, &models, args.mutant.as_deref())?;
     if cases.is_empty() {
@@ -66,55 +66,89 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Verdict, Com
     }
     args.output.prepare()?;
     let session = Session::start(&args.limits);
-    let header = ["model", "profile or mutant", "starts", "states", "steps", "seconds", "goals", "verdict"];
-    let mut table = table(header);
-    let (mut worst, mut stories) = (Verdict::Good, Vec::new());
-    let mut passed = Vec::new();
+    if !args.output.json && args.mutant.is_none() {
+        session.hint(hints::for_command(program, "liveness", &args.models));
+    }
+
+    let mut reports = Vec::new();
     for case in &cases {
-        let Case { model, name, bounds, mutant } = case;
-        let space = mutant.map_or_else(|| model.space(bounds), Mutant::space);
-        let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
-        let space = args.symmetry.apply(space);
-        let until = mutant.map(|mutant| mutant.expected);
-        let report =
-            session.explore(name, |limits| space.verify_liveness(&Limits { until, ..limits.clone() }));
-        let verdict = case.verdict(&report);
-        worst = worst.max(verdict);
-        if args.output.json {
-            writeln!(stdout(), "{}", case.to_json(&report, verdict))?;
-        }
-        table.add_row(case.row(&report, verdict));
-        for goal in &report.goals {
-            let Some(trace) = &goal.trace else { continue };
-            let trace = with_origin(trace, model, bounds, *mutant);
-            args.output.save(&case.file(goal), &trace, &case.header())?;
-        }
-        if verdict != Verdict::Good || cases.len() == 1 {
-            stories.push((case, report));
-        } else if mutant.is_none() {
-            passed.push((case, report));
-        }
+        reports.push(case.check(&session, args)?);
         if session.is_interrupted() {
-            worst = worst.max(Verdict::Incomplete);
             break;
         }
     }
+
     if !args.output.json {
-        writeln!(stdout(), "{table}")?;
-        for (case, report) in &stories {
-            let title =
-                selection::titled(&format!("{} {}", case.model.name, case.name), case.model, case.bounds);
-            for goal in &report.goals {
-                let Some(trace) = &goal.trace else { continue };
-                let trace = with_origin(trace, case.model, case.bounds, case.mutant);
-                args.output.tell(&title, &case.file(goal), &trace)?;
-            }
-            args.notes.tell_scope(&title, report.scope(), Noted::new(case.model, case.name, report))?;
-        }
-        let noted = passed.iter().map(|(case, report)| Noted::new(case.model, case.name, report));
-        args.notes.tell_notes(&noted.collect::<Vec<_>>())?;
+        print(&cases, &reports, args)?;
     }
-    Ok(worst)
+    Ok(conclusion(&cases, &reports))
+}
+
+/// Prints the table, the runs that miss their goals, and the notes.
+fn print(
+    cases: &[Case],
+    reports: &[Findings<LivenessReport>],
+    args: &LivenessArgs,
+) -> Result<(), CommandError> {
+    let header = ["model", "profile or mutant", "starts", "states", "steps", "seconds", "goals", "verdict"];
+    let mut table = table(header);
+    for (case, report) in cases.iter().zip(reports) {
+        table.add_row(case.row(report, case.verdict(report)));
+    }
+    writeln!(stdout(), "{table}")?;
+
+    let mut noted = Vec::new();
+    for (case, report) in cases.iter().zip(reports) {
+        let notes = Noted::new(case.model, case.name, report);
+        if case.verdict(report) != Verdict::Bad && cases.len() > 1 {
+            if case.mutant.is_none() {
+                noted.push(notes);
+            }
+            continue;
+        }
+
+        let title = selection::titled(&case.title(), case.model, case.bounds);
+        for goal in &report.goals {
+            let Some(trace) = &goal.trace else { continue };
+            let trace = with_origin(trace, case.model, case.bounds, case.mutant);
+            args.output.tell(&title, &case.file(goal), &trace)?;
+        }
+        args.notes.tell_scope(&title, report.scope(), notes)?;
+    }
+    Ok(args.notes.tell_notes(&noted)?)
+}
+
+/// After Ctrl-C, the last cases have no report.
+fn conclusion(cases: &[Case], reports: &[Findings<LivenessReport>]) -> Conclusion {
+    let mut passed = Vec::new();
+    let mut failures = Vec::new();
+    for (case, report) in cases.iter().zip(reports) {
+        match case.verdict(report) {
+            Verdict::Good => passed.push(case),
+            Verdict::Incomplete => {}
+            Verdict::Bad => failures.extend(case.failures(report)),
+        }
+    }
+
+    let mut counts = Vec::new();
+    for (is_mutant, words) in
+        [(false, "profiles reach their goals"), (true, "mutants miss the expected goal")]
+    {
+        let planned = cases.iter().filter(|case| case.mutant.is_some() == is_mutant).count();
+        let good = passed.iter().filter(|case| case.mutant.is_some() == is_mutant).count();
+        if planned > 0 {
+            counts.push(format!("{good} of {planned} {words}"));
+        }
+    }
+    let counts = counts.join(", and ");
+
+    if !failures.is_empty() {
+        Conclusion::failed(&failures)
+    } else if passed.len() < cases.len() {
+        Conclusion::incomplete(format!("nothing has failed so far; {counts}"))
+    } else {
+        Conclusion::passed(counts)
+    }
 }
 
 /// For each model, its profiles and then its mutants. If a mutant is named, only that one.
@@ -141,6 +175,31 @@ fn cases<'a>(
 }
 
 impl Case<'_> {
+    /// Checks the goals, prints the JSON line, and saves the runs that miss a goal.
+    fn check(
+        &self,
+        session: &Session,
+        args: &LivenessArgs,
+    ) -> Result<Findings<LivenessReport>, CommandError> {
+        let Self { model, name, bounds, mutant } = self;
+        let space = mutant.map_or_else(|| model.space(bounds), Mutant::space);
+        let space = space.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
+        let space = args.symmetry.apply(space);
+        let until = mutant.map(|mutant| mutant.expected);
+        let report =
+            session.explore(name, |limits| space.verify_liveness(&Limits { until, ..limits.clone() }));
+
+        if args.output.json {
+            writeln!(stdout(), "{}", self.to_json(&report, self.verdict(&report)))?;
+        }
+        for goal in &report.goals {
+            let Some(trace) = &goal.trace else { continue };
+            let trace = with_origin(trace, model, bounds, *mutant);
+            args.output.save(&self.file(goal), &trace, &self.header())?;
+        }
+        Ok(report)
+    }
+
     /// A goal that was missed counts as missed even if a limit ended the check later.
     fn verdict(&self, report: &LivenessReport) -> Verdict {
         let mut missed = report.goals.iter().filter(|goal| goal.status == Status::Violated);
@@ -151,6 +210,27 @@ impl Case<'_> {
             None | Some(_) if report.cut.is_some() => Verdict::Incomplete,
             None | Some(_) => Verdict::Bad,
         }
+    }
+
+    /// Why the verdict is bad. There is at least one reason.
+    fn failures(&self, report: &LivenessReport) -> Vec<String> {
+        if let Some(mutant) = self.mutant {
+            return vec![mutants::survival(mutant)];
+        }
+
+        let title = self.title();
+        let missed = report.goals.iter().filter(|goal| goal.status == Status::Violated);
+        let mut failures: Vec<_> =
+            missed.map(|goal| format!("{} is violated in {title}", goal.name)).collect();
+        if failures.is_empty() {
+            let goals: Vec<_> = report.goals.iter().map(describe).collect();
+            failures.push(format!("the check of {title} is vacuous: {}", goals.join(", ")));
+        }
+        failures
+    }
+
+    fn title(&self) -> String {
+        format!("{} {}", self.model.name, self.name)
     }
 
     /// The name under which a run that misses this goal is saved.

@@ -26,19 +26,22 @@
 //! per line. Progress goes to standard error, and Ctrl-C ends a search with the results so far.
 //!
 //! The exit code is that of the [`Verdict`], or 2 for wrong usage. It is also 2 if no model has anything for the command
-//! to check.
+//! to check. Without `--json`, the last line gives the verdict too: it begins with `PASSED`, `FAILED` or `INCOMPLETE`.
 
 mod check;
+mod correction;
 mod counterexample;
 mod error;
 #[cfg(feature = "stateright")]
 mod explore;
 mod help;
+mod hints;
 mod liveness;
 mod mutants;
 mod notes;
 mod output;
 mod parallel;
+mod progress;
 mod replay;
 mod selection;
 mod session;
@@ -49,7 +52,6 @@ mod tests;
 mod verdict;
 mod walk;
 
-use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -61,16 +63,24 @@ use crate::tools::model::Model;
 #[doc(hidden)]
 pub use check::overview::{Highlight, Overview};
 use error::CommandError;
+use output::is_closed_pipe;
 /// For the other commands of `althing`, so that their tables look the same. It may change in any version.
 #[doc(hidden)]
 pub use table::table;
+use verdict::Conclusion;
 pub use verdict::Verdict;
 
 /// Runs the command that the arguments of the process ask for, and returns its exit code. After `--help` or an unknown
 /// argument, it ends the process itself. A command that searches installs a handler for Ctrl-C.
 pub fn main(models: impl IntoIterator<Item = Model>) -> ExitCode {
     let program = Program::new(models);
-    program.run(&program.command().get_matches())
+    match program.command().try_get_matches() {
+        Ok(matches) => program.run(&matches),
+        Err(error) => match correction::of_bounds(&program) {
+            Some(correction) if error.use_stderr() => program.exit_code(Err(correction)),
+            Some(_) | None => error.exit(),
+        },
+    }
 }
 
 /// The parts of [`main`], for a program that has further commands or its own help. They use version 4 of `clap`.
@@ -152,7 +162,13 @@ impl Program {
             Some(_) => Command::from_arg_matches(matches),
         };
         let command = command.map_err(|error| CommandError::Usage(error.to_string()));
-        self.exit_code(self.validate().and(command).and_then(|command| command.run(self)))
+        let outcome = self.validate().and(command).and_then(|command| command.run(self));
+        self.exit_code(outcome.map_err(|error| match error {
+            CommandError::Model { .. } | CommandError::Bounds { .. } => {
+                correction::of_bounds(self).unwrap_or(error)
+            }
+            error => error,
+        }))
     }
 
     /// What `althing` does without a command. It may change in any version.
@@ -160,7 +176,7 @@ impl Program {
     #[doc(hidden)]
     pub fn run_overview(&self, overview: &Overview) -> ExitCode {
         let outcome = self.validate().and_then(|()| check::overview::run(self, overview));
-        self.exit_code(tolerate_closed_pipe(outcome, true))
+        self.exit_code(conclude(outcome, false))
     }
 
     fn exit_code(&self, outcome: Result<Verdict, CommandError>) -> ExitCode {
@@ -176,30 +192,33 @@ impl Program {
 
 impl Command {
     fn run(&self, program: &Program) -> Result<Verdict, CommandError> {
-        let (outcome, explores) = match self {
-            Self::Check(args) => (check::run(program, args), !args.list),
-            Self::Mutants(args) => (mutants::run(program, args), true),
-            Self::Liveness(args) => (liveness::run(program, args), true),
-            Self::Walk(args) => (walk::run(program, args), true),
+        match self {
+            Self::Check(args) if args.list => match check::list(program, args) {
+                Err(CommandError::Output(error)) if is_closed_pipe(&error) => Ok(Verdict::Good),
+                outcome => outcome.map(|()| Verdict::Good),
+            },
+            Self::Check(args) => conclude(check::run(program, args), args.output.json),
+            Self::Mutants(args) => conclude(mutants::run(program, args), args.output.json),
+            Self::Liveness(args) => conclude(liveness::run(program, args), args.output.json),
+            Self::Walk(args) => conclude(walk::run(program, args), args.output.json),
             #[cfg(feature = "stateright")]
-            Self::Explore(args) => (explore::run(program, args), false),
-            Self::Replay(args) => (replay::run(program, args), false),
-        };
-        tolerate_closed_pipe(outcome, explores)
+            Self::Explore(args) => explore::run(program, args),
+            Self::Replay(args) => conclude(replay::run(program, args), args.json),
+        }
     }
 }
 
-/// The reader may close the pipe, as `head` does. That isn't an error, but it leaves a search incomplete.
-fn tolerate_closed_pipe(
-    outcome: Result<Verdict, CommandError>,
-    explores: bool,
-) -> Result<Verdict, CommandError> {
-    match outcome {
-        Err(CommandError::Output(error)) if error.kind() == ErrorKind::BrokenPipe => {
-            Ok(if explores { Verdict::Incomplete } else { Verdict::Good })
-        }
-        outcome => outcome,
+/// Prints the last line of a checking command, unless the output is JSON.
+fn conclude(outcome: Result<Conclusion, CommandError>, as_json: bool) -> Result<Verdict, CommandError> {
+    let conclusion = match outcome {
+        // A closed pipe is no error, but it has ended the command before its verdict.
+        Err(CommandError::Output(error)) if is_closed_pipe(&error) => return Ok(Verdict::Incomplete),
+        outcome => outcome?,
+    };
+    if !as_json {
+        output::print_if_open(&conclusion)?;
     }
+    Ok(conclusion.verdict)
 }
 
 fn executable_name() -> String {

@@ -10,8 +10,8 @@ use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::table::{right, table};
-use crate::tools::cli::verdict::Verdict;
-use crate::tools::cli::{Program, selection};
+use crate::tools::cli::verdict::{Conclusion, Verdict};
+use crate::tools::cli::{Program, hints, selection};
 use crate::tools::model::{Model, Mutant};
 use crate::trace::Trace;
 use crate::verify::report::{Report, Status};
@@ -31,10 +31,10 @@ pub(crate) struct MutantsArgs {
     #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
-    output: OutputArgs,
+    pub(super) output: OutputArgs,
 }
 
-pub(crate) fn run(program: &Program, args: &MutantsArgs) -> Result<Verdict, CommandError> {
+pub(crate) fn run(program: &Program, args: &MutantsArgs) -> Result<Conclusion, CommandError> {
     let models = program.models(&args.models)?;
     let mutants = program.mutants(&models, args.mutant.as_deref(), |model| &model.mutants)?;
     if mutants.is_empty() {
@@ -43,15 +43,17 @@ pub(crate) fn run(program: &Program, args: &MutantsArgs) -> Result<Verdict, Comm
     }
     args.output.prepare()?;
     let session = Session::start(&args.limits);
-    let (mut reports, mut worst) = (Vec::new(), Verdict::Good);
+    if !args.output.json && args.mutant.is_none() {
+        session.hint(hints::for_command(program, "mutants", &args.models));
+    }
+
+    let mut reports = Vec::new();
     for &(model, mutant) in &mutants {
         let report = session.explore(mutant.name, |limits| mutant.check(limits));
         let report = report.map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
-        worst = worst.max(verdict(mutant, &report));
         publish(model, mutant, &report, args)?;
         reports.push(report);
         if session.is_interrupted() {
-            worst = worst.max(Verdict::Incomplete);
             break;
         }
     }
@@ -61,7 +63,34 @@ pub(crate) fn run(program: &Program, args: &MutantsArgs) -> Result<Verdict, Comm
             writeln!(stdout(), "`{} liveness` checks the mutants that must miss a goal", program.name)?;
         }
     }
-    Ok(worst)
+    Ok(conclusion(&mutants, &reports))
+}
+
+/// After Ctrl-C, the last mutants have no report.
+fn conclusion(mutants: &[(&Model, &Mutant)], reports: &[Report]) -> Conclusion {
+    let mut caught = 0;
+    let mut failures = Vec::new();
+    for ((_, mutant), report) in mutants.iter().zip(reports) {
+        match verdict(mutant, report) {
+            Verdict::Good => caught += 1,
+            Verdict::Incomplete => {}
+            Verdict::Bad => failures.push(survival(mutant)),
+        }
+    }
+
+    let count = format!("{caught} of {} mutants caught, each by the expected property", mutants.len());
+    if !failures.is_empty() {
+        Conclusion::failed(&failures)
+    } else if caught < mutants.len() {
+        Conclusion::incomplete(format!("no mutant has survived so far; {count}"))
+    } else {
+        Conclusion::passed(count)
+    }
+}
+
+/// The failure that a mutant is if it survives.
+pub(super) fn survival(mutant: &Mutant) -> String {
+    format!("{} does not catch the mutant {}", mutant.expected, mutant.name)
 }
 
 pub(super) fn verdict(mutant: &Mutant, report: &Report) -> Verdict {
@@ -87,30 +116,25 @@ fn publish(model: &Model, mutant: &Mutant, report: &Report, args: &MutantsArgs) 
     Ok(())
 }
 
-/// Prints the table, what the surviving mutants violate instead, and a summary.
+/// Prints the table, and what the surviving mutants violate instead.
 fn print(mutants: &[(&Model, &Mutant)], reports: &[Report]) -> Result<(), CommandError> {
     let are_several = mutants.iter().any(|(model, _)| model.name != mutants[0].0.name);
     let have_rules = mutants.iter().any(|(_, mutant)| !mutant.rule.is_empty());
     let names = [are_several.then_some("model"), Some("mutant"), have_rules.then_some("broken rule")];
     let mut table =
         table(names.into_iter().flatten().chain(["must violate", "caught", "steps", "states", "seconds"]));
-    let (mut caught, mut instead) = (0, String::new());
+    let mut instead = String::new();
     for ((model, mutant), report) in mutants.iter().zip(reports) {
         let names = [are_several.then_some(model.name), Some(mutant.name), have_rules.then_some(mutant.rule)];
         table.add_row(names.into_iter().flatten().map(Cell::new).chain(row(mutant, report)));
         if expected_trace(report, mutant).is_some() {
-            caught += 1;
             continue;
         }
         for trace in report.properties.iter().filter_map(|property| property.trace.as_ref()) {
             instead += &format!("{} does not violate {}, but {trace}\n\n", mutant.name, mutant.expected);
         }
     }
-    let all = mutants.len();
-    Ok(writeln!(
-        stdout(),
-        "{table}\n{instead}{caught} of {all} mutants caught, each by the expected property"
-    )?)
+    Ok(write!(stdout(), "{table}\n{instead}")?)
 }
 
 /// The run that violates the expected property, if one was found.

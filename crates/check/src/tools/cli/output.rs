@@ -23,6 +23,40 @@ impl Stream {
     }
 }
 
+/// Whether the reader has closed the pipe, as `head` does.
+pub(crate) fn is_closed_pipe(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::BrokenPipe
+}
+
+/// Prints a line about a verdict that is already known. A closed pipe must not change that verdict, so it is no error.
+pub(crate) fn print_if_open(line: &dyn fmt::Display) -> io::Result<()> {
+    match writeln!(stdout(), "{line}") {
+        Err(error) if is_closed_pipe(&error) => Ok(()),
+        outcome => outcome,
+    }
+}
+
+/// A name as one word of a shell command.
+pub(crate) fn word(name: &str) -> String {
+    let is_plain = name.chars().all(|char| char.is_alphanumeric() || "-_./%=,".contains(char));
+    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
+}
+
+/// A number with its noun, such as "1 crash" or "no terms". `plural` is the noun's regular plural.
+pub(crate) fn counted(number: u64, plural: &str) -> String {
+    if number == 0 {
+        return format!("no {plural}");
+    }
+    if number > 1 {
+        return format!("{} {plural}", grouped(number as usize));
+    }
+
+    let endings = [("ies", "y"), ("sses", "ss"), ("shes", "sh"), ("ches", "ch"), ("xes", "x"), ("s", "")];
+    let singular =
+        endings.iter().find_map(|(many, one)| Some(format!("{}{one}", plural.strip_suffix(many)?)));
+    format!("1 {}", singular.as_deref().unwrap_or(plural))
+}
+
 /// A name as part of a file name. Characters that some system forbids there are percent-encoded, so different names
 /// stay different.
 pub(crate) fn file_name(name: &str) -> String {

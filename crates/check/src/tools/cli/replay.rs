@@ -9,18 +9,19 @@ use serde_json::json;
 
 use crate::tools::cli::Program;
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::output::stdout;
-use crate::tools::cli::verdict::Verdict;
+use crate::tools::cli::output::print_if_open;
+use crate::tools::cli::verdict::Conclusion;
 use crate::tools::model::ModelError;
 use crate::trace::{Header, Replay, ReplayError, read_header};
 
 pub(crate) const HELP: &str = "\
-The machines get the recorded inputs again. Each of their effects must be the recorded one.
+The machines get the recorded inputs again. Each of their effects must be the recorded one. The replay
+checks every invariant, and stops at the first violation.
 
-Exit codes:
-  0  the trace conforms and violates nothing
-  1  the trace conforms and violates a property, as counterexamples do, or it does not conform
-  2  wrong usage, or the file is not a trace";
+Exit codes, and how the last line begins:
+  0  PASSED  the trace conforms and violates nothing
+  1  FAILED  the trace conforms and violates a property, as counterexamples do, or it does not conform
+  2          wrong usage, or the file is not a trace";
 
 #[derive(Args)]
 pub(crate) struct ReplayArgs {
@@ -28,10 +29,10 @@ pub(crate) struct ReplayArgs {
     trace: PathBuf,
     /// Print one JSON object instead of text
     #[arg(long)]
-    json: bool,
+    pub(super) json: bool,
 }
 
-pub(crate) fn run(program: &Program, args: &ReplayArgs) -> Result<Verdict, CommandError> {
+pub(crate) fn run(program: &Program, args: &ReplayArgs) -> Result<Conclusion, CommandError> {
     let path = args.trace.display().to_string();
     let refused = |reason: String| CommandError::File { path: path.clone(), reason };
     let mut file = BufReader::new(File::open(&args.trace).map_err(|error| refused(error.to_string()))?);
@@ -54,12 +55,30 @@ pub(crate) fn run(program: &Program, args: &ReplayArgs) -> Result<Verdict, Comma
             "cycle": done.as_ref().and_then(|replay| replay.cycle),
             "conforms": done.is_some(), "reason": wrong, "ok": ok,
         });
-        writeln!(stdout(), "{line}")?;
-    } else {
-        let done = done.map_or_else(String::new, |replay| summary(&replay));
-        writeln!(stdout(), "{path}: {done}{}", wrong.as_deref().unwrap_or("no invariant is violated"))?;
+        print_if_open(&line)?;
+    } else if let Some(explanation) = done.as_ref().and_then(|replay| why_another(&header, replay)) {
+        print_if_open(&explanation)?;
     }
-    Ok(if ok { Verdict::Good } else { Verdict::Bad })
+
+    let done = done.map_or_else(String::new, |replay| summary(&replay));
+    Ok(match wrong {
+        Some(wrong) => Conclusion::failed(&[format!("{path}: {done}{wrong}")]),
+        None => Conclusion::passed(format!("{path}: {done}no invariant is violated")),
+    })
+}
+
+/// Says why the replay has ended at another property than the one in the trace's story. `None` if it has not.
+fn why_another(header: &Header, replay: &Replay) -> Option<String> {
+    let property = header.property.as_deref()?;
+    let (step, violated) = replay.violation.as_ref()?;
+    let ends_early = header.steps.is_some_and(|steps| replay.steps < steps as u64);
+    (ends_early && !violated.contains(&property)).then(|| {
+        format!(
+            "The story of this trace is about {property}, but {} breaks earlier, after step {step}.\n\
+             A replay checks every invariant, and stops at the first violation.",
+            violated.first().unwrap_or(&"another invariant"),
+        )
+    })
 }
 
 /// What the trace violates, or why its header is wrong.

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::base::bounds::BoundsError;
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::output::{stderr, stdout};
-use crate::tools::cli::{Program, Verdict};
+use crate::tools::cli::output::stderr;
+use crate::tools::cli::{Conclusion, Program};
 use crate::tools::model::{Model, Mutant};
 
 impl Program {
@@ -57,14 +57,17 @@ impl Program {
         has: impl Fn(&Model) -> bool,
         how: &str,
         as_json: bool,
-    ) -> Result<Verdict, CommandError> {
+    ) -> Result<Conclusion, CommandError> {
         let names: Vec<_> = self.models.iter().filter(|model| has(model)).map(|model| model.name).collect();
         if names.is_empty() {
             return Err(CommandError::Nothing(format!("no model has {what}; {how}")));
         }
-        let out = if as_json { stderr() } else { stdout() };
-        writeln!(out, "nothing to check: only these models have {what}: {}", names.join(", "))?;
-        Ok(Verdict::Good)
+
+        let reason = format!("nothing to check: only these models have {what}: {}", names.join(", "));
+        if as_json {
+            writeln!(stderr(), "{reason}")?;
+        }
+        Ok(Conclusion::passed(reason))
     }
 
     /// Refuses models that a name cannot select.
@@ -161,12 +164,23 @@ pub(crate) fn profiles<'a>(model: &'a Model, text: &str) -> Result<Vec<Selected<
 }
 
 /// The bounds that differ from the model's defaults, as a user would type them.
-pub(crate) fn brief(model: &Model, bounds: &str) -> String {
+pub(crate) fn changed(model: &Model, bounds: &str) -> String {
     let is_default = |pair: &&str| {
         model.keys.iter().any(|key| pair.split_once('=') == Some((key.name, &key.default.to_string())))
     };
     let changed: Vec<_> = bounds.split(',').filter(|pair| !pair.is_empty() && !is_default(pair)).collect();
-    if changed.is_empty() { "default bounds".into() } else { changed.join(",") }
+    changed.join(",")
+}
+
+/// The same for a reader, who needs words if no bound differs.
+pub(crate) fn brief(model: &Model, bounds: &str) -> String {
+    let changed = changed(model, bounds);
+    if changed.is_empty() { "default bounds".into() } else { changed }
+}
+
+/// The value of one bound, in bounds such as `nodes=3,terms=2`.
+pub(crate) fn value_of(key: &str, bounds: &str) -> Option<u64> {
+    bounds.split(',').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('=')?.parse().ok())
 }
 
 /// A name followed by its bounds, if the model has any.

@@ -7,15 +7,20 @@ use std::time::{Duration, Instant};
 use bytesize::ByteSize;
 use clap::Args;
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use parking_lot::Mutex;
 
-use crate::base::limits::{Limits, Progress, memory_available, memory_held};
+use crate::base::limits::{Limits, memory_available, memory_held};
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::output::{grouped, stderr};
+use crate::tools::cli::output::stderr;
 use crate::tools::cli::parallel::in_order;
+use crate::tools::cli::progress::ProgressLine;
 use crate::trace::printable;
 
 /// Without a terminal, the least time between two lines that count the finished searches.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A command that takes longer than this shows its hints.
+const HINT_DELAY: Duration = Duration::from_secs(3);
 
 #[derive(Args, Default)]
 pub(crate) struct LimitArgs {
@@ -55,6 +60,27 @@ pub(crate) struct Session<'a> {
     interrupt: Arc<AtomicBool>,
     /// A line for each exploration that is running.
     lines: MultiProgress,
+    hints: Hints,
+}
+
+/// The hints that have not been shown yet.
+#[derive(Clone)]
+struct Hints {
+    due: Instant,
+    texts: Arc<Mutex<Vec<String>>>,
+    lines: MultiProgress,
+}
+
+impl Hints {
+    fn show_if_due(&self) {
+        if Instant::now() < self.due {
+            return;
+        }
+        for text in self.texts.lock().drain(..) {
+            // A hint that cannot be written is no reason to give up the search.
+            let _ = self.lines.suspend(|| writeln!(stderr(), "hint: {text}"));
+        }
+    }
 }
 
 impl<'a> Session<'a> {
@@ -63,7 +89,29 @@ impl<'a> Session<'a> {
         let flag = Arc::clone(&interrupt);
         // If the handler cannot be set, Ctrl-C ends the process without partial results. That is acceptable.
         let _ = ctrlc::set_handler(move || flag.store(true, Ordering::Relaxed));
-        Self { args, start: Instant::now(), interrupt, lines: MultiProgress::new() }
+
+        let start = Instant::now();
+        let lines = MultiProgress::new();
+        let hints = Hints { due: start + HINT_DELAY, texts: Arc::default(), lines: lines.clone() };
+        Self { args, start, interrupt, lines, hints }
+    }
+
+    /// Adds hints for standard error. They are shown only if the command takes more than a few seconds.
+    pub(crate) fn hint(&self, texts: impl IntoIterator<Item = String>) {
+        self.hints.texts.lock().extend(texts);
+    }
+
+    /// Shows the hints if it is time. [`explore`](Self::explore) does so by itself.
+    pub(crate) fn show_due_hints(&self) {
+        self.hints.show_if_due();
+    }
+
+    /// A line on standard error. `indicatif` hides it unless standard error is a terminal.
+    pub(crate) fn progress_bar(&self) -> ProgressBar {
+        let style = ProgressStyle::with_template("{spinner} {wide_msg}");
+        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr())
+            .with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()));
+        self.lines.add(bar)
     }
 
     pub(crate) fn is_interrupted(&self) -> bool {
@@ -101,7 +149,7 @@ impl<'a> Session<'a> {
     ) -> Result<(), CommandError> {
         let stop = &*self.interrupt;
         let work = |job| work(&jobs[job as usize]).inspect_err(|_| stop.store(true, Ordering::Relaxed));
-        let bar = self.lines.add(progress_bar());
+        let bar = self.progress_bar();
         let mut done = 0;
         let mut logged = self.start;
         let receive = |result: Result<T, _>| {
@@ -124,7 +172,9 @@ impl<'a> Session<'a> {
     /// Explores within the remaining time, and shows the progress under this title. Without a terminal, that is one
     /// line a minute.
     pub(crate) fn explore<T>(&self, title: &str, explore: impl FnOnce(&Limits) -> T) -> T {
-        let bar = self.lines.add(progress_bar());
+        let bar = self.progress_bar();
+        let hints = self.hints.clone();
+        let progress_line = Mutex::new(ProgressLine::default());
         let (shown, title) = (bar.clone(), printable(title));
         let (start, logged) = (Instant::now(), AtomicU64::new(0));
         let outcome = explore(&Limits {
@@ -134,8 +184,10 @@ impl<'a> Session<'a> {
             interrupt: Some(Arc::clone(&self.interrupt)),
             until: None,
             watch: Some(Arc::new(move |progress| {
-                let (line, minutes) =
-                    (format!("{title}: {}", describe(progress)), start.elapsed().as_secs() / 60);
+                hints.show_if_due();
+
+                let line = format!("{title}: {}", progress_line.lock().update(progress));
+                let minutes = start.elapsed().as_secs() / 60;
                 if shown.is_hidden() && logged.swap(minutes, Ordering::Relaxed) < minutes {
                     // A log that cannot be written is no reason to give up the search.
                     let _ = writeln!(stderr(), "{line}");
@@ -148,37 +200,4 @@ impl<'a> Session<'a> {
         self.lines.remove(&bar);
         outcome
     }
-}
-
-/// A line on standard error. `indicatif` hides it unless standard error is a terminal.
-pub(crate) fn progress_bar() -> ProgressBar {
-    let style = ProgressStyle::with_template("{spinner} {wide_msg}");
-    ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr())
-        .with_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()))
-}
-
-fn describe(progress: &Progress) -> String {
-    let rate = progress.unique_states as f64 / progress.elapsed.as_secs_f64().max(1e-3);
-    let memory =
-        progress.memory.map_or_else(String::new, |held| format!(", {}", ByteSize(held).display().iec()));
-    let outlook = outlook(progress).unwrap_or_default();
-    format!(
-        "{} states, {} k/s, depth {}, queue {}{memory}{outlook}",
-        grouped(progress.unique_states),
-        grouped((rate / 1e3) as usize),
-        progress.depth,
-        grouped(progress.queue),
-    )
-}
-
-/// The estimated number of states, and the time for the rest of them.
-fn outlook(progress: &Progress) -> Option<String> {
-    let all = progress.estimate? as f64;
-    let expanded = progress.unique_states.saturating_sub(progress.queue).max(1) as f64;
-    let left = match progress.elapsed.as_secs_f64() * (all / expanded - 1.0) {
-        seconds @ ..100.0 => format!("{seconds:.0} s"),
-        seconds @ ..6000.0 => format!("{:.0} min", seconds / 60.0),
-        seconds => format!("{:.0} h", seconds / 3600.0),
-    };
-    Some(format!("; estimated: {all:.1e} states, {left} left"))
 }

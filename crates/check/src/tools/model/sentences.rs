@@ -15,6 +15,9 @@ impl Model {
     /// If a model without bounds has no property with one of these names, the command line refuses the model. In a model
     /// with bounds, a name is not checked, because the property may exist only within some bounds.
     ///
+    /// In the place of a name, a bound with a value, such as `pre_vote=0`, gets a warning. `check` prints it for a single
+    /// profile with that value. Use it where the model's default differs from the settings that you ship.
+    ///
     /// ```
     /// # use althing::{NodeSet, raft::election::{Config, Election}};
     /// use althing_check::{Cluster, Limits, Model};
@@ -47,7 +50,19 @@ impl Model {
 
     /// The name and the sentence of each property that the model [explains](Self::explains), in the order of the names.
     pub fn explanations(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        self.sentences.iter().map(|(name, sentence)| (*name, *sentence))
+        let is_setting = |name: &str| {
+            name.split_once('=').is_some_and(|(bound, _)| self.keys.iter().any(|key| key.name == bound))
+        };
+        self.sentences
+            .iter()
+            .map(|(name, sentence)| (*name, *sentence))
+            .filter(move |(name, _)| !is_setting(name))
+    }
+
+    /// The settings among these complete bounds that have a [warning](Self::explains), each with that warning.
+    #[cfg(feature = "cli")]
+    pub(crate) fn warnings<'a>(&self, bounds: &'a str) -> impl Iterator<Item = (&'a str, &'static str)> {
+        bounds.split(',').filter_map(|setting| Some((setting, *self.sentences.get(setting)?)))
     }
 }
 

@@ -36,7 +36,7 @@ struct Team {
 pub fn section() -> (String, Verdict) {
     match teams() {
         Ok(teams) => describe(&teams),
-        Err(error) => (format!("The cost of coordination: FAILED: {error}"), Verdict::Bad),
+        Err(error) => (format!("Amdahl's law: FAILED: {error}"), Verdict::Bad),
     }
 }
 
@@ -75,7 +75,7 @@ fn teams() -> Result<Vec<Team>, Box<dyn Error>> {
 
 fn describe(teams: &[Team]) -> (String, Verdict) {
     let best = teams.iter().min_by(|a, b| a.time.simulated.total_cmp(&b.time.simulated)).map(|it| it.agents);
-    let mut table = table(["agents", "Amdahl's law", "lower bound", "simulated", "upper bound", ""]);
+    let mut table = table(["agents", "no syncing", "lower bound", "simulated", "upper bound", ""]);
     align_right(&mut table, 0..5);
     let mut verdict = Verdict::Good;
     for Team { agents, amdahl, time } in teams {
@@ -83,7 +83,7 @@ fn describe(teams: &[Team]) -> (String, Verdict) {
             verdict = Verdict::Bad;
             "FAILED: outside its bounds".to_owned()
         } else if best == Some(*agents) {
-            format!("the best team of 1 to {MAX_AGENTS}")
+            "the best team".to_owned()
         } else if SHOWN.contains(agents) {
             String::new()
         } else {
@@ -93,8 +93,7 @@ fn describe(teams: &[Team]) -> (String, Verdict) {
         table.add_row([agents.to_string()].into_iter().chain(hours).chain([remark]));
     }
     let text = format!(
-        "The cost of coordination: {SERIAL_HOURS} h of serial work, then {} h in {PARALLEL_TASKS} tasks. Each extra agent adds \
-         {SYNC_HOURS} h of syncing.\n{}",
+        "Amdahl's law: {SERIAL_HOURS} h serial, {} h in {PARALLEL_TASKS} tasks, {SYNC_HOURS} h of syncing per extra agent\n{}",
         work() - SERIAL_HOURS,
         table.trim_fmt()
     );
@@ -115,7 +114,7 @@ mod tests {
         // 10 + 90/32 by Amdahl. Each task has its own agent, so 10 + 5 + 77.5. Graham's bound adds 85/32.
         assert_eq!(rows[7], "32 12.8 h 92.5 h 92.5 h 95.2 h");
         // The manual gets this team and its time from `SyncCost::optimum`.
-        assert_eq!(rows[5], "6 25.0 h 37.5 h 37.5 h 41.7 h the best team of 1 to 32");
+        assert_eq!(rows[5], "6 25.0 h 37.5 h 37.5 h 41.7 h the best team");
     }
 
     #[test]

@@ -19,7 +19,7 @@ const COMPARED: &[Highlight] = &[
         model: "contract-net",
         bounds: "contractors=2,tasks=1,rounds=2,lapses=0,manager_crashes=1",
         mutant: "awarded-twice",
-        fault: "the manager awards a task that another contractor still holds",
+        fault: "the manager awards a task that a contractor still holds",
     },
 ];
 
@@ -47,11 +47,11 @@ const OTHERS: &[Highlight] = &[
         fault: "the manager's lease is only as long as the contractor's",
     },
     Highlight {
-        title: "One result per task",
+        title: "Only the holder's result counts",
         model: "task-plan",
         bounds: "agents=2,attempts=2,crashes=1,setbacks=1,expiries=1,late=1",
         mutant: "plan-accepts-late-results",
-        fault: "the server accepts the result of an award that has ended",
+        fault: "the server accepts a result from an agent that does not hold the award",
     },
     Highlight {
         title: "One chosen value",
@@ -69,10 +69,11 @@ const OTHERS: &[Highlight] = &[
     },
 ];
 
-const NEXT_STEPS: [(&str, &str); 3] = [
-    ("mutants raft-election --mutant step-down-forgets-vote", "see a run with two leaders"),
-    ("plan --help", "find the best team for your own tasks"),
-    ("--help", "list all commands"),
+const NEXT_STEPS: [(&str, &str); 4] = [
+    ("mutants raft-election --mutant step-down-forgets-vote", "see two leaders"),
+    ("amdahl --parallel 0.9 --agents 8", "size a team"),
+    ("check", "larger searches"),
+    ("--help", "all commands"),
 ];
 
 pub fn run(program: &Program) -> ExitCode {
@@ -82,4 +83,47 @@ pub fn run(program: &Program) -> ExitCode {
         others: OTHERS,
         next_steps: &NEXT_STEPS,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use althing::raft::election::Config;
+    use althing::{NodeId, NodeSet};
+
+    use super::*;
+
+    /// A model's own defaults can differ from the settings that ship, as with pre-vote.
+    #[test]
+    fn each_search_has_the_settings_that_users_get() {
+        for Highlight { model, bounds, .. } in COMPARED.iter().chain(OTHERS) {
+            let bound = |key: &str| -> u8 {
+                let value = bounds
+                    .split(',')
+                    .find_map(|pair| pair.strip_prefix(key)?.strip_prefix('=')?.parse().ok());
+                value.unwrap_or_else(|| panic!("no {key} in {bounds}"))
+            };
+            match *model {
+                "raft-election" => {
+                    let config = Config::new(NodeId::default(), NodeSet::first(3)).expect("a voter");
+                    assert_eq!(bound("pre_vote") == 1, config.pre_vote());
+                    assert_eq!(bound("check_quorum") == 1, config.check_quorum());
+                }
+                "leadership" => assert_eq!(bound("fast"), bound("nodes")),
+                "jobs" => assert_eq!(bound("sessions"), bound("contractors")),
+                "contract-net" | "contract-net-timed" | "task-plan" | "paxos" | "register" => {}
+                _ => panic!("say here which settings the users of {model} get"),
+            }
+        }
+    }
+
+    /// The screen names only the main bounds, so the manual must have the others.
+    #[test]
+    fn the_manual_lists_each_search() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/checking/commands.md");
+        let manual = std::fs::read_to_string(path).expect("the manual");
+        for Highlight { title, model, bounds, mutant, .. } in COMPARED.iter().chain(OTHERS) {
+            let row = format!("| {title} | `althing check {model} --bounds {bounds}` | `{mutant}` |");
+            assert!(manual.contains(&row), "add this row:\n{row}");
+        }
+    }
 }

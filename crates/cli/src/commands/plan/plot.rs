@@ -12,7 +12,7 @@ use plotters::style::RGBColor;
 
 use super::answer::{duration, of_agents};
 use super::problem::PlanProblem;
-use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, Series};
+use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, Series, series};
 
 /// The charts show at least this many agents, as the charts of the article do.
 const AGENTS: u32 = 15;
@@ -99,10 +99,6 @@ struct Charts<'a> {
     most: f64,
     /// The number of agents in the problem.
     agents: f64,
-}
-
-fn series(name: &str, colour: RGBColor, mark: Mark, points: Vec<(f64, f64)>) -> Series {
-    Series { name: name.to_owned(), colour, mark, points, is_right: false }
 }
 
 impl Charts<'_> {

@@ -7,6 +7,16 @@ use crate::tools::cli::output::stdout;
 use crate::tools::cli::selection::brief;
 use crate::tools::model::{Model, Mutant, Profile};
 
+/// Prints a line for each model.
+pub(super) fn print_names(program: &str, models: &[Model]) -> Result<(), CommandError> {
+    let out = stdout();
+    let width = models.iter().map(|model| model.name.chars().count()).max().unwrap_or(0);
+    for model in models {
+        writeln!(out, "{}", format!("{:width$}  {}", model.name, model.about).trim_end())?;
+    }
+    Ok(writeln!(out, "\n`{program} check MODEL --list` shows a model's bounds, profiles and mutants.")?)
+}
+
 /// Prints the models with their bounds, profiles and mutants.
 pub(crate) fn print(models: &[Model], as_json: bool) -> Result<(), CommandError> {
     let out = stdout();

@@ -1,6 +1,7 @@
 //! `check`: explores every state of the models and checks every property.
 
 mod agreement;
+mod conclusion;
 mod list;
 #[cfg(feature = "stateright")]
 pub(super) mod overview;
@@ -23,8 +24,8 @@ use crate::tools::cli::output::file_name;
 use crate::tools::cli::selection::Selected;
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::symmetry::SymmetryArgs;
-use crate::tools::cli::verdict::Verdict;
-use crate::tools::cli::{Program, selection};
+use crate::tools::cli::verdict::{Conclusion, Verdict};
+use crate::tools::cli::{Program, hints, selection};
 use crate::tools::model::Model;
 use crate::verify::findings::Findings;
 use crate::verify::report::{Report, Status};
@@ -36,11 +37,13 @@ pub(crate) const BOUNDS_HELP: &str = "\
 Models and bounds:
   A model is a protocol together with what can happen to it, such as crashes and lost messages. Bounds
   limit it, for example the number of nodes. A profile is a set of bounds with a name. The quick
-  profiles take seconds each, the full ones minutes. --list shows all of them.
+  profiles take seconds each, the full ones minutes. --list shows those of a model.
   If you check a single profile, the report also says what it has explored and what it has left out.";
 
 pub(crate) const HELP: &str = "\
-Verdicts:
+The last line begins with PASSED (exit code 0), FAILED (1) or INCOMPLETE (3).
+
+Verdicts in the table:
   COMPLETE     every state was explored and every invariant holds; `liveness` checks the goals
                (PROBABLY COMPLETE if the chance that two states shared a fingerprint is over 0.1 %)
   VIOLATED     a property is violated; the output shows a run that leads there
@@ -115,10 +118,10 @@ pub(crate) struct CheckArgs {
     #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
-    output: OutputArgs,
+    pub(super) output: OutputArgs,
     #[command(flatten)]
     notes: NoteArgs,
-    /// List the models with their bounds, profiles and mutants
+    /// List the models, or the bounds, profiles and mutants of those that you name
     #[arg(long)]
     pub(crate) list: bool,
 }
@@ -227,16 +230,60 @@ struct Explored<'a> {
     exceeds: Option<usize>,
 }
 
-pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, CommandError> {
+pub(super) fn list(program: &Program, args: &CheckArgs) -> Result<(), CommandError> {
     let models = program.models(&args.models)?;
-    if args.list {
-        return list::print(&models, args.output.json).map(|()| Verdict::Good);
+    if args.models.is_empty() && models.len() > 1 && !args.output.json {
+        return list::print_names(&program.name, &models);
     }
-    let selected = selection::select(&models, !args.models.is_empty(), &args.bounds)?;
+    list::print(&models, args.output.json)
+}
+
+pub(super) fn run(program: &Program, args: &CheckArgs) -> Result<Conclusion, CommandError> {
+    let models = program.models(&args.models)?;
+    let selected = select(&models, args)?;
     if selected.is_empty() {
         let has = |model: &Model| selection::profiles(model, &args.bounds).is_ok_and(|it| !it.is_empty());
         let what = format!("{} profiles", args.bounds);
         return program.nothing_to_check(&what, has, "add some with Model::profiles", args.output.json);
+    }
+    args.output.prepare()?;
+
+    let session = Session::start(&args.limits);
+    if !args.output.json {
+        match &selected[..] {
+            [only] => {
+                session.hint(hints::symmetry(only));
+                session.hint(hints::release());
+            }
+            _ => session.hint(hints::for_command(program, "check", &args.models)),
+        }
+    }
+    let all = explore_all(&selected, args, &session)?;
+
+    let planned = selected.len();
+    if !args.output.json {
+        print::report(&all, planned, args)?;
+        if args.bounds == "quick" {
+            summary::print(&program.name, &models, &all)?;
+        }
+        conclusion::print_how_to_go_on(&program.name, &all, args)?;
+    }
+    Ok(conclusion::of(&all, planned, session.elapsed()))
+}
+
+/// Refuses what [`run`] would refuse, without a search.
+pub(super) fn validate(program: &Program, args: &CheckArgs) -> Result<(), CommandError> {
+    for Selected { model, bounds, .. } in select(&program.models(&args.models)?, args)? {
+        model.space(&bounds).map_err(|reason| CommandError::Bounds { model: model.name, reason })?;
+    }
+    Ok(())
+}
+
+/// The profiles to explore. Refuses options that contradict each other, and searches that are too large.
+fn select<'a>(models: &'a [Model], args: &CheckArgs) -> Result<Vec<Selected<'a>>, CommandError> {
+    let selected = selection::select(models, !args.models.is_empty(), &args.bounds)?;
+    if selected.is_empty() {
+        return Ok(selected);
     }
     if args.spill.is_some() && !matches!(args.engine, EngineArg::Althing) {
         return Err(CommandError::SpillEngine);
@@ -250,20 +297,7 @@ pub(crate) fn run(program: &Program, args: &CheckArgs) -> Result<Verdict, Comman
             args.reduces() || !args.full_search && args.max_compared_states(selected.len()).is_some();
         selected.iter().try_for_each(|selected| refuse_too_large(selected, args, reduces))?;
     }
-    args.output.prepare()?;
-    let session = Session::start(&args.limits);
-    let all = explore_all(&selected, args, &session)?;
-    let planned = selected.len();
-    if !args.output.json {
-        print::report(&all, planned, session.elapsed(), args)?;
-        if args.bounds == "quick" {
-            summary::print(&program.name, &models, &all)?;
-        }
-        print::how_to_go_on(&all, args.spill.as_deref())?;
-    }
-    // Profiles that were never started make the result incomplete.
-    let least = if all.len() < planned { Verdict::Incomplete } else { Verdict::Good };
-    Ok(all.iter().map(Explored::verdict).fold(least, Verdict::max))
+    Ok(selected)
 }
 
 /// Explores the profiles, and publishes each result. After Ctrl-C, some are missing.

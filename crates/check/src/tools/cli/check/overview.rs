@@ -1,5 +1,7 @@
 //! A check that fits one screen. Each guarantee on it is one search, which must also catch a mutant of that guarantee.
 
+use std::time::Duration;
+
 use super::summary;
 use super::{CheckArgs, EngineArg, Explored, at_once, print};
 use crate::base::limits::Limits;
@@ -7,7 +9,7 @@ use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::selection::Selected;
 use crate::tools::cli::session::Session;
-use crate::tools::cli::{Program, Verdict, mutants};
+use crate::tools::cli::{Conclusion, Program, Verdict, mutants};
 use crate::tools::model::Mutant;
 use crate::verify::report::Report;
 
@@ -17,7 +19,7 @@ pub struct Overview<'a> {
     pub compared: &'a [Highlight],
     /// Text that follows them, and whether it reports a failure.
     pub section: (String, Verdict),
-    /// The guarantees after that text.
+    /// The guarantees after that text. Each gets one line.
     pub others: &'a [Highlight],
     /// What to try next: arguments, each with its purpose.
     pub next_steps: &'a [(&'static str, &'static str)],
@@ -37,7 +39,7 @@ pub struct Highlight {
     pub fault: &'static str,
 }
 
-pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Verdict, CommandError> {
+pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Conclusion, CommandError> {
     let args = CheckArgs::quick();
     let compared = overview.compared.iter().map(|highlight| Search::new(program, highlight, EngineArg::Both));
     let others = overview.others.iter().map(|highlight| Search::new(program, highlight, EngineArg::Althing));
@@ -46,41 +48,62 @@ pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Verdict, Com
     let session = Session::start(&args.limits);
     let at_once = at_once(searches.len(), session.threads(), args.limits.memory());
     let explore = |search| Outcome::of(search, &session, session.threads() / at_once);
+    let out = stdout();
+    let print_section = || writeln!(out, "\n{}\n", overview.section.0);
     let mut outcomes = Vec::new();
-    session.side_by_side(&searches, at_once, true, explore, |outcome| {
+    session.side_by_side(&searches, at_once, false, explore, |outcome| {
+        outcome.print()?;
         outcomes.push(outcome);
+        if outcomes.len() == overview.compared.len() {
+            print_section()?;
+        }
         Ok(())
     })?;
+    if outcomes.len() < overview.compared.len() || overview.compared.is_empty() {
+        print_section()?;
+    }
 
-    // Stories come first, so that the verdicts stay on the screen.
     let explored = outcomes.iter().map(|outcome| &outcome.explored);
     let failures: Vec<_> = explored.filter(|explored| explored.verdict() == Verdict::Bad).collect();
     failures.iter().try_for_each(|failed| print::explain(failed, false, &args))?;
 
-    let out = stdout();
-    let (compared, others) = outcomes.split_at(overview.compared.len().min(outcomes.len()));
-    compared.iter().try_for_each(Outcome::print)?;
-    writeln!(out, "\n{}\n", overview.section.0)?;
-    others.iter().try_for_each(Outcome::print)?;
-    writeln!(
-        out,
-        "\n{passed} of {planned} searches passed in {seconds:.0} s. `{name} liveness` checks liveness.\n\
-         `{name} check` runs {profiles} searches of {models} models, with larger bounds and more kinds of fault.\n",
-        passed = outcomes.iter().filter(|outcome| outcome.verdict() == Verdict::Good).count(),
-        planned = searches.len(),
-        seconds = session.elapsed().as_secs_f64(),
-        name = program.name,
-        profiles = program.models.iter().map(|model| model.quick.len()).sum::<usize>(),
-        models = program.models.len(),
-    )?;
     let steps = failures.first().map(|failed| summary::repeat_failure(failed)).into_iter();
     let steps =
         steps.chain(overview.next_steps.iter().map(|(arguments, why)| ((*arguments).to_owned(), *why)));
+    writeln!(out)?;
     summary::print_next_steps(&program.name, &steps.collect::<Vec<_>>())?;
 
-    // After Ctrl-C, some searches have not begun.
-    let least = if outcomes.len() < searches.len() { Verdict::Incomplete } else { Verdict::Good };
-    Ok(outcomes.iter().map(Outcome::verdict).fold(least.max(overview.section.1), Verdict::max))
+    Ok(conclusion(overview, &outcomes, session.elapsed()))
+}
+
+/// After Ctrl-C, the last searches have no outcome.
+fn conclusion(overview: &Overview, outcomes: &[Outcome], time: Duration) -> Conclusion {
+    let mut failures = Vec::new();
+    for outcome in outcomes {
+        failures.extend(outcome.explored.failures());
+        if outcome.mutant_verdict() == Verdict::Bad {
+            failures.push(mutants::survival(&outcome.search.mutant));
+        }
+    }
+    let (section, section_verdict) = &overview.section;
+    if *section_verdict == Verdict::Bad {
+        failures.push(format!("see \"{}\"", section.lines().next().unwrap_or_default()));
+    }
+
+    let planned = overview.compared.len() + overview.others.len();
+    let passed = outcomes.iter().filter(|outcome| outcome.verdict() == Verdict::Good).count();
+    let seconds = time.as_secs_f64();
+    if !failures.is_empty() {
+        Conclusion::failed(&failures)
+    } else if passed < planned || *section_verdict == Verdict::Incomplete {
+        Conclusion::incomplete(format!(
+            "nothing was violated so far; {passed} of {planned} small searches passed"
+        ))
+    } else {
+        Conclusion::passed(format!(
+            "{passed} small searches in {seconds:.0} s, each of which also catches a mutant"
+        ))
+    }
 }
 
 /// A highlight whose model and mutant have been looked up.
@@ -129,22 +152,36 @@ impl<'a> Outcome<'a> {
     }
 
     fn verdict(&self) -> Verdict {
-        self.explored.verdict().max(mutants::verdict(&self.search.mutant, &self.mutated))
+        self.explored.verdict().max(self.mutant_verdict())
+    }
+
+    fn mutant_verdict(&self) -> Verdict {
+        mutants::verdict(&self.search.mutant, &self.mutated)
     }
 
     fn print(&self) -> std::io::Result<()> {
-        let Highlight { title, model, bounds, .. } = self.search.highlight;
         let verdict = match self.verdict() {
             Verdict::Good => "holds",
             Verdict::Incomplete => "INCOMPLETE",
             Verdict::Bad => "FAILED",
         };
         let out = stdout();
-        writeln!(out, "{title} ({model}): {verdict} for {bounds}")?;
-        if let Some(agreement) = self.agreement() {
+        writeln!(
+            out,
+            "{}: {verdict} for {}",
+            self.search.highlight.title,
+            summary::size_in_words(&self.explored)
+        )?;
+
+        let agreement = self.agreement();
+        if let Some(agreement) = &agreement {
             writeln!(out, "  {agreement}")?;
         }
-        writeln!(out, "  {}", self.mutation())
+        // The further guarantees have one line, unless their mutant needs a remark.
+        if agreement.is_some() || self.mutant_verdict() == Verdict::Bad {
+            writeln!(out, "  {}", self.mutation())?;
+        }
+        Ok(())
     }
 
     fn agreement(&self) -> Option<String> {
@@ -164,7 +201,7 @@ impl<'a> Outcome<'a> {
         let Search { highlight, mutant, .. } = self.search;
         match mutants::expected_trace(&self.mutated, mutant) {
             Some(trace) => format!("{} steps break it if {}.", trace.lines.len(), highlight.fault),
-            None if mutants::verdict(mutant, &self.mutated) == Verdict::Incomplete => {
+            None if self.mutant_verdict() == Verdict::Incomplete => {
                 format!("INCOMPLETE: the search of the mutant {} has ended early.", mutant.name)
             }
             None => {

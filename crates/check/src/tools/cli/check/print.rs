@@ -1,16 +1,13 @@
 //! Prints the results of `check` as JSON or as a table, and saves counterexamples.
 
 use std::io::Write;
-use std::path::Path;
-use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Cell, Table};
 use serde_json::{Value, json};
 
 use super::agreement::{Agreement, Difference};
-use super::{CheckArgs, Engine, Explored, verdict};
-use crate::base::limits::Cut;
+use super::{CheckArgs, Engine, Explored, summary, verdict};
 use crate::tools::cli::counterexample::{OutputArgs, to_json, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{Noted, acknowledged};
@@ -104,13 +101,8 @@ impl Explored<'_> {
     }
 }
 
-/// Prints the table, then the details of every problem, then a summary.
-pub(crate) fn report(
-    all: &[Explored],
-    planned: usize,
-    time: Duration,
-    args: &CheckArgs,
-) -> Result<(), CommandError> {
+/// Prints the table, then the details of every problem, then what was left out.
+pub(crate) fn report(all: &[Explored], planned: usize, args: &CheckArgs) -> Result<(), CommandError> {
     let is_compared = args.compares();
     let runs = || all.iter().flat_map(|explored| explored.runs.iter().map(move |run| (explored, run)));
     let engine = is_compared.then_some("engine");
@@ -130,20 +122,10 @@ pub(crate) fn report(
         (!is_told_in_full(findings, planned == 1)).then(|| explored.noted(findings))
     });
     args.notes.tell_notes(&noted.collect::<Vec<_>>())?;
-    let seconds = time.as_secs_f64();
-    let is_ok = |explored: &&Explored| explored.runs.iter().all(|(_, report)| report.is_ok());
-    let complete = all.iter().filter(is_ok).count();
-    let is_doubtful =
-        |explored: &&Explored| explored.runs.iter().any(|(_, report)| report.may_have_collided());
-    let doubt = match all.iter().filter(is_ok).filter(is_doubtful).count() {
-        0 => String::new(),
-        count => format!(" ({count} only probably)"),
-    };
+    if let ([only], 1) = (all, planned) {
+        print_guarantee(only)?;
+    }
     let out = stdout();
-    writeln!(
-        out,
-        "{complete} of {planned} explored completely{doubt}, with every invariant true, in {seconds:.1} s"
-    )?;
     let with_goals = runs().filter(|(explored, (_, findings))| {
         !explored.selected.model.liveness.is_empty()
             || findings.caveats().iter().any(|it| it.starts_with(GOALS_UNCHECKED))
@@ -161,6 +143,18 @@ pub(crate) fn report(
         print_comparison(all, planned)?;
     }
     Ok(())
+}
+
+/// Says in words what a single profile has shown, and where its settings are not those that ship.
+fn print_guarantee(explored: &Explored) -> std::io::Result<()> {
+    let Selected { model, bounds, .. } = explored.selected;
+    let out = stdout();
+    if let Some(guarantee) = model.guarantee
+        && summary::shows_guarantee(explored)
+    {
+        writeln!(out, "The guarantee holds for {}: {}.", summary::size_in_words(explored), guarantee.words)?;
+    }
+    model.warnings(bounds).try_for_each(|(setting, warning)| writeln!(out, "With {setting}, {warning}."))
 }
 
 /// Counts the profiles on which the engines agree, and names those that were too large to compare.
@@ -183,31 +177,18 @@ fn too_large(max_states: usize) -> String {
     format!("the full search has more than {} states", grouped(max_states))
 }
 
-/// Says how to finish the searches that a limit or Ctrl-C has ended.
-pub(crate) fn how_to_go_on(all: &[Explored], spill: Option<&Path>) -> std::io::Result<()> {
-    let any = |cut| all.iter().flat_map(|explored| &explored.runs).any(|(_, report)| report.cut == Some(cut));
-    let advice = match spill.map(Path::display) {
-        None if any(Cut::Memory) => "With --spill DIR, the search keeps the states on disk.".to_owned(),
-        Some(folder) if any(Cut::Memory) => {
-            format!(
-                "Saved in {folder}. The states of the nodes must stay in memory: resume with a higher --memory-limit."
-            )
-        }
-        Some(folder) if any(Cut::Time) || any(Cut::Interrupt) => {
-            format!("Saved in {folder}. Run the same command again to resume.")
-        }
-        None | Some(_) => return Ok(()),
-    };
-    writeln!(stdout(), "{advice}")
-}
-
 fn row(report: &Report) -> [Cell; 6] {
-    let count = |is_witness, good: Status, name| {
+    let count = |is_witness: bool, good: Status, name| {
         let of_kind = || report.properties.iter().filter(|property| property.is_witness == is_witness);
         let fine = of_kind().filter(|property| property.status == good).count();
         match of_kind().count() {
             all if all == fine => format!("{all} {name}"),
-            all => format!("{fine} of {all} {name}"),
+            all if is_witness => format!("{fine} of {all} {name}"),
+            // A search that ends early leaves the other invariants undecided, and "0 hold" would read as a failure.
+            _ => match of_kind().filter(|property| property.status == Status::Violated).count() {
+                0 => "none violated".into(),
+                violated => format!("{violated} violated"),
+            },
         }
     };
     [
@@ -254,11 +235,11 @@ fn print_coloured<'a>(table: &Table, reports: impl Iterator<Item = &'a Report>) 
 }
 
 fn is_told_in_full(report: &Report, is_alone: bool) -> bool {
-    is_alone || !report.is_ok() || report.may_have_collided()
+    is_alone || verdict(report) == Verdict::Bad || report.may_have_collided()
 }
 
-/// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if there
-/// is a problem, or no other profile.
+/// Prints every problem of one profile, with its counterexample if there is one. What was explored follows if it
+/// has failed, or if there is no other profile.
 pub(super) fn explain(explored: &Explored, is_alone: bool, args: &CheckArgs) -> Result<(), CommandError> {
     let out = stdout();
     let Selected { model, profile, bounds } = &explored.selected;

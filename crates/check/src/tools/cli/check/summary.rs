@@ -3,8 +3,9 @@
 use std::io;
 
 use super::Explored;
-use crate::tools::cli::output::stdout;
-use crate::tools::cli::selection::Selected;
+use crate::faults::network::Faults;
+use crate::tools::cli::output::{counted, stdout};
+use crate::tools::cli::selection::{Selected, value_of};
 use crate::tools::cli::table::table;
 use crate::tools::cli::verdict::Verdict;
 use crate::tools::model::Model;
@@ -48,7 +49,7 @@ pub(super) fn print_next_steps(program: &str, steps: &[(String, &str)]) -> io::R
 }
 
 /// Whether the profile passed and includes the invariant behind its model's guarantee.
-fn shows_guarantee(explored: &Explored) -> bool {
+pub(super) fn shows_guarantee(explored: &Explored) -> bool {
     let mut properties = explored.runs.iter().flat_map(|(_, report)| &report.properties);
     explored.verdict() == Verdict::Good
         && explored.selected.model.guarantee.is_none_or(|guarantee| {
@@ -64,11 +65,29 @@ fn largest_bounds(model: &Model, proofs: &[&Explored]) -> String {
         return format!("nodes={}", nodes.max().unwrap_or(0));
     }
     let largest = |key: &&str| {
-        let pairs = proofs.iter().flat_map(|it| it.selected.bounds.split(','));
-        let values = pairs.filter_map(|pair| pair.strip_prefix(key)?.strip_prefix('=')?.parse::<u64>().ok());
+        let values = proofs.iter().filter_map(|explored| value_of(key, &explored.selected.bounds));
         Some(format!("{key}={}", values.max()?))
     };
     keys.iter().filter_map(largest).collect::<Vec<_>>().join(" ")
+}
+
+/// The bounds that the guarantee names, as in "3 nodes, 1 term and no crashes". Without any, the number of nodes.
+pub(super) fn size_in_words(explored: &Explored) -> String {
+    let Selected { model, bounds, .. } = explored.selected;
+    let keys = model.guarantee.map_or(&[][..], |guarantee| guarantee.bounds);
+    let in_words = |key: &&str| {
+        let value = value_of(key, bounds)?;
+        // Only a plural says what is counted, and 255 faults stand for any number.
+        let is_count = key.ends_with('s') && value < u64::from(Faults::ENDLESS);
+        Some(if is_count { counted(value, &key.replace('_', " ")) } else { format!("{key}={value}") })
+    };
+
+    let mut parts: Vec<_> = keys.iter().filter_map(in_words).collect();
+    let Some(last) = parts.pop() else {
+        let nodes = explored.runs.first().map_or(0, |(_, report)| report.scope().nodes);
+        return counted(nodes as u64, "nodes");
+    };
+    if parts.is_empty() { last } else { format!("{} and {last}", parts.join(", ")) }
 }
 
 /// Arguments for the program, each with its purpose.
@@ -82,8 +101,7 @@ fn next_steps(models: &[Model], all: &[Explored]) -> Vec<(String, &'static str)>
             Some((format!("mutants {} --mutant {}", model.name, mutant.name), "see a guarantee break"))
         })
     };
-    let always = [("check --list".into(), "list bounds and mutants"), ("--help".into(), "list all commands")];
-    first.into_iter().chain(always).collect()
+    first.into_iter().chain([("--help".into(), "list all commands")]).collect()
 }
 
 pub(super) fn repeat_failure(failed: &Explored) -> (String, &'static str) {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::search::watch::GROWTH_ADVICE;
 use crate::tools::model::Model;
 use crate::tools::model::omission::Omission;
 use crate::trace::shortened;
@@ -128,6 +129,8 @@ fn merge_coverage(checks: &[Noted], (never, renumbered): (&str, &str)) -> Vec<No
 
 /// One note, or several if the model acknowledges a part of the caveat's list.
 fn parse(model: &Model, caveat: &str) -> Vec<Note> {
+    // The user of a model with bounds changes those, and not its code.
+    let caveat = caveat.strip_suffix(GROWTH_ADVICE).filter(|_| !model.keys.is_empty()).unwrap_or(caveat);
     // Caveats name the methods of the library.
     let text = caveat
         .replace("verify_liveness()", "the command `liveness`")

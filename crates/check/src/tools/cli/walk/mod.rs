@@ -13,9 +13,9 @@ use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::NoteArgs;
 use crate::tools::cli::output::{grouped, stdout};
 use crate::tools::cli::parallel::in_order;
-use crate::tools::cli::session::{LimitArgs, Session, progress_bar};
-use crate::tools::cli::verdict::Verdict;
-use crate::tools::cli::{Program, selection};
+use crate::tools::cli::session::{LimitArgs, Session};
+use crate::tools::cli::verdict::Conclusion;
+use crate::tools::cli::{Program, hints, selection};
 use crate::tools::model::{Model, Mutant};
 use crate::walk::{Kind, Sightings, Walk};
 use print::Summary;
@@ -39,7 +39,7 @@ Columns:
 #[derive(Args)]
 pub(crate) struct WalkArgs {
     /// Models to walk [default: all]
-    models: Vec<String>,
+    pub(super) models: Vec<String>,
     /// Seeds: a range such as 0..100, which ends with 99, or a single one
     #[arg(long, value_name = "A..B", default_value = "0..100", value_parser = Seeds::parse)]
     seeds: Seeds,
@@ -53,16 +53,21 @@ pub(crate) struct WalkArgs {
     ///
     /// If no model is named, models without such a bound are skipped.
     #[arg(long, value_name = "KEY=N,...", default_value = "", hide_default_value = true, value_parser = parse_bounds, verbatim_doc_comment)]
-    bounds: String,
+    pub(super) bounds: String,
     /// Walk this mutant instead of the protocol itself
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
+    /// Also print the steps of each model's first walk that passes
+    ///
+    /// With --trace-out, that walk is saved too. --seeds selects another one, and --steps a shorter one.
+    #[arg(long, verbatim_doc_comment)]
+    show: bool,
     #[command(flatten)]
     limits: LimitArgs,
     #[command(flatten)]
     notes: NoteArgs,
     #[command(flatten)]
-    output: OutputArgs,
+    pub(super) output: OutputArgs,
 }
 
 fn parse_bounds(text: &str) -> Result<String, &'static str> {
@@ -93,11 +98,14 @@ struct Walked {
     caveats: Vec<String>,
 }
 
-pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, CommandError> {
+pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Conclusion, CommandError> {
     let models = program.models(&args.models)?;
     let courses = courses(program, &models, args)?;
     args.output.prepare()?;
     let (session, stop, steps) = (Session::start(&args.limits), AtomicBool::new(false), AtomicUsize::new(0));
+    if !args.output.json && args.mutant.is_none() {
+        session.hint(hints::for_command(program, "walk", &args.models));
+    }
     let seeds = args.seeds.count(args.shard);
     let walk = |job: u64| {
         let course = (job / seeds) as usize;
@@ -106,7 +114,7 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, Command
         steps.fetch_add(walked.iter().flatten().map(|walked| walked.steps).sum(), Ordering::Relaxed);
         walked.map(|walked| Some(Walked { course, ..walked? }))
     };
-    let (mut summary, bar) = (Summary::new(&courses, seeds), progress_bar());
+    let (mut summary, bar) = (Summary::new(&courses, seeds), session.progress_bar());
     let receive = |walked: Result<Option<Walked>, CommandError>| match walked? {
         Some(walked) => bar.suspend(|| {
             let is_news = summary.add(&walked);
@@ -117,6 +125,7 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, Command
     let look = || {
         bar.set_message(format!("{} steps", grouped(steps.load(Ordering::Relaxed))));
         bar.tick();
+        session.show_due_hints();
         !session.is_over()
     };
     in_order(seeds.saturating_mul(courses.len() as u64), session.threads(), &stop, walk, receive, look)?;
@@ -124,7 +133,7 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Verdict, Command
     if !args.output.json {
         summary.print(&args.notes)?;
     }
-    Ok(summary.verdict())
+    Ok(summary.conclusion())
 }
 
 /// The models or mutants that have the fixed bounds.
@@ -186,24 +195,35 @@ impl Course<'_> {
         drawn.map_err(|reason| CommandError::Bounds { model: self.model.name, reason })
     }
 
-    /// Prints or saves what the user wants to know of this walk right away.
+    /// Prints or saves what the user wants to know of this walk right away. It is news if it is the first with its outcome.
     fn publish(&self, walked: &Walked, is_news: bool, args: &WalkArgs) -> Result<(), CommandError> {
         if args.output.json {
             writeln!(stdout(), "{}", self.to_json(walked))?;
         }
-        let tells = is_news && !args.output.json;
-        if !(tells || walked.violated.is_some() && args.output.saves()) {
+
+        let is_shown = is_news && (walked.violated.is_some() || args.show);
+        let tells = is_shown && !args.output.json;
+        let saves = (is_shown || walked.violated.is_some()) && args.output.saves();
+        if !tells && !saves {
             return Ok(());
         }
+
         // Only now, take the same walk again and look for the steps that matter.
         let (bounds, space) = self.draw(walked.seed, args)?;
         let title = selection::titled(&format!("{}, seed {}", self.name(), walked.seed), self.model, &bounds);
         let mut walk = Walk::new(&space);
-        let Err(violation) = walk.wander(walked.seed, args.steps, || false) else { return Ok(()) };
-        let trace = with_origin(&violation.trace(&space), self.model, &bounds, self.mutant);
+        let (trace, is_endless) = match walk.wander(walked.seed, args.steps, || false) {
+            Ok(()) => (space.trace(walk.actions(), ""), false),
+            Err(violation) => {
+                let is_endless = space.is_goal(violation.property) || violation.is_in_fair_run(&space);
+                (violation.trace(&space), is_endless)
+            }
+        };
+
+        let trace = with_origin(&trace, self.model, &bounds, self.mutant);
         let mutant = self.mutant.map(|mutant| mutant.name);
         let name = format!("{}-{}", self.name(), walked.seed);
-        let header = match space.is_goal(violation.property) || violation.is_in_fair_run(&space) {
+        let header = match is_endless {
             true => self.model.endless_header(&bounds, mutant),
             false => self.model.header(&bounds, mutant),
         };

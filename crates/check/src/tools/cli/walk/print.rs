@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use super::{Course, Walked};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{NoteArgs, Noted};
-use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::output::{counted, grouped, stdout};
 use crate::tools::cli::table::{right, table};
-use crate::tools::cli::verdict::Verdict;
+use crate::tools::cli::verdict::{Conclusion, Verdict};
 use crate::verify::caveats::are_alike;
 
 impl Course<'_> {
@@ -44,6 +44,7 @@ pub(super) struct Summary<'a> {
 struct Total<'a> {
     course: &'a Course<'a>,
     walks: u64,
+    has_passed: bool,
     steps: usize,
     faults: usize,
     crashes: usize,
@@ -59,6 +60,7 @@ impl<'a> Summary<'a> {
         let total = |course| Total {
             course,
             walks: 0,
+            has_passed: false,
             steps: 0,
             faults: 0,
             crashes: 0,
@@ -69,7 +71,7 @@ impl<'a> Summary<'a> {
         Self { seeds, totals: courses.iter().map(total).collect() }
     }
 
-    /// Returns whether this walk is the first of its course to violate its property.
+    /// Returns whether this walk is the first of its course to pass, or to violate its property.
     pub(super) fn add(&mut self, walked: &Walked) -> bool {
         let total = &mut self.totals[walked.course];
         total.walks += 1;
@@ -84,14 +86,31 @@ impl<'a> Summary<'a> {
                 total.caveats.push(caveat.clone());
             }
         }
-        let Some(property) = walked.violated else { return false };
+        let Some(property) = walked.violated else { return !std::mem::replace(&mut total.has_passed, true) };
         let seeds = total.violated.entry(property).or_default();
         seeds.insert(walked.seed);
         seeds.len() == 1
     }
 
-    pub(super) fn verdict(&self) -> Verdict {
-        self.totals.iter().map(|total| total.verdict(self.seeds)).max().unwrap_or(Verdict::Good)
+    pub(super) fn conclusion(&self) -> Conclusion {
+        let mut failures = Vec::new();
+        for total in &self.totals {
+            let name = total.course.name();
+            failures
+                .extend(total.violated.keys().map(|property| format!("{property} is violated in {name}")));
+        }
+        if !failures.is_empty() {
+            return Conclusion::failed(&failures);
+        }
+
+        let walks: u64 = self.totals.iter().map(|total| total.walks).sum();
+        let steps: usize = self.totals.iter().map(|total| total.steps).sum();
+        let count = format!("{} with {}", counted(walks, "random walks"), counted(steps as u64, "steps"));
+        if self.totals.iter().any(|total| total.walks < self.seeds) {
+            Conclusion::incomplete(format!("nothing was violated so far, after {count}"))
+        } else {
+            Conclusion::passed(format!("nothing was violated, after {count}"))
+        }
     }
 
     /// Prints a table, the seeds with violations, the transitions that no walk took, and the notes.

@@ -1,10 +1,10 @@
-//! Runs `examples/contract_net.rs` with its threads, timers and files, and judges the log of its workers.
+//! Runs `examples/contract_net/` with its threads, timers and files, and judges the log of its workers.
 //!
 //! A step counts at the time when its worker checked the lease. So a busy computer can cause more attempts, but
 //! cannot change the verdict. That a step ends within the slack is the example's assumption, and is not tested.
 
 #[expect(dead_code, reason = "the tests call `run` instead of `main`")]
-#[path = "../../examples/contract_net.rs"]
+#[path = "../../examples/contract_net/main.rs"]
 mod example;
 
 use std::sync::Mutex;

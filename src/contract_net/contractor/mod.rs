@@ -1,6 +1,6 @@
 //! A contractor bids for tasks, works on those that it wins, and reports the results (Smith 1980).
 //!
-//! For a complete host with a manager, see `examples/contract_net.rs`.
+//! For a complete host with a manager, see `examples/contract_net/`.
 //!
 //! | purpose | file |
 //! |---|---|

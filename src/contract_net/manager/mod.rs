@@ -1,6 +1,6 @@
 //! A manager announces tasks, awards them, and accepts the results (Smith 1980).
 //!
-//! For a complete host with contractors, see `examples/contract_net.rs`.
+//! For a complete host with contractors, see `examples/contract_net/`.
 //!
 //! The manager's disk is its [`Ledger`]. It keeps the bids only in memory, because it can ask for them again.
 //!

@@ -25,7 +25,7 @@
 //! - **Work on another thread** after [`Output::Elected`], and keep stepping, or the lease is not renewed.
 //! - **Let the work watch its own deadline,** because [`Output::Deposed`] comes late if the event loop is stuck in a sync.
 //!   After each step, the deadline is the expiry of the [`Timer::Lease`] that [`Leadership::lease`] names. Stop at that
-//!   deadline or at `Deposed`, whichever comes first. `examples/contract_net.rs` shows this for a contractor's lease.
+//!   deadline or at `Deposed`, whichever comes first. `examples/contract_net/` shows this for a contractor's lease.
 //! - **Handle due timers before messages,** and run each for its [`Timer::duration`].
 //!
 //! # Fast failover

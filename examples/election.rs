@@ -1,197 +1,128 @@
 //! Three agents elect an orchestrator. It crashes, the others elect a new one, and it restarts from its
 //! file as a follower.
 //!
-//! Each agent is a thread that receives messages through a channel and uses a file as its disk. The main
-//! thread acts as the network between them.
-//!
 //! Run it with `cargo run --example election [DIRECTORY]`. The files go into that directory, or else into a
 //! temporary one. A copy needs `althing`, `anyhow`, `fastrand` and `serde_json`.
+//!
+//! Change the two settings and `on_leader_change`, and keep `run_agent`, `Agent` and `Disk`. The rest, from `main` on,
+//! runs the agents as threads, stands in for the network, and stages the crash.
 //!
 //! Each term has at most one leader, but a leader that is cut off learns late that it was replaced. If two
 //! leaders must never act at once, host `althing::raft::leadership` instead.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{Write, stderr, stdout};
+use std::io::{self, Write, stderr, stdout};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
-use std::thread::JoinHandle;
+use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use althing::raft::election::{Ballot, Config, Election, LeaderChanged, Message, Timer};
 use althing::{Durable, Event, Machine, NodeId, NodeMap, NodeSet, Op, Outbox};
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, bail};
 
+/// The voters. Three survive the loss of one, and five the loss of two.
 const AGENTS: NodeSet = NodeSet::first(3);
 
-fn main() -> ExitCode {
-    let given = std::env::args_os().nth(1).map(PathBuf::from);
-    let temporary = || std::env::temp_dir().join(format!("althing-elect-{}", std::process::id()));
-    let outcome = run(&given.clone().unwrap_or_else(temporary));
-    if given.is_none() {
-        let _ = fs::remove_dir_all(temporary()); // If this fails, the files just stay there.
-    }
-    let Err(error) = outcome else { return ExitCode::SUCCESS };
-    let _ = writeln!(stderr(), "elect: {error:#}");
-    ExitCode::from(2)
+/// The shortest silence after which an agent stands for election. All timers scale with it. Choose at least ten round
+/// trips, each with a write to the disk.
+const ELECTION_TIMEOUT: Duration = Duration::from_millis(150);
+
+/// Called whenever an agent learns of a new leader, or loses its leader.
+fn on_leader_change(agent: &Agent, change: LeaderChanged) -> Result<()> {
+    // Your code goes here. Start the leader's work if `change.leader == Some(agent.id)`, and stop it otherwise. Do that
+    // work on another thread: while this function runs, the agent sends no heartbeats.
+    agent.outgoing.send(Outgoing::LeaderChanged { id: agent.id, change })?;
+    Ok(())
 }
 
-fn run(directory: &Path) -> Result<()> {
-    // Only a new group gets empty disks. On several computers, make this a command that an operator runs once.
-    if !AGENTS.iter().any(|id| Disk::path(directory, id).exists()) {
-        AGENTS.iter().try_for_each(|id| Disk::create(directory, id))?;
+/// An agent's event loop. It is the same for the first start and after a crash, and ends when the inbox is closed.
+fn run_agent(mut agent: Agent, inbox: &Receiver<Incoming>) -> Result<()> {
+    let config = Config::new(agent.id, AGENTS)?;
+    let mut out = Outbox::new();
+    let mut server = Election::restart(config, agent.disk.ballot, &mut out);
+    agent.perform(&mut out)?;
+
+    while let Some(event) = agent.wait(inbox) {
+        server.step(event, &mut out);
+        agent.perform(&mut out)?;
     }
-    writeln!(stdout(), "the agents {AGENTS:?} start, and elect a leader")?;
-    let mut group = Group::new(directory);
-    AGENTS.iter().try_for_each(|id| group.start(id))?;
-    let first = group.elect()?;
-    group.kill(first)?;
-    writeln!(stdout(), "killed {first}, so the others miss its heartbeats and vote again")?;
-    group.elect()?;
-    group.start(first)?;
-    writeln!(stdout(), "restarted {first} from its file, which has its term and its vote")?;
-    group.elect()?;
-    AGENTS.iter().try_for_each(|id| group.kill(id))
-}
-
-/// A message and its sender.
-type Arrival = (NodeId, Message<()>);
-
-/// What agents report to the main thread.
-enum News {
-    Sent { from: NodeId, to: NodeId, message: Message<()> },
-    Changed { id: NodeId, change: LeaderChanged },
-    Failed(anyhow::Error),
-}
-
-struct Group<'a> {
-    directory: &'a Path,
-    /// The running agents, each with the only sender for its inbox.
-    running: NodeMap<(Sender<Arrival>, JoinHandle<()>)>,
-    /// The last leader that each running agent reported.
-    said: NodeMap<LeaderChanged>,
-    report: Sender<News>,
-    news: Receiver<News>,
-}
-
-impl<'a> Group<'a> {
-    fn new(directory: &'a Path) -> Self {
-        let (report, news) = channel();
-        Self { directory, running: NodeMap::new(), said: NodeMap::new(), report, news }
-    }
-
-    /// Starts an agent. This is the same for the first time and after a crash.
-    fn start(&mut self, id: NodeId) -> Result<()> {
-        let (config, disk) = (Config::new(id, AGENTS)?, Disk::open(self.directory, id)?);
-        let ((inbox, arrivals), news) = (channel(), self.report.clone());
-        let thread = std::thread::spawn(move || {
-            if let Err(error) = Agent::run(config, disk, &arrivals, &news) {
-                let _ = news.send(News::Failed(error));
-            }
-        });
-        self.running.insert(id, (inbox, thread));
-        self.said.remove(id);
-        Ok(())
-    }
-
-    /// Closes the agent's inbox and waits until its thread has ended.
-    fn kill(&mut self, id: NodeId) -> Result<()> {
-        let Some((inbox, thread)) = self.running.remove(id) else { return Ok(()) };
-        drop(inbox);
-        thread.join().map_err(|_| anyhow!("agent {id} panicked"))
-    }
-
-    /// Delivers messages until all running agents follow the same one of them.
-    fn elect(&mut self) -> Result<NodeId> {
-        let deadline = Instant::now() + Duration::from_secs(10);
-        loop {
-            let left = deadline.saturating_duration_since(Instant::now());
-            match self.news.recv_timeout(left).context("the agents elected no leader within 10 seconds")? {
-                News::Sent { from, to, message } => {
-                    if let Some((inbox, _)) = self.running.get(to) {
-                        let _ = inbox.send((from, message)); // Lost if the agent has just failed.
-                    }
-                }
-                News::Changed { id, change } => drop(self.said.insert(id, change)),
-                News::Failed(error) => return Err(error),
-            }
-            if let Some((term, leader)) = self.agreed() {
-                writeln!(stdout(), "term {term}: {leader} leads {:?}", self.running.keys())?;
-                return Ok(leader);
-            }
-        }
-    }
-
-    fn agreed(&self) -> Option<(u64, NodeId)> {
-        let mut said = self.running.keys().iter().map(|id| self.said.get(id));
-        let first = said.next()??;
-        let leader = first.leader.filter(|leader| self.running.keys().contains(*leader))?;
-        said.all(|other| other == Some(first)).then_some((first.term.get(), leader))
-    }
+    Ok(())
 }
 
 /// The host of one server: it provides the disk, the timers and the network that the election needs.
-struct Agent<'a> {
+struct Agent {
     id: NodeId,
     disk: Disk,
     /// When each armed timer expires.
     timers: BTreeMap<Timer, Instant>,
-    news: &'a Sender<News>,
+    outgoing: Sender<Outgoing>,
 }
 
-impl<'a> Agent<'a> {
-    fn run(config: Config, disk: Disk, inbox: &Receiver<Arrival>, news: &'a Sender<News>) -> Result<()> {
-        let mut out = Outbox::new();
-        let mut server = Election::restart(config, disk.ballot, &mut out);
-        let mut agent = Self { id: config.id(), disk, timers: BTreeMap::new(), news };
-        agent.perform(&mut out)?;
-        while let Some(event) = agent.wait(inbox) {
-            server.step(event, &mut out);
-            agent.perform(&mut out)?;
-        }
-        Ok(())
-    }
+/// What an agent receives.
+struct Incoming {
+    from: NodeId,
+    message: Message<()>,
+}
 
+/// What leaves an agent.
+enum Outgoing {
+    Message { from: NodeId, to: NodeId, message: Message<()> },
+    LeaderChanged { id: NodeId, change: LeaderChanged },
+    Failed(anyhow::Error),
+}
+
+impl Agent {
     /// Waits for the next message or timer. Returns `None` once the inbox is closed.
-    fn wait(&mut self, inbox: &Receiver<Arrival>) -> Option<Event<Election>> {
-        let message = |(from, message)| Event::Message { from, message };
-        let next = self.timers.iter().min_by_key(|(_, at)| **at);
-        let Some((&timer, at)) = next else { return inbox.recv().ok().map(message) };
-        // A due timer comes first. Otherwise, a stream of messages could hold it back for ever.
-        let left = at.checked_duration_since(Instant::now()).ok_or(RecvTimeoutError::Timeout);
-        match left.and_then(|left| inbox.recv_timeout(left)) {
-            Ok(arrival) => Some(message(arrival)),
-            Err(RecvTimeoutError::Timeout) => self.timers.remove(&timer).map(|_| Event::Timer(timer)),
-            Err(RecvTimeoutError::Disconnected) => None,
+    fn wait(&mut self, inbox: &Receiver<Incoming>) -> Option<Event<Election>> {
+        while let Some((&timer, &due)) = self.timers.iter().min_by_key(|(_, due)| **due) {
+            // A due timer comes first. Otherwise, a stream of messages could hold it back for ever.
+            let now = Instant::now();
+            if due <= now {
+                self.timers.remove(&timer);
+                return Some(Event::Timer(timer));
+            }
+
+            match inbox.recv_timeout(due - now) {
+                Ok(Incoming { from, message }) => return Some(Event::Message { from, message }),
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => return None,
+            }
         }
+
+        let Incoming { from, message } = inbox.recv().ok()?;
+        Some(Event::Message { from, message })
     }
 
     /// Performs the operations in order. If one fails, the agent must stop: if it went on, it could send
     /// messages about state that is not on its disk.
     fn perform(&mut self, out: &mut Outbox<Election>) -> Result<()> {
-        let id = self.id;
         for op in out.drain() {
             match op {
                 Op::Write(write) => self.disk.ballot.apply(&write),
                 Op::Sync => self.disk.sync()?,
-                Op::Send { to, message } => self.news.send(News::Sent { from: id, to, message })?,
-                Op::Arm(timer) => drop(self.timers.insert(timer, Instant::now() + duration(timer))),
-                Op::Disarm(timer) => drop(self.timers.remove(&timer)),
-                Op::Output(change) => self.news.send(News::Changed { id, change })?,
+                Op::Send { to, message } => {
+                    self.outgoing.send(Outgoing::Message { from: self.id, to, message })?;
+                }
+                Op::Arm(timer) => {
+                    self.timers.insert(timer, Instant::now() + duration(timer));
+                }
+                Op::Disarm(timer) => {
+                    self.timers.remove(&timer);
+                }
+                Op::Output(change) => on_leader_change(self, change)?,
             }
         }
         Ok(())
     }
 }
 
+/// Draws a new duration each time, so that candidates rarely collide.
 fn duration(timer: Timer) -> Duration {
-    const T: u64 = 150; // Milliseconds: much longer than it takes to send a message and write a file.
-    Duration::from_millis(match timer {
-        Timer::Election => fastrand::u64(T..2 * T),
-        Timer::Lease | Timer::Quorum => T,
-        Timer::Heartbeat => T / 10,
-    })
+    let (shortest, longest) = timer.duration(ELECTION_TIMEOUT).into_inner();
+    shortest + (longest - shortest).mul_f64(fastrand::f64())
 }
 
 /// A file that holds a ballot. After a crash, it holds either the old one or the new one, never a mix.
@@ -219,20 +150,156 @@ impl Disk {
     }
 
     fn sync(&self) -> Result<()> {
-        self.store().with_context(|| self.path.display().to_string())
+        self.replace_file().with_context(|| self.path.display().to_string())
     }
 
-    /// Writes a second file and renames it, because a rename replaces a file atomically. It survives a
-    /// crash once the directory is synced.
-    fn store(&self) -> std::io::Result<()> {
+    /// Writes a second file and renames it, because a rename replaces a file atomically.
+    fn replace_file(&self) -> io::Result<()> {
         let temporary = self.path.with_extension("tmp");
         let mut file = File::create(&temporary)?;
         file.write_all(&serde_json::to_vec(&self.ballot)?)?;
         file.sync_all()?;
         fs::rename(&temporary, &self.path)?;
-        match self.path.parent() {
-            Some(directory) if cfg!(unix) => File::open(directory)?.sync_all(),
-            _ => Ok(()), // Only Unix can sync a directory.
+
+        // The rename is durable once the directory is synced. Only Unix can do that.
+        if cfg!(unix) {
+            File::open(self.path.with_file_name("."))?.sync_all()?;
         }
+        Ok(())
+    }
+}
+
+fn main() -> ExitCode {
+    let outcome = match std::env::args_os().nth(1) {
+        Some(directory) => demonstrate(Path::new(&directory)),
+        None => {
+            let directory = std::env::temp_dir().join(format!("althing-elect-{}", std::process::id()));
+            let outcome = demonstrate(&directory);
+            let _ = fs::remove_dir_all(directory); // If this fails, the files just stay there.
+            outcome
+        }
+    };
+
+    match outcome {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            let _ = writeln!(stderr(), "elect: {error:#}");
+            ExitCode::from(2)
+        }
+    }
+}
+
+fn demonstrate(directory: &Path) -> Result<()> {
+    // Only a new group gets empty disks. On several computers, make this a command that an operator runs once.
+    let is_new = !AGENTS.iter().any(|id| Disk::path(directory, id).exists());
+    if is_new {
+        for id in AGENTS {
+            Disk::create(directory, id)?;
+        }
+    }
+
+    writeln!(stdout(), "the agents {AGENTS:?} start, and elect a leader")?;
+    let mut group = Group::new(directory);
+    for id in AGENTS {
+        group.start(id)?;
+    }
+    let first_leader = group.elect()?;
+
+    group.kill(first_leader)?;
+    writeln!(stdout(), "killed {first_leader}, so the others miss its heartbeats and vote again")?;
+    group.elect()?;
+
+    group.start(first_leader)?;
+    writeln!(stdout(), "restarted {first_leader} from its file, which has its term and its vote")?;
+    group.elect()?;
+
+    for id in AGENTS {
+        group.kill(id)?;
+    }
+    Ok(())
+}
+
+/// The agents' threads, and the network between them.
+struct Group<'a> {
+    directory: &'a Path,
+    running: NodeMap<Running>,
+    /// Each agent gets a clone, which sends to `traffic`.
+    outgoing: Sender<Outgoing>,
+    traffic: Receiver<Outgoing>,
+}
+
+struct Running {
+    /// The only sender, so dropping it closes the inbox.
+    inbox: Sender<Incoming>,
+    thread: JoinHandle<()>,
+    last_change: Option<LeaderChanged>,
+}
+
+impl<'a> Group<'a> {
+    fn new(directory: &'a Path) -> Self {
+        let (outgoing, traffic) = channel();
+        Self { directory, running: NodeMap::new(), outgoing, traffic }
+    }
+
+    fn start(&mut self, id: NodeId) -> Result<()> {
+        let disk = Disk::open(self.directory, id)?;
+        let agent = Agent { id, disk, timers: BTreeMap::new(), outgoing: self.outgoing.clone() };
+
+        let (inbox, incoming) = channel();
+        let outgoing = self.outgoing.clone();
+        let thread = thread::spawn(move || {
+            if let Err(error) = run_agent(agent, &incoming) {
+                let _ = outgoing.send(Outgoing::Failed(error));
+            }
+        });
+
+        self.running.insert(id, Running { inbox, thread, last_change: None });
+        Ok(())
+    }
+
+    /// Closes the agent's inbox and waits until its thread has ended.
+    fn kill(&mut self, id: NodeId) -> Result<()> {
+        let Some(agent) = self.running.remove(id) else { return Ok(()) };
+        drop(agent.inbox);
+        agent.thread.join().map_err(|_| anyhow!("agent {id} panicked"))
+    }
+
+    /// Delivers messages until all running agents follow the same one of them.
+    fn elect(&mut self) -> Result<NodeId> {
+        let limit = (20 * ELECTION_TIMEOUT).max(Duration::from_secs(10));
+        let deadline = Instant::now() + limit;
+
+        loop {
+            let time_left = deadline.saturating_duration_since(Instant::now());
+            match self.traffic.recv_timeout(time_left) {
+                Ok(Outgoing::Message { from, to, message }) => {
+                    if let Some(agent) = self.running.get(to) {
+                        let _ = agent.inbox.send(Incoming { from, message }); // Lost if the agent has just failed.
+                    }
+                }
+                Ok(Outgoing::LeaderChanged { id, change }) => {
+                    if let Some(agent) = self.running.get_mut(id) {
+                        agent.last_change = Some(change);
+                    }
+                }
+                Ok(Outgoing::Failed(error)) => return Err(error),
+                Err(_) => bail!("the agents elected no leader within {} seconds", limit.as_secs()),
+            }
+
+            // A killed leader does not count, although the others follow it until they miss its heartbeats.
+            if let Some(LeaderChanged { term, leader: Some(leader) }) = self.unanimous_change()
+                && self.running.keys().contains(leader)
+            {
+                writeln!(stdout(), "term {}: {leader} leads {:?}", term.get(), self.running.keys())?;
+                return Ok(leader);
+            }
+        }
+    }
+
+    /// The term and the leader that all running agents have reported last, if they agree.
+    fn unanimous_change(&self) -> Option<LeaderChanged> {
+        let mut changes = self.running.iter().map(|(_, agent)| agent.last_change);
+        let first = changes.next()?;
+        if changes.all(|change| change == first) { first } else { None }
     }
 }

@@ -1,105 +1,193 @@
 //! Runs `examples/contract_net/` with its threads, timers and files, and judges the log of its workers.
 //!
 //! A step counts at the time when its worker checked the lease. So a busy computer can cause more attempts, but
-//! cannot change the verdict. That a step ends within the slack is the example's assumption, and is not tested.
+//! cannot change the verdict. Steps that are too long are tested in [`edits`](crate::edits).
 
 #[expect(dead_code, reason = "the tests call `run` instead of `main`")]
 #[path = "../../examples/contract_net/main.rs"]
-mod example;
+pub(crate) mod example;
 
-use std::sync::Mutex;
+use std::fs::{self, File};
 use std::sync::mpsc::channel;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use althing::NodeId;
-use althing::contract_net::{Epoch, TaskId};
+use althing::contract_net::contractor::Input;
+use althing::contract_net::ledger::Command;
+use althing::contract_net::{Epoch, Ledger, Money, TaskId, Terms};
+use anyhow::Result;
 
-use example::{Attempt, News, Progress, TASKS};
-
-type Log = Vec<(Attempt, Progress)>;
+use example::contractor::{Attempt, Progress, Workers};
+use example::host::{Journal, Outgoing, Report};
+use example::{Plan, demo};
 
 /// The task whose worker is cut off.
 const STORAGE: TaskId = TaskId::new(3);
 
+/// Only a run that is stuck takes this long.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(300);
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Step {
+    pub(crate) attempt: Attempt,
+    pub(crate) began: Instant,
+}
+
 /// The steps of all workers on a task, in the order of time.
-fn steps(log: &Log, task: TaskId) -> Vec<(Instant, Attempt)> {
-    let step = |&(attempt, progress): &(Attempt, Progress)| match progress {
-        Progress::Step(_, time) if attempt.task == task => Some((time, attempt)),
-        _ => None,
-    };
-    let mut steps: Vec<_> = log.iter().filter_map(step).collect();
-    steps.sort_by_key(|(time, _)| *time);
+pub(crate) fn steps(log: &[Report], task: TaskId) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for report in log {
+        if let Report::Progress(attempt, Progress::Step { began, .. }) = *report
+            && attempt.task == task
+        {
+            steps.push(Step { attempt, began });
+        }
+    }
+    steps.sort_by_key(|step| step.began);
     steps
 }
 
-fn judge(log: &Log) -> Result<(), &'static str> {
-    for (task, (_, _, length, after)) in (0..).map(TaskId::new).zip(TASKS) {
-        let own = steps(log, task);
-        if !own.is_sorted_by(|(_, earlier), (_, later)| earlier == later || earlier.epoch < later.epoch) {
+/// The attempts at a task whose result was accepted.
+pub(crate) fn winners(log: &[Report], task: TaskId) -> Vec<Attempt> {
+    let winner = |report: &Report| match *report {
+        Report::Progress(attempt, Progress::Accepted) if attempt.task == task => Some(attempt),
+        _ => None,
+    };
+    log.iter().filter_map(winner).collect()
+}
+
+/// Checks that the `impossible` tasks have no result, and all others have one.
+pub(crate) fn judge(plan: &Plan, log: &[Report], impossible: &[TaskId]) -> Result<(), &'static str> {
+    for id in plan.task_ids() {
+        let task = plan.task(id);
+        let own = steps(log, id);
+        let is_in_turn = |earlier: &Step, later: &Step| {
+            earlier.attempt == later.attempt || earlier.attempt.epoch < later.attempt.epoch
+        };
+        if !own.is_sorted_by(is_in_turn) {
             return Err("two workers");
         }
-        let results =
-            log.iter().filter(|(attempt, progress)| attempt.task == task && *progress == Progress::Accepted);
-        let [(winner, _)] = results.collect::<Vec<_>>()[..] else { return Err("not one result") };
-        if own.iter().filter(|(_, attempt)| attempt == winner).count() as u64 != length {
+
+        let winner = match (&winners(log, id)[..], impossible.contains(&id)) {
+            ([], true) => continue,
+            (_, true) => return Err("a result of an impossible task"),
+            (&[winner], false) => winner,
+            (_, false) => return Err("not one result"),
+        };
+        if own.iter().filter(|step| step.attempt == winner).count() as u64 != task.steps {
             return Err("a result without its work");
         }
-        let (began, _) = own[0];
-        if after.iter().flat_map(|other| steps(log, TaskId::new(*other))).any(|(time, _)| time > began) {
+
+        let dependencies = plan.task_ids().filter(|other| task.after.contains(&plan.task(*other).name));
+        if dependencies.flat_map(|other| steps(log, other)).any(|step| step.began > own[0].began) {
             return Err("work before its dependency");
         }
     }
     Ok(())
 }
 
-#[test]
-fn a_task_has_one_worker_at_a_time_and_one_result() -> anyhow::Result<()> {
+/// Runs the example as `main` does, with its staged faults. Returns the log, and what was printed.
+pub(crate) fn run_with_faults(plan: Plan) -> Result<(Vec<Report>, String)> {
     let folder = tempfile::tempdir()?;
-    let mut story = Vec::new();
-    let log = example::run(folder.path(), &mut story);
-    let story = String::from_utf8(story)?;
-    let log = log.unwrap_or_else(|error| panic!("{error:#}\n{story}"));
-    assert_eq!(judge(&log), Ok(()), "{story}");
+    let story_path = folder.path().join("story");
+    let mut story = File::create(&story_path)?;
 
-    assert!(story.contains("is cut off") && story.contains("the manager restarts"), "{story}");
+    // The example has no time limit, because a user's tasks may take any time.
+    let (sender, outcome) = channel();
+    let path = folder.path().to_owned();
+    thread::spawn(move || sender.send(demo::run(plan, &path, &mut story)));
+    let outcome = outcome.recv_timeout(TIMEOUT).unwrap_or_else(|error| Err(error.into()));
+
+    let story = fs::read_to_string(story_path)?;
+    let log = outcome.unwrap_or_else(|error| panic!("{error:#}\n{story}"));
+    Ok((log, story))
+}
+
+#[test]
+fn a_task_has_one_worker_at_a_time_and_one_result() -> Result<()> {
+    let (log, story) = run_with_faults(Plan::new())?;
+    assert_eq!(judge(&Plan::new(), &log, &[]), Ok(()), "{story}");
+
+    assert!(story.contains("is cut off"), "{story}");
+    assert!(story.contains("the manager restarts"), "{story}");
     let storage = steps(&log, STORAGE);
-    assert!(storage.iter().any(|(_, attempt)| attempt.agent != storage[0].1.agent), "{story}");
+    assert!(storage.iter().any(|step| step.attempt.agent != storage[0].attempt.agent), "{story}");
     Ok(())
 }
 
 /// No event loop runs here, as if it were stuck in a sync.
 #[test]
 fn a_worker_stops_at_its_deadline_without_being_told() {
+    let plan = Plan::new();
+    let (outgoing, traffic) = channel();
+    let workers = Workers::new(&plan, outgoing);
     let deadline = Instant::now() + Duration::from_millis(150);
-    let (report, news) = channel();
-    assert_eq!(example::work(attempt(STORAGE, 1), &Mutex::new([(STORAGE, deadline)].into()), &report), None);
-    let is_late = |news| matches!(news, News::Logged(_, Progress::Step(_, time)) if time >= deadline);
-    assert!(!news.try_iter().any(is_late));
+    workers.deadlines.lock().expect("no worker has run").insert(STORAGE, deadline);
+
+    assert_eq!(workers.work_on(attempt(STORAGE, 1)), Input::Failed { task: STORAGE, epoch: Epoch::new(1) });
+    for outgoing in traffic.try_iter() {
+        if let Outgoing::Report(Report::Progress(_, Progress::Step { began, .. })) = outgoing {
+            assert!(began < deadline);
+        }
+    }
+}
+
+#[test]
+fn a_journal_drops_a_torn_write_and_refuses_other_damage() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let path = folder.path().join("journal");
+    let open = || Journal::open::<Ledger>(&path, File::sync_data);
+    let create = |task| Command::Create { task: TaskId::new(task), terms: Terms::new(Money::new(1)) };
+    assert!(open().is_err(), "a missing journal");
+
+    Journal::create(&path, &Ledger::default())?;
+    assert!(Journal::create(&path, &Ledger::default()).is_err(), "a second first start");
+    let (mut journal, _) = open()?;
+    journal.append(&create(1))?;
+    journal.append(&create(2))?;
+    let intact = fs::read_to_string(&path)?;
+
+    fs::write(&path, &intact[..intact.len() - 5])?;
+    let (mut journal, _) = open()?;
+    journal.append(&create(3))?;
+    let (_, ledger) = open()?;
+    assert_eq!(ledger.tasks().map(|(task, _)| task.get()).collect::<Vec<_>>(), [1, 3]);
+
+    fs::write(&path, intact.replacen("create", "crease", 1))?;
+    assert!(open().is_err(), "a damaged line");
+    fs::write(&path, "")?;
+    assert!(open().is_err(), "an empty journal");
+    Ok(())
 }
 
 #[test]
 fn the_judge_notices_each_fault() {
-    let began = Instant::now();
-    let at = |second| began + Duration::from_secs(second);
+    let plan = Plan::new();
+    let start = Instant::now();
+    let step = |number, second| Progress::Step { number, began: start + Duration::from_secs(second) };
+
     // Task 3 runs from second 301 to 320, and depends on task 1.
-    let mut good = Log::new();
-    for (task, (_, _, length, _)) in (0..).zip(TASKS) {
-        let winner = attempt(TaskId::new(task), 2);
-        good.extend((1..=length).map(|step| (winner, Progress::Step(step, at(100 * task + step)))));
-        good.push((winner, Progress::Accepted));
+    let mut good = Vec::new();
+    for task in plan.task_ids() {
+        let winner = attempt(task, 2);
+        for number in 1..=plan.task(task).steps {
+            good.push(Report::Progress(winner, step(number, 100 * task.get() + number)));
+        }
+        good.push(Report::Progress(winner, Progress::Accepted));
     }
-    let with = |attempt, progress| judge(&[&good[..], &[(attempt, progress)]].concat());
+
+    let with =
+        |attempt, progress| judge(&plan, &[&good[..], &[Report::Progress(attempt, progress)]].concat(), &[]);
     let earlier = attempt(STORAGE, 1);
-    assert_eq!(with(earlier, Progress::Step(1, at(300))), Ok(()));
-    assert_eq!(with(earlier, Progress::Step(1, at(305))), Err("two workers"));
-    assert_eq!(
-        with(Attempt { epoch: Epoch::new(2), ..earlier }, Progress::Step(1, at(305))),
-        Err("two workers")
-    );
-    assert_eq!(with(earlier, Progress::Step(1, at(103))), Err("work before its dependency"));
+    assert_eq!(with(earlier, step(1, 300)), Ok(()));
+    assert_eq!(with(earlier, step(1, 305)), Err("two workers"));
+    assert_eq!(with(Attempt { epoch: Epoch::new(2), ..earlier }, step(1, 305)), Err("two workers"));
+    assert_eq!(with(earlier, step(1, 103)), Err("work before its dependency"));
     assert_eq!(with(earlier, Progress::Accepted), Err("not one result"));
-    assert_eq!(judge(&good[..good.len() - 1].to_vec()), Err("not one result"));
-    assert_eq!(judge(&good[1..].to_vec()), Err("a result without its work"));
+    assert_eq!(judge(&plan, &good[..good.len() - 1], &[]), Err("not one result"));
+    assert_eq!(judge(&plan, &good[1..], &[]), Err("a result without its work"));
+    assert_eq!(judge(&plan, &good, &[STORAGE]), Err("a result of an impossible task"));
 }
 
 /// Each epoch has an agent of its own.

@@ -7,6 +7,7 @@
 //! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
 //! | [`timed`] | do two contractors ever work at once, while clocks drift? |
 //! | [`hosted`] | does the example with real threads, timers and files keep the promises? |
+//! | [`edits`] | does that example survive what a new user changes first? |
 //! | [`foreign`] | can unexpected messages or inputs do harm? |
 //!
 //! `models/stateright` has the exhaustive searches, and the random runs that the fuzzer shares.
@@ -14,6 +15,7 @@
 mod contractor;
 mod counts;
 mod declines;
+mod edits;
 mod encoding;
 mod foreign;
 mod hosted;

@@ -1,0 +1,247 @@
+//! What a machine needs from its node: a journal, timers with their durations, an inbox, and a way to send.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::{Duration, Instant};
+
+use althing::clock::Drift;
+use althing::contract_net::{Message, TaskId, contractor, lease, manager};
+use althing::machine::WriteOf;
+use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
+use anyhow::{Context, Result};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::Plan;
+use super::contractor::{Attempt, Progress};
+
+/// The manager's node. The agents' nodes count from 0.
+pub(crate) const MANAGER: NodeId = NodeId::outside(u32::MAX);
+
+/// The disk, the timers and the network of one machine.
+pub(crate) struct Host<M: Machine> {
+    pub(crate) id: NodeId,
+    /// Takes events from the network and from the workers.
+    pub(crate) inbox: Sender<Mail<M>>,
+    pub(crate) outgoing: Sender<Outgoing>,
+    mail: Receiver<Mail<M>>,
+    journal: Journal,
+    /// When each armed timer expires.
+    timers: BTreeMap<M::Timer, Instant>,
+}
+
+/// What a node receives.
+pub(crate) enum Mail<M: Machine> {
+    Event(Event<M>),
+    Shutdown,
+}
+
+/// What leaves a node.
+pub(crate) enum Outgoing {
+    Message { from: NodeId, to: NodeId, message: Message },
+    Report(Report),
+}
+
+/// What a node tells its operator.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) enum Report {
+    Progress(Attempt, Progress),
+    /// The task will never have a result. A restarted manager may report that again.
+    GivenUp {
+        task: TaskId,
+        cause: String,
+    },
+    Warning(String),
+}
+
+impl<M: Machine<Message = Message>> Host<M>
+where
+    WriteOf<M>: Serialize,
+{
+    pub(crate) fn new(id: NodeId, journal: Journal, outgoing: Sender<Outgoing>) -> Self {
+        let (inbox, mail) = channel();
+        Self { id, inbox, outgoing, mail, journal, timers: BTreeMap::new() }
+    }
+
+    /// Waits for the next event. A due timer comes first, so that messages cannot keep an expired lease alive.
+    pub(crate) fn wait(&mut self) -> Mail<M> {
+        while let Some((&timer, &due)) = self.timers.iter().min_by_key(|(_, due)| **due) {
+            let now = Instant::now();
+            if due <= now {
+                self.timers.remove(&timer);
+                return Mail::Event(Event::Timer(timer));
+            }
+
+            if let Ok(mail) = self.mail.recv_timeout(due - now) {
+                return mail;
+            }
+        }
+        self.mail.recv().unwrap_or(Mail::Shutdown)
+    }
+
+    /// Like `wait`, but mail that has already arrived comes first. A node that works under a lease must not use this.
+    pub(crate) fn wait_mail_first(&mut self) -> Mail<M> {
+        match self.mail.try_recv() {
+            Ok(mail) => mail,
+            Err(_) => self.wait(),
+        }
+    }
+
+    /// Performs the operations in order, and returns the outputs. After an error the node must stop, or it could send
+    /// messages about state that is not on its disk.
+    pub(crate) fn perform(
+        &mut self,
+        out: &mut Outbox<M>,
+        duration: impl Fn(M::Timer) -> Duration,
+    ) -> Result<Vec<M::Output>> {
+        let mut outputs = Vec::new();
+        for op in out.drain() {
+            match op {
+                Op::Write(write) => self.journal.append(&write)?,
+                Op::Sync => self.journal.sync()?,
+                Op::Send { to, message } => {
+                    self.outgoing.send(Outgoing::Message { from: self.id, to, message })?;
+                }
+                Op::Arm(timer) => {
+                    self.timers.insert(timer, Instant::now() + duration(timer));
+                }
+                Op::Disarm(timer) => {
+                    self.timers.remove(&timer);
+                }
+                Op::Output(output) => outputs.push(output),
+            }
+        }
+        Ok(outputs)
+    }
+
+    /// When this timer expires, if it is armed.
+    pub(crate) fn expiry(&self, timer: M::Timer) -> Option<Instant> {
+        self.timers.get(&timer).copied()
+    }
+
+    pub(crate) fn report(&self, report: Report) -> Result<()> {
+        Ok(self.outgoing.send(Outgoing::Report(report))?)
+    }
+}
+
+/// The durations of the seven timers, derived from the two settings. Only the two leases affect safety.
+pub(crate) struct Durations {
+    /// How long a node waits for an answer before it asks again.
+    retry: Duration,
+    /// How long a contractor may begin steps without a renewal.
+    contractor_lease: Duration,
+    /// Outlasts the contractor's lease, and a step that began just before that lease ended.
+    pub(crate) manager_lease: Duration,
+}
+
+impl Durations {
+    /// The longest round of bidding, in retries.
+    const MAX_BACKOFF: u32 = 100;
+
+    pub(crate) fn new(plan: &Plan) -> Result<Self> {
+        let retry = 2 * plan.round_trip;
+        let contractor_lease = 10 * retry;
+
+        let lease_nanos = contractor_lease.as_nanos().try_into()?;
+        let step_nanos = plan.longest_step.as_nanos().try_into()?;
+        let clock_drift = Drift::new(1, 100)?;
+        let manager_lease =
+            Duration::from_nanos(lease::manager_minimum(lease_nanos, step_nanos, clock_drift)?);
+
+        Ok(Self { retry, contractor_lease, manager_lease })
+    }
+
+    pub(crate) fn of_manager(&self, timer: manager::Timer, machine: &manager::Manager) -> Duration {
+        match timer {
+            // Later rounds are longer, so that bids get through even if the round trip is underestimated.
+            manager::Timer::Bids(task) => {
+                let round = machine.auction(task).map_or(1, |auction| auction.round().get());
+                self.retry * round.min(Self::MAX_BACKOFF)
+            }
+            manager::Timer::Resend(_) => self.retry,
+            manager::Timer::Lease(..) => self.manager_lease,
+        }
+    }
+
+    pub(crate) fn of_contractor(&self, timer: contractor::Timer) -> Duration {
+        match timer {
+            // A bid must outlast the manager's longest round.
+            contractor::Timer::Bid(_) => 2 * Self::MAX_BACKOFF * self.retry,
+            // Several renewals fit into one lease, so a few may be lost.
+            contractor::Timer::Claim(_) => self.contractor_lease / 5,
+            contractor::Timer::Lease(..) => self.contractor_lease,
+            contractor::Timer::Report(_) => self.retry,
+        }
+    }
+}
+
+/// Makes a file's contents durable. Use `File::sync_data`, unless you simulate a slow disk.
+pub(crate) type SyncFn = fn(&File) -> io::Result<()>;
+
+/// A node's disk, as lines of JSON: the initial state, and then each write. Appending keeps the cost of a write
+/// independent of the number of tasks.
+///
+/// The file only grows. To forget finished tasks, see "Run for a long time" in `althing::contract_net`.
+pub(crate) struct Journal {
+    path: PathBuf,
+    file: File,
+    sync: SyncFn,
+}
+
+impl Journal {
+    /// Creates the journal of a new node. On several computers, make this a command that an operator runs once.
+    pub(crate) fn create(path: &Path, state: &impl Serialize) -> Result<()> {
+        let file = File::create_new(path).with_context(|| format!("cannot create {}", path.display()))?;
+        let mut journal = Self { path: path.to_owned(), file, sync: File::sync_all };
+        journal.append(state)?;
+        journal.sync()?;
+
+        // The file's name is durable once its folder is synced. Only Unix can do that.
+        if cfg!(unix) {
+            File::open(path.with_file_name("."))?.sync_all()?;
+        }
+        Ok(())
+    }
+
+    /// Returns the journal and the state that it holds. A missing or empty file is an error, because a machine would
+    /// take a lost disk for a first start.
+    pub(crate) fn open<D>(path: &Path, sync: SyncFn) -> Result<(Self, D)>
+    where
+        D: Durable<Write: DeserializeOwned> + DeserializeOwned,
+    {
+        let cannot_read = || format!("cannot read {}", path.display());
+        let bytes = fs::read(path).with_context(cannot_read)?;
+
+        // A crash can tear the last line. That write was never synced, so nothing depends on it.
+        let length = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+        let mut lines = bytes[..length].split_inclusive(|byte| *byte == b'\n');
+
+        let first_line = lines.next().unwrap_or_default();
+        let mut state: D = serde_json::from_slice(first_line).with_context(cannot_read)?;
+        for line in lines {
+            state.apply(&serde_json::from_slice(line).with_context(cannot_read)?);
+        }
+
+        // Windows cannot shorten a file that is open for appending, so this opens it twice.
+        File::options().write(true).open(path)?.set_len(length as u64)?;
+        let file = File::options().append(true).open(path)?;
+        let journal = Self { path: path.to_owned(), file, sync };
+
+        // The previous process may have died before its sync, and the machine is about to act on those writes.
+        journal.sync()?;
+        Ok((journal, state))
+    }
+
+    pub(crate) fn append(&mut self, record: &impl Serialize) -> Result<()> {
+        let mut line = serde_json::to_vec(record)?;
+        line.push(b'\n');
+        self.file.write_all(&line).with_context(|| format!("cannot write {}", self.path.display()))
+    }
+
+    fn sync(&self) -> Result<()> {
+        (self.sync)(&self.file).with_context(|| format!("cannot sync {}", self.path.display()))
+    }
+}

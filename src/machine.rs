@@ -19,8 +19,9 @@
 //! 3. **Timers.** [`Op::Arm`](crate::Op::Arm) starts a timer, or restarts it if it is running;
 //!    [`Op::Disarm`](crate::Op::Disarm) stops it. The machine only names its timers, and you choose how long
 //!    they run. A bad duration can prevent progress. Raft's log and Paxos are safe with any durations, but
-//!    leases are not: a machine that relies on a lease says how long its timers must run. Handle a timer
-//!    that is due before the next message.
+//!    leases are not: a machine that relies on a lease says how long its timers must run. If you work under
+//!    a lease, also handle a due timer before the next message, or a late grant can start work under a lease
+//!    that has expired. Otherwise the order is yours, as long as messages cannot hold a timer back for ever.
 //! 4. **Honesty.** Report each message exactly as it was sent, and from the node that sent it. Messages may
 //!    be lost, duplicated, delayed and reordered.
 //!

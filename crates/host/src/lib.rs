@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | elect one leader among your processes | `election` | `election` |
 //! | give tasks to the processes that bid least | `jobs` | `jobs` |
-//! | run any machine, with its inputs and outputs | [`Runner`] | |
+//! | run a machine with its inputs and outputs, but no work under a lease | [`Runner`] | |
 //! | run a service that answers requests, such as a [`Replicated`] one | [`node`] | |
 //! | give that service commands for status, members, backup and restore | `operator` | `operator` |
 //!

@@ -1,4 +1,4 @@
-//! Runs any machine with a journal, a network and timers.
+//! Runs a machine with a journal, a network and timers.
 
 mod background;
 mod config;
@@ -39,8 +39,10 @@ pub(crate) use {driver::yield_to_network, launch::spawn_thread};
 #[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use {start::Start, timers::Timers};
 
-/// Runs any machine with a journal, a network and timers. You give it inputs, and it calls your function with each output.
+/// Runs a machine with a journal, a network and timers. You give it inputs, and it calls your function with each output.
 /// Its clones are the same runner, which shuts down when the last one is dropped.
+///
+/// **It does not suit [work under a lease](#leases),** such as that of a `Contractor` or of `Leadership`.
 ///
 /// ```
 /// use std::time::Duration;
@@ -64,6 +66,17 @@ pub(crate) use {start::Start, timers::Timers};
 /// # Ok(())
 /// # }
 /// ```
+///
+/// # Leases
+///
+/// If a runner stalls, two workers or two leaders can act at once, for two reasons:
+///
+/// - It gives your work no deadline. The output that stops the work comes late if the runner is stuck in a sync.
+/// - It reads waiting messages before due timers, so that an unread heartbeat does not cost a Raft leader its place. So a
+///   late grant can start work under a lease that has expired.
+///
+/// Use this package's `election` or `jobs`, which give your work a `Lease` with its deadline. Or copy the host in
+/// `examples/contract_net/` of the package `althing`.
 ///
 /// # Outputs
 ///

@@ -22,11 +22,38 @@
 //!
 //! # What the host does
 //!
+//! - **Give [`Input::Campaign`] after each start.** Until then a server only votes, so without it nobody is elected.
 //! - **Work on another thread** after [`Output::Elected`], and keep stepping, or the lease is not renewed.
 //! - **Let the work watch its own deadline,** because [`Output::Deposed`] comes late if the event loop is stuck in a sync.
 //!   After each step, the deadline is the expiry of the [`Timer::Lease`] that [`Leadership::lease`] names. Stop at that
 //!   deadline or at `Deposed`, whichever comes first. `examples/contract_net/` shows this for a contractor's lease.
 //! - **Handle due timers before messages,** and run each for its [`Timer::duration`].
+//!
+//! A single voter shows the way from the campaign to the lease:
+//!
+//! ```
+//! use core::time::Duration;
+//! use althing::clock::Timing;
+//! use althing::raft::leadership::{Config, Disk, Input, Leadership, Output, Timer};
+//! use althing::raft::{Term, election};
+//! use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+//!
+//! let id = NodeId::new(0)?;
+//! let config = Config::new(id, NodeSet::only(id), Timing::new(Duration::from_secs(1))?)?;
+//! let mut out = Outbox::new();
+//! let mut server = Leadership::restart(config, Disk::default(), &mut out);
+//! server.step(Event::Input(Input::Campaign), &mut out);
+//!
+//! // The server wins at its election timeout, but may not act until earlier leases have ended.
+//! server.step(Event::Timer(Timer::Election(election::Timer::Election)), &mut out);
+//! assert_eq!(server.lease(), None);
+//!
+//! let term = Term::new(1);
+//! server.step(Event::Timer(Timer::Wait(term)), &mut out);
+//! assert!(out.drain().any(|op| op == Op::Output(Output::Elected(term))));
+//! assert!(server.lease().is_some());
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 //!
 //! # Fast failover
 //!

@@ -22,6 +22,12 @@
 //! [These durations](crate::contract_net#durations) work. Only the guarantee that at most one agent *executes* a
 //! task at any time needs a `Lease` that is long enough: see [`lease`](crate::contract_net::lease).
 //!
+//! # Failures
+//!
+//! The manager does not remember who has failed. It announces the task again, and the same agent wins if its bid is
+//! still the lowest. So a cheap agent whose work always fails keeps the task from all others. Let that agent
+//! [pass](crate::contract_net::contractor::Input::Pass), as the example does, or remove it with [`Input::Leave`].
+//!
 //! # Payment
 //!
 //! [`Event::Accepted`] is sent once per task, but the host may crash before it reads that. So pay what the

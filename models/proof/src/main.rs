@@ -16,6 +16,8 @@
 //! - *The ties accept anything.* They reject the models' mutants of these guarantees, and the bugs in `ties/bugs.rs`, which
 //!   show only beyond the explored bounds. `.ci/prove-broken` tries more in a copy of the source, such as hidden state, or
 //!   a wrong quorum for exactly 100 voters.
+//! - *A bug needs more tasks than the harness has.* No proof excludes that, but the same ties judge the steps of larger
+//!   machines in `explored/one_worker.rs`.
 
 mod explored;
 #[allow(unused, reason = "the other models use the rest")]
@@ -60,7 +62,7 @@ struct Arguments {
     /// How long the solver may take for one question
     #[arg(long, default_value_t = 120, value_name = "SECONDS", value_parser = clap::value_parser!(u16).range(1..))]
     timeout: u16,
-    /// How many random walks to take through each model
+    /// How many random walks to take through each model; `one-worker/steps` takes 20 times as many
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
     walks: u32,
     /// Print one JSON object for each check

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use althing::contract_net::ledger::{Command, Event, ReleaseReason};
 use althing::contract_net::participant::{Input, Output, Timer, Write};
 use althing::contract_net::{
-    Ack, AgentId, AwardRule, Digest, Epoch, Ledger, Message, Money, Outcome, Participant, Phase, Published,
-    Rules, TaskId, Tenure, Terms, manager,
+    Ack, AgentId, AwardRule, Digest, Epoch, Ledger, Message, Outcome, Participant, Phase, Rules, TaskId,
+    Tenure, manager,
 };
 use althing::observe::{Cause, Step};
 use althing::{Durable, NodeId, Op};
 
-use super::{Mode, NOBODY, Recorder, node};
+use super::{Mode, NOBODY, Recorder, is_forgotten, node};
 
 /// A task in the durable ledger.
 pub(crate) struct Tie<'a, O> {
@@ -277,9 +277,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
 impl State {
     fn of(ledger: &Ledger, task: TaskId) -> Self {
         let Some(known) = ledger.task(task) else {
-            // Only a refusal shows that a task is forgotten. If other terms bring it back, that is a forbidden `revive`.
-            let create = Command::Create { task, terms: Terms::new(Money::default()) };
-            let is_forgotten = ledger.decide(Published, &create).is_err();
+            let is_forgotten = is_forgotten(ledger, task);
             return Self { agent: NOBODY, is_over: is_forgotten, is_forgotten, ..Self::default() };
         };
         Self {

@@ -8,8 +8,11 @@ pub(crate) mod award;
 pub(crate) mod bugs;
 pub(crate) mod election;
 pub(crate) mod log;
+pub(crate) mod one_worker;
 pub(crate) mod paxos;
 
+use althing::contract_net::ledger::Command;
+use althing::contract_net::{Ledger, Money, Published, TaskId, Terms};
 use althing::{NodeId, NodeSet};
 
 /// The constant `nobody` of `spec/nodes.lisp`.
@@ -52,6 +55,13 @@ pub(crate) trait Recorder {
 
 pub(crate) fn node(node: impl Into<Option<NodeId>>) -> u128 {
     node.into().map_or(NOBODY, |node| node.get().into())
+}
+
+/// Whether a task without a record was forgotten. Only a refusal to create it shows that. If other terms bring it back, the
+/// tie sees a task that opens again.
+fn is_forgotten(ledger: &Ledger, task: TaskId) -> bool {
+    let create = Command::Create { task, terms: Terms::new(Money::default()) };
+    ledger.decide(Published, &create).is_err()
 }
 
 fn with(set: NodeSet, node: Option<NodeId>) -> NodeSet {

@@ -9,10 +9,10 @@ use althing::outbox::Persistent;
 use althing::{Event, Machine, Outbox};
 
 use super::message::{bid, claim, message, outcome};
-use super::tie::contractor::{Tie, is_open};
-use super::tie::rank;
 use crate::any::{Any, Part, one_of};
 use crate::ledger::positive;
+use crate::ties::one_worker::contractor::{Tie, is_open};
+use crate::ties::one_worker::rank;
 
 /// Returns `None` if a constructor or the invariant refuses the inputs.
 pub(crate) fn run(any: &Any) -> Option<()> {
@@ -28,8 +28,9 @@ pub(crate) fn run(any: &Any) -> Option<()> {
         disk.tasks.insert(*task, promise(any)?);
     }
     let mut out = Outbox::new();
+    let recorder = &mut Any { ..*any };
     let (tie, after) = if any.flag("restarts") {
-        let tie = Tie::begin(id, manager, task, disk.clone(), None, any);
+        let tie = Tie::begin(id, manager, task, disk.clone(), None, recorder);
         (tie, Contractor::restart(config, disk, &mut out))
     } else {
         let promises = Persistent::restored(disk.clone());
@@ -38,7 +39,7 @@ pub(crate) fn run(any: &Any) -> Option<()> {
             add_memory(&mut contractor, *task, any)?;
         }
         let event = event(tasks[usize::from(any.flag("is-about-other"))].0, any);
-        let mut tie = Tie::begin(id, manager, task, disk, contractor.work(task).copied(), any);
+        let mut tie = Tie::begin(id, manager, task, disk, contractor.work(task).copied(), recorder);
         tie.receive(&event);
         contractor.step(event, &mut out);
         (tie, contractor)

@@ -12,10 +12,10 @@ use althing::outbox::Persistent;
 use althing::{Event, Machine, Outbox};
 
 use super::message::{bid, claim, message};
-use super::tie::manager::Tie;
 use super::winners::AnyWinners;
 use crate::any::{Any, Part, any_of, one_of};
 use crate::ledger::{account, any_task, forgotten, positive, terms};
+use crate::ties::one_worker::manager::{Tie, is_consistent};
 
 /// The prefixes of the inputs for each task and each agent. The tie judges the first task.
 const TASKS: [&str; 2] = ["", "other-"];
@@ -62,8 +62,9 @@ fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
     let subject = tasks[any.choice("event-task").min(tasks.len() - 1)];
     let life = any.number("life");
     let mut out = Outbox::new();
+    let recorder = &mut Any { ..*any };
     let (tie, after) = if any.flag("restarts") {
-        let mut tie = Tie::begin(task, life, ledger.clone(), None, any);
+        let mut tie = Tie::begin(task, life, ledger.clone(), None, recorder);
         // `Manager` has no input for this, so a user applies it to the ledger before a restart.
         let forget = Command::Forget { task: subject };
         if any.flag("forgets") && ledger.apply(forget.clone()).is_ok() {
@@ -79,7 +80,7 @@ fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
         {
             return None;
         }
-        let mut tie = Tie::begin(task, life, ledger, manager.lease(task), any);
+        let mut tie = Tie::begin(task, life, ledger, manager.lease(task), recorder);
         tie.receive(&event);
         manager.step(event, &mut out);
         (tie, manager)
@@ -87,16 +88,6 @@ fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
     tie.finish(out.drain(), &after);
     assert!(after.config().id == id && is_consistent(after.ledger()) && memory_fits_ledger(&after, task));
     Some(())
-}
-
-/// The invariant of the disk: a task is open or awarded only if its dependencies are done, and an awarded task has a holder.
-pub(super) fn is_consistent(ledger: &Ledger) -> bool {
-    let is_done = |task: &TaskId| ledger.task(*task).is_some_and(|record| record.phase == Phase::Done);
-    let mut begun =
-        ledger.tasks().filter(|(_, record)| matches!(record.phase, Phase::Bidding | Phase::Awarded));
-    begun.all(|(_, record)| {
-        record.terms.after.iter().all(is_done) && (record.phase == Phase::Bidding || record.award.is_some())
-    })
 }
 
 /// The invariant of the memory. [`manager`] can return every state that meets it.

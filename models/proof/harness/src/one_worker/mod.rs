@@ -7,5 +7,4 @@
 pub(crate) mod contractor;
 pub(crate) mod manager;
 mod message;
-mod tie;
 pub(crate) mod winners;

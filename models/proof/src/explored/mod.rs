@@ -1,5 +1,7 @@
 //! The weak tie: judges every step of the quick profiles and of random walks, and must reject the mutants.
 
+mod one_worker;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -61,7 +63,7 @@ pub(crate) fn jobs(specs: &Specs, walks: u64) -> Vec<Job<'_>> {
     vec![
         Job::new("log/steps", "explored", move || {
             let [log, votes] = [&specs.log, &specs.election].map(Monitor::new);
-            let text = explore(&raft::model(), walks, &[&log, &votes], &[], |bounds| {
+            let text = explore(&raft::model(), Walks::drawn(walks), &[&log, &votes], &[], |bounds| {
                 let cluster =
                     tied(raft::cluster(bounds, Published, Tamper::default())?, &log, ties::log::step);
                 Ok(tied(cluster, &votes, ties::election::step_of_raft).into_space())
@@ -71,18 +73,25 @@ pub(crate) fn jobs(specs: &Specs, walks: u64) -> Vec<Job<'_>> {
         Job::new("award/steps", "explored", move || {
             let monitor = Monitor::new(&specs.award);
             // A manager never forgets or revives a task by itself. `award/paths` covers both.
-            explore(&contract_net::model(), walks, &[&monitor], &["forget", "revive"], |bounds| {
-                Ok(tied(
-                    contract_net::cluster(bounds, NetRules, Tamper::default())?,
-                    &monitor,
-                    ties::award::step,
-                )
-                .into_space())
-            })
+            explore(
+                &contract_net::model(),
+                Walks::drawn(walks),
+                &[&monitor],
+                &["forget", "revive"],
+                |bounds| {
+                    Ok(tied(
+                        contract_net::cluster(bounds, NetRules, Tamper::default())?,
+                        &monitor,
+                        ties::award::step,
+                    )
+                    .into_space())
+                },
+            )
         }),
+        Job::new("one-worker/steps", "explored", move || one_worker::check(&specs.one_worker, walks)),
         Job::new("election/steps", "explored", move || {
             let monitor = Monitor::new(&specs.election);
-            explore(&election::model(), walks, &[&monitor], &[], |bounds| {
+            explore(&election::model(), Walks::drawn(walks), &[&monitor], &[], |bounds| {
                 Ok(tied(
                     election::cluster(bounds, Published, Tamper::default())?,
                     &monitor,
@@ -93,7 +102,7 @@ pub(crate) fn jobs(specs: &Specs, walks: u64) -> Vec<Job<'_>> {
         }),
         Job::new("paxos/steps", "explored", move || {
             let monitor = Monitor::new(&specs.paxos);
-            explore(&althing_models::paxos::model(), walks, &[&monitor], &[], |bounds| {
+            explore(&althing_models::paxos::model(), Walks::drawn(walks), &[&monitor], &[], |bounds| {
                 Ok(tied(
                     extended_cluster(bounds, PaxosRules, Tamper::default())?,
                     &monitor,
@@ -137,6 +146,19 @@ pub(crate) fn mutant_jobs(specs: &Specs) -> Vec<Job<'_>> {
     ]
 }
 
+/// The random walks of one check.
+struct Walks {
+    count: u64,
+    /// The bounds that the walk with this seed must have. The seed draws the others.
+    fixed_bounds: fn(u64) -> &'static str,
+}
+
+impl Walks {
+    fn drawn(count: u64) -> Self {
+        Self { count, fixed_bounds: |_| "" }
+    }
+}
+
 type Tie<M> = fn(&Step<'_, M>, &mut Records);
 
 fn tied<M: Machine, H: History<M>>(
@@ -150,7 +172,7 @@ fn tied<M: Machine, H: History<M>>(
 
 fn explore<B: NamedBounds>(
     model: &Model,
-    walks: u64,
+    walks: Walks,
     monitors: &[&Monitor],
     elsewhere: &[&str],
     space: impl Fn(&B) -> Result<Space>,
@@ -165,8 +187,8 @@ fn explore<B: NamedBounds>(
             why()?
         );
     }
-    for seed in 0..walks {
-        let (bounds, _) = model.drawn(seed, None, "")?;
+    for seed in 0..walks.count {
+        let (bounds, _) = model.drawn(seed, None, (walks.fixed_bounds)(seed))?;
         let space = space(&bounds)?;
         if let Err(violation) = Walk::new(&space).wander(seed, STEPS_PER_WALK, || false) {
             anyhow::bail!("in walk {seed} with {bounds}: {}\n{}", why()?, violation.story(&space));
@@ -174,9 +196,10 @@ fn explore<B: NamedBounds>(
     }
     let steps = monitors.iter().map(|monitor| monitor.conclude(elsewhere)).collect::<Result<Vec<_>>>()?[0];
     Ok(format!(
-        "{steps} steps in the {} quick profiles of {} and in {walks} walks",
+        "{steps} steps in the {} quick profiles of {} and in {} walks",
         model.quick.len(),
-        model.name
+        model.name,
+        walks.count
     ))
 }
 

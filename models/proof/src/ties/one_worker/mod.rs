@@ -1,12 +1,30 @@
-//! What the ties of both machines share: the locals of `spec/one-worker.lisp`, and the facts that messages stand for.
+//! Ties `Contractor` and `Manager` to `spec/one-worker.lisp`. Each task is judged by itself.
+//!
+//! This file has what both ties share: the locals of the specification, and the facts that messages stand for.
+//!
+//! Conditions here often use `&` and `|` in place of `&&` and `||`, because each branch would multiply the harness's paths.
 
-pub(super) mod contractor;
-pub(super) mod manager;
+pub(crate) mod contractor;
+pub(crate) mod manager;
 
 use althing::NodeId;
-use althing::contract_net::{Claim, Message, TaskId};
+use althing::contract_net::{AwardRule, Claim, Message, Participant, TaskId};
+use althing::observe::Step;
 
 use crate::ties::{Mode, Recorder, node};
+
+/// Records what an explored step means for this task.
+pub(crate) fn step<A: AwardRule>(step: &Step<'_, Participant<A>>, task: TaskId, out: &mut impl Recorder) {
+    match (step.before, step.after) {
+        (Participant::Manager(before), Participant::Manager(after)) => {
+            manager::step(step, before, after, task, out)
+        }
+        (Participant::Contractor(before), Participant::Contractor(after)) => {
+            contractor::step(step, before, after, task, out)
+        }
+        _ => panic!("a participant has changed its role"),
+    }
+}
 
 /// Each node of the specification has the locals of both machines. Those of the other machine stay as they are at first.
 #[derive(Default)]
@@ -77,7 +95,7 @@ fn message_facts(mode: Mode, judged: TaskId, contractor: NodeId, message: Messag
 }
 
 /// A claim as a number. Later claims have higher numbers, and 0 is the specification's `no-claim`.
-pub(super) fn rank(claim: impl Into<Option<Claim>>) -> u128 {
+pub(crate) fn rank(claim: impl Into<Option<Claim>>) -> u128 {
     let Claim { start, number } = claim.into().unwrap_or_default();
     (u64::from(start) << u32::BITS | u64::from(number)).into()
 }

@@ -3,15 +3,17 @@
 use std::mem::take;
 
 use althing::contract_net::contractor::{Input, Output, Promise, Timer, Work, Write};
-use althing::contract_net::{Claim, Contractor, Epoch, Promises, TaskId};
+use althing::contract_net::{
+    AwardRule, Claim, Contractor, Epoch, Participant, Promises, TaskId, participant,
+};
+use althing::observe::{Cause, Step};
 use althing::{Durable, Event, Machine, NodeId, Op};
 
 use super::{Locals, message_facts, rank};
-use crate::any::Any;
 use crate::ties::{Mode, Recorder, node};
 
 /// One step or restart.
-pub(crate) struct Tie {
+pub(crate) struct Tie<'a, O> {
     id: NodeId,
     manager: NodeId,
     task: TaskId,
@@ -24,10 +26,54 @@ pub(crate) struct Tie {
     working: Option<Epoch>,
     /// Lease timers that have expired or were stopped. The host must hear `Stop` before the next sync, or the step's end.
     ended_leases: Vec<Claim>,
-    out: Any,
+    out: &'a mut O,
 }
 
-impl Tie {
+/// An explored step of a participant that is a contractor.
+pub(super) fn step<A: AwardRule>(
+    step: &Step<'_, Participant<A>>,
+    before: &Contractor,
+    after: &Contractor,
+    task: TaskId,
+    out: &mut impl Recorder,
+) {
+    let work = match step.cause {
+        Cause::Event(_) => before.work(task).copied(),
+        Cause::Restart => None,
+    };
+    let disk = step.disk.promises.clone();
+    let mut tie = Tie::begin(step.node, before.config().manager(), task, disk, work, out);
+
+    match step.cause {
+        Cause::Event(&Event::Message { from, message }) => tie.receive(&Event::Message { from, message }),
+        Cause::Event(&Event::Timer(participant::Timer::Contractor(timer))) => {
+            tie.receive(&Event::Timer(timer))
+        }
+        Cause::Event(&Event::Input(participant::Input::Contractor(input))) => {
+            tie.receive(&Event::Input(input))
+        }
+        Cause::Event(Event::Timer(_) | Event::Input(_)) | Cause::Restart => {}
+    }
+
+    let ops = step.performed.iter().map(|op| match *op {
+        Op::Write(participant::Write::Contractor(write)) => Op::Write(write),
+        Op::Sync => Op::Sync,
+        Op::Send { to, message } => Op::Send { to, message },
+        Op::Arm(participant::Timer::Contractor(timer)) => Op::Arm(timer),
+        Op::Disarm(participant::Timer::Contractor(timer)) => Op::Disarm(timer),
+        Op::Output(participant::Output::Contractor(output)) => Op::Output(output),
+        Op::Write(_) | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => panic!("a contractor acts as a manager"),
+    });
+    if step.crashed {
+        // A write can survive a crash without its sync.
+        tie.perform_all(ops, after);
+        tie.sync();
+    } else {
+        tie.finish(ops, after);
+    }
+}
+
+impl<'a, O: Recorder> Tie<'a, O> {
     /// After a crash, there is no `work`.
     pub(crate) fn begin(
         id: NodeId,
@@ -35,7 +81,7 @@ impl Tie {
         task: TaskId,
         disk: Promises,
         work: Option<Work>,
-        out: &Any,
+        out: &'a mut O,
     ) -> Self {
         let mut tie = Self {
             id,
@@ -46,10 +92,10 @@ impl Tie {
             before: work,
             working: working(work),
             ended_leases: Vec::new(),
-            out: Any { ..*out },
+            out,
         };
         let promise = tie.disk.get(task).copied();
-        locals(promise, work).record(Mode::Know, node(id), &mut tie.out);
+        locals(promise, work).record(Mode::Know, node(id), tie.out);
         if promise.is_none() {
             tie.out.initial();
         }
@@ -61,7 +107,7 @@ impl Tie {
         match *event {
             // Another node may be the manager of other tasks with the same numbers.
             Event::Message { from, message } if from == self.manager => {
-                message_facts(Mode::Know, self.task, self.id, message, &mut self.out);
+                message_facts(Mode::Know, self.task, self.id, message, self.out);
             }
             Event::Timer(Timer::Lease(task, claim)) if task == self.task => self.ended_leases.push(claim),
             // After `Stop`, only `Failed` says that the work has ended.
@@ -78,25 +124,29 @@ impl Tie {
 
     pub(crate) fn finish(mut self, ops: impl Iterator<Item = Op<Contractor>>, after: &Contractor) {
         let work = after.work(self.task).copied();
-        let held = granted(work);
-        // A renewal has no output, so only the new claim shows it.
-        let was_held = granted(self.before);
-        if let Some(epoch) = self.working.filter(|_| (was_held > 0) & (held > 0) & (held != was_held)) {
-            self.out.act("work", &[epoch.get().into(), held]);
-        }
-        ops.for_each(|op| self.perform(op, held));
+        self.perform_all(ops, after);
         self.end_leases();
         if work.is_none_or(|work| work.stopping) {
             self.out.act("forget-claims", &[]);
         }
         assert!(self.unsynced.is_empty());
         // The next step begins with the copy in memory, and a checkpoint stores `durable()`.
-        for disk in [&*after.promises, &after.durable()] {
+        for disk in [after.promises(), &after.durable()] {
             let promise = disk.get(self.task).copied();
             assert!(promise.is_some() == self.disk.get(self.task).is_some());
             self.facts(Mode::Claim, promise, work);
-            locals(promise, work).record(Mode::Claim, node(self.id), &mut self.out);
+            locals(promise, work).record(Mode::Claim, node(self.id), self.out);
         }
+    }
+
+    fn perform_all(&mut self, ops: impl Iterator<Item = Op<Contractor>>, after: &Contractor) {
+        let held = granted(after.work(self.task).copied());
+        // A renewal has no output, so only the new claim shows it.
+        let was_held = granted(self.before);
+        if let Some(epoch) = self.working.filter(|_| (was_held > 0) & (held > 0) & (held != was_held)) {
+            self.out.act("work", &[epoch.get().into(), held]);
+        }
+        ops.for_each(|op| self.perform(op, held));
     }
 
     fn perform(&mut self, op: Op<Contractor>, held: u128) {
@@ -104,11 +154,11 @@ impl Tie {
             Op::Write(write) => self.unsynced.push(write),
             Op::Sync => {
                 self.end_leases();
-                take(&mut self.unsynced).iter().for_each(|write| self.store(write));
+                self.sync();
             }
             Op::Send { to, message } => {
                 assert!(to == self.manager);
-                message_facts(Mode::Claim, self.task, self.id, message, &mut self.out);
+                message_facts(Mode::Claim, self.task, self.id, message, self.out);
             }
             Op::Arm(Timer::Lease(task, claim)) if task == self.task => self.out.act("ask", &[rank(claim)]),
             Op::Disarm(Timer::Lease(task, claim)) if task == self.task => self.ended_leases.push(claim),
@@ -121,6 +171,10 @@ impl Tie {
             }
             Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {}
         }
+    }
+
+    fn sync(&mut self) {
+        take(&mut self.unsynced).iter().for_each(|write| self.store(write));
     }
 
     /// A crash can leave any write as the last one, so each must justify all that a restart learns from it.

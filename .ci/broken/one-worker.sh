@@ -42,3 +42,24 @@ notices expiry-of-another-task one-worker/neighbour release/work-has-stopped $te
 # Cancellation is final, even after the task is forgotten. The tie takes a task that opens again for a released one.
 notices cancelled-task-opens-again one-worker/manager release/work-has-stopped src/contract_net/ledger/decide.rs \
     "self.forgotten >= Some(task)" "self.forgotten > Some(task)"
+
+# These need three tasks, so they pass the proof. Only the explored steps show them.
+# The manager does not restart its lease for a repeated claim, so the contractor must not either.
+claims="self.tell_manager(Message::Claim { task, epoch, claim }, out);"
+notices batched-claims one-worker/steps ask/is-new $work "$claims" "$claims
+        if self.works.len() > 2 {
+            for (other, work) in self.works.iter().filter(|(other, _)| *other != task) {
+                if let Some(claim) = work.pending {
+                    out.arm(Timer::Lease(other, claim));
+                    self.tell_manager(Message::Claim { task: other, epoch: work.epoch, claim }, out);
+                }
+            }
+        }"
+# The manager takes a task from an agent with three, and offers it again, because another agent is idle.
+grants="out.send(from, Message::Go { task, epoch: said.epoch, claim });"
+notices busy-agent-loses-a-task one-worker/steps release/work-has-stopped $tenure "$grants" "$grants
+        let holders = self.leases.keys().filter_map(|held| Some(self.in_force(*held)?.0.agent));
+        let is_busy = holders.filter(|holder| *holder == said.agent).count() > 2;
+        if is_busy && self.ledger.agents().any(|(_, agent)| agent.is_member && agent.load == 0) {
+            self.release(task, said, ReleaseReason::Expired, out);
+        }"

@@ -1,11 +1,10 @@
 //! An agent's event loop, and the worker threads that do its tasks.
 
 use std::collections::BTreeMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::mpsc::Sender;
+use std::sync::mpsc::{Sender, channel};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use althing::contract_net::contractor::{Config, Contractor, Input, Output, Promises, Timer};
 use althing::contract_net::{Ack, Bid, BidId, Digest, Epoch, Round, TaskId};
@@ -13,7 +12,7 @@ use althing::{Event, Machine, NodeId, Outbox};
 use anyhow::{Result, anyhow};
 
 use super::host::{Durations, Host, MANAGER, Mail, Outgoing, Report};
-use super::{CAPACITY, MAX_FAILURES, Plan, bid};
+use super::{MAX_FAILURES, Plan, bid};
 
 /// Runs an agent until it is shut down. The loop never waits for the work, because it must keep renewing the lease.
 pub(crate) fn run(plan: &Plan, mut host: Host<Contractor>, promises: Promises) -> Result<()> {
@@ -23,7 +22,7 @@ pub(crate) fn run(plan: &Plan, mut host: Host<Contractor>, promises: Promises) -
     let inbox = &host.inbox.clone();
 
     let mut out = Outbox::new();
-    let mut machine = Contractor::restart(Config::new(agent, MANAGER, CAPACITY)?, promises, &mut out);
+    let mut machine = Contractor::restart(Config::new(agent, MANAGER, plan.capacity)?, promises, &mut out);
     let mut answers = 0;
 
     // The scope waits for the workers, even after an error. All work must have stopped before a restart, which reports
@@ -113,8 +112,8 @@ pub(crate) struct Attempt {
 pub(crate) enum Progress {
     /// The worker found its lease valid at this time, and began the step.
     Step { number: u64, began: Instant },
-    /// A step took this long, which is longer than the manager's lease allows for.
-    Overran(Duration),
+    /// The step has exceeded `LONGEST_STEP`, and may still be running.
+    Overdue,
     /// The work returned this error, or panicked.
     Failed(String),
     /// The lease ended before the work did.
@@ -154,14 +153,7 @@ impl<'a> Workers<'a> {
             }
 
             self.log(attempt, Progress::Step { number, began });
-            let outcome = self.do_step(attempt, number);
-
-            let took = began.elapsed();
-            if took > self.plan.longest_step {
-                self.log(attempt, Progress::Overran(took));
-            }
-
-            if let Err(error) = outcome {
+            if let Err(error) = self.do_step(attempt, number, began) {
                 *lock(&self.failures).entry(task).or_default() += 1;
                 self.log(attempt, Progress::Failed(format!("{error:#}")));
                 return Input::Failed { task, epoch };
@@ -172,15 +164,28 @@ impl<'a> Workers<'a> {
         Input::Finished { task, epoch, result: Digest::new(steps) }
     }
 
-    /// Turns a panic into an error. Otherwise the event loop would renew the lease of a dead worker for ever.
-    fn do_step(&self, attempt: Attempt, number: u64) -> Result<()> {
-        let agent = self.plan.agent(attempt.agent);
-        let task = self.plan.task(attempt.task);
+    /// Runs a step on a thread of its own. So a panic becomes an error, and even a call that never returns is reported.
+    fn do_step(&self, attempt: Attempt, number: u64, began: Instant) -> Result<()> {
+        let plan = self.plan;
+        let limit = began + plan.longest_step;
+        let (running, ended) = channel::<()>();
 
-        match catch_unwind(AssertUnwindSafe(|| (self.plan.work)(agent, task, number, attempt.epoch))) {
-            Ok(outcome) => outcome,
-            Err(_) => Err(anyhow!("the work panicked")),
-        }
+        thread::scope(|scope| {
+            let call = scope.spawn(move || {
+                let _running = running; // Dropping this wakes the worker, also after a panic.
+                (plan.work)(plan.agent(attempt.agent), plan.task(attempt.task), number, attempt.epoch)
+            });
+
+            let _ = ended.recv_timeout(limit.saturating_duration_since(Instant::now()));
+            if Instant::now() >= limit {
+                self.log(attempt, Progress::Overdue);
+            }
+
+            match call.join() {
+                Ok(outcome) => outcome,
+                Err(_) => Err(anyhow!("the work panicked")),
+            }
+        })
     }
 
     fn log(&self, attempt: Attempt, progress: Progress) {

@@ -59,9 +59,8 @@ pub(crate) fn describe(plan: &Plan, report: &Report) -> Option<String> {
             match progress {
                 Progress::Step { number: 1, .. } => Some(format!("{agent} wins \"{task}\", and starts")),
                 Progress::Step { .. } => None,
-                Progress::Overran(took) => Some(format!(
-                    "warning: {agent} took {took:.1?} for a step of \"{task}\". Raise LONGEST_STEP, which is {:?}, or a \
-                     task can have two workers",
+                Progress::Overdue => Some(format!(
+                    "warning: {agent}'s step of \"{task}\" exceeds LONGEST_STEP ({:?}), so the task can get two workers",
                     plan.longest_step
                 )),
                 Progress::Failed(error) => Some(format!("{agent} fails at \"{task}\": {error}")),

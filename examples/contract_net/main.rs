@@ -27,14 +27,15 @@ use althing::{Capabilities, NodeId};
 use anyhow::{Context, Result, ensure};
 
 /// The time for a message and its answer, including a write to the disk. All timers scale with it. Work survives a
-/// stall of a disk or the network for about 15 round trips.
+/// stall of a disk or the network for about 15 round trips, so raise this if leases often end before the work does.
 const ROUND_TRIP: Duration = Duration::from_millis(25);
 
 /// The longest that one call of [`work`] may take. **A longer call can give its task two workers.** If you raise this,
 /// the manager waits that much longer before it replaces an agent that has gone silent.
 const LONGEST_STEP: Duration = Duration::from_millis(250);
 
-/// How many tasks an agent works on at the same time.
+/// How many tasks an agent works on at the same time. The manager syncs one write at a time, so with many tasks in
+/// progress its answers take longer, and [`ROUND_TRIP`] must allow for that.
 const CAPACITY: NonZeroU32 = NonZeroU32::MIN;
 
 /// The most that the manager pays for a task.
@@ -108,8 +109,8 @@ fn main() -> Result<()> {
     fs::remove_dir_all(&folder)?;
 
     let reports = outcome?;
-    let given_up = reports.iter().filter(|report| matches!(report, host::Report::GivenUp { .. })).count();
-    ensure!(given_up == 0, "the manager gave up {given_up} of the tasks");
+    let has_given_up = reports.iter().any(|report| matches!(report, host::Report::GivenUp { .. }));
+    ensure!(!has_given_up, "the manager gave up some tasks, for the causes above");
     Ok(())
 }
 
@@ -149,6 +150,7 @@ impl Task {
 pub(crate) struct Plan {
     pub(crate) round_trip: Duration,
     pub(crate) longest_step: Duration,
+    pub(crate) capacity: NonZeroU32,
     pub(crate) agents: Vec<Agent>,
     pub(crate) tasks: Vec<Task>,
     pub(crate) work: Box<dyn Fn(&Agent, &Task, u64, Epoch) -> Result<()> + Send + Sync>,
@@ -159,6 +161,7 @@ impl Plan {
         Self {
             round_trip: ROUND_TRIP,
             longest_step: LONGEST_STEP,
+            capacity: CAPACITY,
             agents: agents(),
             tasks: tasks(),
             work: Box::new(work),

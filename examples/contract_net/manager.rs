@@ -12,7 +12,7 @@ use althing::{Capabilities, Event, Machine, Outbox};
 use anyhow::Result;
 
 use super::host::{Durations, Host, Mail, Report};
-use super::{CAPACITY, Plan, RESERVE};
+use super::{Plan, RESERVE};
 
 /// The manager names the agents that don't answer once in this many rounds.
 const ROUNDS_PER_WARNING: u32 = 10;
@@ -77,7 +77,7 @@ impl<'a> ManagerNode<'a> {
         for id in plan.agent_ids() {
             if node.machine.ledger().agent(id.into()).is_none() {
                 let capabilities = Capabilities::from_bits(plan.agent(id).skills);
-                node.step(Event::Input(Input::Join { node: id, capabilities, capacity: CAPACITY }))?;
+                node.step(Event::Input(Input::Join { node: id, capabilities, capacity: plan.capacity }))?;
             }
         }
 

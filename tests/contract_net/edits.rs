@@ -5,18 +5,19 @@
 
 use std::fs::{self, File};
 use std::io;
+use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::mpsc::channel;
+use std::sync::{Arc, Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use althing::NodeId;
-use althing::contract_net::TaskId;
+use althing::contract_net::{Ledger, TaskId};
+use althing::{Capabilities, NodeId};
 use althing_test_support::{is_large, sized};
 use anyhow::{Result, bail, ensure};
 use tempfile::TempDir;
 
-use crate::hosted::example::contractor::Progress;
 use crate::hosted::example::demo::{Cluster, describe};
 use crate::hosted::example::host::{MANAGER, Report, SyncFn};
 use crate::hosted::example::{Agent, Plan, Task};
@@ -48,7 +49,7 @@ fn many_tasks_get_done_on_a_slow_disk() -> Result<()> {
 
 #[test]
 fn many_tasks_may_depend_on_the_same_one() -> Result<()> {
-    let mut tasks = vec![Task::new("root", COMMON_SKILL)];
+    let mut tasks = vec![Task::new("root", COMMON_SKILL).steps(10)];
     tasks.extend(ordinary_tasks(sized(30, 100)).into_iter().map(|task| task.after("root")));
     assert_cost_is_proportional(plan(tasks), slow_sync)
 }
@@ -58,9 +59,36 @@ fn assert_cost_is_proportional(plan: Plan, sync: SyncFn) -> Result<()> {
     let mut run = Run::start(plan, sync)?;
     run.finish(&[])?;
 
-    let writes = fs::read_to_string(run.cluster.journal_path(MANAGER))?.lines().count();
-    assert!(writes <= limit, "the manager made {writes} writes, and the limit is {limit}");
+    let Run { cluster, folder: _folder, .. } = run;
+    let path = cluster.journal_path(MANAGER);
+    let agents = cluster.plan.agents.len();
+    drop(cluster);
+
+    // The first line of a journal is the empty ledger.
+    let journal = fs::read_to_string(path)?;
+    let writes: Vec<&str> = journal.lines().skip(1).collect();
+    assert!(writes.len() <= limit, "the manager made {} writes, and the limit is {limit}", writes.len());
+
+    // Each open task costs a write per round, however long the agents stay busy.
+    let mut ledger = Ledger::default();
+    for write in writes {
+        ledger.apply(serde_json::from_str(write)?)?;
+        let open = ledger.open_to(Capabilities::from_bits(COMMON_SKILL)).count();
+        assert!(open <= agents, "{open} tasks are open for bids at once");
+    }
     Ok(())
+}
+
+/// If expired rounds came before waiting bids and claims, no task would ever start.
+#[test]
+fn agents_with_many_slots_get_their_tasks_on_a_slow_disk() -> Result<()> {
+    if !is_large() {
+        return Ok(()); // This takes more than ten seconds.
+    }
+
+    let mut plan = plan(ordinary_tasks(100));
+    plan.capacity = NonZeroU32::try_from(20)?;
+    Run::start(plan, slow_sync)?.finish(&[])
 }
 
 #[test]
@@ -155,8 +183,29 @@ fn a_task_waits_for_its_only_working_agent_while_that_is_busy() -> Result<()> {
 }
 
 #[test]
-fn a_step_that_is_too_long_is_reported() -> Result<()> {
+fn a_step_that_is_too_long_is_reported_before_it_returns() -> Result<()> {
+    let (release, released) = channel::<()>();
+    let released = Mutex::new(released);
     let mut plan = plan(ordinary_tasks(1));
+    plan.work = Box::new(move |_, _, _, _| {
+        let _ = released.lock().expect("no call panics").recv();
+        Ok(())
+    });
+
+    let warning = "step of \"task 0\" exceeds LONGEST_STEP (250ms)";
+    let mut run = Run::start(plan, File::sync_data)?;
+    let outcome = run.until(|run| run.story().contains(warning));
+
+    // Even after a failure the call must return, because the cluster waits for its workers.
+    drop(release);
+    outcome?;
+    run.finish(&[])
+}
+
+#[test]
+fn a_step_within_the_setting_is_not_reported() -> Result<()> {
+    let mut plan = plan(ordinary_tasks(1));
+    plan.longest_step = TIMEOUT;
     plan.work = Box::new(|_, _, _, _| {
         thread::sleep(Duration::from_millis(300));
         Ok(())
@@ -164,9 +213,7 @@ fn a_step_that_is_too_long_is_reported() -> Result<()> {
 
     let mut run = Run::start(plan, File::sync_data)?;
     run.finish(&[])?;
-
-    let story = run.story();
-    assert!(story.contains("for a step of \"task 0\". Raise LONGEST_STEP, which is 250ms"), "{story}");
+    assert!(!run.story().contains("LONGEST_STEP"), "{}", run.story());
     Ok(())
 }
 
@@ -201,11 +248,6 @@ fn long_steps_do_not_overlap_if_the_setting_allows_for_them() -> Result<()> {
     // A busy computer can stretch the call beyond any setting, and then nothing is promised.
     if ended - victim.began <= longest_step {
         assert!(successor.began >= ended, "two workers for {:?}", ended - successor.began);
-    }
-    for report in &run.log {
-        if let Report::Progress(_, Progress::Overran(took)) = report {
-            assert!(*took > longest_step, "a false warning:\n{}", run.story());
-        }
     }
     Ok(())
 }
@@ -270,14 +312,14 @@ struct Run {
     cluster: Cluster,
     log: Vec<Report>,
     began: Instant,
-    _folder: TempDir,
+    folder: TempDir,
 }
 
 impl Run {
     fn start(plan: Plan, sync: SyncFn) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         let cluster = Cluster::start(plan, folder.path(), sync)?;
-        Ok(Self { cluster, log: Vec::new(), began: Instant::now(), _folder: folder })
+        Ok(Self { cluster, log: Vec::new(), began: Instant::now(), folder })
     }
 
     fn until(&mut self, is_reached: impl Fn(&Self) -> bool) -> Result<()> {

@@ -25,7 +25,7 @@ use super::{Plan, manager};
 /// The faults strike during this task. If no task has this name, there are none.
 const TASK_WITH_FAULTS: &str = "code the storage";
 
-/// The network heals this long after the manager's lease at the latest, in case no other agent can take over.
+/// The network heals at most this long after the manager's lease has expired, in case no other agent can take over.
 const MAX_OUTAGE: Duration = Duration::from_secs(10);
 
 /// Runs a new cluster in an empty folder until every task has ended. Returns the nodes' reports.

@@ -14,7 +14,7 @@ use anyhow::Result;
 use super::host::{Durations, Host, Mail, Report};
 use super::{Plan, RESERVE};
 
-/// The manager names the agents that don't answer once in this many rounds.
+/// Each time this many rounds of an auction have passed, the manager warns of the agents that have not answered.
 const ROUNDS_PER_WARNING: u32 = 10;
 
 /// Runs the manager until it is shut down.

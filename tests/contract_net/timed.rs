@@ -30,7 +30,7 @@ const UNITS: [u64; 3] = [15, 12, 10];
 const WORST_UNITS: [u64; 3] = [UNITS[2], UNITS[0], UNITS[0]];
 
 const MAX_OPEN_TASKS: u64 = 5;
-/// One less than the most tasks, so that a contractor is sometimes full.
+/// A contractor has room for all but one of the open tasks, so that it is sometimes full.
 const CAPACITY: NonZeroU32 = NonZeroU32::new(4).expect("not zero");
 /// In real time. Most work takes several leases, so it is often interrupted and awarded again.
 const LONGEST_WORK: u64 = 3_000;

@@ -11,7 +11,7 @@
 //! | lacks a write that should have followed a send or an output, and there is a history | The history sees when the old state returns |
 //! | sends on ordered links | Its messages take room |
 //! | sends messages that must arrive, at a node that may stay down | A liveness goal could rely on them |
-//! | sends on [`InFlight`](crate::Network::InFlight) | A resent message merges with its original, unless that has arrived first. As with outputs, a crash between two steps can often come later instead |
+//! | sends on [`InFlight`](crate::Network::InFlight) | A resent message merges with its original, unless that has arrived first. A crash between two steps needs no outage if it can wait for that arrival, under the same conditions as for outputs |
 //!
 //! During an outage, the node takes no steps and its messages wait. Invariants of states don't apply, because they could
 //! not tell that it is down. They are checked after the restart, which can come at any moment and changes no other node.

@@ -13,7 +13,7 @@ const MAX_IN_FLIGHT: usize = 8;
 pub(super) struct Deliveries<'a> {
     /// For each step, the step that has sent its message, or 0 if none has.
     pub(super) origins: Vec<usize>,
-    /// The latest messages that have neither arrived nor been lost, oldest first. Empty if the run has no end.
+    /// The latest messages that have neither arrived nor been lost, oldest first. Empty if the trace has a cycle.
     pub(super) in_flight: Vec<Sent<'a>>,
 }
 
@@ -33,7 +33,7 @@ struct Copies<'a> {
 }
 
 impl Trace {
-    /// Equal messages are taken to arrive in the order in which they were sent, and the last of them any number of times.
+    /// Equal messages are taken to arrive in the order in which they were sent, and the last one may arrive repeatedly.
     pub(super) fn deliveries(&self) -> Deliveries<'_> {
         let mut network = BTreeMap::<_, Copies>::new();
         let mut origins = Vec::new();

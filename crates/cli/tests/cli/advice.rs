@@ -97,6 +97,9 @@ fn a_command_that_would_be_refused_is_not_suggested() {
         ("check raft --nodes 50", "it can be 1 to 9"),
         ("check paxos pre_vote=true", "unknown bound `pre_vote`"),
         ("check raft-election --losses 1", "need in_flight=1"),
+        ("check raft --nodes", "`nodes` needs a number"),
+        ("check raft nodes=true", "`nodes` needs a number"),
+        ("check raft --bounds figure-8 --nodes 2", "but not both"),
         ("check rafft nodes=3", "unknown model `rafft`"),
         ("liveness raft --nodes 5", "`liveness` takes no bounds"),
     ] {

@@ -324,6 +324,12 @@ fn a_closed_pipe_is_no_error() {
     let output = child.wait_with_output().expect("the command ends");
     assert!(output.stderr.is_empty(), "{}", text(&output.stderr));
     assert_eq!(output.status.code(), Some(0));
+    // A verdict that is known stands, although nobody reads it.
+    for (bounds, code) in [(SMALL, 0), ("terms=0", 1)] {
+        let mut child = spawn(&["check", "raft-election", "--bounds", bounds]);
+        drop(child.stdout.take());
+        assert_eq!(child.wait().expect("the command ends").code(), Some(code));
+    }
     // An exploration that ended early is incomplete.
     let mut child = spawn(&["check", "--json"]);
     drop(child.stdout.take());

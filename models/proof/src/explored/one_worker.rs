@@ -23,7 +23,7 @@ const WALK_FACTOR: u64 = 20;
 /// Three independent tasks that stay open for long, and fit on one contractor. Drawn bounds rarely have all that.
 const CROWDED: &str = "contractors=2,tasks=3,capacity=3,rounds=9,chain=0,last_waits=0,cancels=0";
 
-/// A kind of step that the check exists for. It fails if it meets none, because it would then pass whatever the code does there.
+/// A kind of step that the check exists for. The check fails if no such step occurs, because a bug there would go unseen.
 struct Witness {
     name: &'static str,
     is_met: fn(&Step<'_, Node>) -> bool,

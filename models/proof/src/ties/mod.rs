@@ -57,8 +57,8 @@ pub(crate) fn node(node: impl Into<Option<NodeId>>) -> u128 {
     node.into().map_or(NOBODY, |node| node.get().into())
 }
 
-/// Whether a task without a record was forgotten. Only a refusal to create it shows that. If other terms bring it back, the
-/// tie sees a task that opens again.
+/// Whether a task without a record was forgotten. The ledger shows that only by refusing to create the task again. If it
+/// accepted the task with other `Terms`, the tie would fail on a finished task that reopens.
 fn is_forgotten(ledger: &Ledger, task: TaskId) -> bool {
     let create = Command::Create { task, terms: Terms::new(Money::default()) };
     ledger.decide(Published, &create).is_err()

@@ -5,6 +5,7 @@ use clap::FromArgMatches;
 use super::error::CommandError;
 use super::output::word;
 use super::{Command, Program, check, selection};
+use crate::base::bounds::Key;
 
 /// An error that names the command which works. `None` if the arguments of the process have no such mistake.
 pub(super) fn of_bounds(program: &Program) -> Option<CommandError> {
@@ -22,6 +23,10 @@ pub(super) fn of_bounds(program: &Program) -> Option<CommandError> {
     if command.get_arguments().all(|argument| argument.get_id() != "bounds") {
         let reason =
             format!("`{name}` takes no bounds; `check` and `walk` do, as in --bounds {}", sorted.bounds());
+        return Some(CommandError::Usage(reason));
+    }
+    if let Some(profile) = sorted.settings.iter().find(|setting| !setting.contains('=')) {
+        let reason = format!("--bounds takes a profile such as `{profile}` or a list of KEY=N, but not both");
         return Some(CommandError::Usage(reason));
     }
 
@@ -57,7 +62,9 @@ fn validate(program: &Program, command: &Command) -> Result<(), CommandError> {
 /// The arguments of a command, divided into bounds and the rest.
 #[derive(Default)]
 struct Sorted {
-    /// Each is written as `KEY=N`.
+    /// The bounds that the program's models have.
+    keys: Vec<Key>,
+    /// Each is written as `KEY=N`, or is the name of a profile.
     settings: Vec<String>,
     others: Vec<String>,
     /// Whether some bound was not written as `--bounds` takes it.
@@ -66,10 +73,8 @@ struct Sorted {
 
 impl Sorted {
     fn new(program: &Program, command: &clap::Command, arguments: &[String]) -> Self {
-        let is_key = |name: &str| {
-            program.models.iter().flat_map(|model| model.keys).any(|key| key.name == name.replace('-', "_"))
-        };
-        let mut sorted = Self::default();
+        let keys = program.models.iter().flat_map(|model| model.keys).copied().collect();
+        let mut sorted = Self { keys, ..Self::default() };
         let mut arguments = arguments.iter().map(String::as_str).peekable();
         while let Some(argument) = arguments.next() {
             let (name, attached) =
@@ -86,13 +91,14 @@ impl Sorted {
                 if option.get_action().takes_values() && attached.is_none() {
                     sorted.others.extend(arguments.next().map(str::to_owned));
                 }
-            } else if let Some(key) = flag.filter(|flag| is_key(flag)) {
-                // Without a value, as in `--pre-vote`, it is meant as a switch.
-                let value =
-                    attached.or_else(|| arguments.next_if(|next| as_number(next).parse::<u64>().is_ok()));
-                sorted.add(&format!("{key}={}", value.unwrap_or("1")));
+            } else if let Some(key) = flag.and_then(|flag| sorted.key(flag)) {
+                let is_value = |next: &&str| as_number(next).parse::<u64>().is_ok();
+                let value = attached.or_else(|| arguments.next_if(is_value));
+                // Only a switch, such as `--pre-vote`, needs no value.
+                let implied = if key.max == 1 { "1" } else { "" };
+                sorted.add(&format!("{}={}", key.name, value.unwrap_or(implied)));
                 sorted.has_mistake = true;
-            } else if attached.is_some() && is_key(name) {
+            } else if attached.is_some() && sorted.key(name).is_some() {
                 sorted.add(argument);
                 sorted.has_mistake = true;
             } else {
@@ -102,13 +108,21 @@ impl Sorted {
         sorted
     }
 
+    /// The bound with this name, in which dashes may stand for underscores.
+    fn key(&self, name: &str) -> Option<Key> {
+        let name = name.trim().replace('-', "_");
+        self.keys.iter().copied().find(|key| key.name == name)
+    }
+
     /// Adds a list such as `nodes=3,pre-vote=true`, in the form that `--bounds` takes.
     fn add(&mut self, list: &str) {
         for typed in list.split(',').filter(|typed| !typed.is_empty()) {
-            let setting = match typed.split_once('=') {
-                Some((key, value)) => format!("{}={}", key.trim().replace('-', "_"), as_number(value.trim())),
-                None => typed.to_owned(),
-            };
+            let setting =
+                match typed.split_once('=').and_then(|(name, value)| Some((self.key(name)?, value.trim()))) {
+                    Some((key, value)) if key.max == 1 => format!("{}={}", key.name, as_number(value)),
+                    Some((key, value)) => format!("{}={value}", key.name),
+                    None => typed.to_owned(),
+                };
             self.has_mistake |= setting != typed;
             self.settings.push(setting);
         }

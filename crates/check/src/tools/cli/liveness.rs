@@ -8,7 +8,7 @@ use crate::base::limits::Limits;
 use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{NoteArgs, Noted, acknowledged};
-use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::output::{grouped, ignore_closed_pipe, stdout};
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::symmetry::SymmetryArgs;
 use crate::tools::cli::table::{right, table};
@@ -79,7 +79,7 @@ pub(crate) fn run(program: &Program, args: &LivenessArgs) -> Result<Conclusion, 
     }
 
     if !args.output.json {
-        print(&cases, &reports, args)?;
+        ignore_closed_pipe(print(&cases, &reports, args))?;
     }
     Ok(conclusion(&cases, &reports))
 }
@@ -140,14 +140,17 @@ fn conclusion(cases: &[Case], reports: &[Findings<LivenessReport>]) -> Conclusio
             counts.push(format!("{good} of {planned} {words}"));
         }
     }
-    let counts = counts.join(", and ");
 
     if !failures.is_empty() {
         Conclusion::failed(&failures)
     } else if passed.len() < cases.len() {
-        Conclusion::incomplete(format!("nothing has failed so far; {counts}"))
+        Conclusion::incomplete(format!(
+            "nothing has failed so far; {} of {} checks finished",
+            passed.len(),
+            cases.len()
+        ))
     } else {
-        Conclusion::passed(counts)
+        Conclusion::passed(counts.join(", and "))
     }
 }
 

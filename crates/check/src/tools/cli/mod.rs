@@ -63,7 +63,7 @@ use crate::tools::model::Model;
 #[doc(hidden)]
 pub use check::overview::{Highlight, Overview};
 use error::CommandError;
-use output::is_closed_pipe;
+use output::{ignore_closed_pipe, is_closed_pipe};
 /// For the other commands of `althing`, so that their tables look the same. It may change in any version.
 #[doc(hidden)]
 pub use table::table;
@@ -193,10 +193,9 @@ impl Program {
 impl Command {
     fn run(&self, program: &Program) -> Result<Verdict, CommandError> {
         match self {
-            Self::Check(args) if args.list => match check::list(program, args) {
-                Err(CommandError::Output(error)) if is_closed_pipe(&error) => Ok(Verdict::Good),
-                outcome => outcome.map(|()| Verdict::Good),
-            },
+            Self::Check(args) if args.list => {
+                ignore_closed_pipe(check::list(program, args)).map(|()| Verdict::Good)
+            }
             Self::Check(args) => conclude(check::run(program, args), args.output.json),
             Self::Mutants(args) => conclude(mutants::run(program, args), args.output.json),
             Self::Liveness(args) => conclude(liveness::run(program, args), args.output.json),
@@ -216,7 +215,7 @@ fn conclude(outcome: Result<Conclusion, CommandError>, as_json: bool) -> Result<
         outcome => outcome?,
     };
     if !as_json {
-        output::print_if_open(&conclusion)?;
+        ignore_closed_pipe(writeln!(output::stdout(), "{conclusion}"))?;
     }
     Ok(conclusion.verdict)
 }

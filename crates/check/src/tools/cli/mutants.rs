@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::base::limits::Cut;
 use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::output::{grouped, ignore_closed_pipe, stdout};
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::table::{right, table};
 use crate::tools::cli::verdict::{Conclusion, Verdict};
@@ -58,9 +58,13 @@ pub(crate) fn run(program: &Program, args: &MutantsArgs) -> Result<Conclusion, C
         }
     }
     if !args.output.json {
-        print(&mutants, &reports)?;
+        ignore_closed_pipe(print(&mutants, &reports))?;
         if args.mutant.is_none() && models.iter().any(|model| !model.liveness_mutants.is_empty()) {
-            writeln!(stdout(), "`{} liveness` checks the mutants that must miss a goal", program.name)?;
+            let name = &program.name;
+            ignore_closed_pipe(writeln!(
+                stdout(),
+                "`{name} liveness` checks the mutants that must miss a goal"
+            ))?;
         }
     }
     Ok(conclusion(&mutants, &reports))

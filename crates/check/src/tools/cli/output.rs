@@ -3,6 +3,7 @@
 use std::fmt;
 use std::io::{self, Write};
 
+use crate::tools::cli::error::CommandError;
 use crate::trace::printable;
 
 /// A stream for `writeln!` that escapes what a terminal would interpret. The escapes are those of JSON, so JSON keeps
@@ -28,11 +29,11 @@ pub(crate) fn is_closed_pipe(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::BrokenPipe
 }
 
-/// Prints a line about a verdict that is already known. A closed pipe must not change that verdict, so it is no error.
-pub(crate) fn print_if_open(line: &dyn fmt::Display) -> io::Result<()> {
-    match writeln!(stdout(), "{line}") {
-        Err(error) if is_closed_pipe(&error) => Ok(()),
-        outcome => outcome,
+/// For output about a verdict that is already known. A closed pipe must not change that verdict, so it is no error.
+pub(crate) fn ignore_closed_pipe(printed: Result<(), impl Into<CommandError>>) -> Result<(), CommandError> {
+    match printed.map_err(Into::into) {
+        Err(CommandError::Output(error)) if is_closed_pipe(&error) => Ok(()),
+        printed => printed,
     }
 }
 

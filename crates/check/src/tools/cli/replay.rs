@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::tools::cli::Program;
 use crate::tools::cli::error::CommandError;
-use crate::tools::cli::output::print_if_open;
+use crate::tools::cli::output::{ignore_closed_pipe, stdout};
 use crate::tools::cli::verdict::Conclusion;
 use crate::tools::model::ModelError;
 use crate::trace::{Header, Replay, ReplayError, read_header};
@@ -55,9 +55,9 @@ pub(crate) fn run(program: &Program, args: &ReplayArgs) -> Result<Conclusion, Co
             "cycle": done.as_ref().and_then(|replay| replay.cycle),
             "conforms": done.is_some(), "reason": wrong, "ok": ok,
         });
-        print_if_open(&line)?;
+        ignore_closed_pipe(writeln!(stdout(), "{line}"))?;
     } else if let Some(explanation) = done.as_ref().and_then(|replay| why_another(&header, replay)) {
-        print_if_open(&explanation)?;
+        ignore_closed_pipe(writeln!(stdout(), "{explanation}"))?;
     }
 
     let done = done.map_or_else(String::new, |replay| summary(&replay));

@@ -172,7 +172,7 @@ pub(crate) fn changed(model: &Model, bounds: &str) -> String {
     changed.join(",")
 }
 
-/// The same for a reader, who needs words if no bound differs.
+/// The [changed] bounds, or the words "default bounds" if there are none.
 pub(crate) fn brief(model: &Model, bounds: &str) -> String {
     let changed = changed(model, bounds);
     if changed.is_empty() { "default bounds".into() } else { changed }

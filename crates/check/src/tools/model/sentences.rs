@@ -59,7 +59,7 @@ impl Model {
             .filter(move |(name, _)| !is_setting(name))
     }
 
-    /// The settings among these complete bounds that have a [warning](Self::explains), each with that warning.
+    /// Each setting in `bounds` that has a [warning](Self::explains), with that warning. `bounds` must include the defaults.
     #[cfg(feature = "cli")]
     pub(crate) fn warnings<'a>(&self, bounds: &'a str) -> impl Iterator<Item = (&'a str, &'static str)> {
         bounds.split(',').filter_map(|setting| Some((setting, *self.sentences.get(setting)?)))

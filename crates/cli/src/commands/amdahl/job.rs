@@ -53,11 +53,11 @@ impl Job {
     }
 }
 
-/// The serial part takes every team equally long, so only the `shared` time matters. That is taken as the unit, and it
-/// divides into any number of parts.
+/// The serial part takes every team equally long, so only the `shared` time matters. The library gets that as a load
+/// of 1 with the shortest possible span, because Amdahl's law divides the work evenly among any number of agents.
 fn best_size(sync: &SyncCost, shared: f64, largest: Count) -> Result<Count, OutOfDomain> {
     let load = Load::new(Positive::new(1.0)?, Positive::new(LEAST)?)?;
-    // At either end of this range, the best team is already the largest or the smallest possible.
+    // Clamping changes no answer: at such a price, the best team is already the largest or the smallest possible.
     let price = NonNegative::new((sync.price.get() / shared).clamp(LEAST, GREATEST))?;
     Ok(SyncCost { price, shape: sync.shape.clone() }.optimum(&load, largest).agents)
 }

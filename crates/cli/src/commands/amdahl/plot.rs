@@ -7,7 +7,7 @@ use althing::coordination::planner::team_sizes;
 use super::job::Job;
 use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, series};
 
-/// Curves have a point for each number of agents up to this one. Above it, each is a twentieth larger than the last.
+/// Curves have a point for each number of agents up to this one. Above it, each team is 5 % larger than the last.
 const MAX_EXACT: u32 = 100;
 
 pub fn svg(job: &Job) -> Result<String, ChartError> {

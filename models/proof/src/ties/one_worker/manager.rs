@@ -43,7 +43,7 @@ pub(super) fn step<A: AwardRule>(
     task: TaskId,
     out: &mut impl Recorder,
 ) {
-    // Each step is judged by itself, and lies within one life. So any number will do.
+    // `life` counts restarts. Each step is judged by itself and contains none, so any value will do.
     let life = 0;
     let disk = &step.disk.ledger;
 

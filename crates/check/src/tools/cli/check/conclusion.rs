@@ -91,7 +91,7 @@ pub(super) fn print_how_to_go_on(program: &str, all: &[Explored], args: &CheckAr
             if lacks_memory {
                 writeln!(out, "With --spill DIR, the search keeps the states on disk.")?;
             }
-            // Several quick profiles lack only time, and none of them is too large.
+            // The quick profiles are small enough to explore, so a walk would be poor advice.
             if args.bounds == "quick" && all.len() > 1 {
                 return Ok(());
             }
@@ -105,7 +105,7 @@ pub(super) fn print_how_to_go_on(program: &str, all: &[Explored], args: &CheckAr
 fn walk_arguments(Selected { model, bounds, .. }: &Selected, typed: &str) -> String {
     let name = word(model.name);
     let brief = if typed.contains('=') { typed.to_owned() } else { changed(model, bounds) };
-    // A walk draws the bounds that it is not given. If those always contradict the given ones, it needs them all.
+    // A walk draws the bounds that it is not given. If every draw contradicts the given ones, pass every bound.
     let fixed = if model.drawn(0, None, &brief).is_ok() { &brief } else { bounds };
     if fixed.is_empty() { format!("walk {name}") } else { format!("walk {name} --bounds {}", word(fixed)) }
 }

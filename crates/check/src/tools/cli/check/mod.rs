@@ -20,7 +20,7 @@ use crate::space::Space;
 use crate::tools::cli::counterexample::OutputArgs;
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::NoteArgs;
-use crate::tools::cli::output::file_name;
+use crate::tools::cli::output::{file_name, ignore_closed_pipe};
 use crate::tools::cli::selection::Selected;
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::symmetry::SymmetryArgs;
@@ -262,13 +262,23 @@ pub(super) fn run(program: &Program, args: &CheckArgs) -> Result<Conclusion, Com
 
     let planned = selected.len();
     if !args.output.json {
-        print::report(&all, planned, args)?;
-        if args.bounds == "quick" {
-            summary::print(&program.name, &models, &all)?;
-        }
-        conclusion::print_how_to_go_on(&program.name, &all, args)?;
+        ignore_closed_pipe(print_results(program, &models, &all, planned, args))?;
     }
     Ok(conclusion::of(&all, planned, session.elapsed()))
+}
+
+fn print_results(
+    program: &Program,
+    models: &[Model],
+    all: &[Explored],
+    planned: usize,
+    args: &CheckArgs,
+) -> Result<(), CommandError> {
+    print::report(all, planned, args)?;
+    if args.bounds == "quick" {
+        summary::print(&program.name, models, all)?;
+    }
+    Ok(conclusion::print_how_to_go_on(&program.name, all, args)?)
 }
 
 /// Refuses what [`run`] would refuse, without a search.

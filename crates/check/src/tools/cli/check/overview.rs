@@ -19,7 +19,7 @@ pub struct Overview<'a> {
     pub compared: &'a [Highlight],
     /// Text that follows them, and whether it reports a failure.
     pub section: (String, Verdict),
-    /// The guarantees after that text. Each gets one line.
+    /// The guarantees that follow `section`. Each gets one line.
     pub others: &'a [Highlight],
     /// What to try next: arguments, each with its purpose.
     pub next_steps: &'a [(&'static str, &'static str)],

@@ -77,7 +77,7 @@ pub(super) fn size_in_words(explored: &Explored) -> String {
     let keys = model.guarantee.map_or(&[][..], |guarantee| guarantee.bounds);
     let in_words = |key: &&str| {
         let value = value_of(key, bounds)?;
-        // Only a plural says what is counted, and 255 faults stand for any number.
+        // Other bounds stay as KEY=N: a name that is no plural counts nothing, and 255 can mean any number.
         let is_count = key.ends_with('s') && value < u64::from(Faults::ENDLESS);
         Some(if is_count { counted(value, &key.replace('_', " ")) } else { format!("{key}={value}") })
     };

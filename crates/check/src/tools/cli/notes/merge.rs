@@ -129,7 +129,7 @@ fn merge_coverage(checks: &[Noted], (never, renumbered): (&str, &str)) -> Vec<No
 
 /// One note, or several if the model acknowledges a part of the caveat's list.
 fn parse(model: &Model, caveat: &str) -> Vec<Note> {
-    // The user of a model with bounds changes those, and not its code.
+    // If a model has bounds, its user lowers those, and needs no advice about Rust methods.
     let caveat = caveat.strip_suffix(GROWTH_ADVICE).filter(|_| !model.keys.is_empty()).unwrap_or(caveat);
     // Caveats name the methods of the library.
     let text = caveat

@@ -11,7 +11,7 @@ use crate::space::Space;
 use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::NoteArgs;
-use crate::tools::cli::output::{grouped, stdout};
+use crate::tools::cli::output::{grouped, ignore_closed_pipe, stdout};
 use crate::tools::cli::parallel::in_order;
 use crate::tools::cli::session::{LimitArgs, Session};
 use crate::tools::cli::verdict::Conclusion;
@@ -60,6 +60,7 @@ pub(crate) struct WalkArgs {
     /// Also print the steps of each model's first walk that passes
     ///
     /// With --trace-out, that walk is saved too. --seeds selects another one, and --steps a shorter one.
+    /// With --json, the walk is saved but not printed.
     #[arg(long, verbatim_doc_comment)]
     show: bool,
     #[command(flatten)]
@@ -131,7 +132,7 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Conclusion, Comm
     in_order(seeds.saturating_mul(courses.len() as u64), session.threads(), &stop, walk, receive, look)?;
     bar.finish_and_clear();
     if !args.output.json {
-        summary.print(&args.notes)?;
+        ignore_closed_pipe(summary.print(&args.notes))?;
     }
     Ok(summary.conclusion())
 }
@@ -195,7 +196,7 @@ impl Course<'_> {
         drawn.map_err(|reason| CommandError::Bounds { model: self.model.name, reason })
     }
 
-    /// Prints or saves what the user wants to know of this walk right away. It is news if it is the first with its outcome.
+    /// Prints or saves what the user wants to know of this walk right away. `is_news` means that no earlier walk had its outcome.
     fn publish(&self, walked: &Walked, is_news: bool, args: &WalkArgs) -> Result<(), CommandError> {
         if args.output.json {
             writeln!(stdout(), "{}", self.to_json(walked))?;

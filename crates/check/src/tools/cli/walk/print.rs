@@ -71,7 +71,7 @@ impl<'a> Summary<'a> {
         Self { seeds, totals: courses.iter().map(total).collect() }
     }
 
-    /// Returns whether this walk is the first of its course to pass, or to violate its property.
+    /// Returns whether this walk is the first of its model or mutant to pass, or to violate its property.
     pub(super) fn add(&mut self, walked: &Walked) -> bool {
         let total = &mut self.totals[walked.course];
         total.walks += 1;
@@ -104,13 +104,21 @@ impl<'a> Summary<'a> {
         }
 
         let walks: u64 = self.totals.iter().map(|total| total.walks).sum();
-        let steps: usize = self.totals.iter().map(|total| total.steps).sum();
-        let count = format!("{} with {}", counted(walks, "random walks"), counted(steps as u64, "steps"));
-        if self.totals.iter().any(|total| total.walks < self.seeds) {
-            Conclusion::incomplete(format!("nothing was violated so far, after {count}"))
-        } else {
-            Conclusion::passed(format!("nothing was violated, after {count}"))
+        let planned = self.seeds.saturating_mul(self.totals.len() as u64);
+        if walks < planned {
+            return Conclusion::incomplete(format!(
+                "nothing was violated so far; {walks} of {planned} walks finished"
+            ));
         }
+        if planned == 0 {
+            return Conclusion::passed("nothing to check: the options select no walk".into());
+        }
+
+        let mut reason = format!("nothing was violated in {}", counted(walks, "random walks"));
+        if self.totals.iter().any(|total| total.course.mutant.is_some()) {
+            reason += ", so the mutant's bug was not found";
+        }
+        Conclusion::passed(reason)
     }
 
     /// Prints a table, the seeds with violations, the transitions that no walk took, and the notes.

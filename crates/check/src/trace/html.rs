@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn an_arrow_begins_at_the_step_that_sent_its_message() {
-        assert_eq!(sample::trace().origins(), [0, 1, 1, 2, 0, 0, 1, 7, 0]);
+        assert_eq!(sample::trace().deliveries().origins, [0, 1, 1, 2, 0, 0, 1, 7, 0]);
     }
 
     #[test]

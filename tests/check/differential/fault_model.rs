@@ -127,18 +127,38 @@ fn the_kit_reaches_what_an_outage_after_any_crash_does() {
     });
 }
 
-/// In few of the other cases does a restart resend a message whose original is still in flight.
+/// In few of the other cases does a restart resend a message whose original is still in flight. Here node 0 stores a
+/// message, sends it and has an output, and a restart resends it. The phase of node 1 counts the copies. If the output is
+/// missing, the crash was within that step, so only an outage lets both copies arrive.
 #[test]
 fn the_kit_reaches_what_an_outage_before_a_resent_message_does() {
-    for_random_cases(20, &["resent"], |case, count| {
+    use machine::Effect::{Broadcast, Output, Write};
+
+    for_random_cases(10, &["both copies"], |case, count| {
         let mut case = crashing(case);
         case.links = None;
         case.faults = case::Faults { copies: Some(1), crashes: 1, duplicates: 0, ..case.faults };
-        for start in &mut case.table.starts {
-            start.effects.push(machine::Effect::Broadcast(0));
+        case.events.prologue.clear();
+        case.events.repeats_prologue = false;
+        case.events.first = vec![(0, 0)];
+        case.events.budgets = Some([0, 1]);
+
+        let rule = |phase, effects: &[_]| machine::Rule { phase, effects: effects.into() };
+        let table = &mut case.table;
+        table.nodes = 2;
+        table.observed = [false, true, false];
+        table.exception = None;
+        table.starts = [rule(0, &[]), rule(3, &[Broadcast(0)])];
+        table.rules.fill(None);
+        // The input in phase 0, and the first kind of message in phases 0 and 1.
+        table.rules[0] = Some(rule(3, &[Write(1), Broadcast(0), Output(1)]));
+        table.rules[4] = Some(rule(1, &[]));
+        table.rules[machine::EVENTS + 4] = Some(rule(2, &[]));
+
+        let found = compare_reached(&case)?;
+        if found.iter().any(|(nodes, past)| nodes[1].0.phase == 2 && past.latest.is_empty()) {
+            count("both copies");
         }
-        compare_reached(&case)?;
-        count("resent");
         Ok(())
     });
 }

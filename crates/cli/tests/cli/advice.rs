@@ -100,10 +100,12 @@ fn a_command_that_would_be_refused_is_not_suggested() {
         ("check raft --nodes", "`nodes` needs a number"),
         ("check raft nodes=true", "`nodes` needs a number"),
         ("check raft --bounds figure-8 --nodes 2", "but not both"),
+        ("walk raft-election --symmetry 1", "symmetry=1 "),
         ("check rafft nodes=3", "unknown model `rafft`"),
         ("liveness raft --nodes 5", "`liveness` takes no bounds"),
     ] {
         let error = refused(&run(&words(typed)));
         assert!(error.contains(cause), "{typed}: {error}");
+        assert!(!error.contains("try `"), "{typed}: {error}");
     }
 }

@@ -4,7 +4,7 @@ use clap::FromArgMatches;
 
 use super::error::CommandError;
 use super::output::word;
-use super::{Command, Program, check, selection};
+use super::{Command, Program, check, walk};
 use crate::base::bounds::Key;
 
 /// An error that names the command which works. `None` if the arguments of the process have no such mistake.
@@ -50,11 +50,11 @@ pub(super) fn of_bounds(program: &Program) -> Option<CommandError> {
 fn validate(program: &Program, command: &Command) -> Result<(), CommandError> {
     match command {
         Command::Check(args) => check::validate(program, args),
-        Command::Walk(args) => {
-            selection::select(&program.models(&args.models)?, !args.models.is_empty(), &args.bounds).map(drop)
-        }
+        Command::Walk(args) => walk::validate(program, args),
         #[cfg(feature = "stateright")]
-        Command::Explore(args) => selection::profiles(program.model(&args.model)?, &args.bounds).map(drop),
+        Command::Explore(args) => {
+            super::selection::profiles(program.model(&args.model)?, &args.bounds).map(drop)
+        }
         Command::Mutants(_) | Command::Liveness(_) | Command::Replay(_) => Ok(()),
     }
 }

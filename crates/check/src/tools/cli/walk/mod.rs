@@ -39,7 +39,7 @@ Columns:
 #[derive(Args)]
 pub(crate) struct WalkArgs {
     /// Models to walk [default: all]
-    pub(super) models: Vec<String>,
+    models: Vec<String>,
     /// Seeds: a range such as 0..100, which ends with 99, or a single one
     #[arg(long, value_name = "A..B", default_value = "0..100", value_parser = Seeds::parse)]
     seeds: Seeds,
@@ -53,7 +53,7 @@ pub(crate) struct WalkArgs {
     ///
     /// If no model is named, models without such a bound are skipped.
     #[arg(long, value_name = "KEY=N,...", default_value = "", hide_default_value = true, value_parser = parse_bounds, verbatim_doc_comment)]
-    pub(super) bounds: String,
+    bounds: String,
     /// Walk this mutant instead of the protocol itself
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
@@ -135,6 +135,15 @@ pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Conclusion, Comm
         ignore_closed_pipe(summary.print(&args.notes))?;
     }
     Ok(summary.conclusion())
+}
+
+/// Refuses the models and bounds that [`run`] would refuse at its first seed, without a walk.
+pub(super) fn validate(program: &Program, args: &WalkArgs) -> Result<(), CommandError> {
+    let models = program.models(&args.models)?;
+    for course in courses(program, &models, args)? {
+        course.draw(args.seeds.first(), args)?;
+    }
+    Ok(())
 }
 
 /// The models or mutants that have the fixed bounds.

@@ -26,6 +26,10 @@ impl Seeds {
         if first < end { Ok(Self { first, end }) } else { Err("the range is empty") }
     }
 
+    pub(crate) fn first(self) -> u64 {
+        self.first
+    }
+
     /// How many of them belong to this part.
     pub(crate) fn count(self, shard: Shard) -> u64 {
         (self.end - self.first).saturating_sub(shard.part - 1).div_ceil(shard.of)

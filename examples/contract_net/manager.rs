@@ -163,7 +163,8 @@ impl<'a> ManagerNode<'a> {
             }
         }
 
-        // The ledger could wait for dependencies itself, but would announce all dependents of a task at once.
+        // Dependencies are checked here. If that were left to the machine, it would announce all dependents of a
+        // finished task at once, even if no agent is idle.
         let is_done = |task: &TaskId| ledger.task(*task).is_some_and(|task| task.phase == Phase::Done);
         let (&task, _) = self.backlog.iter().find(|(_, terms)| {
             idle.iter().any(|skills| skills.covers(terms.needs)) && terms.after.iter().all(is_done)

@@ -32,7 +32,7 @@ const WORST_UNITS: [u64; 3] = [UNITS[2], UNITS[0], UNITS[0]];
 const MAX_OPEN_TASKS: u64 = 5;
 /// A contractor has room for all but one of the open tasks, so that it is sometimes full.
 const CAPACITY: NonZeroU32 = NonZeroU32::new(4).expect("not zero");
-/// In real time. Most work takes several leases, so it is often interrupted and awarded again.
+/// The longest that a task takes, in real time. Most work outlasts several leases, so it is often interrupted and awarded again.
 const LONGEST_WORK: u64 = 3_000;
 /// How long a contractor stays away after it has left, in real time.
 const ABSENCE: u64 = 1_000;

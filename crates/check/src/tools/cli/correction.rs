@@ -1,4 +1,4 @@
-//! Finds the command that a user has meant who wrote bounds in another way, such as `--nodes 5` or `pre_vote=true`.
+//! Suggests the right command when a user writes bounds in the wrong form, such as `--nodes 5` or `pre_vote=true`.
 
 use clap::FromArgMatches;
 
@@ -7,7 +7,7 @@ use super::output::word;
 use super::{Command, Program, check, walk};
 use crate::base::bounds::Key;
 
-/// An error that names the command which works. `None` if the arguments of the process have no such mistake.
+/// An error that suggests the corrected command. `None` if the arguments of the process have no such mistake.
 pub(super) fn of_bounds(program: &Program) -> Option<CommandError> {
     let typed: Option<Vec<_>> = std::env::args_os().skip(1).map(|word| word.into_string().ok()).collect();
     let typed = typed?;
@@ -34,7 +34,7 @@ pub(super) fn of_bounds(program: &Program) -> Option<CommandError> {
     meant.extend(sorted.others.iter().cloned());
     meant.extend(["--bounds".to_owned(), sorted.bounds()]);
     let matches = root.try_get_matches_from(&meant).ok()?;
-    // Advice that is refused in turn would waste an attempt, so a further mistake is reported instead.
+    // If the corrected command would be refused too, report that mistake instead of suggesting it.
     if let Err(error) = validate(program, &Command::from_arg_matches(&matches).ok()?) {
         return Some(error);
     }

@@ -54,7 +54,7 @@ impl OutputArgs {
         Ok(())
     }
 
-    /// Prints a run as a story, and says where its page is if it was [saved](Self::save) under this name.
+    /// Prints a run step by step. With `--trace-out`, it also prints the path of the page [saved](Self::save) as `name`.
     pub(crate) fn tell(&self, title: &str, name: &str, trace: &Trace) -> Result<(), CommandError> {
         let steps = trace.lines.len();
         let when = match trace.cycle {

@@ -120,33 +120,31 @@ fn print(
 
 /// After Ctrl-C, the last cases have no report.
 fn conclusion(cases: &[Case], reports: &[Findings<LivenessReport>]) -> Conclusion {
-    let mut passed = Vec::new();
+    let mut passed = 0;
     let mut failures = Vec::new();
     for (case, report) in cases.iter().zip(reports) {
         match case.verdict(report) {
-            Verdict::Good => passed.push(case),
+            Verdict::Good => passed += 1,
             Verdict::Incomplete => {}
             Verdict::Bad => failures.extend(case.failures(report)),
         }
     }
 
+    let mutants = cases.iter().filter(|case| case.mutant.is_some()).count();
     let mut counts = Vec::new();
-    for (is_mutant, words) in
-        [(false, "profiles reach their goals"), (true, "mutants miss the expected goal")]
+    for (count, words) in
+        [(cases.len() - mutants, "profiles reach their goals"), (mutants, "mutants miss the expected goal")]
     {
-        let planned = cases.iter().filter(|case| case.mutant.is_some() == is_mutant).count();
-        let good = passed.iter().filter(|case| case.mutant.is_some() == is_mutant).count();
-        if planned > 0 {
-            counts.push(format!("{good} of {planned} {words}"));
+        if count > 0 {
+            counts.push(format!("{count} of {count} {words}"));
         }
     }
 
     if !failures.is_empty() {
         Conclusion::failed(&failures)
-    } else if passed.len() < cases.len() {
+    } else if passed < cases.len() {
         Conclusion::incomplete(format!(
-            "nothing has failed so far; {} of {} checks finished",
-            passed.len(),
+            "nothing has failed so far; {passed} of {} checks finished",
             cases.len()
         ))
     } else {

@@ -47,7 +47,7 @@ impl ProgressLine {
     }
 }
 
-/// The estimated number of states, and the time for the rest of them.
+/// Formats the estimated number of states and the remaining time.
 fn outlook(progress: &Progress, states: usize) -> String {
     let all = states as f64;
     let expanded = progress.unique_states.saturating_sub(progress.queue).max(1) as f64;

@@ -289,7 +289,7 @@ pub(super) fn validate(program: &Program, args: &CheckArgs) -> Result<(), Comman
     Ok(())
 }
 
-/// The profiles to explore. Refuses options that contradict each other, and searches that are too large.
+/// Selects the profiles to explore. Refuses options that contradict each other, and searches that are too large.
 fn select<'a>(models: &'a [Model], args: &CheckArgs) -> Result<Vec<Selected<'a>>, CommandError> {
     let selected = selection::select(models, !args.models.is_empty(), &args.bounds)?;
     if selected.is_empty() {

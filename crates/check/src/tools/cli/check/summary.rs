@@ -71,7 +71,8 @@ fn largest_bounds(model: &Model, proofs: &[&Explored]) -> String {
     keys.iter().filter_map(largest).collect::<Vec<_>>().join(" ")
 }
 
-/// The bounds that the guarantee names, as in "3 nodes, 1 term and no crashes". Without any, the number of nodes.
+/// Describes the size of a search by the bounds that its guarantee names, as in "3 nodes, 1 term and no crashes".
+/// If the guarantee names no bounds, this gives the number of nodes.
 pub(super) fn size_in_words(explored: &Explored) -> String {
     let Selected { model, bounds, .. } = explored.selected;
     let keys = model.guarantee.map_or(&[][..], |guarantee| guarantee.bounds);

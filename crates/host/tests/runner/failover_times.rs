@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::address;
 use super::computers::Computer;
 
-const MANUAL: &str = include_str!("../../../../docs/library/election.md");
+const MANUAL: &str = include_str!("../../../../docs/library/election-on-tokio.md");
 /// tokio rounds each transmission and each timer up to a millisecond.
 const ROUNDING: Duration = Duration::from_millis(12);
 

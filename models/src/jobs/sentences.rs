@@ -61,8 +61,9 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "BidsAreCurrent",
-        "A bid made at a lower load wins only if its contractor has repeated a bid before, and a contractor \
-         is asked to bid again only after its load has changed.",
+        "The manager asks a contractor to bid again only after its number of jobs has changed; if that number \
+         has grown since a contractor with a session made a bid, the bid can win only if that contractor has \
+         once answered such a request with an unchanged price.",
     ),
     (
         "BidsAreTrue",

@@ -30,7 +30,8 @@ This page lists what each model checks. [Verification](verification.md) explains
   property can fail. A property without a mutant in one model may have one in another.
 - A *witness* is a situation that the search must reach, so that the invariants are not vacuously true.
 
-A model is explored within *profiles*, which are named sets of bounds. Some properties apply only in some profiles.
+A *search* is one exhaustive run of the checker, and a *profile* is a named set of bounds for a model.
+Some properties apply only in some profiles.
 
 ```sh
 althing check paxos --list  # its bounds and profiles, and what each mutant breaks

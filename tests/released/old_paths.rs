@@ -1,4 +1,4 @@
-//! Every old path in `CHANGELOG.md` still names its replacement.
+//! Every old path in `docs/project/upgrading.md` still names its replacement.
 #![allow(deprecated)]
 
 use std::any::TypeId;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The documents that people read as files. What `cargo doc` shows, it checks itself.
-const PAGES: [&str; 12] = [
+const PAGES: [&str; 13] = [
     "README.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
@@ -13,6 +13,7 @@ const PAGES: [&str; 12] = [
     "fuzz/README.md",
     "models/stateright/README.md",
     "crates/check/README.md",
+    "crates/check/ARCHITECTURE.md",
     "examples/data/README.md",
     "examples/maelstrom/README.md",
     "benches/peers/README.md",

@@ -16,7 +16,7 @@ const MANUAL: &str = include_str!("../../../../docs/checking/verification.md");
 const MAX_STEPS: usize = 150;
 const MAX_RUNS_OF_MUTANT: u32 = 2_000;
 
-/// The columns of the manual's table, and whether a model has each. The other tests here run proptest and stateright.
+/// The checks that the manual names, and whether a model has each. The other tests here run proptest and stateright.
 const CHECKS: [(&str, fn(&Model) -> bool); 5] = [
     ("transitions", has_transitions),
     ("mutants", |model| !model.mutants.is_empty()),
@@ -27,21 +27,27 @@ const CHECKS: [(&str, fn(&Model) -> bool); 5] = [
 ];
 
 #[test]
-fn the_manual_shows_each_check_or_the_reason_for_its_absence() {
-    let header = CHECKS.map(|(check, _)| check).join(" | ");
-    let mut table = format!("| model | {header} |\n|---|{}\n", "---|".repeat(CHECKS.len()));
+fn the_manual_names_each_check_and_each_exception() {
+    let rule = format!("Every model gets these checks: {}.", CHECKS.map(|(check, _)| check).join(", "));
+    assert!(MANUAL.contains(&rule), "verification.md must say: {rule}");
+
+    let mut table = String::from("| model | lacks | why |\n|---|---|---|\n");
     for model in althing_models::all() {
-        let cells = CHECKS.map(|(check, has)| cell(model.name, check, has(&model)));
-        table += &format!("| `{}` | {} |\n", model.name, cells.join(" | "));
+        for (check, has) in CHECKS {
+            if let Some(reason) = exemption(model.name, check, has(&model)) {
+                table += &format!("| `{}` | {check} | {reason} |\n", model.name);
+            }
+        }
     }
     assert!(MANUAL.contains(&format!("\n{table}\n")), "verification.md must show this table:\n\n{table}");
 }
 
-fn cell(model: &str, check: &str, is_present: bool) -> String {
+/// The reason why a model lacks a check, or `None` if it has the check.
+fn exemption(model: &str, check: &str, is_present: bool) -> Option<&'static str> {
     let exemption = EXEMPTIONS.iter().find(|(of, from, _)| (*of, *from) == (model, check));
     match (is_present, exemption) {
-        (true, None) => "yes".into(),
-        (false, Some((.., reason))) => format!("no: {reason}"),
+        (true, None) => None,
+        (false, Some((.., reason))) => Some(reason),
         (true, Some(_)) => panic!("{model} has {check}: delete its exemption"),
         (false, None) => panic!("{model} needs {check}, or an exemption in cases.rs"),
     }

@@ -21,6 +21,7 @@ mod testing;
 mod time;
 mod traps;
 mod two_phase_commit;
+mod voter;
 
 use std::collections::HashSet;
 use std::fmt::Display;

@@ -5,5 +5,13 @@
 struct Readme;
 
 #[cfg(doctest)]
+#[doc = include_str!("../../docs/library/election.md")]
+struct Election;
+
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/library/contract-net.md")]
+struct ContractNet;
+
+#[cfg(doctest)]
 #[doc = include_str!("../../docs/library/coordination.md")]
 struct Coordination;

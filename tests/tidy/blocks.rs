@@ -7,10 +7,11 @@ use std::fs;
 use crate::links::root;
 
 /// `cargo test` builds these files, except for `abd` and `bug-hunt`, which `.ci/run` compiles.
-const COMPILED: [&str; 10] = [
+const COMPILED: [&str; 11] = [
     "examples/election.rs",
     "crates/host/tests/runner/manual.rs",
     "crates/check/examples/lease.rs",
+    "tests/check/voter.rs",
     "examples/abd/src/lib.rs",
     "examples/abd/src/main.rs",
     "examples/abd/tests/abd.rs",
@@ -20,11 +21,13 @@ const COMPILED: [&str; 10] = [
     "examples/bug-hunt/src/yrs.rs",
 ];
 
-const PAGES: [&str; 9] = [
+const PAGES: [&str; 11] = [
     "README.md",
     "docs/library/choosing.md",
     "docs/library/election.md",
     "docs/library/contract-net.md",
+    "docs/library/election-on-tokio.md",
+    "docs/library/jobs-on-tokio.md",
     "docs/library/coordination.md",
     "docs/checking/check-your-own.md",
     "docs/checking/find-bugs.md",

@@ -1,4 +1,4 @@
-//! Three agents elect an orchestrator. Everything about althing is in this file; `docs/library/election.md` explains it.
+//! Three agents elect an orchestrator. Everything about althing is in this file; `docs/library/election-on-tokio.md` explains it.
 
 mod agent;
 

@@ -1,4 +1,4 @@
-//! A manager and its contractors count words. Everything about althing is in this file; `docs/library/contract-net.md` explains it.
+//! A manager and its contractors count words. Everything about althing is in this file; `docs/library/jobs-on-tokio.md` explains it.
 
 mod counting;
 

@@ -3,7 +3,7 @@
 //!
 //! # What it covers
 //!
-//! - **The promises of the contract net**, as `docs/library/contract-net.md` lists them. Most witnesses are transitions
+//! - **The promises of the contract net**, as `docs/library/jobs-on-tokio.md` lists them. Most witnesses are transitions
 //!   that a check must take.
 //! - **Clocks** as in the model [`leadership`](crate::leadership). With `lingers=1`, work goes on for a quarter of a
 //!   lease after it was stopped or has answered.

@@ -3,7 +3,7 @@
 //!
 //! # What it covers
 //!
-//! - **The promises of the election**, as `docs/library/election.md` lists them. Most witnesses are transitions that a
+//! - **The promises of the election**, as `docs/library/election-on-tokio.md` lists them. Most witnesses are transitions that a
 //!   check must take.
 //! - **Clocks** that drift by 9 %. A leader takes a quarter of its lease to stop. With `lingers=1`, it also does so after
 //!   a resignation.

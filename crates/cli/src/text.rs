@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-pub use althing_table::text::one_line;
 use althing_table::text::{escaped_json, shortened};
+pub use althing_table::text::{figure, one_line};
 use serde_json::Value;
 
 /// A name in quotation marks, shortened to 60 characters.
@@ -17,18 +17,6 @@ pub fn listed(names: &[String]) -> String {
     let more = (names.len() > MOST).then(|| format!("and {} more", names.len() - MOST));
     let names: Vec<_> = names.iter().take(MOST).map(|name| quoted(name)).chain(more).collect();
     names.join(", ")
-}
-
-/// A number, rounded to this many significant digits.
-pub fn figure(value: f64, digits: usize) -> String {
-    let exponent = value.abs().log10().floor();
-    if value == 0.0 {
-        "0".into()
-    } else if (-3.0..digits as f64).contains(&exponent) {
-        format!("{value:.*}", (digits as f64 - 1.0 - exponent) as usize)
-    } else {
-        format!("{value:.*e}", digits - 1)
-    }
 }
 
 /// Prints a line of JSON, in which characters that would control a terminal are escaped.

@@ -23,6 +23,9 @@
 //! their line in the file, from 1.
 
 mod error;
+#[cfg(feature = "__fitted")]
+#[doc(hidden)]
+pub mod fitted;
 mod header;
 mod informal;
 pub mod json;

@@ -139,6 +139,19 @@ pub fn shortened(text: &str, most: usize) -> Cow<'_, str> {
     start.chain("...".chars()).chain(end).collect::<String>().into()
 }
 
+/// A number, rounded to this many significant digits.
+#[doc(hidden)]
+pub fn figure(value: f64, digits: usize) -> String {
+    let exponent = value.abs().log10().floor();
+    if value == 0.0 {
+        "0".into()
+    } else if (-3.0..digits as f64).contains(&exponent) {
+        format!("{value:.*}", (digits as f64 - 1.0 - exponent) as usize)
+    } else {
+        format!("{value:.*e}", digits - 1)
+    }
+}
+
 /// Whether a text is one of the space-separated words of a list.
 pub fn is_among(word: &str, list: &str) -> bool {
     list.split_ascii_whitespace().any(|it| it == word)

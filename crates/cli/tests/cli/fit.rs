@@ -188,6 +188,8 @@ fn a_law_that_fits_too_badly_or_too_well_gets_a_warning() {
 #[test]
 fn errors_are_one_line_and_name_the_row() {
     let large = format!("{}x", "1,1\n".repeat(5 << 20));
+    let too_few = "at least 3 different values are needed; the number of agents was read from column `1`, which may \
+        be the wrong one; choose with --k-column COLUMN";
     for (text, expected) in [
         ("", "the table has no rows of data"),
         ("k,throughput\n\n# nothing\n", "the table has no rows of data"),
@@ -198,12 +200,13 @@ fn errors_are_one_line_and_name_the_row() {
         ("1,2\n2,3\n4,inf\n6,7\n", "row 3: throughput is inf: it must be 0 or from 1e-60 to 1e60"),
         ("1,2\n2,3\nNaN,4\n6,7\n", "row 3: k is NaN: it must be from 1 to 4294967295"),
         ("1,2\n2,3\n4,1e999\n6,7\n", "row 3: throughput is inf: it must be 0 or from 1e-60 to 1e60"),
-        ("4,2\n4,3\n4,4\n4,5\n", "all rows have the same k: at least 3 different values are needed"),
+        ("4,2\n4,3\n4,4\n4,5\n", &format!("all rows have the same k: {too_few}")),
+        ("4,2\n4,3\n8,4\n8,5\n", &format!("the rows have only two different k: {too_few}")),
         (
-            "4,2\n4,3\n8,4\n8,5\n",
-            "the rows have only two different k: at least 3 different values are needed",
+            "1,0\n2,0\n4,0\n8,0\n",
+            "the throughput is 0 in every row; the measured value was read from column `2`, which may be the wrong \
+             one; choose with --value-column COLUMN",
         ),
-        ("1,0\n2,0\n4,0\n8,0\n", "the throughput is 0 in every row"),
         ("1,2\n2,3\n4,\n6,7\n", "row 3: the throughput is missing"),
         ("1,2\n2,3\n4\n6,7\n", "row 3: the throughput is missing"),
         (

@@ -2,12 +2,11 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `fitted.rs` | fits the law, and warns about conclusions that the data do not support |
 //! | `print.rs`, `plot.rs` | show the result as tables, JSON or a picture |
 //!
-//! [`althing_table::measurements`] reads the file.
+//! [`althing_table::measurements`] reads the file. `althing_table::fitted` fits the law, and warns about conclusions
+//! that the data do not support.
 
-mod fitted;
 mod plot;
 mod print;
 #[cfg(test)]
@@ -16,13 +15,13 @@ mod tests;
 use std::path::PathBuf;
 
 use althing_check::cli::Verdict;
+use althing_table::fitted::Fitted;
 use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE, WORK};
 use clap::{Args, ValueEnum};
 
 use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
 use crate::error::CommandError;
 use crate::files;
-use fitted::Fitted;
 
 const FLAGS: ColumnFlags = &[(AGENTS, "--k-column"), (VALUE, "--value-column"), (WORK, "--work-column")];
 
@@ -136,11 +135,10 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
     let data = Measurements::read(&files::read(&args.data)?, &args.options());
     let data =
         data.map_err(|error| files::file_error(&args.data, with_flag(&error, error.choice(), FLAGS)))?;
-    let fitted = Fitted::new(&data).map_err(|error| {
+    let fitted = Fitted::new(&data).map_err(|refusal| {
         // The warnings may explain the error. For example, dropping failed runs can leave too few rows.
-        let causes: Vec<_> =
-            [error.to_string()].into_iter().chain(with_flags(&data.warnings, FLAGS)).collect();
-        files::file_error(&args.data, causes.join("; "))
+        let causes: Vec<_> = [refusal].into_iter().chain(data.warnings.iter().cloned()).collect();
+        files::file_error(&args.data, with_flags(&causes, FLAGS).join("; "))
     })?;
     if let Some(file) = &args.plot {
         let svg = plot::svg(&data, &fitted).map_err(|error| files::file_error(file, error))?;

@@ -1,9 +1,9 @@
 //! Draws the measurements, the fitted law with its prediction interval and peak, and linear scaling.
 
 use althing::coordination::Agents;
+use althing_table::fitted::Fitted;
 use althing_table::measurements::{Meaning, Measurements};
 
-use super::fitted::Fitted;
 use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, Series};
 use crate::text::figure;
 

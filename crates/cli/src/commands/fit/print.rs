@@ -3,10 +3,10 @@
 use std::io::{Write, stdout};
 
 use althing::coordination::usl::{Coefficient, Fit, Model};
+use althing_table::fitted::{Fitted, is_timed};
 use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
-use super::fitted::{Fitted, is_timed};
 use super::{FLAGS, FitArgs};
 use crate::choices::with_flags;
 use crate::error::CommandError;
@@ -40,7 +40,8 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
             "model": name(choice.model), "f": choice.f, "p": choice.p,
             "amdahl_ssr": choice.amdahl_ssr, "amdahl_aicc": choice.amdahl_aicc,
         },
-        "warnings": fitted.warnings, "notes": with_flags(&data.notes, FLAGS), "times": times, "work_column": data.work_column,
+        "warnings": with_flags(&fitted.warnings, FLAGS), "notes": with_flags(&data.notes, FLAGS),
+        "times": times, "work_column": data.work_column,
         "columns": {"k": data.agents_column, "value": data.value_column, "meaning": data.meaning.name(), "unit": data.unit},
     });
     print_json(&line)?;
@@ -83,7 +84,7 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
         out,
         "{weighted}SSR {ssr}, {freedom} degrees of freedom, residual standard error {deviation}; R2 {r_squared}; AICc {aicc}"
     )?;
-    for warning in &fitted.warnings {
+    for warning in with_flags(&fitted.warnings, FLAGS) {
         writeln!(out, "warning: {warning}")?;
     }
     Ok(())

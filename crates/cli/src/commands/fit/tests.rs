@@ -1,10 +1,10 @@
 //! Tests with generated measurements.
 
+use althing_table::fitted::Fitted;
 use althing_table::measurements::{Measurements, Options};
 use althing_test_support::sized;
 use proptest::prelude::*;
 
-use super::fitted::Fitted;
 use super::plot;
 
 fn numbers() -> impl Strategy<Value = String> {
@@ -23,7 +23,7 @@ proptest! {
         let scaled = |x: &str| x.parse::<f64>().map_or(x.to_owned(), |value| (value * unit).to_string());
         let text = rows.iter().fold(header.to_owned(), |text, (k, x)| format!("{text}{k},{}\n", scaled(x)));
         let data = Measurements::read(text.as_bytes(), &Options::default()).map_err(|it| it.to_string());
-        match data.and_then(|data| Ok((Fitted::new(&data).map_err(|it| it.to_string())?, data))) {
+        match data.and_then(|data| Ok((Fitted::new(&data).map_err(|refusal| refusal.text)?, data))) {
             Ok((fitted, data)) => {
                 let svg = plot::svg(&data, &fitted).expect("drawn");
                 prop_assert!(!svg.contains("NaN") && !svg.contains("inf"), "{}", text);

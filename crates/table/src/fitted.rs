@@ -1,13 +1,14 @@
 //! Fits the law to the measurements, and warns about conclusions that they do not support.
+//!
+//! `althing fit` and the page of `althing-market` share this module. It is not part of the public interface.
 
 use std::collections::BTreeSet;
 
 use althing::coordination::usl::{self, Fit, FitError, Model, PeakInterval};
-use althing_table::measurements::{Meaning, Measurements};
 
-use super::FLAGS;
-use crate::choices::with_flags;
-use crate::text::figure;
+use crate::measurements::{AGENTS, Meaning, Measurements, VALUE};
+use crate::text::{figure, quoted};
+use crate::{Choice, Note};
 
 /// The law misses a row if it is off by more than this fraction of the measured value.
 const MAX_MISS: f64 = 0.25;
@@ -20,22 +21,41 @@ pub struct Fitted {
     /// The 95% interval of the peak. It can exist even if the fitted law has no peak. `None` if no law with a peak
     /// fits about as well, or if the search did not converge.
     pub peak_interval: Option<PeakInterval>,
+    /// Whether the law has a peak, and no warning doubts it.
+    pub is_peak_proved: bool,
     /// One sentence for each conclusion that the measurements do not support.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Note>,
 }
 
 impl Fitted {
-    pub fn new(data: &Measurements) -> Result<Self, FitError> {
+    /// Fits the law, or says why the measurements are refused.
+    pub fn new(data: &Measurements) -> Result<Self, Note> {
         let method = if is_timed(data) { usl::fit_proportional } else { usl::fit };
-        let fit = method(&data.points).map_err(|error| error.in_rows(&data.lines))?;
+        let fit = method(&data.points).map_err(|error| refusal(error, data))?;
         let peak_interval = fit.peak_interval().ok().flatten();
-        let mut all = with_flags(&data.warnings, FLAGS);
-        all.extend(misread(&fit, data));
-        all.extend(warnings(&fit, peak_interval, data));
-        all.extend(bounds(&fit));
-        all.extend(few_sizes(data));
-        Ok(Self { fit, peak_interval, warnings: all })
+
+        let doubts = peak_warnings(&fit, peak_interval, data);
+        let is_peak_proved = doubts.is_empty();
+        let texts = misread(&fit, data).into_iter().chain(doubts).chain(bounds(&fit)).chain(few_sizes(data));
+        let warnings = data.warnings.iter().cloned().chain(texts.map(|text| Note::new(text, None))).collect();
+
+        Ok(Self { fit, peak_interval, is_peak_proved, warnings })
     }
+}
+
+/// If a whole column is of no use, the reader may have chosen the wrong one, so the message names it.
+fn refusal(error: FitError, data: &Measurements) -> Note {
+    let (role, column) = match error {
+        FitError::TooFewDistinct { .. } => (AGENTS, &data.agents_column),
+        FitError::NoThroughput => (VALUE, &data.value_column),
+        FitError::TooFewRows { .. } | FitError::Value { .. } | FitError::NoConvergence => {
+            return Note::new(error.in_rows(&data.lines).to_string(), None);
+        }
+    };
+
+    let text =
+        format!("{error}; the {role} was read from column {}, which may be the wrong one", quoted(column));
+    Note::new(text, Some(Choice::Column(role)))
 }
 
 /// Whether the throughputs were computed from times.
@@ -87,7 +107,7 @@ fn misread(fit: &Fit, data: &Measurements) -> Option<String> {
     })
 }
 
-fn warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Measurements) -> Vec<String> {
+fn peak_warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Measurements) -> Vec<String> {
     let mut warnings = Vec::new();
     let Some(peak) = fit.usl.peak() else {
         let from = interval.map_or_else(String::new, |it| {

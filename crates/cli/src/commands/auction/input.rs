@@ -26,8 +26,20 @@ const MOST_RAISES: u64 = 10_000_000;
 
 /// Reads a market. `seed` is used to draw the costs that are given as a range.
 pub fn read(text: &[u8], seed: u64) -> Result<Market, MarketError> {
-    let input: MarketInput = json::read(text, "`agents` and `tasks`").map_err(MarketError::Json)?;
+    let input: MarketInput =
+        json::read(text, "`agents` and `tasks`").map_err(|error| refusal(error, text))?;
     input.check(seed)
+}
+
+/// Advice on the syntax or the encoding would mislead someone who has passed a table or a workbook.
+fn refusal(error: JsonError, text: &[u8]) -> MarketError {
+    let is_other_format = match error {
+        JsonError::Empty { .. } => false,
+        JsonError::Text(althing_table::Error::Binary { .. }) => true,
+        _ => !text.contains(&b'{') && serde_json::from_slice::<de::IgnoredAny>(text).is_err(),
+    };
+
+    if is_other_format && !json::is_json(text) { MarketError::NotJson } else { MarketError::Json(error) }
 }
 
 /// Why a market is refused. The message is one line that names the field and the value.
@@ -35,6 +47,11 @@ pub fn read(text: &[u8], seed: u64) -> Result<Market, MarketError> {
 pub enum MarketError {
     #[error(transparent)]
     Json(JsonError),
+    #[error(
+        "this is not JSON; `auction` reads no tables, only a JSON object with `agents` and `tasks`; \
+         `althing auction --help` has an example"
+    )]
+    NotJson,
     #[error("{place}: there are {count}, but the limit is {most}")]
     TooMany { place: &'static str, count: usize, most: usize },
     #[error("{place}: at least one is required")]

@@ -24,3 +24,4 @@ mod summary;
 mod traces;
 mod version;
 mod walk;
+mod wrong_columns;

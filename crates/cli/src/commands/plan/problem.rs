@@ -32,6 +32,8 @@ pub struct PlanProblem {
     pub unit: Option<String>,
     /// How a table was read.
     pub notes: Vec<String>,
+    /// A sentence that says that the durations may come from the wrong column.
+    pub caveat: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -95,7 +97,7 @@ impl PlanProblem {
             }
             other => PlanError::Planner(other),
         })?;
-        Ok(Self { planner, task_names, agent_names, ticks, unit: None, notes: Vec::new() })
+        Ok(Self { planner, task_names, agent_names, ticks, unit: None, notes: Vec::new(), caveat: None })
     }
 
     pub const fn graph(&self) -> &TaskGraph {

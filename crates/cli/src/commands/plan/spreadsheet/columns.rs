@@ -46,7 +46,10 @@ const NAMES: [(&str, &[&str]); 4] = [
 const FILLERS: &str = "task activity job estimated expected est planned immediate in working ids names";
 pub const UNITS: &str =
     "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
+/// Each try reads all rows again.
+const MAX_TRIED_DURATIONS: usize = 8;
 
+#[derive(Clone, Copy)]
 pub struct Columns {
     pub name: usize,
     pub duration: usize,
@@ -76,6 +79,16 @@ fn rank(role: &str, name: &str) -> Option<usize> {
     // A unit alone, such as `hours`, names a duration too.
     let is_bare_unit = kept.is_empty() && all.iter().any(|word| word.len() > 1 && is_unit(word));
     place.or(is_bare_unit.then_some(1)).map(|place| lists.len() - place)
+}
+
+fn is_cost(name: &str) -> bool {
+    name.contains(['$', '\u{20ac}', '\u{a3}'])
+        || words(name).iter().any(|word| is_among(word, "cost usd eur gbp"))
+}
+
+/// Whether a name such as `Actual duration` has the word, with or without others that [`rank`] does not know.
+fn says_duration(name: &str) -> bool {
+    !is_cost(name) && words(name).iter().any(|word| is_among(word, "duration durations dur dauer"))
 }
 
 impl Columns {
@@ -117,8 +130,44 @@ impl Columns {
         let required = |column: Option<usize>, role| {
             column.ok_or_else(|| Error::NoColumn { role, columns: table.labels(&all) })
         };
+        let is_duration =
+            |column: &usize| says_duration(table.name(*column)) && !chosen.contains(&Some(*column));
+        let duration = duration.or_else(|| all.iter().copied().find(is_duration));
         let name = required(name.or(id), NAME)?;
         Ok(Self { name, duration: required(duration, DURATION)?, after, id: id.filter(|id| *id != name) })
+    }
+
+    /// The columns to try as the duration before a cost, which may be money, from left to right.
+    pub fn better_durations(&self, table: &Table, args: &TableArgs) -> Vec<usize> {
+        if args.time_column.is_some() || !is_cost(table.name(self.duration)) {
+            return Vec::new();
+        }
+
+        let is_better = |column: &usize| says_duration(table.name(*column)) && !self.used().contains(column);
+        table.columns().into_iter().filter(is_better).take(MAX_TRIED_DURATIONS).collect()
+    }
+
+    /// Warns if the duration is a guess, and a column that is not `used` could serve as well. `tasks` has no summary rows.
+    pub fn caveat(&self, tasks: &Table, used: &[usize], args: &TableArgs) -> Option<String> {
+        let name = tasks.name(self.duration);
+        let is_guess = is_cost(name) || (says_duration(name) && rank(DURATION, name).is_none());
+        if !is_guess || args.time_column.is_some() {
+            return None;
+        }
+
+        let has_numbers = |column: usize| {
+            tasks.rows().iter().any(|row| row.cell(column).parse().is_ok_and(f64::is_finite))
+                || tasks.estimates((column, DURATION), args.decimal.map(Into::into)).is_ok()
+        };
+        let unused = || tasks.columns().into_iter().filter(|column| !used.contains(column));
+        let named = unused().find(|column| says_duration(tasks.name(*column)));
+        let rival = named.or_else(|| unused().find(|column| is_cost(name) && has_numbers(*column)))?;
+
+        Some(format!(
+            "This reads column {} as the duration, not {}; choose with --time-column COLUMN.",
+            quoted(name),
+            quoted(&tasks.label(rival))
+        ))
     }
 
     pub fn used(&self) -> Vec<usize> {

@@ -107,8 +107,8 @@ pub enum SpreadsheetError {
 }
 
 pub fn read(bytes: &[u8], args: &TableArgs, team: Option<Team>) -> Result<PlanProblem, PlanError> {
-    let Tasks { graph, names, ticks, unit, notes } = Tasks::read(bytes, args)?;
-    Ok(PlanProblem { unit, notes, ..PlanProblem::new(graph, names, ticks, team)? })
+    let Tasks { graph, names, ticks, unit, notes, caveat } = Tasks::read(bytes, args)?;
+    Ok(PlanProblem { unit, notes, caveat, ..PlanProblem::new(graph, names, ticks, team)? })
 }
 
 struct Tasks {
@@ -117,12 +117,27 @@ struct Tasks {
     ticks: NonZeroU64,
     unit: Option<String>,
     notes: Vec<String>,
+    caveat: Option<String>,
 }
 
 impl Tasks {
     fn read(bytes: &[u8], args: &TableArgs) -> Result<Self, SpreadsheetError> {
-        let mut table = columns::table(bytes, args)?;
+        let table = columns::table(bytes, args)?;
         let columns = Columns::choose(&table, args)?;
+
+        // A column such as `Actual duration` may have gaps or only zeros. Then the cost serves, with a caveat.
+        for duration in columns.better_durations(&table, args) {
+            if let Ok(tasks) = Self::from_columns(table.clone(), Columns { duration, ..columns }, args)
+                && tasks.graph.work() > 0
+            {
+                return Ok(tasks);
+            }
+        }
+
+        Self::from_columns(table, columns, args)
+    }
+
+    fn from_columns(mut table: Table, columns: Columns, args: &TableArgs) -> Result<Self, SpreadsheetError> {
         let mut outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
         let totals = Totals::find(&table, &columns, &outline, args);
         if !totals.lines.is_empty() {
@@ -166,7 +181,8 @@ impl Tasks {
         notes.extend(with_flags(&table.notes(&used), FLAGS));
         notes.extend(with_flags(durations.note.as_slice(), FLAGS));
         notes.extend(totals.notes);
-        Ok(Self { graph, names, ticks, unit: durations.unit, notes })
+        let caveat = columns.caveat(&work, &used, args);
+        Ok(Self { graph, names, ticks, unit: durations.unit, notes, caveat })
     }
 }
 

@@ -1,7 +1,7 @@
 // The coordination tax: the article's sliders, and a fit of measurements. The library calculates; this module draws.
 
 import { chart, rounded } from './chart.js';
-import { $, count, figure, verdict } from './dom.js';
+import { $, count, figure, html, verdict } from './dom.js';
 import { number, write } from './link.js';
 import { latest, Refusal } from './server.js';
 
@@ -23,7 +23,7 @@ export default async function show(link, signal) {
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.message}.`);
-      for (const id of ['fit', 'coefficients', 'reading']) $(id).replaceChildren();
+      for (const id of ['fit', 'coefficients', 'reading', 'warnings']) $(id).replaceChildren();
     }
   }
 
@@ -54,9 +54,9 @@ function drawTax({ teams, span }, agents) {
   const tax = next.overhead - now.overhead;
   const saved = now.time - next.time + tax;
   const gain = saved < 1e-9
-    ? `nothing, because the longest chain of tasks takes ${span.toFixed(1)}`
-    : `${saved.toFixed(2)} of work`;
-  const why = `In parallel, it needs at least ${now.time.toFixed(1)}. One more agent would add ${tax.toFixed(2)} of coordination and save ${gain}.`;
+    ? `nothing, because the longest chain of tasks takes ${span.toFixed(1)} units`
+    : `${saved.toFixed(2)} units of work`;
+  const why = `In parallel, the work takes at least ${now.time.toFixed(1)} units of time. One more agent would add ${tax.toFixed(2)} units of coordination and save ${gain}.`;
   verdict($('best'), 'good', `The best team has ${count(best.agents, 'agent')}.`, why);
 
   const point = (team, regime = 1) => [team.agents, rows[0].time / team.rows[regime].time];
@@ -76,7 +76,7 @@ function drawTax({ teams, span }, agents) {
   });
 }
 
-function drawFit({ points, curve, lambda, sigma, kappa, peak, interval, reading, notes, times }) {
+function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times }) {
   const range = ({ low, high }) => (high === null ? `${rounded(low)} or more` : `${rounded(low)} to ${rounded(high)}`);
   const coefficient = ([name, { value, estimate }]) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
   const figures = times
@@ -84,9 +84,11 @@ function drawFit({ points, curve, lambda, sigma, kappa, peak, interval, reading,
     : Object.entries({ 'One agent': lambda, 'Serial share': sigma, 'Cost per pair': kappa }).map(coefficient);
   $('coefficients').replaceChildren(...figures);
   $('reading').textContent = `${[`Read ${reading}`, ...notes].join('; ')}.`;
-  const headline = peak ? `Throughput peaks at about ${count(Math.round(peak.k), 'agent')}.` : 'These measurements show no peak.';
+  $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));
+
+  const headline = peak ? `Throughput ${proved ? 'peaks' : 'may peak'} at about ${count(Math.round(peak.k), 'agent')}.` : 'These measurements show no peak.';
   const certainty = peak && interval ? `With 95% confidence, the best number is ${range(interval)}.` : 'Measure larger teams to look for one.';
-  verdict($('peak'), interval?.high ? 'good' : 'warn', headline, certainty);
+  verdict($('peak'), proved ? 'good' : 'warn', headline, certainty);
 
   const edge = (side) => curve.map(([agents, { confidence }]) => [agents, confidence[side]]);
   const law = curve.map(([agents, { throughput }]) => [agents, throughput]);

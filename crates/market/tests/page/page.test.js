@@ -2,9 +2,10 @@
 // a paused run.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT, Server, shown } from './harness.js';
+import { built, ROOT, Server, shown } from './harness.js';
 import { assertAccessible, button, byKeyboard, click, count, open, page, sees, server, test, text } from './visitor.js';
 
 const FOLDER = join(ROOT, 'crates/market/page');
@@ -176,7 +177,7 @@ test('a server with tokens shows its demonstrations, and its tasks only for a to
 test('the tax has the article’s numbers, sliders, the best team and a fit', async () => {
   await open('tax');
   assert.deepEqual(await page.locator('#regimes b').allTextContents(), ['41.1', '9.6', '21.4']);
-  await sees('#best', '8 agents');
+  await sees('#best', /8 agents.*takes at least 7.8 units of time/);
   await page.getByLabel('Coordination cost').fill('1');
   await sees('#best', '4 agents'); // 41.07/k + k ln(k+1) is 17.8, 16.7 and 17.2 for 3, 4 and 5 agents.
   await sees('#regimes', '17.2');
@@ -191,6 +192,20 @@ test('the tax has the article’s numbers, sliders, the best team and a fit', as
   await sees('#peak', 'about 17 agents');
   await sees('#reading', /`seconds` as run time.*skipped: 1/);
   await sees('#coefficients', 'Work');
+});
+
+test('a peak that the data do not prove comes with the warnings of the command', async () => {
+  const table = 'threads,throughput\n1,10\n2,18\n4,33\n8,47\n12,58\n16,60\n';
+  const { warnings } = JSON.parse(execFileSync(built('althing'), ['fit', '-', '--json'], { input: table }));
+  await open('tax');
+  await sees('#peak.good', 'Throughput peaks');
+  await page.fill('#data', table);
+  await sees('#peak.warn', 'Throughput may peak');
+  assert.deepEqual(await page.locator('#warnings p').allTextContents(), warnings.map((warning) => `Warning: ${warning}.`));
+
+  await page.fill('#data', '1, 2\n2, many');
+  await sees('#peak', 'cannot be fitted');
+  assert.equal(await count('#warnings p'), 0);
 });
 
 test('the keyboard alone works every demonstration, and its link restores it', async () => {

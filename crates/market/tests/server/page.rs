@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use althing_table::fitted::Fitted;
+use althing_table::measurements::{Measurements, Options};
 use althing_test_support::sized;
 use serde_json::{Value, json};
 
@@ -91,6 +93,37 @@ fn pasted_run_times_are_fitted() {
 }
 
 #[test]
+fn the_page_has_every_warning_of_the_command_and_calls_no_doubted_peak_proved() {
+    let server = Server::start(&[]);
+    let mut proved = 0;
+    let mut doubted = 0;
+
+    for seed in 0..sized(30, 200) {
+        let mut random = fastrand::Rng::with_seed(seed);
+        let kappa = [0.0, 0.0002, 0.02][random.usize(..3)];
+        let mut table = String::from("threads,throughput\n");
+        for k in [1.0, 2.0, 4.0, 8.0, 12.0, 16.0] {
+            let throughput = 90.0 * k / (1.0 + 0.05 * (k - 1.0) + kappa * k * (k - 1.0));
+            table += &format!("{k},{:.1}\n", throughput * (0.98 + 0.04 * random.f64()));
+        }
+
+        let data = Measurements::read(table.as_bytes(), &Options::default()).expect("a table");
+        let warnings = Fitted::new(&data).expect("a fit").warnings;
+        let expected: Vec<_> = warnings.iter().map(|warning| &warning.text).collect();
+        let (_, fit) = server.get(&format!("/demo/fit?data={}", table.replace('\n', "%0A")));
+        assert_eq!(fit["warnings"], json!(expected), "{table}");
+
+        let is_doubted = expected.iter().any(|warning| warning.contains("peak"));
+        assert_eq!(fit["proved"], !is_doubted, "{table}");
+        proved += usize::from(!is_doubted);
+        doubted += usize::from(is_doubted && !fit["peak"].is_null());
+    }
+
+    assert!(proved > 2, "only {proved} peaks were proved");
+    assert!(doubted > 2, "only {doubted} peaks were doubted");
+}
+
+#[test]
 fn bad_links_are_refused_with_the_reason() {
     let server = Server::start(&[]);
     for (path, words) in [
@@ -106,6 +139,7 @@ fn bad_links_are_refused_with_the_reason() {
         ("fit?data=1,2%0A2,inf", "row 2"),
         ("fit?data=1,2,3", "cannot tell which column has the number of agents"),
         ("fit?data=k;ops%0A1;1,234", "choose under \u{201c}Decimal mark"),
+        ("fit?data=nodes,ops%0A1,2%0A1,3%0A1,4%0A1,5", "column `nodes`, which may be the wrong one; paste"),
         ("fit?data=1,2&meaning=speed", "throughput, time or latency"),
         (&format!("fit?data={}", "1,2%0A".repeat(201)), "200 rows"),
     ] {

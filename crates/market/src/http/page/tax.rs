@@ -1,11 +1,12 @@
 //! The coordination tax: the article's calculation, and a fit of the visitor's measurements.
 
+use althing::coordination::article;
 use althing::coordination::laws::Load;
 use althing::coordination::numbers::Count;
 use althing::coordination::regimes::Job;
-use althing::coordination::{article, usl};
+use althing_table::fitted::Fitted;
 use althing_table::measurements::{Meaning, Measurements, Options, WORK};
-use althing_table::{Choice, DecimalMark};
+use althing_table::{Choice, DecimalMark, Note};
 use anyhow::{Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -56,10 +57,13 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
     let data = Measurements::read(pasted.data.as_bytes(), &pasted.options()?);
     let data = data.map_err(|error| anyhow!(with_hint(&error.to_string(), error.choice())))?;
     ensure!(data.points.len() <= ROWS, "there may be {ROWS} rows at most");
-    let method = if data.meaning == Meaning::Throughput { usl::fit } else { usl::fit_proportional };
-    let fit = method(&data.points).map_err(|error| error.in_rows(&data.lines))?;
+
+    let with_hints =
+        |notes: &[Note]| notes.iter().map(|note| with_hint(&note.text, note.choice)).collect::<Vec<_>>();
+    let Fitted { fit, peak_interval, is_peak_proved, warnings } =
+        Fitted::new(&data).map_err(|refusal| anyhow!(with_hint(&refusal.text, refusal.choice)))?;
+
     let largest = data.most();
-    let notes = data.warnings.iter().chain(&data.notes).map(|note| with_hint(&note.text, note.choice));
     let predict = |step: u32| {
         let agents = 1.0 + (1.25 * largest - 1.0) * f64::from(step) / 80.0;
         Some((agents, fit.predict(agents.try_into().ok()?)))
@@ -67,14 +71,16 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
     Ok(json!({
         "points": data.points,
         "reading": data.reading(),
-        "notes": notes.collect::<Vec<_>>(),
+        "notes": with_hints(&data.notes),
+        "warnings": with_hints(&warnings),
         "times": (data.meaning == Meaning::Time).then(|| fit.usl.run_time()),
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),
         "lambda": fit.lambda,
         "sigma": fit.sigma,
         "kappa": fit.kappa,
         "peak": fit.usl.peak(),
-        "interval": fit.peak_interval()?,
+        "proved": is_peak_proved,
+        "interval": peak_interval,
     }))
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use rustix::process::Pid;
 use tokio::process::{Child, Command};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use crate::reach::{self, Reach};
@@ -19,11 +20,15 @@ static SPARED: Mutex<Vec<Pid>> = Mutex::new(Vec::new());
 /// Until this is dropped, its child is not mistaken for an orphan and killed.
 pub struct Spared(Pid);
 
-/// Makes this process inherit the program of a guard that is killed. Call it before the first guard starts.
+/// Makes this process inherit the program of a guard that is killed. Call it on a runtime, before the first child starts.
 ///
 /// # Errors
 /// If the system does not allow that.
 pub fn adopt_orphans() -> io::Result<()> {
+    // If a launcher has left SIGCHLD ignored, the system discards all exit codes, here and in the guard. A handler undoes that
+    // for good, and `exec` resets it to the default.
+    drop(signal(SignalKind::child())?);
+
     if reach::finds_descendants() {
         spared().extend(list());
     }

@@ -23,6 +23,10 @@ pub(super) struct Processes {
 
 impl Processes {
     pub(super) fn new() -> Result<Self> {
+        // If a launcher has left SIGCHLD ignored, waiting for a child fails. A handler undoes that.
+        #[cfg(unix)]
+        drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::child())?);
+
         let folder = env::temp_dir().join(format!("althing-demo-{:016x}", fastrand::u64(..)));
         fs::create_dir(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
         Ok(Self { folder, running: Vec::new() })

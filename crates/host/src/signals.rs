@@ -20,7 +20,7 @@ struct Counts {
 /// Waits for Ctrl-C or SIGTERM. From the first call on, these signals no longer end the process.
 ///
 /// A signal ends all calls that are waiting. If there is none, it ends the next call. So you can drop this future and call again,
-/// as in a loop around `select!`.
+/// as in a loop around `select!`. Under a launcher such as `timeout` or npm, one Ctrl-C can arrive as two signals.
 ///
 /// # Errors
 /// If the system doesn't tell this process about signals.
@@ -33,13 +33,23 @@ pub async fn told_to_stop() -> io::Result<()> {
 }
 
 /// A future for the next Ctrl-C, if this process has been [told to stop](told_to_stop) before. SIGTERM does not count,
-/// because supervisors such as `timeout` send it twice.
+/// because supervisors such as `timeout` send it twice. The future calls `is_listening` when a Ctrl-C begins to count.
 #[cfg(feature = "jobs")]
-pub(crate) fn another_interrupt() -> Option<impl Future<Output = ()> + Send + Sync> {
+pub(crate) fn another_interrupt(
+    is_listening: impl FnOnce() + Send + Sync,
+) -> Option<impl Future<Output = ()> + Send + Sync> {
+    /// Launchers such as `timeout` and npm pass on a Ctrl-C that the terminal has also sent here. It arrives within this time.
+    const REPEAT_WINDOW: std::time::Duration = std::time::Duration::from_millis(500);
+
     let mut counts = SIGNALS.get()?.subscribe();
-    let earlier = *counts.borrow();
-    let next = async move { drop(counts.wait_for(|counts| counts.interrupts > earlier.interrupts).await) };
-    (earlier.delivered > 0).then_some(next)
+    let is_stopping = counts.borrow().delivered > 0;
+
+    is_stopping.then_some(async move {
+        tokio::time::sleep(REPEAT_WINDOW).await;
+        let earlier = counts.borrow().interrupts;
+        is_listening();
+        drop(counts.wait_for(|counts| counts.interrupts > earlier).await);
+    })
 }
 
 /// Starts the thread that counts. It has a runtime of its own, because the caller's may end before the next call.

@@ -32,7 +32,8 @@ any value of that variable, so put a secret for althing-market into ALTHING_MARK
   the program exits    its remaining descendants are stopped as in the next case. Then another voter
                        takes over, and althing-lead exits with the program's code
   SIGTERM or Ctrl-C    the program and its descendants get SIGTERM, and keep the lease for up to
-                       --stop-timeout. Then another voter takes over. A second Ctrl-C kills them
+                       --stop-timeout. Then another voter takes over. A second Ctrl-C kills them.
+                       If you stop all voters at once, the program has only about one lease
   SIGHUP               on Linux, the same as SIGTERM, unless it is ignored, as under nohup
   the lease is lost    the program and its descendants get SIGTERM, and SIGKILL a fifth of the
                        lease later. This voter then stands for election again

@@ -23,6 +23,8 @@ const TERMINATED: i32 = 128 + 15;
 const KILLED: i32 = 128 + 9;
 /// The guard gets each renewal within this time, or within a twentieth of a shorter lease.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(50);
+/// Launchers such as `timeout` and npm pass on a Ctrl-C that the terminal has also sent here. It arrives within this time.
+const REPEAT_WINDOW: Duration = Duration::from_millis(500);
 
 pub(crate) struct Program<'a> {
     words: &'a [OsString],
@@ -157,10 +159,12 @@ impl Term<'_> {
     async fn follow_signals<T>(&self, signals: &mut Signals, stop_timeout: Duration) -> T {
         signals.told_to_stop().await;
         self.request.set(Request::Finish);
+        tracing::info!("stopping: the program has {stop_timeout:?} to finish");
+
+        sleep(REPEAT_WINDOW).await;
         // Not SIGTERM, which supervisors such as `timeout` send twice.
-        let interrupt = signal(SignalKind::interrupt());
-        tracing::info!("stopping: the program has {stop_timeout:?} to finish. Press Ctrl-C to kill it now");
-        if let Ok(mut interrupt) = interrupt {
+        if let Ok(mut interrupt) = signal(SignalKind::interrupt()) {
+            tracing::info!("the program is still running. Press Ctrl-C to kill it now");
             interrupt.recv().await;
             self.request.set(Request::Kill);
         }

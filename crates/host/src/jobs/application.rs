@@ -165,13 +165,16 @@ impl<'a, L: Future> Departure<'a, L> {
         match self {
             Self::Staying(leave, drain_timeout) => {
                 leave.await;
-                let interrupt = another_interrupt();
-                let hint = if interrupt.is_some() { ". Press Ctrl-C to give them back now" } else { "" };
                 tracing::info!(
                     group,
                     running,
-                    "leaving: this contractor finishes its jobs, and takes no more{hint}"
+                    "leaving: this contractor finishes its jobs, and takes no more"
                 );
+
+                let group = group.to_owned();
+                let interrupt = another_interrupt(move || {
+                    tracing::info!(group, "leaving: waiting for jobs. Press Ctrl-C to give them back now");
+                });
                 let deadline = sleep(*drain_timeout);
                 *self = Self::Draining(Box::pin(async {
                     let Some(interrupt) = interrupt else { return deadline.await };

@@ -119,7 +119,7 @@ impl Contractor {
 
     /// Like [`run`](Self::run), but leaves when `leave` completes, such as [`told_to_stop`](crate::told_to_stop). It then takes
     /// no more jobs, and finishes its work or [gives it back](Self::drain_timeout). It returns when the manager knows that.
-    /// After `told_to_stop`, a further Ctrl-C gives the work back at once.
+    /// After `told_to_stop`, a further Ctrl-C gives the work back at once, unless it follows within half a second.
     ///
     /// # Errors
     /// The same, if the contractor is from [`new`](Self::new), or if results remain [unreported](Error::Unreported).

@@ -9,6 +9,7 @@ use althing_host::jobs::{Contractor, Manager, State};
 use althing_host::journal::storage::{Folder, Storage};
 use althing_host::{Setup, Timing, told_to_stop};
 use rustix::process::{Signal, getpid, kill_process};
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::support::{LONG, Log};
@@ -75,6 +76,46 @@ async fn a_contractor_says_that_it_drains_and_gives_back_at_a_second_ctrl_c() {
     raise(Signal::INT);
     assert!(matches!(timeout(LONG, contractor).await, Ok(Ok(Ok(())))));
     assert_eq!(manager.state("endless").await.ok(), Some(State::Waiting));
+}
+
+#[tokio::test]
+async fn a_ctrl_c_that_a_launcher_repeats_lets_a_contractor_finish() {
+    if !is_alone() {
+        return;
+    }
+    let (log, _guard) = Log::start();
+    let folder = tempfile::tempdir().expect("there is room");
+    let timing = Timing::new(LONG).expect("it is in range");
+    let manager = Manager::<u8, u8>::start(Setup::new("test", 0, &folder), "127.0.0.1:0", timing)
+        .await
+        .expect("it starts");
+
+    // On an overloaded machine, the repeat can come so late that it counts. Then the job is tried again.
+    manager.submit("job", &0).await.expect("it is small");
+    for trial in 1..=10 {
+        let (finish, is_finished) = watch::channel(false);
+        let work = move |_: u8, _| {
+            raise(Signal::INT);
+            let mut is_finished = is_finished.clone();
+            async move { u8::from(is_finished.wait_for(|is_finished| *is_finished).await.is_ok()) }
+        };
+        let contractor = Contractor::join("test", manager.address());
+        let contractor = tokio::spawn(contractor.run_until(|_| Some(1), work, told_to_stop()));
+        while log.text().matches("finishes its jobs").count() < trial {
+            sleep(MOMENT).await;
+        }
+
+        raise(Signal::INT);
+        assert!(matches!(timeout(LONG, told_to_stop()).await, Ok(Ok(()))));
+        sleep(MOMENT).await;
+        finish.send_replace(true);
+
+        assert!(matches!(timeout(LONG, contractor).await, Ok(Ok(Ok(())))));
+        if manager.state("job").await.ok() != Some(State::Waiting) {
+            return;
+        }
+    }
+    panic!("the contractor always gives its job back");
 }
 
 #[test]

@@ -96,6 +96,34 @@ async fn sighup_is_a_request_to_stop() {
 }
 
 #[tokio::test]
+async fn a_ctrl_c_that_a_launcher_repeats_counts_once() {
+    let script = "trap 'await repeated; sleep 0.3; act cleans; exit 7' TERM; act ready; idle";
+    let mut outcomes = Vec::new();
+    // On an overloaded machine, the lease can end, or the repeat can come so late that it counts.
+    for seconds in 1..=10 {
+        let mut group = start(Duration::from_secs(seconds), &[], &[], script).await;
+        group.signal(0, "-INT");
+        until(|| group.log(0).find("stopping")).await;
+        group.signal(0, "-INT");
+        fs::write(group.folder.path("repeated"), "").expect("there is room");
+
+        match outcome(&mut group).await {
+            outcome if outcome == "ready, cleans: Some(7)" => return,
+            outcome => outcomes.push(outcome),
+        }
+    }
+    panic!("the program never cleans up: {outcomes:?}");
+}
+
+#[tokio::test]
+async fn the_exit_code_arrives_although_the_launcher_ignores_sigchld() {
+    assert_outcome("ready: Some(7)", async |lease| {
+        outcome(&mut start(lease, &["env", "--ignore-signal=CHLD"], &[], "act ready; exit 7").await).await
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn under_nohup_all_processes_ignore_sighup() {
     assert_outcome("ready, goes on: Some(3)", async |lease| {
         let script = "act ready; await sent; kill -HUP $PPID $$; sleep 0.3; act 'goes on'; exit 3";

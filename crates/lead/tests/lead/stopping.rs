@@ -41,9 +41,12 @@ async fn the_exit_code_is_the_programs() {
         let mut group = Group::new(1, LEASE / 2).await;
         group.start(0, flags, script);
         group.leader_after(0).await;
-        for signal in signals {
+        for (index, signal) in signals.iter().enumerate() {
+            if index > 0 {
+                until(|| group.log(0).find("Press Ctrl-C to kill it")).await;
+            }
             group.signal(0, signal);
-            until(|| group.log(0).find("Press Ctrl-C to kill it")).await;
+            until(|| group.log(0).find("stopping: the program has")).await;
         }
         assert_eq!(group.exit_code(0).await, Some(code), "{script}");
     }

@@ -48,7 +48,7 @@ use anyhow::{Context, Result, ensure};
 use axum::http::Method;
 use clap::Args;
 use tokio::sync::{oneshot, watch};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::INTERRUPTED;
 use crate::client::Client;
@@ -66,6 +66,8 @@ pub(crate) use steps::{Finish, Prepare};
 
 /// How long an idle worker still waits for the verdict of its first check.
 const FIRST_CHECK_GRACE: Duration = Duration::from_secs(2);
+/// Launchers such as `timeout` and npm pass on a signal that was also sent to this process. It arrives within this time.
+const REPEAT_WINDOW: Duration = Duration::from_millis(500);
 
 const EXAMPLES: &str = r#"The program gets the task as a JSON object on standard input, where `next` tells a model what to do.
 Its exit code says how the attempt went:
@@ -244,13 +246,17 @@ async fn summarize(client: &Client) {
     }
 }
 
-/// A flag that the first Ctrl-C or SIGTERM sets. The second one ends the process.
+/// A flag that the first Ctrl-C or SIGTERM sets. Another one after the [`REPEAT_WINDOW`] ends the process.
 fn stop_on_signal() -> watch::Sender<bool> {
     let stop = watch::Sender::new(false);
     let interrupted = stop.clone();
     tokio::spawn(async move {
         let _ = told_to_stop().await;
         interrupted.send_replace(true);
+
+        let ignore_repeats = async { while told_to_stop().await.is_ok() {} };
+        let _ = timeout(REPEAT_WINDOW, ignore_repeats).await;
+
         let _ = told_to_stop().await;
         process::exit(INTERRUPTED.into()); // The guards notice it.
     });

@@ -1,12 +1,14 @@
 //! SIGTERM comes before SIGKILL, on Linux and with the process groups of other Unix systems.
 
 use std::path::Path;
+use std::process::Command;
 use std::thread::scope;
 
 use althing_test_support::sized;
 use rustix::process::Signal;
 use serde_json::json;
 
+use super::repository::Repository;
 use super::{Bench, finish, spawn};
 use crate::beats::Work;
 use crate::common::until;
@@ -55,6 +57,59 @@ fn a_program_can_clean_up_whatever_stops_it() {
             scope.spawn(move || check(name, cause, has_groups_only));
         }
     });
+}
+
+#[test]
+fn a_signal_that_a_launcher_repeats_counts_once() {
+    let gives_back = |signal| {
+        let bench = Bench::start(&[]);
+        bench.post(&json!({ "title": "a" }));
+        let script = "trap 'mark stopping; await repeated; exit' TERM; mark begun; await never";
+        let work = start(&bench, false, &[], script);
+        bench.await_mark("begun");
+
+        work.signal(signal);
+        bench.await_mark("stopping");
+        work.signal(signal);
+        bench.mark("repeated");
+        finish(work) == Some(0) && bench.task(1)["state"] == "open"
+    };
+    for signal in [Signal::INT, Signal::TERM] {
+        // On an overloaded machine, the repeat can come so late that it counts.
+        assert!((0..20).any(|_| gives_back(signal)), "{signal:?}");
+    }
+}
+
+#[test]
+fn a_later_ctrl_c_ends_the_wait_for_the_server() {
+    let bench = Bench::start(&[]);
+    bench.post(&json!({ "title": "a" }));
+    let mut work = start(&bench, false, &[], "mark begun; await never");
+    bench.await_mark("begun");
+
+    bench.server.signal("-STOP");
+    until("the worker ends", || {
+        work.signal(Signal::INT);
+        work.0.try_wait().expect("it was started").is_some()
+    });
+    assert_eq!(finish(work), Some(130));
+}
+
+#[test]
+fn exit_codes_arrive_although_the_launcher_ignores_sigchld() {
+    let repository = Repository::start(&[]);
+    let url = format!("http://{}", repository.bench.server.address);
+    for (options, code, state) in [(&[][..], 0, "done"), (&[], 3, "failed"), (&["--worktree"], 0, "done")] {
+        let posted = repository.bench.server.must("/v1/tasks", &json!({ "title": "a", "attempts": 1 }));
+        let mut launcher = Command::new("env");
+        launcher.args(["--ignore-signal=CHLD", env!("CARGO_BIN_EXE_althing-market")]);
+        launcher.args(["work", "--until-idle", "--url", &url]).args(options);
+        launcher.args(["--", "sh", "-c", &format!("exit {code}")]);
+
+        assert_eq!(finish(spawn(repository.enter(&mut launcher))), Some(0), "{options:?}");
+        let task = repository.bench.task(posted["tasks"][0].as_u64().expect("it has a number"));
+        assert_eq!(task["state"], state, "{task}");
+    }
 }
 
 #[test]

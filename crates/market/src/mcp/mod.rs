@@ -3,6 +3,7 @@
 //! | file | job |
 //! |---|---|
 //! | `work`, `list`, `read` | the tools: for working on tasks, for posting and editing them, and for reading them |
+//! | `outlook` | whether an agent without a task should ask again |
 //! | `tool`, `schema` | what a tool is, and how it is described to models |
 //! | `arguments`, `shorten` | repair what models send, and keep answers short, both on the raw JSON of `fields` |
 //! | `transport`, `cancellation` | HTTP, and calls that a client cancels |
@@ -11,6 +12,7 @@ mod arguments;
 mod cancellation;
 mod fields;
 mod list;
+mod outlook;
 mod read;
 mod schema;
 mod shorten;
@@ -39,7 +41,7 @@ pub(crate) const PATH: &str = "/mcp";
 /// belong here: Gemini CLI treats a tool's answer as untrusted, and refuses a command with flags from there.
 const INSTRUCTIONS: &str = "\
 A task list that agents share. To work, call ask_for_work, and follow `next` in each answer until all tasks have ended. \
-To change files in a git repository, work in the directory that `althing-market worktree TASK TOKEN --name NAME` prints, and \
+To read or change files in a git repository, work in the directory that `althing-market worktree TASK TOKEN --name NAME` prints, and \
 deliver with `althing-market merge TASK TOKEN --name NAME --check COMMAND --result TEXT`.";
 
 static TOOLS: LazyLock<[Tool; 9]> = LazyLock::new(|| {

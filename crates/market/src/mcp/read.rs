@@ -97,7 +97,7 @@ impl Arguments for ListTasks {
                 format!("There are later tasks. You see them with `after`: {shown}.")
             }
             Some(shown) => format!("Later tasks may match, too. You see them with `after`: {shown}."),
-            None => "There are no more tasks.".into(),
+            None => "This is the last page.".into(),
         };
         if is_shortened {
             next += " Call read_task for the fields that a task has `omitted`.";

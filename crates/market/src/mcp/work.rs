@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::list::report;
+use super::outlook::Outlook;
 use super::read::failures;
 use super::tool::{Arguments, Reply, clamp_wait};
 use super::transport::Call;
@@ -97,7 +98,7 @@ impl Arguments for AskForWork {
         let offer = tokio::select! {
             biased;
             () = ticket.cancelled() => None,
-            offer = service.ask_in_call(ticket.number, caller, ask, None) => Some(offer?),
+            offer = service.ask_in_call(ticket.number, caller, ask.clone(), None) => Some(offer?),
         };
         let is_cancelled = offer.is_none();
         match offer {
@@ -115,9 +116,10 @@ impl Arguments for AskForWork {
             }
             (0, None) => "No task is left, so you can stop, unless somebody still has to post some.",
             (0, Some(_)) => "No task can run, but the work is not complete. Report that before you stop.",
-            _ => &format!(
-                "There is no task for you now. There may be one soon, so {again}. To see why tasks wait, call list_tasks."
-            ),
+            _ if counts.is_some_and(|counts| counts.in_progress == 0) => {
+                &Outlook::of(service, caller, &ask).await?.advice(&again)
+            }
+            _ => &Outlook::Soon.advice(&again),
         };
         let next = format!("{next}{}", failures.unwrap_or_default());
         Ok(Reply::new(next, Found { work: None, unfinished: Some(unfinished), counts }))
@@ -160,12 +162,13 @@ fn assign(work: Assignment, agent: Option<&Text>) -> Reply<Found> {
     let name = agent.map(|name| agent_argument(name) + ", ").unwrap_or_default();
     let same = if agent.is_some() { "agent, task and token" } else { "task and token" };
     let next = format!(
-        "Do this task.{hints} If it changes files in a git repository, work in the directory that `althing-market worktree \
-         {task} {token}` prints, and deliver with `althing-market merge {task} {token}`, both with the options in this server's \
-         instructions. For any other task, call deliver_result with \
+        "Do this task.{hints} If it reads or changes files in a git repository, work in the directory that `althing-market \
+         worktree {task} {token}` prints: only there do you see the work of earlier tasks. Then deliver with `althing-market merge \
+         {task} {token}`, which deletes that directory. Give both the options in this server's instructions. \
+         For any other task, call deliver_result with \
          {name}task {task} and token {token}. Then call ask_for_work as before. If you need more time than `seconds`, call still_working \
-         before they are over. If the task is too large, call split_task. If you can't do it, call give_task_back. \
-         These three need the same {same}."
+         before they are over. If the task is too large, call split_task before you edit files. \
+         If you can't do it, call give_task_back. These three need the same {same}."
     );
     Reply::new(next, Found { work: Some(work), unfinished: None, counts: None }).or_read_on(format!(
         "First read each such field: call read_task with task {task} and its name as `part`, or `history` for `previous`. \
@@ -277,7 +280,7 @@ impl Arguments for GiveTaskBack {
 }
 
 /// Split a task that you hold into subtasks, for any agent to do. You release the task. When the subtasks have ended, an agent
-/// gets it again with their results.
+/// gets it again with their results. Your edits in a worktree are not passed on.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SplitTask {

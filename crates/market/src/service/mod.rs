@@ -159,7 +159,7 @@ impl Caller {
     }
 
     /// The agent that makes the request. Nobody can speak for another one.
-    fn agent(&self, said: Option<Text>) -> Result<Text, Problem> {
+    pub(crate) fn agent(&self, said: Option<Text>) -> Result<Text, Problem> {
         match (self, said) {
             (Self::Anybody, Some(agent)) => check("name of the agent", &agent).map(|()| agent),
             (Self::Anybody, None) => {

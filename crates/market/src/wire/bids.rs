@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::json;
 
 /// An agent asks for work.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Ask {
     /// A name that only this agent uses. If it has a token, its name is that of the token, and can be left out.

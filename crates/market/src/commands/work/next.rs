@@ -35,6 +35,9 @@ pub(super) fn advice(task: &Task, integration: Option<&Integration>, split_file:
              to the file `{}`, and end. The task comes back with their results.",
             file.display()
         );
+        if integration.is_some() {
+            text += " Your edits so far are then not passed on.";
+        }
     }
     if let Some(seconds) = task.time_limit {
         text += &format!(" The attempt is stopped after {seconds} seconds.");

@@ -3,6 +3,7 @@
 mod arguments;
 mod cancellation;
 mod next;
+mod outlook;
 mod plans;
 mod schemas;
 mod sizes;

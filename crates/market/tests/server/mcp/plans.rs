@@ -50,7 +50,7 @@ fn failures_show_everywhere_and_can_be_retried() {
     assert_eq!(edited["revived"].as_array().map(Vec::len), Some(10));
     let open = call(&server, "list_tasks", json!({ "state": ["open", "failed"] }));
     assert_eq!((open["tasks"].as_array().map(Vec::len), &open["counts"]["waiting"]), (Some(1), &json!(9)));
-    assert_next(&open, "no more tasks");
+    assert_next(&open, "the last page");
     let work = ask(&server);
     assert_eq!((&work["input"], &work["previous"]["note"]), (&json!("new"), &json!("quota")));
     assert_next(&work, "Read `previous`");

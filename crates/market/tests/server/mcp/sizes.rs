@@ -104,7 +104,7 @@ fn a_long_list_comes_in_pages() {
         );
         assert_next(
             &page,
-            &if seen.len() < 300 { format!("`after`: {}.", seen.len()) } else { "no more".into() },
+            &if seen.len() < 300 { format!("`after`: {}.", seen.len()) } else { "last page".into() },
         );
     }
     assert_eq!(seen, (1..=300).collect::<Vec<_>>());

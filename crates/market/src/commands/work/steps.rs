@@ -118,6 +118,7 @@ impl Prepare {
 impl Finish {
     pub(crate) async fn run(self) -> Result<ExitCode> {
         children::adopt_orphans()?;
+        let directory = env::current_dir();
         let (link, holder, mut integration) = self.holding.open(self.check, &stop_on_signal()).await?;
         let worktree = integration.repository.find(&holder).await?;
         worktree.iter().for_each(|worktree| integration.repository.resume(worktree));
@@ -150,6 +151,16 @@ impl Finish {
         if let Err(error) = integration.repository.tidy(&link).await {
             warn(format_args!("{error:#}"));
         }
+
+        // The caller's shell is still in that directory, where its next commands would fail.
+        if directory.is_ok_and(|directory| !directory.exists()) {
+            let checkout = integration.repository.checkout().map(|top| escaped(&top.to_string_lossy()));
+            eprintln!(
+                "althing-market: your current directory was in the task's worktree, which is now deleted. Go back to {}",
+                checkout.as_deref().unwrap_or("the repository")
+            );
+        }
+
         if code == ExitCode::FAILURE {
             for name in integration.repository.unmerged(&holder).await?.lines() {
                 eprintln!("althing-market: your changes were not merged. They are kept in {name}");

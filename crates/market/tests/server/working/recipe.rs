@@ -139,6 +139,34 @@ fn next_names_the_recipe_and_merge_takes_a_cost() {
 }
 
 #[test]
+fn merge_says_where_to_go_exactly_if_it_deletes_the_current_directory() {
+    for (text, is_inside) in [("fine", true), ("broken", true), ("fine", false)] {
+        let repository = start(1);
+        let ada = Agent::new(&repository, "ada");
+        let worktree = ada.write("a.txt", text);
+
+        let output = ada.run("althing-market merge", if is_inside { &worktree } else { &repository.path });
+        let checkout = repository.git(&["rev-parse", "--show-toplevel"]);
+        let log = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(log.contains(&format!("deleted. Go back to {checkout}\n")), is_inside, "{log}");
+    }
+}
+
+#[test]
+fn a_reviewer_is_sent_to_a_worktree_and_sees_the_work_since_a_tag() {
+    let repository = start(2);
+    repository.git(&["tag", "base"]);
+    let ada = Agent::new(&repository, "ada");
+    assert_eq!(ada.merge(&ada.write("a.txt", "ada")), Some(0));
+
+    let reviewer = Agent::new(&repository, "bob");
+    assert_contains(&reviewer.task["next"], "If it reads or changes files");
+    let review = r#"cd "$($MARKET worktree 2 1 --name bob)"; git diff --name-only base...HEAD"#;
+    assert_eq!(repository.sh(review), "a.txt");
+    assert_eq!(reviewer.merge(&repository.path), Some(0), "a task without changes is done, too");
+}
+
+#[test]
 fn merged_work_is_not_taken_for_unmerged() {
     let repository = start(1);
     let ada = Agent::new(&repository, "ada");

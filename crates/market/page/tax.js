@@ -83,7 +83,8 @@ function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, 
     ? [figure('Work', rounded(times.work), 'time of one agent'), coefficient(['Serial share', sigma]), figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
     : Object.entries({ 'One agent': lambda, 'Serial share': sigma, 'Cost per pair': kappa }).map(coefficient);
   $('coefficients').replaceChildren(...figures);
-  $('reading').textContent = `${[`Read ${reading}`, ...notes].join('; ')}.`;
+  const otherNotes = notes.filter((note) => !warnings.includes(note));
+  $('reading').textContent = `${[`Read ${reading}`, ...otherNotes].join('; ')}.`;
   $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));
 
   const headline = peak ? `Throughput ${proved ? 'peaks' : 'may peak'} at about ${count(Math.round(peak.k), 'agent')}.` : 'These measurements show no peak.';

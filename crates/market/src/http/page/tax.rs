@@ -71,7 +71,7 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
     Ok(json!({
         "points": data.points,
         "reading": data.reading(),
-        "notes": with_hints(&data.notes),
+        "notes": with_hints(&[&data.warnings[..], &data.notes].concat()),
         "warnings": with_hints(&warnings),
         "times": (data.meaning == Meaning::Time).then(|| fit.usl.run_time()),
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),

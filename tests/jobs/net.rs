@@ -230,8 +230,8 @@ impl Net {
                     let (Node::Manager(inner) | Node::Contractor(inner) | Node::Session(inner)) = timer;
                     self.timers.remove(&(node, inner)).and_then(|due| self.agenda.remove(&due));
                     if matches!(op, Op::Arm(_)) {
-                        let due =
-                            self.schedule(inner.duration().as_millis() as u64, node, Event::Timer(timer));
+                        let millis = inner.duration().as_nanos().div_ceil(1_000_000) as u64;
+                        let due = self.schedule(millis, node, Event::Timer(timer));
                         self.timers.insert((node, inner), due);
                     }
                 }

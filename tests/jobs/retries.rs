@@ -6,6 +6,9 @@ use std::time::Duration;
 use althing::NodeId;
 use althing::contract_net::jobs::session::Input;
 use althing::contract_net::jobs::{JobState, ManagerInput};
+use althing_test_support::sized;
+use proptest::collection::vec;
+use proptest::prelude::*;
 
 use super::net::{HOUR, Net, Node};
 
@@ -46,22 +49,94 @@ fn a_retry_comes_after_its_delay_and_within_the_limit() {
     assert_eq!(net.manager().state("0"), Some(JobState::Abandoned));
 }
 
+/// Submits a job whose first attempt asks for a retry after this many milliseconds.
+fn delayed(millis: u64) -> Net {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
+    submit_with_limit(&mut net, 0, 3);
+    net.run(50);
+    run_with_broken(&mut net, &[1], Duration::from_millis(millis), 1);
+    net
+}
+
 /// The restarts come before the report has arrived, in the grace period, and during the delay.
 #[test]
-fn a_restart_begins_a_delay_again() {
+fn a_restart_keeps_a_delay() {
     for millis in [0, 100, 1_000] {
-        let mut net = Net::with_sessions(1, 1, |_, _| Some(HOUR));
-        submit_with_limit(&mut net, 0, 3);
-        net.run(50);
-        run_with_broken(&mut net, &[1], Duration::from_secs(60), 1);
+        let mut net = delayed(60_000);
         for pause in [millis, 3_000] {
             net.run(pause);
             net.crash(0);
         }
-        net.run(59_999);
+
+        // Only a stage of 2 s has ended between the two restarts.
+        net.run(57_999);
         assert_eq!(net.starts.len(), 1, "a restart after {millis} ms");
-        net.run(10);
+        net.run(30);
         assert_eq!(net.starts.len(), 2, "a restart after {millis} ms");
+    }
+}
+
+#[test]
+fn a_days_delay_ends_despite_hourly_restarts() {
+    let mut net = delayed(24 * HOUR);
+    net.run(1_000);
+    net.dead.insert(1); // A day of its heartbeats would slow the test down.
+
+    let mut hours = 0;
+    while net.starts.len() == 1 && hours < 100 {
+        net.crash(0);
+        net.run(HOUR);
+        hours += 1;
+
+        let visitor = net.add(Node::Session, 1);
+        net.run(50);
+        net.dead.insert(visitor);
+    }
+    assert_eq!(hours, 26);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(sized(40, 2_000)))]
+
+    #[test]
+    fn a_restart_never_shortens_a_delay_and_repeats_little(
+        delay in 1..200_000_u64,
+        uptimes in vec(0..40_000_u64, 0..8),
+    ) {
+        let mut net = delayed(delay);
+        let asked_at = net.now;
+        net.run(10);
+        for &uptime in &uptimes {
+            net.run(uptime);
+            net.crash(0);
+        }
+
+        // A second is enough for the grace period, and for the contractor to connect again.
+        let per_restart = delay / 8 + 2_000;
+        let latest = asked_at + delay + uptimes.len() as u64 * per_restart + 1_000;
+        net.run(latest.saturating_sub(net.now) + 1_000);
+
+        let started_at = net.starts.get(1).map(|(time, ..)| *time);
+        prop_assert!(started_at >= Some(asked_at + delay), "it starts at {started_at:?}");
+        prop_assert!(started_at <= Some(latest), "it starts at {started_at:?}");
+    }
+
+    /// A job's last attempt has a rule of its own, so the limit is at least 3.
+    #[test]
+    fn one_error_leaves_a_job_with_its_specialist(
+        (contractors, specialist) in (2..=16_usize).prop_flat_map(|size| (Just(size), 1..=size)),
+        limit in 3..10_u32,
+        delay in 0..3_000_u64,
+    ) {
+        let cost = move |node, _: &str| Some(if node == specialist { 100 } else { 3_000 });
+        let mut net = Net::with_sessions(contractors, 1, cost);
+        submit_with_limit(&mut net, 0, limit);
+
+        run_with_broken(&mut net, &[specialist], Duration::from_millis(delay), 20);
+        net.run(4_000);
+
+        let winners: Vec<_> = net.starts.iter().map(|(_, node, _)| *node).collect();
+        prop_assert_eq!(winners, [specialist, specialist]);
     }
 }
 
@@ -117,22 +192,24 @@ fn only_a_last_attempt_waits_for_a_busy_contractor() {
     }
 }
 
+/// A large team asks only four contractors, and the latest winner last. So there even the first retry moves on.
 #[test]
-fn a_retry_goes_to_an_idle_contractor_although_the_broken_one_bids_less() {
-    for (contractors, bytes) in [(4, 1), (4, 100_000), (40, 1)] {
+fn a_second_retry_goes_to_an_idle_contractor_although_the_broken_one_bids_less() {
+    for (contractors, bytes, winners) in [(4, 1, &[1, 1, 2][..]), (4, 100_000, &[1, 1, 2]), (40, 1, &[1, 2])]
+    {
         let mut net = Net::with_sessions(contractors, 1, |node, _| Some(50 + node as u64));
         net.submit_one("0", &"x".repeat(bytes));
         run_with_broken(&mut net, &[1], Duration::ZERO, 1_000);
-        assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), [1, 2]);
+        assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), winners);
     }
 }
 
 #[test]
 fn contractors_take_turns_once_all_have_failed_at_a_job() {
-    for (contractors, winners) in [(2, [1, 2, 1, 2, 1, 2]), (3, [1, 2, 3, 1, 2, 3])] {
+    for (contractors, winners) in [(2, [1, 1, 2, 2, 1, 2, 1, 2, 1]), (3, [1, 1, 2, 2, 3, 3, 1, 2, 3])] {
         let mut net = Net::with_sessions(contractors, 1, |node, _| Some(HOUR + node as u64));
         net.submit(1);
-        run_with_broken(&mut net, &[1, 2, 3], Duration::ZERO, 1_700);
+        run_with_broken(&mut net, &[1, 2, 3], Duration::ZERO, 2_600);
         assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), winners);
     }
 }

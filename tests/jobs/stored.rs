@@ -1,9 +1,10 @@
 //! The manager's disk in a user's own host, and in a replicated log. Never regenerate the fixtures.
 
 use std::num::NonZeroU32;
+use std::time::Duration;
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput, Timer};
+use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput, Timer, session};
 use althing::raft::{self, Membership};
 use althing::replicated::{self, Replicated};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
@@ -49,9 +50,37 @@ fn a_disk_of_version_2_has_its_sessions_and_limits() {
 #[test]
 fn a_disk_of_version_3_has_its_delays() {
     let manager = open(include_bytes!("data/disk-3.postcard"), include_str!("data/disk-3.json"));
+    assert_eq!(stages(manager.durable()).iter().sum::<Duration>(), Duration::from_secs(3_600));
+}
+
+#[test]
+fn a_delay_has_few_and_short_stages_and_takes_at_most_a_year() {
+    for seconds in (0..200).chain([2_000, 86_400, u64::MAX]) {
+        let stored = include_str!("data/disk-3.json").replace("3600", &seconds.to_string());
+        let stages = stages(serde_json::from_str(&stored).expect("it opens"));
+
+        let delay = Duration::from_secs(seconds).min(session::MAX_DELAY);
+        assert_eq!(stages.iter().sum::<Duration>(), delay);
+        assert!(stages.len() <= 42, "{seconds} s take {} stages", stages.len());
+        assert!(stages.iter().all(|stage| *stage <= delay / 8 + Duration::from_secs(2)), "{stages:?}");
+    }
+}
+
+/// Starts a manager whose disk has one delay, and lets each of that delay's timers expire.
+fn stages(disk: Disk) -> Vec<Duration> {
     let mut out = Outbox::new();
-    JobManager::restart(config(), manager.durable(), &mut out);
-    assert!(out.drain().any(|op| matches!(op, Op::Arm(Timer::Delay(_, delay)) if delay.as_secs() == 3_600)));
+    let mut manager = JobManager::restart(config(), disk, &mut out);
+    let mut stages = Vec::new();
+
+    loop {
+        let armed = out.drain().find_map(|op| match op {
+            Op::Arm(timer @ Timer::Delay(..)) => Some(timer),
+            _ => None,
+        });
+        let Some(timer) = armed else { return stages };
+        stages.push(timer.duration());
+        manager.step(Event::Timer(timer), &mut out);
+    }
 }
 
 #[test]

@@ -18,6 +18,7 @@ use super::{Bounds, Node, REPLACEMENT, TASKS};
 use crate::lease_clocks;
 
 /// It differs from every backoff.
+/// Long enough for two stages, so that a restart can come between them.
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 
 pub(super) fn window(bounds: Bounds, rules: Broken, timer: <Node as Machine>::Timer) -> Window {

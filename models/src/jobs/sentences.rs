@@ -57,7 +57,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "LowestBidWins",
         "An auction waits for every responsive contractor with a free slot, and the lowest bid wins; ties \
-         go to the least loaded, then the least recent winner; a retry first prefers whoever has failed at it least.",
+         go to the least loaded, then the least recent winner; a retry first prefers whoever has failed at it least, \
+         not counting the first failure.",
     ),
     (
         "BidsAreCurrent",

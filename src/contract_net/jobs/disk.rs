@@ -40,7 +40,7 @@ pub(super) struct Jobs {
     pub(super) latest_attempt: TaskId,
     pub(super) submitted: u64,
     pub(super) extension: Extension,
-    /// The delay of each retry, until it expires or its job is removed. Each key is in `by_key`.
+    /// The rest of each retry's delay, until it expires or its job is removed. Each key is in `by_key`.
     pub(super) delays: BTreeMap<Text, Duration>,
     /// The size of all keys, tasks and results in `by_key`.
     pub(super) bytes: u64,

@@ -62,7 +62,7 @@ pub enum Timer {
     Reoffer(u8, Timing),
     /// A timer of a [session].
     Session(session::Timer, Timing),
-    /// The job whose delay has this number is offered again. Its work has asked for a delay of this length.
+    /// The stage of a retry's delay that has this number and this length is over. After the last stage, the job is offered again.
     Delay(u64, Duration),
 }
 

@@ -28,7 +28,8 @@
 //! 1. **Every contractor with room is asked.** In a team of more than 16, only four are, and more if those pass. An auction
 //!    does not wait for a contractor that is slow or disconnected.
 //! 2. **The lowest bid among those with room wins.** A tie goes to the fewest jobs, and then to the longest time without an award.
-//!    For a retry, only the bidders with room that have asked least often to retry this job are compared.
+//!    For a retry, only the bidders with room that have asked least often to retry this job are compared. A contractor's first
+//!    request does not count.
 //! 3. **A bid counts only while it is true.** If a contractor has won other jobs since it bid, it is asked again before the job
 //!    starts. If it has passed while it was loaded, it is asked again when its load falls.
 //! 4. **The oldest job comes first,** unless a contractor without room has bid less for it. The winner then takes a later job for

@@ -1,6 +1,6 @@
 //! The part of the judge for runs in which jobs keep failing and the manager restarts. All contractors bid for all jobs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::judge::{Breaches, Law, SMALL_TEAM};
 use super::run::{Event, Record};
@@ -29,8 +29,14 @@ struct Member {
     free_slots: u32,
     /// When `free_slots` last changed.
     changed_at: u64,
-    /// The jobs that it has asked to retry.
-    failed: BTreeSet<usize>,
+    /// When it has asked for a retry of which job.
+    requests: Vec<(u64, usize)>,
+}
+
+impl Member {
+    fn retries(&self, job: usize, since: u64) -> usize {
+        self.requests.iter().filter(|(time, retried)| *time >= since && *retried == job).count()
+    }
 }
 
 pub(super) fn judge_failures(workload: &Workload, record: &Record) -> Breaches {
@@ -44,7 +50,7 @@ pub(super) fn judge_failures(workload: &Workload, record: &Record) -> Breaches {
             Event::Submitted { job } => drop(judge.unstarted.insert(job, BTreeMap::new())),
             Event::Joined { node, contractor } => {
                 let member =
-                    Member { free_slots: contractor.capacity, changed_at: time, failed: BTreeSet::new() };
+                    Member { free_slots: contractor.capacity, changed_at: time, requests: Vec::new() };
                 judge.members.insert(node, member);
             }
             Event::Departed { node, .. } => {
@@ -69,7 +75,7 @@ pub(super) fn judge_failures(workload: &Workload, record: &Record) -> Breaches {
                 }
                 judge.change(node, |member| {
                     member.free_slots += 1;
-                    member.failed.insert(job);
+                    member.requests.push((time, job));
                 });
             }
         }
@@ -98,9 +104,10 @@ impl Judge {
             );
         }
         // A restarted manager has forgotten who asked. In a large team, the idle contractor may not have been offered the job.
+        let since = self.restarted_at + SLACK_MILLIS;
         if node == asked_by
             && self.members.len() <= SMALL_TEAM
-            && self.restarted_at + SLACK_MILLIS < asked_at
+            && self.members.get(&node).is_some_and(|member| member.retries(job, since) > 1)
             && let Some(idler) = self.idler(job)
         {
             self.breach(
@@ -123,7 +130,7 @@ impl Judge {
     /// A contractor that has had room for a while, and has never asked to retry this job.
     fn idler(&self, job: usize) -> Option<usize> {
         let is_idle = |member: &Member| member.free_slots > 0 && member.changed_at + SLACK_MILLIS < self.now;
-        let idler = self.members.iter().find(|(_, member)| is_idle(member) && !member.failed.contains(&job));
+        let idler = self.members.iter().find(|(_, member)| is_idle(member) && member.retries(job, 0) == 0);
         idler.map(|(node, _)| *node)
     }
 

@@ -128,14 +128,14 @@ impl Auctions {
         })
     }
 
-    /// The fewest retries win, and then the lowest bid. But a contractor that would only queue the job comes last.
+    /// The fewest retries after the first win, and then the lowest bid. But a contractor that would only queue the job comes last.
     pub(super) fn rank(
         &self,
         task: &'static str,
         node: NodeId,
     ) -> Option<(bool, u32, Money, u32, TaskId, NodeId)> {
         let bidder = self.bidders.get(&node).filter(|bidder| self.can_take(bidder, task))?;
-        let retries = self.retries.get(&(task, node)).copied().unwrap_or(0);
+        let retries = self.retries.get(&(task, node)).map_or(0, |count| count - 1);
         let price = self.offers.get(&(task, node))?.bid?;
         Some((bidder.is_busy(), retries, price, bidder.load, bidder.latest_award, node))
     }

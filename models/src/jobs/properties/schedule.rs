@@ -50,7 +50,7 @@ pub(super) struct Schedule {
     pub(super) latest: TaskId,
     /// The attempts at the job with a limit that have ended without a result.
     lost: u8,
-    /// The delay that the work on each task has asked for, until it has passed. A restart must begin it again.
+    /// The delay that the work on each task has asked for, less the stages that have passed. A restart must not change it.
     pub(super) delays: BTreeMap<&'static str, Duration>,
     pub(super) broken: BTreeSet<Promise>,
 }
@@ -107,7 +107,8 @@ impl Schedule {
         self.follow_members(after);
         self.auctions.limited = (after.bounds.limit > 0).then_some(TASKS[0]);
         let mut alarms = timers(step).filter(|timer| matches!(timer, Timer::Backoff(..) | Timer::Delay(..)));
-        for task in self.end_attempts(step, after, &mut log) {
+        let still_delayed = self.end_stage(step);
+        for task in still_delayed.into_iter().chain(self.end_attempts(step, after, &mut log)) {
             let delay = self.delays.get(task).copied();
             self.sleep(task, alarms.next(), delay, false, after);
             self.auctions.may_protect |= after.bounds.limit > 0 && (task != TASKS[0] || delay.is_some());
@@ -219,12 +220,23 @@ impl Schedule {
             Event::Timer(Node::Manager(Timer::Reoffer(..))) => {
                 self.queue.expire_passes(&self.auctions.bidders)
             }
-            Event::Timer(Node::Manager(timer)) => {
-                self.delays.retain(|task, _| Some(*task) != self.queue.sleeper(timer));
-                self.queue.wake(|it| it == timer);
-            }
+            Event::Timer(Node::Manager(timer @ Timer::Backoff(..))) => self.queue.wake(|it| it == timer),
             _ => {}
         }
+    }
+
+    /// If a stage of a delay ends in this step, and more of the delay is left, returns the job that must sleep again.
+    fn end_stage(&mut self, step: &Step<'_, Node>) -> Option<&'static str> {
+        let Event::Timer(Node::Manager(timer @ Timer::Delay(..))) = *event(step)? else { return None };
+        let task = self.queue.sleeper(timer)?;
+        self.queue.wake(|other| other == timer);
+
+        let rest = self.delays.remove(task)?.saturating_sub(timer.duration());
+        if rest.is_zero() {
+            return None;
+        }
+        self.delays.insert(task, rest);
+        Some(task)
     }
 
     /// `MembersAreCurrent` checks that the ledger has the right contractors with disks.
@@ -238,7 +250,7 @@ impl Schedule {
         }
     }
 
-    /// Returns the jobs that sleep because their award has brought no result, or because a restart begins their delay again.
+    /// Returns the jobs that sleep because their award has brought no result, or because a restart resumes their delay.
     fn end_attempts(
         &mut self,
         step: &Step<'_, Node>,
@@ -334,7 +346,11 @@ impl Schedule {
     ) {
         self.auctions.retries.retain(|(retried, _), _| !is_unwanted || *retried != task);
         let backoff = backoff(after.timing, self.queue.sleep(task, timer, is_unwanted));
-        self.require(Promise::BacksOff, timer.map(Timer::duration) == Some(delay.unwrap_or(backoff)));
+        let is_right = match delay {
+            Some(rest) => matches!(timer, Some(Timer::Delay(_, stage)) if !stage.is_zero() && stage <= rest),
+            None => timer.map(Timer::duration) == Some(backoff),
+        };
+        self.require(Promise::BacksOff, is_right);
     }
 
     /// A history never sees a claim that the manager ignores, so this tries one for each award. It also reads each job's state.

@@ -173,7 +173,7 @@ impl<R: Rules> JobManager<R> {
         let Some(contractor) = winner else { return };
         self.end_in_session(contractor, attempt, out);
         if is_setback && self.is_open(&key) {
-            self.back_off(&key, self.delay(&key).unwrap_or(Sleep::Lost), out);
+            self.back_off(&key, self.first_stage(&key).unwrap_or(Sleep::Lost), out);
             self.news.push(ManagerOutput::Retried { key, attempt, contractor });
         } else {
             self.enqueue(&key, out);

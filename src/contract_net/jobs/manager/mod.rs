@@ -4,10 +4,12 @@
 //! |---|---|
 //! | begins and ends attempts in the ledger | `attempts` |
 //! | talks to contractors that have a disk | `auctions` |
+//! | waits out the delays of retries | `delays` |
 //! | talks to contractors that have a session | `sessions` |
 
 mod attempts;
 mod auctions;
+mod delays;
 mod sessions;
 #[cfg(test)]
 mod tests;
@@ -144,7 +146,10 @@ impl<R: Rules> Machine for JobManager<R> {
                 self.settle(attempt_of(timer), out);
             }
             Event::Timer(Timer::Session(timer, _)) => self.expire_in_session(timer, out),
-            Event::Timer(Timer::Backoff(number, ..) | Timer::Delay(number, _)) => self.wake(number, out),
+            Event::Timer(Timer::Backoff(number, ..)) => {
+                self.market.wake(number);
+            }
+            Event::Timer(Timer::Delay(number, stage)) => self.end_stage(number, stage, out),
             Event::Timer(Timer::Reoffer(..)) => self.market.expire_passes(),
             Event::Timer(Timer::Grace(attempt, _)) => {
                 if self.stopping.remove(&attempt) {
@@ -233,21 +238,10 @@ impl<R: Rules> JobManager<R> {
         let has_worker = self.workers.of(key).is_some();
         self.market.register(key, self.lot(key));
         if self.rules().may_offer(has_worker) {
-            match self.delay(key) {
-                // A restarted manager cannot know how much of the delay has passed, so the delay begins again.
-                Some(delay) => self.back_off(key, delay, out),
+            match self.first_stage(key) {
+                Some(stage) => self.back_off(key, stage, out),
                 None => self.market.queue(key),
             }
-        }
-    }
-
-    fn delay(&self, key: &str) -> Option<Sleep> {
-        self.jobs.delays.get(key).copied().map(Sleep::Delayed)
-    }
-
-    fn wake(&mut self, timer: u64, out: &mut Outbox<Self>) {
-        if let Some(key) = self.market.wake(timer).filter(|key| self.jobs.delays.contains_key(*key)) {
-            self.jobs.record(ManagerWrite::EndDelay(key.clone()), out);
         }
     }
 

@@ -111,8 +111,9 @@ impl Market {
         // If there are jobs enough to fill everybody, a contractor that is pricing its next job need not hold up the others.
         let is_excused =
             |bid: &Bid<'_>| bid.is_outdated(rules) && bid.bidder.is_rebidding() && self.is_saturated();
-        // A broken contractor may bid lowest, so its retries of this job count before its price.
-        let retries = |bid: &Bid<'_>| job.retried_by.get(&bid.node);
+        // A broken contractor may bid lowest, so its retries of this job count before its price. The first is
+        // forgiven, because one passing error should not take a job from its specialist.
+        let retries = |bid: &Bid<'_>| job.retried_by.get(&bid.node).map_or(0, |count| count - 1);
         // A contractor that would only queue the job comes last, because its running job may be a long one.
         let rank = |bid: &Bid<'_>| {
             let tie_break = (bid.bidder.load, bid.bidder.latest_award, bid.node);

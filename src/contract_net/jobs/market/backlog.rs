@@ -66,7 +66,7 @@ pub(in crate::contract_net::jobs) enum Sleep {
     Unwanted,
     /// An attempt has brought no result. The first time, the job keeps its place, because it is probably not the cause.
     Lost,
-    /// Its work has asked for another attempt after this delay.
+    /// Its work has asked for another attempt after a delay. This is the length of the delay's current stage.
     Delayed(Duration),
 }
 

@@ -97,8 +97,9 @@ pub enum Input {
     /// not start within 20 ms of each other, they are given back, and this returns to 0.
     Prefetch(u32),
     /// The work has ended without a result, and asks for another attempt after this delay, which is at most
-    /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. The manager stores the delay, and begins it
-    /// again after a restart. The report is resent once. If both copies are lost, the job gets the usual backoff instead.
+    /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. A restart of the manager never shortens the
+    /// delay, and repeats at most an eighth of it plus 2 s. The report is resent once. If both copies are lost,
+    /// the job gets the usual backoff instead.
     Retry(TaskId, Duration),
 }
 

@@ -290,7 +290,7 @@ impl<M: Machine> Iterator for Drain<'_, M> {
 }
 
 /// The durable state in memory. You can read it freely, but change it only with [`Persistent::record`] or
-/// [`Persistent::record_behind`]. A change that skips the disk does not compile.
+/// [`Persistent::record_behind`]. In your crate, a change that skips the disk does not compile.
 ///
 /// ```compile_fail
 /// # use althing::{outbox::Persistent, raft::{Ballot, Term}};

@@ -15,7 +15,7 @@
 //! # }
 //! ```
 //!
-//! The machine is [`Leadership`], and the manual's page is `docs/library/election.md`.
+//! The machine is [`Leadership`], and the manual's page is `docs/library/election-on-tokio.md`.
 //!
 //! # Without `lead`
 //!

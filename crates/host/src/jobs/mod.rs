@@ -21,7 +21,7 @@
 //! # }
 //! ```
 //!
-//! The machines are in [`althing::contract_net::jobs`], and the manual's page is `docs/library/contract-net.md`.
+//! The machines are in [`althing::contract_net::jobs`], and the manual's page is `docs/library/jobs-on-tokio.md`.
 //!
 //! # When something goes wrong
 //!

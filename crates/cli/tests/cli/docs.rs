@@ -239,28 +239,27 @@ fn what_is_shown_as_printed_is_printed() {
 }
 
 #[test]
-fn the_readme_counts_profiles_and_mutants() {
-    let readme = read("README.md");
+fn the_manual_counts_profiles_and_mutants() {
     let models = althing_models::all();
     let profiles: usize = models.iter().map(|model| model.quick.len()).sum();
     let mutants: usize = models.iter().map(|model| model.mutants.len()).sum();
-    for counted in [format!("**{profiles} explorations**"), format!("**{mutants} mutants**")] {
-        assert!(readme.contains(&counted), "the README does not say {counted}");
+
+    for (page, counted) in [
+        ("docs/project/building.md", format!("all {profiles} quick profiles")),
+        ("README.md", format!("**{mutants} mutants**")),
+    ] {
+        assert!(read(page).contains(&counted), "{page} does not say {counted}");
     }
 }
 
 /// The screen is the same in every run, apart from its seconds.
 #[test]
 fn the_first_screen_fits_and_is_shown_as_it_is() {
-    let screen_in = |page| {
-        let page = read(page);
-        let screen = blocks(&page, "text").into_iter().find_map(|block| block.strip_prefix("$ althing\n"));
-        screen.expect("the page shows the screen").to_owned()
-    };
-    let shown = screen_in("docs/checking/commands.md");
+    let page = read("docs/checking/commands.md");
+    let screen = blocks(&page, "text").into_iter().find_map(|block| block.strip_prefix("$ althing\n"));
+    let shown = screen.expect("the page shows the screen");
     assert!(shown.lines().count() <= 30);
     assert!(shown.lines().all(|line| line.chars().count() <= 80));
-    assert!(shown.starts_with(screen_in("README.md").trim_end_matches("...\n")));
     for line in shown.lines().filter_map(|line| line.strip_prefix("  althing ")) {
         let mut arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();
         if arguments == ["check"] {
@@ -274,7 +273,7 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
             let (before, after) = screen.split_once(" searches in ").expect("a total");
             format!("{before}{}", after.trim_start_matches(char::is_numeric))
         };
-        assert_eq!(without_seconds(&printed(&althing(&[], Path::new(ROOT)))), without_seconds(&shown));
+        assert_eq!(without_seconds(&printed(&althing(&[], Path::new(ROOT)))), without_seconds(shown));
     }
 }
 
@@ -298,9 +297,14 @@ fn the_guide_shows_the_template_as_it_is() {
     let (guide, files) =
         (read("docs/checking/check-your-own.md"), files.map(|it| read(format!("examples/abd/{it}"))));
     let shown = blocks(&guide, "rust");
-    assert_eq!(shown.len(), files.len() + 2);
+    assert_eq!(shown.len(), files.len() + 4);
+    let (of_voter, of_lease) = shown[files.len()..].split_at(2);
+    let voter = read("tests/check/voter.rs");
+    for block in of_voter {
+        assert!(voter.contains(block), "the example of the voter differs from\n{block}");
+    }
     let lease = read("crates/check/examples/lease.rs");
-    for block in &shown[files.len()..] {
+    for block in of_lease {
         assert!(lease.contains(block), "the example of the lease differs from\n{block}");
     }
     for (block, file) in shown.iter().zip(&files) {

@@ -17,8 +17,12 @@ fn the_screen_fits_a_terminal_and_is_the_one_in_the_readme() {
     assert!(screen.lines().all(|line| line.len() <= 80), "{screen}");
     assert!(screen.lines().last().is_some_and(|line| line.starts_with("PASSED")), "{screen}");
 
-    let readme = include_str!("../../../../README.md").replace("\r\n", "\n");
-    assert!(readme.contains(&screen), "README.md must show this screen:\n{screen}");
+    let readme = include_str!("../../README.md").replace("\r\n", "\n");
+    assert!(readme.contains(&screen), "this package's README must show this screen:\n{screen}");
+
+    let beginning = screen.lines().take(4).collect::<Vec<_>>().join("\n");
+    let front_page = include_str!("../../../../README.md").replace("\r\n", "\n");
+    assert!(front_page.contains(&beginning), "the project's README must show these lines:\n{beginning}");
 }
 
 #[test]

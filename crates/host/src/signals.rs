@@ -32,11 +32,13 @@ pub async fn told_to_stop() -> io::Result<()> {
     Ok(())
 }
 
-/// A future for the next Ctrl-C, if this process has been [told to stop](told_to_stop) before. SIGTERM does not count,
-/// because supervisors such as `timeout` send it twice. The future calls `is_listening` when a Ctrl-C begins to count.
+/// A future for a further Ctrl-C, if this process has been [told to stop](told_to_stop) before. SIGTERM does not count,
+/// because supervisors such as `timeout` send it twice.
+///
+/// The future ignores Ctrl-C for half a second after its first poll. Then it calls `on_listening`, and waits.
 #[cfg(feature = "jobs")]
 pub(crate) fn another_interrupt(
-    is_listening: impl FnOnce() + Send + Sync,
+    on_listening: impl FnOnce() + Send + Sync,
 ) -> Option<impl Future<Output = ()> + Send + Sync> {
     /// Launchers such as `timeout` and npm pass on a Ctrl-C that the terminal has also sent here. It arrives within this time.
     const REPEAT_WINDOW: std::time::Duration = std::time::Duration::from_millis(500);
@@ -47,7 +49,7 @@ pub(crate) fn another_interrupt(
     is_stopping.then_some(async move {
         tokio::time::sleep(REPEAT_WINDOW).await;
         let earlier = counts.borrow().interrupts;
-        is_listening();
+        on_listening();
         drop(counts.wait_for(|counts| counts.interrupts > earlier).await);
     })
 }
@@ -73,7 +75,7 @@ fn listen() -> io::Result<&'static watch::Sender<Counts>> {
 }
 
 /// Returns only if it cannot begin.
-async fn count(signals: &watch::Sender<Counts>, is_listening: impl FnOnce()) -> io::Result<()> {
+async fn count(signals: &watch::Sender<Counts>, on_listening: impl FnOnce()) -> io::Result<()> {
     #[cfg(unix)]
     let (mut interrupt, mut terminate) = {
         use tokio::signal::unix::{SignalKind, signal};
@@ -81,7 +83,7 @@ async fn count(signals: &watch::Sender<Counts>, is_listening: impl FnOnce()) -> 
     };
     #[cfg(not(unix))]
     let mut interrupt = tokio::signal::windows::ctrl_c()?;
-    is_listening();
+    on_listening();
     loop {
         #[cfg(unix)]
         let is_interrupt = tokio::select! {

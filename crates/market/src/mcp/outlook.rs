@@ -8,17 +8,17 @@ use crate::json::State;
 use crate::service::{Caller, Fault, PAGE, Service};
 use crate::wire::{Ask, Attempt, Page, TaskView};
 
-/// `next` is never shortened, so it quotes only this much of a capability's name.
+/// The advice becomes the answer's field `next`, which is never shortened. So it quotes only this much of a capability's name.
 const MAX_NAME_BYTES: usize = 100;
 
 /// What an agent can expect, unless somebody posts, edits or retries a task.
 pub(super) enum Outlook {
-    /// A task in progress or the end of a delay may bring it work.
+    /// A task in progress or the end of a delay may bring the agent work. This is also the answer if no obstacle is known.
     Soon,
-    /// No task is in progress, and it can get one only after other agents have done theirs. They may be just between two
+    /// No task is in progress, and the agent can get work only after other agents have done theirs. They may be just between two
     /// tasks, or they may never come. The text says why one of the open tasks is not for this agent.
     AfterOthers(String),
-    /// No task is in progress, and it can get none of the unfinished ones. The text is the same as above.
+    /// No task is in progress, and the agent can get none of the unfinished ones. The text is the same as above.
     Never(String),
 }
 
@@ -37,12 +37,12 @@ impl Outlook {
         let suits = |task: &TaskView| obstacle(task, &agent, ask).is_none();
         let Some(why) = open().find_map(|task| obstacle(task, &agent, ask)) else { return Ok(Self::Soon) };
 
-        // A task beyond the page may suit the agent.
+        // This is certain only if the page holds all unfinished tasks.
         if tasks.len() == unfinished && !tasks.iter().any(suits) {
             return Ok(Self::Never(why));
         }
 
-        // While a delay holds for all agents, it proves nothing that nobody works on the task.
+        // No agent can take a task during the delay after a failure, so that does not show that the others have gone.
         let is_delayed = |task: &TaskView| task.retry_at.is_some() && declines(task).next().is_none();
         Ok(if open().any(|task| suits(task) || is_delayed(task)) {
             Self::Soon
@@ -71,7 +71,7 @@ impl Outlook {
 }
 
 /// Why this agent cannot have the task, even when its turn has come.
-/// The text says "task #1", because `next` spells an argument of the next call as "task 1".
+/// The text says "task #1", because our advice writes "task 1" only where the agent should pass that as an argument.
 fn obstacle(task: &TaskView, agent: &Text, ask: &Ask) -> Option<String> {
     let number = task.summary.task;
     if let Some(missing) = task.summary.needs.difference(&ask.can).next() {

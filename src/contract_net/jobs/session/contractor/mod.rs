@@ -98,7 +98,7 @@ pub enum Input {
     Prefetch(u32),
     /// The work has ended without a result, and asks for another attempt after this delay, which is at most
     /// [`MAX_DELAY`](super::MAX_DELAY). The attempt counts towards the job's limit. A restart of the manager never shortens the
-    /// delay, and repeats at most an eighth of it plus 2 s. The report is resent once. If both copies are lost,
+    /// delay. Apart from the downtime, it adds at most an eighth plus 2 s. The report is resent once. If both copies are lost,
     /// the job gets the usual backoff instead.
     Retry(TaskId, Duration),
 }

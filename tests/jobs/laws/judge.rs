@@ -35,7 +35,7 @@ pub(super) enum Law {
     CostIsBounded,
     /// A failing job cannot keep other jobs from running.
     FailuresBlockNobody,
-    /// In a team of up to 16, a job that has failed twice at one contractor prefers any other that has room and has not failed at it.
+    /// In a team of up to 16, if a contractor has failed a job twice, the manager prefers any other that has room and has not failed it.
     RetriesMoveOn,
     /// Unless a contractor has died, no retry waits beside a contractor that has room and has not failed at it.
     OnlyDeathsKeepJobsApart,

@@ -90,7 +90,7 @@ async fn a_ctrl_c_that_a_launcher_repeats_lets_a_contractor_finish() {
         .await
         .expect("it starts");
 
-    // On an overloaded machine, the repeat can come so late that it counts. Then the job is tried again.
+    // On an overloaded machine, the repeated signal can be late enough to count as a second Ctrl-C. Then the job is tried again.
     manager.submit("job", &0).await.expect("it is small");
     for trial in 1..=10 {
         let (finish, is_finished) = watch::channel(false);

@@ -99,7 +99,7 @@ async fn sighup_is_a_request_to_stop() {
 async fn a_ctrl_c_that_a_launcher_repeats_counts_once() {
     let script = "trap 'await repeated; sleep 0.3; act cleans; exit 7' TERM; act ready; idle";
     let mut outcomes = Vec::new();
-    // On an overloaded machine, the lease can end, or the repeat can come so late that it counts.
+    // On an overloaded machine, the lease can end, or the repeated signal can be late enough to count as a second Ctrl-C.
     for seconds in 1..=10 {
         let mut group = start(Duration::from_secs(seconds), &[], &[], script).await;
         group.signal(0, "-INT");

@@ -75,7 +75,7 @@ fn a_signal_that_a_launcher_repeats_counts_once() {
         finish(work) == Some(0) && bench.task(1)["state"] == "open"
     };
     for signal in [Signal::INT, Signal::TERM] {
-        // On an overloaded machine, the repeat can come so late that it counts.
+        // On an overloaded machine, the repeated signal can be late enough to count as a second Ctrl-C.
         assert!((0..20).any(|_| gives_back(signal)), "{signal:?}");
     }
 }

@@ -9,10 +9,10 @@
 //! | [`votes`] | does the election's history record each kind of unsynced vote? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
-//! [`bad_sync`] has the mutants that send before they sync.
+//! [`mutated`] has the mutants that send before they sync.
 
-mod bad_sync;
 mod faults;
+mod mutated;
 mod program;
 mod properties;
 mod random_mutants;

@@ -10,7 +10,7 @@ use althing_stateright::election::{ONE_LEADER_PER_TERM, VOTES_ARE_SYNCED, defaul
 use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
 use althing_stateright::system::{Scenario, System};
 
-use crate::bad_sync::{NAMED_INVARIANT, SyncBug, with_bug};
+use crate::mutated::{NAMED_INVARIANT, SyncBug, with_bug};
 
 #[test]
 fn no_term_has_two_leaders() -> Result<(), Failure> {

@@ -2,7 +2,7 @@
 //! middle of its work, and the manager restarts. Still, no task has two workers at once.
 //!
 //! Run it with `cargo run --example contract_net`. Copy the whole folder into the `src` of a crate that depends on
-//! `althing`, `anyhow`, `serde` and `serde_json`.
+//! `anyhow`, `serde`, `serde_json`, and `althing` with the features `contract-net-core` and `serde`.
 //!
 //! | file | what it has | in your copy |
 //! |---|---|---|

@@ -1,6 +1,10 @@
 //! Two ways to check a [`System`]: [`search`] visits every state, and [`walk`] follows one run.
 
-use std::{error, fmt};
+use std::num::NonZeroUsize;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+use std::{error, fmt, panic};
 
 use stateright::{Checker, Expectation, HasDiscoveries, Model};
 
@@ -8,26 +12,25 @@ use crate::odds;
 use crate::run::Run;
 use crate::system::{Scenario, System};
 
-/// Lets stateright visit every reachable state, and returns the number of states.
+/// Lets stateright visit every reachable state, on one thread, and returns the number of states.
+///
+/// # Panics
+/// If a machine panics. The message names the step that caused it.
 pub fn search<S: Scenario + Send + Sync + 'static>(system: System<S>) -> Result<usize, Failure> {
-    let checker = system.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-    let system = checker.model();
+    search_on_threads(system, 1, &mut |_| {})
+}
 
-    let mut unreached = None;
-    for property in system.properties() {
-        match (property.expectation, checker.discovery(property.name)) {
-            (Expectation::Always, Some(path)) => {
-                return Err(violation(Run::replay(system, path.into_actions())));
-            }
-            (Expectation::Sometimes, None) => unreached = Some(property.name),
-            (Expectation::Always, None) | (Expectation::Sometimes, Some(_)) => {}
-            (Expectation::Eventually, _) => panic!("a system has no fairness, so it cannot check liveness"),
-        }
-    }
+/// Returns the same result as [`search`], but uses all cores. Each second, `progress` gets the number of states so far.
+pub fn search_on_all_cores<S: Scenario + Clone + Send + Sync + 'static>(
+    system: System<S>,
+    mut progress: impl FnMut(usize),
+) -> Result<usize, Failure> {
+    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
 
-    match unreached {
-        Some(property) => Err(Failure::Unreached { property }),
-        None => Ok(checker.unique_state_count()),
+    match search_on_threads(system.clone(), cores, &mut progress) {
+        // Threads race to find a counterexample, so search again with one. That always finds the same run.
+        Err(Failure::Violated { .. }) if cores > 1 => search_on_threads(system, 1, &mut progress),
+        result => result,
     }
 }
 
@@ -80,6 +83,48 @@ impl fmt::Display for Failure {
 }
 
 impl error::Error for Failure {}
+
+fn search_on_threads<S: Scenario + Send + Sync + 'static>(
+    system: System<S>,
+    threads: usize,
+    progress: &mut dyn FnMut(usize),
+) -> Result<usize, Failure> {
+    let mut checker = system.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
+    join(checker.handles(), &mut || progress(checker.unique_state_count()));
+    let system = checker.model();
+
+    let mut unreached = None;
+    for property in system.properties() {
+        match (property.expectation, checker.discovery(property.name)) {
+            (Expectation::Always, Some(path)) => {
+                return Err(violation(Run::replay(system, path.into_actions())));
+            }
+            (Expectation::Sometimes, None) => unreached = Some(property.name),
+            (Expectation::Always, None) | (Expectation::Sometimes, Some(_)) => {}
+            (Expectation::Eventually, _) => panic!("a system has no fairness, so it cannot check liveness"),
+        }
+    }
+
+    match unreached {
+        Some(property) => Err(Failure::Unreached { property }),
+        None => Ok(checker.unique_state_count()),
+    }
+}
+
+/// Waits for the checker's threads. Unlike stateright's own `join`, this keeps the message of a thread's panic.
+fn join(threads: Vec<JoinHandle<()>>, each_second: &mut dyn FnMut()) {
+    let (sender, receiver) = mpsc::channel();
+    thread::spawn(move || sender.send(threads.into_iter().try_for_each(JoinHandle::join)));
+
+    loop {
+        match receiver.recv_timeout(Duration::from_secs(1)) {
+            Ok(Ok(())) => return,
+            Ok(Err(payload)) => panic::resume_unwind(payload),
+            Err(RecvTimeoutError::Timeout) => each_second(),
+            Err(RecvTimeoutError::Disconnected) => unreachable!("the thread above always sends its result"),
+        }
+    }
+}
 
 fn violation<S: Scenario>(run: Run<'_, S>) -> Failure {
     let shrunk = run.shrink();

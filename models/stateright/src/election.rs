@@ -2,6 +2,7 @@
 //!
 //! The properties judge only what the hosts see: the leaders that servers report, their messages and their disks.
 
+use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::raft::election::{Ballot, Config, Election, Message, Rules, Term, Timer};
@@ -32,8 +33,25 @@ pub struct Servers<R> {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct History {
     /// Every server that anybody has reported as the leader of each term.
-    leaders: BTreeMap<Term, BTreeSet<NodeId>>,
+    leaders: BTreeMap<Term, NodeSet>,
     sent_unsynced_vote: bool,
+}
+
+/// The properties of [`Servers`], and of a scenario that wraps them.
+pub(crate) fn properties<S, R>() -> Vec<Property<System<S>>>
+where
+    S: Scenario<History = History> + Borrow<Servers<R>>,
+{
+    vec![
+        Property::<System<S>>::always(ONE_LEADER_PER_TERM, |_, state| {
+            state.history.leaders.values().all(|leaders| leaders.len() == 1)
+        }),
+        Property::<System<S>>::always(VOTES_ARE_SYNCED, |_, state| !state.history.sent_unsynced_vote),
+        // Without this, servers that never elect anybody would pass.
+        Property::<System<S>>::sometimes("every term has a leader", |system, state| {
+            state.history.leaders.len() as u64 == system.scenario.borrow().last_term.get()
+        }),
+    ]
 }
 
 impl<R: Rules> Scenario for Servers<R> {
@@ -41,23 +59,15 @@ impl<R: Rules> Scenario for Servers<R> {
     type History = History;
 
     fn properties() -> Vec<Property<System<Self>>> {
-        vec![
-            Property::<System<Self>>::always(ONE_LEADER_PER_TERM, |_, state| {
-                state.history.leaders.values().all(|leaders| leaders.len() == 1)
-            }),
-            Property::<System<Self>>::always(VOTES_ARE_SYNCED, |_, state| !state.history.sent_unsynced_vote),
-            // Without this, servers that never elect anybody would pass.
-            Property::<System<Self>>::sometimes("every term has a leader", |system, state| {
-                state.history.leaders.len() as u64 == system.scenario.last_term.get()
-            }),
-        ]
+        properties::<Self, R>()
     }
 
     fn observe_op(history: &mut History, id: NodeId, op: &Op<Self::Node>, disk: &Ballot) {
         match *op {
             Op::Output(report) => {
                 if let Some(leader) = report.leader {
-                    history.leaders.entry(report.term).or_default().insert(leader);
+                    let leaders = history.leaders.entry(report.term).or_default();
+                    *leaders = leaders.with(leader);
                 }
             }
             // A candidate votes for itself.
@@ -108,8 +118,8 @@ pub fn three_servers<R: Rules>(rules: R) -> System<Servers<R>> {
     System { scenario, max_crashes: 1, max_timeouts: None, duplicates: true }
 }
 
-/// The default settings add so many states that this search has only two servers. Pre-votes and heartbeats can repeat
-/// within a term, so it also limits the timeouts.
+/// Without [forging](crate::forging), the default settings add so many states that this search has only two servers.
+/// Pre-votes and heartbeats can repeat within a term, so it also limits the timeouts.
 ///
 /// This search misses bugs that need a third server, such as the mutant `StepDownForgetsVote`.
 pub fn default_settings<R: Rules>(rules: R) -> System<Servers<R>> {

@@ -24,7 +24,7 @@ impl<'a, S: Scenario> Run<'a, S> {
         invariants.retain(|property| property.expectation == Expectation::Always);
 
         let mut actions = Vec::new();
-        let mut state = system.init_states().remove(0);
+        let mut state = system.initial_state();
         loop {
             if let Some(invariant) =
                 invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
@@ -38,7 +38,7 @@ impl<'a, S: Scenario> Run<'a, S> {
                 return Self { system, actions, violated: None };
             };
 
-            state = system.next_state(&state, action.clone()).expect("the action is possible");
+            system.apply(&mut state, &action);
             actions.push(action);
         }
     }
@@ -93,15 +93,19 @@ impl<'a, S: Scenario> Run<'a, S> {
     /// Describes each event and crash, and how it changes the history. A sync counts as part of its step.
     pub(crate) fn steps_in_words(&self) -> Vec<String> {
         let mut steps: Vec<String> = Vec::new();
-        let mut state = self.system.init_states().remove(0);
+        let mut state = self.system.initial_state();
 
         for action in &self.actions {
             if !matches!(action, Action::Sync(_)) {
-                steps.push(self.system.format_action(action));
+                let mut step = self.system.format_action(action);
+                if state.needs_forging(action) {
+                    step.push_str(" (forged)");
+                }
+                steps.push(step);
             }
 
             let before = S::describe(&state.history);
-            state = self.system.next_state(&state, action.clone()).expect("the action is possible");
+            self.system.apply(&mut state, action);
             let after = S::describe(&state.history);
 
             if let Some(step) = steps.last_mut()

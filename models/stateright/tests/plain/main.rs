@@ -3,15 +3,20 @@
 //! | module | the question it answers |
 //! |---|---|
 //! | [`searches`] | does any order of events violate a guarantee, and does the same search catch each mutant? |
+//! | [`forging`] | does forging keep every run, and do the screen's searches catch their mutants? |
+//! | [`majorities`] | can a candidate win without a majority of its own term? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
 //! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
 //! | [`votes`] | does the election's history record each kind of unsynced vote? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
-//! [`mutated`] has the mutants that send before they sync.
+//! [`bugs`] has further mutants, which [`mutated`] puts into a scenario.
 
+mod bugs;
 mod faults;
+mod forging;
+mod majorities;
 mod mutated;
 mod program;
 mod properties;

@@ -1,52 +1,56 @@
-//! Mutants that misplace their syncs. No rule decides about a sync, so these wrap a machine, and edit its operations.
+//! Wraps a scenario, so that each of its nodes has one of the [`bugs`](crate::bugs).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::{Event, Machine, NodeId, Op, Outbox};
-use althing_stateright::system::{Scenario, StateOf, System};
+use althing_stateright::system::{Envelope, Scenario, StateOf, System};
 use stateright::{Model, Property};
 
 /// The name under which a system from [`with_bug`] reports the violation of its only invariant.
 pub(crate) const NAMED_INVARIANT: &str = "the named invariant";
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum SyncBug {
-    /// A step syncs only after it has sent its messages.
-    Late,
-    /// A step never syncs.
-    Missing,
-}
+/// Replaces a machine's step.
+pub(crate) type Bug<M> = fn(&mut M, Event<M>) -> Vec<Op<M>>;
 
-/// Puts the bug into every node, and checks only the named invariant. Otherwise the invariant about syncs would always
-/// fail first, and hide whether a crash can turn the bug into a violation of the guarantee.
+/// Puts the bug into every node, and checks only the named invariant. Otherwise another invariant could always fail
+/// first, and hide whether the bug violates this one.
 pub(crate) fn with_bug<S: Scenario + Clone>(
     system: System<S>,
-    bug: SyncBug,
+    bug: Bug<S::Node>,
     invariant: &'static str,
-) -> System<BadSync<S>> {
+) -> System<Mutated<S>> {
     let System { max_crashes, max_timeouts, duplicates, .. } = system;
-    let scenario = BadSync { blank_state: system.init_states().remove(0), original: system, bug, invariant };
+    let scenario = Mutated {
+        blank_state: system.init_states().remove(0),
+        original: system,
+        bug,
+        invariant,
+        forges: true,
+    };
     System { scenario, max_crashes, max_timeouts, duplicates }
 }
 
-pub(crate) struct BadSync<S: Scenario> {
+#[derive(Clone)]
+pub(crate) struct Mutated<S: Scenario> {
     original: System<S>,
     /// The original's invariants read only the history, so any state can carry one to them.
     blank_state: StateOf<S>,
-    bug: SyncBug,
+    bug: Bug<S::Node>,
     invariant: &'static str,
+    /// Whether the network still forges the messages that the original's network forges.
+    pub(crate) forges: bool,
 }
 
 type Timer<S> = <<S as Scenario>::Node as Machine>::Timer;
 type Input<S> = <<S as Scenario>::Node as Machine>::Input;
 
-impl<S: Scenario> Scenario for BadSync<S> {
+impl<S: Scenario> Scenario for Mutated<S> {
     type Node = BadNode<S::Node>;
     type History = S::History;
 
     fn properties() -> Vec<Property<System<Self>>> {
         vec![Property::<System<Self>>::always(NAMED_INVARIANT, |system, state| {
-            let BadSync { original, blank_state, invariant, .. } = &system.scenario;
+            let Mutated { original, blank_state, invariant, .. } = &system.scenario;
             let mut carrier = blank_state.clone();
             carrier.history = state.history.clone();
             (original.property(invariant).condition)(original, &carrier)
@@ -64,6 +68,10 @@ impl<S: Scenario> Scenario for BadSync<S> {
 
     fn observe_event(history: &mut S::History, id: NodeId, event: &Event<Self::Node>) {
         S::observe_event(history, id, &unwrap_event(event.clone()));
+    }
+
+    fn observe_crash(history: &mut S::History, id: NodeId) {
+        S::observe_crash(history, id);
     }
 
     fn configs(&self) -> BTreeMap<NodeId, <Self::Node as Machine>::Config> {
@@ -86,16 +94,25 @@ impl<S: Scenario> Scenario for BadSync<S> {
     fn may_crash(&self, id: NodeId) -> bool {
         self.original.scenario.may_crash(id)
     }
+
+    fn counts_crashes(&self) -> bool {
+        self.original.scenario.counts_crashes()
+    }
+
+    fn forged(&self) -> &[Envelope<<S::Node as Machine>::Message>] {
+        if self.forges { self.original.scenario.forged() } else { &[] }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct BadNode<M> {
+#[allow(unpredictable_function_pointer_comparisons, reason = "all nodes have a copy of one pointer")]
+pub(crate) struct BadNode<M: Machine> {
     machine: M,
-    bug: SyncBug,
+    bug: Bug<M>,
 }
 
 impl<M: Machine> Machine for BadNode<M> {
-    type Config = (M::Config, SyncBug);
+    type Config = (M::Config, Bug<M>);
     type Durable = M::Durable;
     type Input = M::Input;
     type Message = M::Message;
@@ -116,14 +133,8 @@ impl<M: Machine> Machine for BadNode<M> {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
-        let mut effects = Outbox::new();
-        self.machine.step(unwrap_event(event), &mut effects);
-
-        for op in effects.drain().filter(|op| *op != Op::Sync) {
+        for op in (self.bug)(&mut self.machine, unwrap_event(event)) {
             out.push(convert_op(op));
-        }
-        if self.bug == SyncBug::Late {
-            out.push(Op::Sync);
         }
     }
 }

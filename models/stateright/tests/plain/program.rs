@@ -20,9 +20,25 @@ fn the_screen_fits_a_terminal_and_is_the_one_in_the_readme() {
     let readme = include_str!("../../README.md").replace("\r\n", "\n");
     assert!(readme.contains(&screen), "this package's README must show this screen:\n{screen}");
 
-    let beginning = screen.lines().take(4).collect::<Vec<_>>().join("\n");
+    let beginning = screen.lines().take(12).collect::<Vec<_>>().join("\n");
     let front_page = include_str!("../../../../README.md").replace("\r\n", "\n");
     assert!(front_page.contains(&beginning), "the project's README must show these lines:\n{beginning}");
+}
+
+#[test]
+fn check_searches_the_given_sizes() {
+    for (arguments, result) in [
+        (
+            &["check", "election-defaults", "3", "1"][..],
+            "3 servers and 1 term, with the default settings: 1,860 states",
+        ),
+        (&["check", "election-defaults", "2"], "2 servers and 2 terms, with the default settings"),
+        (&["check", "election", "2", "1"], "2 servers and 1 term, no pre-vote"),
+    ] {
+        let text = stdout_of_success(arguments);
+        assert!(text.contains(result), "{text}");
+        assert!(text.ends_with("PASSED: the guarantee holds here.\n"), "{text}");
+    }
 }
 
 #[test]
@@ -35,6 +51,7 @@ fn each_model_prints_the_run_that_breaks_its_mutant() {
         let text = stdout_of_success(&["mutant", model]);
         assert!(text.contains(&format!("This run violates \"{guarantee}\":\n   1. n")), "{text}");
         assert!(text.contains("\n      => "), "the run must show what the steps cause: {text}");
+        assert!(!text.contains("forged"), "{text}");
         assert!(text.ends_with(&format!("PASSED: \"{guarantee}\" catches the mutant.\n")), "{text}");
     }
 }
@@ -45,7 +62,15 @@ fn wrong_usage_names_its_cause_and_shows_the_usage() {
     let busy_port = listener.local_addr().unwrap().port().to_string();
 
     for (arguments, cause) in [
-        (&["check"][..], "unexpected arguments [\"check\"]"),
+        (&["prove"][..], "unexpected arguments [\"prove\"]"),
+        (&["check"], "`check` needs a model"),
+        (&["check", "election", "five"], "a size must be a whole number up to 9, not \"five\""),
+        (&["check", "election", "10"], "a size must be a whole number up to 9"),
+        (&["check", "election", "3", "1", "1"], "at most two sizes"),
+        (&["check", "election", "1"], "no bug could elect two leaders"),
+        (&["check", "election-defaults", "3", "0"], "no bug could elect two leaders"),
+        (&["check", "contract-net", "1"], "no task could change hands"),
+        (&["check", "contract-net", "2", "1"], "no task could change hands"),
         (&["mutant"], "`mutant` needs a model"),
         (&["mutant", "election", "again"], "unexpected arguments"),
         (&["explore", "paxos"], "there is no model \"paxos\""),

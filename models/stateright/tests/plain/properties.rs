@@ -11,7 +11,7 @@ use althing_stateright::election::Servers;
 use althing_stateright::system::System;
 use proptest::prelude::*;
 
-/// `random_mutants` checks that this many runs catch every mutant, with each of 20 seeds.
+/// `random_mutants` checks that this many runs catch its mutants, with each of 20 seeds.
 pub(crate) const CASES: u32 = 2_500;
 const ACTIONS_PER_RUN: usize = 200;
 

@@ -1,8 +1,8 @@
 //! Exhaustive searches. Each must pass with the published rules, and fail with a mutant of each of its invariants.
 
-use althing::contract_net;
-use althing::raft::election;
-use althing_stateright::check::{Failure, search};
+use althing::raft::election::{self, Election};
+use althing::{Event, Op, contract_net};
+use althing_stateright::check::{Failure, search, search_on_all_cores};
 use althing_stateright::contract_net::{
     AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_HOLDER_PER_EPOCH, two_contractors,
 };
@@ -10,7 +10,8 @@ use althing_stateright::election::{ONE_LEADER_PER_TERM, VOTES_ARE_SYNCED, defaul
 use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
 use althing_stateright::system::{Scenario, System};
 
-use crate::mutated::{NAMED_INVARIANT, SyncBug, with_bug};
+use crate::bugs;
+use crate::mutated::{NAMED_INVARIANT, with_bug};
 
 #[test]
 fn no_term_has_two_leaders() -> Result<(), Failure> {
@@ -45,19 +46,21 @@ fn the_search_catches_mutants_of_the_contract_net() {
 #[test]
 fn the_searches_catch_a_late_sync() {
     for system in [three_servers(election::Published), default_settings(election::Published)] {
-        steps_to_violate(NAMED_INVARIANT, with_bug(system, SyncBug::Late, VOTES_ARE_SYNCED));
+        steps_to_violate(NAMED_INVARIANT, with_bug(system, bugs::late_sync, VOTES_ARE_SYNCED));
     }
 
     let system = two_contractors(contract_net::Published);
-    steps_to_violate(NAMED_INVARIANT, with_bug(system, SyncBug::Late, AWARDS_ARE_SYNCED));
+    steps_to_violate(NAMED_INVARIANT, with_bug(system, bugs::late_sync, AWARDS_ARE_SYNCED));
 }
 
 #[test]
 fn a_crash_turns_a_late_or_missing_sync_into_a_broken_guarantee() {
-    for bug in [SyncBug::Late, SyncBug::Missing] {
+    for bug in [bugs::late_sync, bugs::missing_sync] {
         let servers = three_servers(election::Published);
         steps_to_violate(NAMED_INVARIANT, with_bug(servers, bug, ONE_LEADER_PER_TERM));
+    }
 
+    for bug in [bugs::late_sync, bugs::missing_sync] {
         let market = two_contractors(contract_net::Published);
         steps_to_violate(NAMED_INVARIANT, with_bug(market, bug, NO_DOUBLE_ASSIGNMENT));
     }
@@ -73,9 +76,25 @@ fn a_search_fails_if_too_little_happens() {
     assert_eq!(search(single_round), Err(Failure::Unreached { property: "a task changes hands" }));
 }
 
+#[test]
+#[should_panic(expected = "n2 cannot stand\nThis step caused the panic: n2 times out: Election")]
+fn a_panic_in_a_machine_keeps_its_message_and_names_the_step() {
+    fn panics(server: &mut Election, event: Event<Election>) -> Vec<Op<Election>> {
+        let id = server.id();
+        assert!(id.get() != 2 || !matches!(event, Event::Timer(_)), "{id} cannot stand");
+        bugs::real_step(server, event)
+    }
+
+    let system = with_bug(three_servers(election::Published), panics, ONE_LEADER_PER_TERM);
+    let _ = search_on_all_cores(system, |_| {});
+}
+
 /// The length of the run with which the search violates the invariant. Panics if the search has another result.
 #[track_caller]
-fn steps_to_violate<S: Scenario + Send + Sync + 'static>(invariant: &str, system: System<S>) -> usize {
+pub(crate) fn steps_to_violate<S: Scenario + Send + Sync + 'static>(
+    invariant: &str,
+    system: System<S>,
+) -> usize {
     match search(system) {
         Err(Failure::Violated { property, steps, .. }) if property == invariant => steps.len(),
         other => panic!("expected a violation of \"{invariant}\", but got {other:#?}"),

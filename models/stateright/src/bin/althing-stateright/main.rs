@@ -2,14 +2,15 @@
 
 mod amdahl;
 mod examples;
+mod progress;
 mod screen;
+mod searches;
+mod words;
 
 use std::env;
 use std::io::{self, Write};
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::ExitCode;
-
-use crate::examples::Example;
 
 const USAGE: &str = "\
 Checks Raft's election, the contract net and Amdahl's law.
@@ -18,19 +19,27 @@ Usage: cargo run -p althing-stateright [-- COMMAND]
 
 Commands:
   (none)                 runs all checks, and prints one screen
+  check MODEL [SIZE...]  searches one model, for example `check election 5 1`
   explore MODEL [PORT]   opens a model in stateright's Explorer, by default at
                          http://127.0.0.1:3000; port 0 picks a free port
   mutant MODEL           puts a bug into a model, and prints a run that shows it
 
-Models:
-  election               three servers, without pre-vote and check-quorum
-  election-defaults      two servers, with the default settings
-  contract-net           a manager, two contractors and one task
+Models, their sizes for `check`, and the default sizes:
+  election-defaults SERVERS TERMS   3 2   the default settings
+  election SERVERS TERMS            4 1   no pre-vote or check-quorum
+  contract-net CONTRACTORS ROUNDS   2 2   a manager with one task
+
+The default sizes, `election 5 1` and `election-defaults 4 1` each finish within
+a minute on two cores. One more server, term, contractor or round can take many
+minutes, or more memory than you have. `cargo run` checks larger clusters.
+
+`explore` and `mutant` use smaller models, whose network forges no messages.
 
 Exit codes: 0 if everything holds and every mutant is caught, 1 if not, and 2
 for wrong usage or another error.";
 
 const DEFAULT_PORT: &str = "3000";
+const MAX_SIZE: u8 = 9;
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = env::args_os().skip(1).map(|text| text.to_string_lossy().into()).collect();
@@ -55,27 +64,56 @@ enum Verdict {
     Failed,
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Model {
+    Election,
+    ElectionDefaults,
+    ContractNet,
+}
+
 fn run(arguments: &[&str], out: &mut impl Write) -> io::Result<Verdict> {
     match *arguments {
-        [] => screen::check_all(out, &examples::all(), &amdahl::teams()),
-        ["mutant", model] => screen::show_mutant(out, &find(model)?),
-        ["explore", model] => explore(out, &find(model)?, DEFAULT_PORT),
-        ["explore", model, port] => explore(out, &find(model)?, port),
+        [] => screen::check_all(out, &searches::of_screen(), &amdahl::teams()),
+        ["check", model, ref sizes @ ..] => check(out, parse_model(model)?, sizes),
+        ["mutant", model] => screen::show_mutant(out, &examples::of(parse_model(model)?)),
+        ["explore", model] => explore(out, parse_model(model)?, DEFAULT_PORT),
+        ["explore", model, port] => explore(out, parse_model(model)?, port),
         ["--help" | "-h" | "help"] => {
             writeln!(out, "{USAGE}")?;
             Ok(Verdict::Passed)
         }
-        [command @ ("mutant" | "explore")] => Err(usage_error(&format!("`{command}` needs a model"))),
+        [command @ ("check" | "mutant" | "explore")] => {
+            Err(usage_error(&format!("`{command}` needs a model")))
+        }
         _ => Err(usage_error(&format!("unexpected arguments {arguments:?}"))),
     }
 }
 
-fn find(name: &str) -> io::Result<Example> {
-    let example = examples::all().into_iter().find(|example| example.name == name);
-    example.ok_or_else(|| usage_error(&format!("there is no model {name:?}")))
+fn parse_model(name: &str) -> io::Result<Model> {
+    match name {
+        "election" => Ok(Model::Election),
+        "election-defaults" => Ok(Model::ElectionDefaults),
+        "contract-net" => Ok(Model::ContractNet),
+        _ => Err(usage_error(&format!("there is no model {name:?}"))),
+    }
 }
 
-fn explore(out: &mut impl Write, example: &Example, port: &str) -> io::Result<Verdict> {
+fn check(out: &mut impl Write, model: Model, sizes: &[&str]) -> io::Result<Verdict> {
+    if sizes.len() > 2 {
+        return Err(usage_error("a model takes at most two sizes"));
+    }
+
+    let sizes = sizes.iter().copied().map(parse_size).collect::<io::Result<Vec<_>>>()?;
+    let search = searches::with_sizes(model, &sizes).map_err(usage_error)?;
+    screen::check_one(out, search)
+}
+
+fn parse_size(text: &str) -> io::Result<u8> {
+    let size = text.parse().ok().filter(|size| *size <= MAX_SIZE);
+    size.ok_or_else(|| usage_error(&format!("a size must be a whole number up to {MAX_SIZE}, not {text:?}")))
+}
+
+fn explore(out: &mut impl Write, model: Model, port: &str) -> io::Result<Verdict> {
     let port: u16 =
         port.parse().map_err(|_| usage_error(&format!("{port:?} is not a port from 0 to 65535")))?;
 
@@ -86,7 +124,7 @@ fn explore(out: &mut impl Write, example: &Example, port: &str) -> io::Result<Ve
     };
 
     writeln!(out, "Open http://{address} in a browser. Press Ctrl-C to stop.")?;
-    (example.explore)(address);
+    (examples::of(model).explore)(address);
     Ok(Verdict::Passed)
 }
 

@@ -7,32 +7,25 @@ use althing_stateright::check::Failure;
 use crate::Verdict;
 use crate::amdahl::{self, Team};
 use crate::examples::Example;
+use crate::searches::{FAULTS, Search};
+use crate::words::with_commas;
 
 /// If everything passes, the output fits a terminal of 80 columns and 24 rows.
-pub(crate) fn check_all(out: &mut impl Write, examples: &[Example], teams: &[Team]) -> io::Result<Verdict> {
+pub(crate) fn check_all(out: &mut impl Write, searches: &[Search], teams: &[Team]) -> io::Result<Verdict> {
     let mut failures = Vec::new();
 
-    for group in examples.chunk_by(|a, b| a.guarantee == b.guarantee) {
-        let (initial, rest) = group[0].guarantee.split_at(1);
-        writeln!(out, "{}{rest}", initial.to_uppercase())?;
-        for example in group {
-            failures.extend(check_example(out, example)?);
-        }
+    for group in searches.chunk_by(|a, b| a.guarantee == b.guarantee) {
+        failures.extend(check_guarantee(out, group)?);
         writeln!(out)?;
     }
     failures.extend(check_teams(out, teams)?);
 
-    // One bug often fails both searches of the election.
-    failures.dedup();
+    conclude(out, &failures, "both guarantees hold here, and each simulated time is within its bounds")
+}
 
-    writeln!(out, "\nFor larger checks and more protocols, use `cargo run`.")?;
-    if failures.is_empty() {
-        writeln!(out, "PASSED: both guarantees hold here, and each simulated time is within its bounds.")?;
-        Ok(Verdict::Passed)
-    } else {
-        writeln!(out, "FAILED: {}.", failures.join("; "))?;
-        Ok(Verdict::Failed)
-    }
+pub(crate) fn check_one(out: &mut impl Write, search: Search) -> io::Result<Verdict> {
+    let failures = check_guarantee(out, &[search])?;
+    conclude(out, &failures, "the guarantee holds here")
 }
 
 /// Searches the example's mutant, and prints the counterexample.
@@ -54,11 +47,30 @@ pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result
     }
 }
 
-/// Searches the example and its mutant, prints the results, and returns any failure.
-fn check_example(out: &mut impl Write, example: &Example) -> io::Result<Option<String>> {
-    let Example { bug, cluster, faults, guarantee, .. } = example;
+/// Runs the searches of one guarantee under a heading, and returns their failures.
+fn check_guarantee(out: &mut impl Write, searches: &[Search]) -> io::Result<Vec<String>> {
+    let Search { guarantee, scope, .. } = searches[0];
+    let (initial, rest) = guarantee.split_at(1);
+    writeln!(out, "{}{rest}", initial.to_uppercase())?;
 
-    let states = match (example.search)() {
+    let mut failures = Vec::new();
+    for search in searches {
+        failures.extend(run_search(out, search)?);
+    }
+    for line in scope {
+        writeln!(out, "  {line}")?;
+    }
+
+    // One bug often fails both searches of the election.
+    failures.dedup();
+    Ok(failures)
+}
+
+/// Searches the real protocol and its mutant, prints the results, and returns any failure.
+fn run_search(out: &mut impl Write, search: &Search) -> io::Result<Option<String>> {
+    let Search { bug, cluster, guarantee, .. } = search;
+
+    let states = match (search.run)() {
         Ok(states) => states,
         Err(failure) => {
             writeln!(out, "  FAILS for {cluster}.\n{failure}")?;
@@ -68,14 +80,10 @@ fn check_example(out: &mut impl Write, example: &Example) -> io::Result<Option<S
             }));
         }
     };
-    writeln!(out, "  holds for {cluster}:")?;
-    writeln!(out, "    {} states with {faults}.", with_commas(states))?;
-    if let Some(caveat) = example.caveat {
-        writeln!(out, "    {caveat}")?;
-    }
+    writeln!(out, "  holds for {cluster}: {} states.", with_commas(states))?;
 
     // A search that misses the mutant is too small to support the guarantee.
-    let Some(steps) = steps_to_violate(guarantee, &(example.search_mutant)()) else {
+    let Some(steps) = steps_to_violate(guarantee, &(search.run_mutant)()) else {
         writeln!(out, "    But the same search MISSES {bug}.")?;
         return Ok(Some(format!("\"{guarantee}\" misses its mutant")));
     };
@@ -103,6 +111,18 @@ fn check_teams(out: &mut impl Write, teams: &[Team]) -> io::Result<Vec<String>> 
     Ok(failures)
 }
 
+fn conclude(out: &mut impl Write, failures: &[String], success: &str) -> io::Result<Verdict> {
+    writeln!(out, "\n{FAULTS}")?;
+
+    if failures.is_empty() {
+        writeln!(out, "PASSED: {success}.")?;
+        Ok(Verdict::Passed)
+    } else {
+        writeln!(out, "FAILED: {}.", failures.join("; "))?;
+        Ok(Verdict::Failed)
+    }
+}
+
 fn steps_to_violate(guarantee: &str, result: &Result<usize, Failure>) -> Option<usize> {
     match result {
         Err(Failure::Violated { property, steps, .. }) if *property == guarantee => Some(steps.len()),
@@ -110,39 +130,29 @@ fn steps_to_violate(guarantee: &str, result: &Result<usize, Failure>) -> Option<
     }
 }
 
-fn with_commas(number: usize) -> String {
-    if number < 1_000 {
-        return number.to_string();
-    }
-    format!("{},{:03}", with_commas(number / 1_000), number % 1_000)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    type Search = fn() -> Result<usize, Failure>;
+    type Stub = fn() -> Result<usize, Failure>;
 
-    const HOLDS: Search = || Ok(1_002_003);
-    const VIOLATED: Search = || violated("safety");
-    const VIOLATED_ELSEWHERE: Search = || violated("durability");
-    const UNREACHED: Search = || Err(Failure::Unreached { property: "progress" });
+    const HOLDS: Stub = || Ok(1_002_003);
+    const VIOLATED: Stub = || violated("safety");
+    const VIOLATED_ELSEWHERE: Stub = || violated("durability");
+    const UNREACHED: Stub = || Err(Failure::Unreached { property: "progress" });
 
     fn violated(property: &'static str) -> Result<usize, Failure> {
         Err(Failure::Violated { property, steps: Vec::new() })
     }
 
-    fn example(search: Search, search_mutant: Search) -> Example {
-        Example {
-            name: "example",
+    fn search(run: Stub, run_mutant: Stub) -> Search {
+        Search {
             guarantee: "safety",
             cluster: String::new(),
-            faults: String::new(),
-            caveat: None,
+            scope: &[],
             bug: "a bug",
-            search,
-            search_mutant,
-            explore: |_| {},
+            run: Box::new(run),
+            run_mutant: Box::new(run_mutant),
         }
     }
 
@@ -154,26 +164,31 @@ mod tests {
 
     #[test]
     fn a_failed_search_or_a_missed_mutant_fails_the_screen() {
-        for (search, search_mutant, last_line) in [
+        for (run, run_mutant, last_line) in [
             (VIOLATED, VIOLATED, "FAILED: \"safety\" is violated."),
             (UNREACHED, VIOLATED, "FAILED: \"progress\" is never reached."),
             (HOLDS, HOLDS, "FAILED: \"safety\" misses its mutant."),
             (HOLDS, VIOLATED_ELSEWHERE, "FAILED: \"safety\" misses its mutant."),
         ] {
-            let examples = [example(search, search_mutant), example(HOLDS, VIOLATED)];
-            assert_fails(|out| check_all(out, &examples, &[]), last_line);
+            let searches = [search(run, run_mutant), search(HOLDS, VIOLATED)];
+            assert_fails(|out| check_all(out, &searches, &[]), last_line);
+            assert_fails(|out| check_one(out, search(run, run_mutant)), last_line);
         }
     }
 
     #[test]
     fn the_verdict_names_a_repeated_failure_once() {
-        let examples = [example(VIOLATED, VIOLATED), example(VIOLATED, VIOLATED)];
-        assert_fails(|out| check_all(out, &examples, &[]), "FAILED: \"safety\" is violated.");
+        let searches = [search(VIOLATED, VIOLATED), search(VIOLATED, VIOLATED)];
+        assert_fails(|out| check_all(out, &searches, &[]), "FAILED: \"safety\" is violated.");
     }
 
     #[test]
     fn a_missed_mutant_fails_its_command() {
-        let example = example(HOLDS, HOLDS);
+        let example = Example {
+            guarantee: "safety",
+            search_mutant: HOLDS,
+            ..crate::examples::of(crate::Model::Election)
+        };
         assert_fails(|out| show_mutant(out, &example), "FAILED: \"safety\" misses the mutant.");
     }
 
@@ -189,10 +204,5 @@ mod tests {
             put_error(&mut teams[1]);
             assert_fails(|out| check_all(out, &[], &teams), "FAILED: the team of 4 is outside its bounds.");
         }
-    }
-
-    #[test]
-    fn commas_separate_thousands() {
-        assert_eq!([999, 1_000, 1_002_003].map(with_commas), ["999", "1,000", "1,002,003"]);
     }
 }

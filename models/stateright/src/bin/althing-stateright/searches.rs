@@ -1,0 +1,94 @@
+//! The searches of the screen and of `check`, each with its mutant and its bounds in words.
+
+use althing::contract_net::Published as PublishedContractNet;
+use althing::raft::election::{Published as PublishedElection, Term};
+use althing_stateright::check::Failure;
+use althing_stateright::contract_net::NO_DOUBLE_ASSIGNMENT;
+use althing_stateright::election::{ONE_LEADER_PER_TERM, Servers};
+use althing_stateright::forging::{ForgingMarket, ForgingServers};
+use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
+
+use crate::Model;
+use crate::progress::search;
+use crate::words::{describe_market, describe_servers};
+
+/// What all searches have in common.
+pub(crate) const FAULTS: &str = "\
+Each search has any number of crashes, and lost, reordered or repeated messages.
+A forged message can arrive although nobody sent it. `--help` lists more sizes.";
+
+pub(crate) struct Search {
+    /// The invariant that the mutant must violate.
+    pub(crate) guarantee: &'static str,
+    /// The size and the settings of the cluster.
+    pub(crate) cluster: String,
+    /// Lines that say what is forged and what is left out. They are the same for all searches of one guarantee.
+    pub(crate) scope: &'static [&'static str],
+    /// The mutant's bug.
+    pub(crate) bug: &'static str,
+    pub(crate) run: Box<dyn Fn() -> Result<usize, Failure>>,
+    pub(crate) run_mutant: Box<dyn Fn() -> Result<usize, Failure>>,
+}
+
+pub(crate) fn of_screen() -> [Search; 3] {
+    [Model::ElectionDefaults, Model::Election, Model::ContractNet]
+        .map(|model| with_sizes(model, &[]).expect("the default sizes are large enough"))
+}
+
+/// A size that is not given has its default. The error says why the sizes are too small.
+pub(crate) fn with_sizes(model: Model, sizes: &[u8]) -> Result<Search, &'static str> {
+    let size = |index: usize, default: u8| sizes.get(index).copied().unwrap_or(default);
+
+    match model {
+        Model::ElectionDefaults => election(model, size(0, 3), size(1, 2)),
+        Model::Election => election(model, size(0, 4), size(1, 1)),
+        Model::ContractNet => contract_net(size(0, 2), size(1, 2)),
+    }
+}
+
+fn election(model: Model, count: u8, terms: u8) -> Result<Search, &'static str> {
+    if count < 2 || terms < 1 {
+        return Err("the search needs at least 2 servers and 1 term, or no bug could elect two leaders");
+    }
+
+    // Each size gets a mutant that can elect two leaders in few steps, because a deep bug would take most of the time.
+    let (mutant, bug) = match count {
+        3 => (ElectionMutant::SecondVote, "a server that votes twice"),
+        _ if count.is_multiple_of(2) => (ElectionMutant::HalfQuorum, "a win with half of the votes"),
+        _ => (ElectionMutant::DuplicateVote, "a vote that counts twice"),
+    };
+
+    let last_term = Term::new(terms.into());
+    let is_basic = model == Model::Election;
+    let servers = Servers { count, last_term, is_basic, rules: PublishedElection };
+    let mutated = Servers { count, last_term, is_basic, rules: mutant };
+
+    Ok(Search {
+        guarantee: ONE_LEADER_PER_TERM,
+        cluster: describe_servers(&servers),
+        scope: &["Forged: pre-votes, refused votes, heartbeat replies. Left out: clocks, logs."],
+        bug,
+        run: Box::new(move || search(ForgingServers::system(servers))),
+        run_mutant: Box::new(move || search(ForgingServers::system(mutated))),
+    })
+}
+
+fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
+    if contractors < 2 || rounds < 2 {
+        return Err("the search needs at least 2 contractors and 2 rounds, or no task could change hands");
+    }
+
+    let mutant = ContractNetMutant::AwardedTwice;
+
+    Ok(Search {
+        guarantee: NO_DOUBLE_ASSIGNMENT,
+        cluster: describe_market(contractors, rounds.into()),
+        scope: &[
+            "Work finishes or fails, and leases expire. Forged: bids, refusals, rejections.",
+            "Left out: clocks, renewed leases, resumed work, leaving and cancelling.",
+        ],
+        bug: "a manager that awards a task twice",
+        run: Box::new(move || search(ForgingMarket::system(contractors, rounds, PublishedContractNet))),
+        run_mutant: Box::new(move || search(ForgingMarket::system(contractors, rounds, mutant))),
+    })
+}

@@ -1,0 +1,159 @@
+//! What the hosts of a contract net have seen: which awards are in force, and who works under them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use althing::contract_net::participant::{Disk, Input, Output, Participant, Timer};
+use althing::contract_net::{Claim, Epoch, LowestCost, Message, Outcome, Rules, TaskId, Tenure};
+use althing::contract_net::{contractor, ledger, manager};
+use althing::{Event, NodeId, Op};
+
+/// What the hosts have seen.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct History {
+    /// Every award that the manager has sent.
+    awards: BTreeMap<Award, Status>,
+    /// The work that a contractor has told its host to start, and that has not finished, failed or crashed.
+    pub(super) running: BTreeSet<Award>,
+    pub(super) worked_without_award: bool,
+    pub(super) released_early: bool,
+    pub(super) sent_unsynced_award: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(super) struct Award {
+    pub(super) task: TaskId,
+    pub(super) epoch: Epoch,
+    pub(super) holder: NodeId,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+struct Status {
+    /// The award is in force until the manager's lease for this claim expires. `None` means that the award has ended.
+    lease: Option<Claim>,
+    /// The manager has sent `Go`.
+    is_granted: bool,
+    /// The holder has sent `Decline` or `Report`.
+    is_returned: bool,
+}
+
+/// What the properties ask.
+impl History {
+    pub(super) fn ever_sent(&self) -> impl Iterator<Item = &Award> + Clone {
+        self.awards.keys()
+    }
+
+    pub(super) fn in_force(&self) -> impl Iterator<Item = &Award> + Clone {
+        self.awards.iter().filter(|(_, status)| status.lease.is_some()).map(|(award, _)| award)
+    }
+}
+
+/// What the hosts report.
+impl History {
+    pub(super) fn observe_op<R: Rules>(
+        &mut self,
+        id: NodeId,
+        op: &Op<Participant<LowestCost, R>>,
+        disk: &Disk,
+    ) {
+        match *op {
+            // Until the holder claims its award, the lease runs under the default claim.
+            Op::Send { to, message: Message::Award { task, epoch, .. } } => {
+                self.put_in_force(Award { task, epoch, holder: to }, Claim::default(), disk);
+            }
+            // `Go` tells the holder that it may work, so it brings even an ended award back into force.
+            Op::Send { to, message: Message::Go { task, epoch, claim } } => {
+                let status = self.put_in_force(Award { task, epoch, holder: to }, claim, disk);
+                status.is_granted = true;
+            }
+            // A lease that begins now outlasts all earlier ones, even if a restart has reset its claim.
+            Op::Arm(Timer::Manager(manager::Timer::Lease(task, epoch, claim))) => {
+                for status in self.statuses_in_force(task, epoch) {
+                    status.lease = Some(claim);
+                }
+            }
+            Op::Output(Output::Manager(manager::Output::Happened(ledger::Event::Released {
+                task, ..
+            }))) => {
+                let is_in_force = self.in_force().any(|award| award.task == task);
+                self.released_early |= is_in_force;
+            }
+
+            Op::Output(Output::Contractor(contractor::Output::Start { task, epoch })) => {
+                self.start_work(Award { task, epoch, holder: id });
+            }
+            Op::Send {
+                message: Message::Decline { task, epoch } | Message::Report { task, epoch, .. },
+                ..
+            } => {
+                self.return_award(Award { task, epoch, holder: id });
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn observe_event<R: Rules>(&mut self, id: NodeId, event: &Event<Participant<LowestCost, R>>) {
+        match *event {
+            Event::Timer(Timer::Manager(manager::Timer::Lease(task, epoch, claim))) => {
+                for status in self.statuses_in_force(task, epoch) {
+                    if status.lease == Some(claim) {
+                        status.lease = None;
+                    }
+                }
+            }
+            Event::Message { from, message: Message::Decline { task, epoch } }
+            | Event::Message { from, message: Message::Report { task, epoch, outcome: Outcome::Failed } } => {
+                if let Some(status) = self.awards.get_mut(&Award { task, epoch, holder: from }) {
+                    status.lease = None;
+                }
+            }
+
+            Event::Input(Input::Contractor(
+                contractor::Input::Finished { task, epoch, .. } | contractor::Input::Failed { task, epoch },
+            )) => {
+                self.running.remove(&Award { task, epoch, holder: id });
+            }
+            _ => {}
+        }
+    }
+
+    /// A host stops all its work before it restarts.
+    pub(super) fn observe_crash(&mut self, id: NodeId) {
+        self.running.retain(|award| award.holder != id);
+    }
+
+    fn put_in_force(&mut self, award: Award, claim: Claim, disk: &Disk) -> &mut Status {
+        let synced = disk.ledger.task(award.task).and_then(|record| record.tenure());
+        self.sent_unsynced_award |= synced != Some(Tenure { epoch: award.epoch, agent: award.holder.into() });
+
+        // The answer to an old claim does not shorten the lease of a newer one.
+        let status = self.awards.entry(award).or_default();
+        status.lease = status.lease.max(Some(claim));
+        status
+    }
+
+    /// This ignores the lease, because without clocks, the manager's lease can expire while `Go` is in flight.
+    fn start_work(&mut self, award: Award) {
+        let may_start =
+            self.awards.get(&award).is_some_and(|status| status.is_granted && !status.is_returned);
+        self.worked_without_award |= !may_start;
+        self.running.insert(award);
+    }
+
+    fn return_award(&mut self, award: Award) {
+        let Some(status) = self.awards.get_mut(&award) else { return };
+        status.is_returned = true;
+
+        // The manager may pass the task on at once, so the work must have stopped. Returning an ended award has no effect.
+        self.worked_without_award |= status.lease.is_some() && self.running.contains(&award);
+    }
+
+    /// A timer names no holder, and a buggy manager can give one epoch to several.
+    fn statuses_in_force(&mut self, task: TaskId, epoch: Epoch) -> impl Iterator<Item = &mut Status> {
+        self.awards
+            .iter_mut()
+            .filter(move |(award, status)| {
+                award.task == task && award.epoch == epoch && status.lease.is_some()
+            })
+            .map(|(_, status)| status)
+    }
+}

@@ -1,0 +1,152 @@
+//! Bugs that no `Rules` can express. Each function replaces a machine's step, and returns that step's operations.
+
+use althing::contract_net::participant::{Input, Participant, Timer};
+use althing::contract_net::{Epoch, Message, Outcome, contractor, manager};
+use althing::raft::election::{self, Ballot, Election, Role};
+use althing::{Event, Machine, Op, Outbox};
+
+/// The step without a bug.
+pub(crate) fn real_step<M: Machine>(machine: &mut M, event: Event<M>) -> Vec<Op<M>> {
+    let mut out = Outbox::new();
+    machine.step(event, &mut out);
+    out.drain().collect()
+}
+
+pub(crate) fn missing_sync<M: Machine>(machine: &mut M, event: Event<M>) -> Vec<Op<M>> {
+    let mut ops = real_step(machine, event);
+    ops.retain(|op| *op != Op::Sync);
+    ops
+}
+
+/// A step syncs only after it has sent its messages.
+pub(crate) fn late_sync<M: Machine>(machine: &mut M, event: Event<M>) -> Vec<Op<M>> {
+    let mut ops = missing_sync(machine, event);
+    ops.push(Op::Sync);
+    ops
+}
+
+pub(crate) fn leader_without_quorum_forgets_vote(
+    server: &mut Election,
+    event: Event<Election>,
+) -> Vec<Op<Election>> {
+    let checks_quorum = server.is_leader() && event == Event::Timer(election::Timer::Quorum);
+    let ops = real_step(server, event);
+
+    if checks_quorum && !server.is_leader() {
+        forget_vote(server);
+    }
+    ops
+}
+
+pub(crate) fn pre_candidate_forgets_vote(server: &mut Election, event: Event<Election>) -> Vec<Op<Election>> {
+    let times_out = event == Event::Timer(election::Timer::Election);
+    let ops = real_step(server, event);
+
+    if times_out && matches!(server.role(), Role::PreCandidate { .. }) {
+        forget_vote(server);
+    }
+    ops
+}
+
+fn forget_vote(server: &mut Election) {
+    let ballot = Ballot { term: server.term(), vote: None };
+    *server = Election::from_parts(*server.config(), ballot, (), server.role());
+}
+
+/// A candidate takes the votes of one term into the next.
+pub(crate) fn candidate_keeps_votes(server: &mut Election, event: Event<Election>) -> Vec<Op<Election>> {
+    let before = *server;
+    let ops = real_step(server, event);
+
+    if let (Role::Candidate { .. }, Role::Candidate { .. }) = (before.role(), server.role())
+        && server.term() > before.term()
+    {
+        *server = Election::from_parts(*server.config(), server.durable(), (), before.role());
+    }
+    ops
+}
+
+pub(crate) fn rejected_bidder_starts(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event.clone());
+
+    if let Event::Message { message: Message::Reject { task, .. }, .. } = event {
+        ops.push(Op::Output(contractor::Output::Start { task, epoch: Epoch::new(1) }.into()));
+    }
+    ops
+}
+
+/// A contractor starts on any `Go`, even after it has reported the outcome.
+pub(crate) fn late_go_starts_again(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event.clone());
+
+    if let Event::Message { message: Message::Go { task, epoch, .. }, .. } = event {
+        ops.push(Op::Output(contractor::Output::Start { task, epoch }.into()));
+    }
+    ops
+}
+
+/// A contractor starts as soon as it claims an award.
+pub(crate) fn starts_without_go(node: &mut Participant, event: Event<Participant>) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event);
+
+    if let Some(&Op::Send { message: Message::Claim { task, epoch, .. }, .. }) = ops.last() {
+        ops.push(Op::Output(contractor::Output::Start { task, epoch }.into()));
+    }
+    ops
+}
+
+/// A contractor reports a failure when it tells its host to stop, and not when the host has stopped.
+pub(crate) fn fails_before_stopping(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event);
+    let Some(contractor) = node.contractor() else { return ops };
+
+    for (task, work) in contractor.works().filter(|(_, work)| work.stopping) {
+        let message = Message::Report { task, epoch: work.epoch, outcome: Outcome::Failed };
+        ops.push(Op::Send { to: contractor.config().manager(), message });
+    }
+    ops
+}
+
+/// The manager grants a renewal, but keeps the timer of the first claim.
+pub(crate) fn renewal_keeps_old_lease(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let before = node.clone();
+    let is_renewal =
+        matches!(event, Event::Message { message: Message::Claim { claim, .. }, .. } if claim.number > 1);
+    let mut ops = real_step(node, event);
+
+    if is_renewal {
+        *node = before;
+        ops.retain(|op| matches!(op, Op::Send { .. }));
+    }
+    ops
+}
+
+/// When a contractor leaves, the manager releases all awards without waiting for their leases.
+pub(crate) fn leaving_releases_awards(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let mut events = vec![event.clone()];
+
+    if let (Some(manager), Event::Input(Input::Manager(manager::Input::Leave(_)))) = (node.manager(), event) {
+        for (task, record) in manager.ledger().tasks() {
+            if let Some(claim) = manager.lease(task) {
+                events.push(Event::Timer(Timer::Manager(manager::Timer::Lease(task, record.epoch, claim))));
+            }
+        }
+    }
+
+    events.into_iter().flat_map(|event| real_step(node, event)).collect()
+}

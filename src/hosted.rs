@@ -102,7 +102,7 @@ pub enum Obstacle {
     /// The previous change is not complete.
     #[error("the previous change is not complete yet")]
     UnderWay,
-    /// The new node cannot be reached.
+    /// The new node cannot be reached, or a voter that the change needs is connected but has not answered the leader yet.
     #[error("the leader cannot reach server {}", .0.get())]
     Unreachable(NodeId),
     /// The new node receives what the others have.

@@ -81,10 +81,25 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         };
         let up: NodeSet = voters.iter().filter(is_up).collect();
         if is_majority(up, voters) {
-            Ok(())
-        } else {
-            Err(Obstacle::NoMajority { up: up.len(), voters: voters.len() })
+            return Ok(());
         }
+
+        // A new leader is ready as soon as a majority has answered, so it may not have heard a healthy voter yet. That is worth a
+        // short wait. It is not `Behind`, because operators' commands wait for that without a limit, and the voter may be stuck.
+        let awaited = self.probed_followers().intersection(voters).intersection(reachable);
+        if is_majority(up.union(awaited), voters)
+            && let Some(node) = awaited.iter().find(|node| !up.contains(*node))
+        {
+            return Err(Obstacle::Unreachable(node));
+        }
+        Err(Obstacle::NoMajority { up: up.len(), voters: voters.len() })
+    }
+
+    /// The followers that have yet to confirm where their logs match the leader's.
+    fn probed_followers(&self) -> NodeSet {
+        let followers = self.raft.leading().into_iter().flat_map(|leading| leading.followers());
+        let probed = followers.filter(|(_, progress)| matches!(progress.mode, Mode::Probe { .. }));
+        probed.map(|(node, _)| node).collect()
     }
 
     /// Whether a follower lacks no more than what fits into a message.

@@ -1,5 +1,6 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
+mod leader_removal;
 mod members;
 mod replicas;
 mod snapshots;

@@ -3,15 +3,32 @@
 //!
 //! A contractor may notice too late that its lease has expired. If it then changed the resource, it could
 //! overwrite the result of the next award. So each change names its task and epoch, and the resource asks a
-//! [`Gate`] whether to accept it.
+//! [`Gate`] whether to accept it. Make every change that the gate admits. Ask the gate, make the change and store the
+//! gate in one transaction.
+//!
+//! A gate only orders the awards of one task. Each task counts its own epochs, so a gate does not order the changes of
+//! different tasks. Nor does it notice a repeated or reordered change within one award: number your changes for that.
 //!
 //! ```
-//! use althing::contract_net::fence::{Admitted, Gate};
+//! use althing::contract_net::fence::{Fenced, Gate};
 //! use althing::contract_net::{Epoch, TaskId};
 //!
-//! let (mut gate, task) = (Gate::default(), TaskId::new(1));
-//! assert_eq!(gate.admit(task, Epoch::new(2))?, Admitted::First);
-//! assert!(gate.admit(task, Epoch::new(1)).is_err(), "the award of epoch 1 is over");
+//! let mut gate = Gate::default();
+//! let mut rows = Vec::new();
+//! let mut store = |task, epoch, row| -> Result<(), Fenced> {
+//!     gate.admit(task, epoch)?;
+//!     rows.push(row);
+//!     Ok(())
+//! };
+//!
+//! let task = TaskId::new(1);
+//! for row in 0..10 {
+//!     store(task, Epoch::new(2), row)?;
+//! }
+//! assert!(store(task, Epoch::new(1), 99).is_err(), "the award of epoch 1 is over");
+//! assert_eq!(rows.len(), 10);
+//!
+//! assert!(gate.admit(TaskId::new(2), Epoch::new(1)).is_ok(), "another task has its own epochs");
 //! # Ok::<(), althing::contract_net::fence::Fenced>(())
 //! ```
 
@@ -29,12 +46,15 @@ pub struct Gate {
     latest: BTreeMap<TaskId, Epoch>,
 }
 
-/// What to do with an accepted change.
+/// Whether an accepted change is the first of its award.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Admitted {
     /// Make the change: it is the first under this award.
     First,
-    /// Do nothing and confirm the change: it was made before.
+    /// Make the change: this award has changed the resource before, and no later award has.
+    ///
+    /// The gate cannot tell a further change from a repeated one. You may skip this change only if your work makes exactly
+    /// one change for each award.
     Again,
 }
 

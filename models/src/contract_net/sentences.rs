@@ -61,7 +61,7 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ("ReleaseBeforeAward", "The manager ends a task's current award before it awards the task again."),
     (
         "Fenced",
-        "A resource that checks fencing tokens accepts one change for each award of a task, and none under \
+        "A resource that checks fencing tokens recognises the first change of an award, and accepts none under \
          an older award than the latest it has seen.",
     ),
     (

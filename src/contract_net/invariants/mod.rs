@@ -24,7 +24,7 @@
 //! | [`release_on_failure`]: an award is released as failed only if its holder reports that | the past |
 //! | [`release_on_expiry`]: an award is released as expired only if its latest lease expires | the past |
 //! | [`release_before_award`]: an award is released before the task is awarded again | the past |
-//! | [`fenced`]: a fenced resource changes once per award, and never under an earlier award | the past |
+//! | [`fenced`]: a gate recognises the first change of each award, and refuses earlier awards | the past |
 //! | [`dependencies_first`]: a task begins only when all tasks that it depends on are done | all nodes and the past |
 //! | [`exclusive_execution`]: at most one agent works on a task at any time, if leases are long enough | the past |
 //! | [`award_fits`]: the winner is a member that can do the task and has room, and the price is within the reserve | one step |
@@ -183,8 +183,8 @@ pub fn release_before_award(chronicle: &Chronicle) -> bool {
     !chronicle.broken().release_before_award
 }
 
-/// A resource that is protected by a [`Gate`](crate::contract_net::fence::Gate) changes once per award,
-/// and never under an earlier award than the latest one that changed it.
+/// A [`Gate`](crate::contract_net::fence::Gate) recognises the first change of each award, and admits no change under an
+/// earlier award than the latest one that it has admitted.
 pub fn fenced(chronicle: &Chronicle) -> bool {
     !chronicle.broken().fenced
 }

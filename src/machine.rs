@@ -57,12 +57,57 @@ pub trait Durable: Value + Default {
     ///
     /// By default, the state travels in one part. If yours can be large, cut it into parts of about a
     /// megabyte. Finding the next part must take time for that part only, not for the complete state.
+    ///
+    /// **If you override this method, also override [`add_part`](Self::add_part).** Otherwise, a replica that receives a
+    /// snapshot keeps only the last part, and so does a restore from a backup. Test that the parts add up, with a state of
+    /// several parts:
+    ///
+    /// ```
+    /// use std::collections::BTreeMap;
+    /// use std::iter::successors;
+    /// use std::ops::Bound::{Excluded, Unbounded};
+    ///
+    /// use althing::Durable;
+    ///
+    /// const ROWS_PER_PART: usize = 7_000;
+    ///
+    /// #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+    /// struct Table(BTreeMap<u64, u64>); // A large table needs a map that is cheap to clone.
+    ///
+    /// impl Durable for Table {
+    ///     type Write = (u64, u64);
+    ///
+    ///     fn apply(&mut self, &(key, value): &(u64, u64)) {
+    ///         self.0.insert(key, value);
+    ///     }
+    ///
+    ///     fn part_after(&self, before: Option<&Self>) -> Option<Self> {
+    ///         let last_key = before.and_then(|part| part.0.keys().next_back());
+    ///         let rest = self.0.range((last_key.map_or(Unbounded, Excluded), Unbounded));
+    ///         let rows: BTreeMap<_, _> = rest.take(ROWS_PER_PART).map(|(key, value)| (*key, *value)).collect();
+    ///         if rows.is_empty() { None } else { Some(Self(rows)) }
+    ///     }
+    ///
+    ///     fn add_part(&mut self, part: Self) {
+    ///         self.0.extend(part.0);
+    ///     }
+    /// }
+    ///
+    /// let table = Table((0..20_000).map(|key| (key, key)).collect());
+    /// let mut received = Table::default();
+    /// for part in successors(table.part_after(None), |part| table.part_after(Some(part))) {
+    ///     received.add_part(part);
+    /// }
+    /// assert_eq!(received.0.len(), 20_000);
+    /// assert_eq!(received, table);
+    /// ```
     #[must_use]
     fn part_after(&self, before: Option<&Self>) -> Option<Self> {
         before.is_none().then(|| self.clone())
     }
 
-    /// Adds the next part of a state that is being received.
+    /// Adds the next part of a state that is being received. The default replaces the state, which is right only if
+    /// [`part_after`](Self::part_after) returns a single part.
     fn add_part(&mut self, part: Self) {
         *self = part;
     }

@@ -7,8 +7,8 @@
 //!
 //! A server has no clock, but its host does. The host keeps a [`Lease`], which remembers when the leader
 //! asked which question. The server numbers the questions itself, in rounds, and knows which of them a
-//! majority has answered. The host's own numbers for reads play no part in this, so using a number twice does
-//! no harm.
+//! majority has answered. But it also answers each question like a read. So give [`Lease::ask`] a number that no client's
+//! read ever has, or you may mistake that answer for the client's and return old data.
 //!
 //! # How to read with a lease
 //!
@@ -25,7 +25,7 @@
 //! # let mut server: Raft<u64> = Raft::restart(config, Disk::default(), &mut out);
 //! # server.step(Event::Timer(Timer::Election), &mut out);
 //! // Do this about as often as the leader sends heartbeats.
-//! let question = lease.ask(&server, 7, now);
+//! let question = lease.ask(&server, u64::MAX, now); // No client's read has this number.
 //! server.step(Event::Input(question), &mut out);
 //! // ... perform the operations, and let the followers answer ...
 //! now += 149_000; // Read the clock after the client's request has arrived.
@@ -163,9 +163,11 @@ impl Lease {
     /// Returns the input that asks for a lease which begins now. Hand it in next.
     ///
     /// The input is a normal read: the server answers it, but the lease does not need that answer. If it is
-    /// not handed in, or is refused, the next read takes its place.
+    /// not handed in, or is refused, the next read takes its place. All questions may have the same `token`, but no
+    /// client's read may have it.
     ///
-    /// If you ask with each heartbeat, the lease continues as long as a majority answers the leader.
+    /// If you ask with each heartbeat, the lease continues as long as a majority answers the leader in time. After a
+    /// [handover](NoLease::HandedOver), even a failed one, the leader has no lease for the rest of its term.
     pub fn ask<T: Command, R: Rules>(&mut self, server: &Raft<T, R>, token: u64, now: u64) -> Input<T> {
         let term = server.term();
         if let Some(leading) = server.leading() {

@@ -6,7 +6,8 @@
 //! the read.
 //!
 //! The server counts the rounds itself. Other implementations identify a read by a number from the host. If a
-//! host uses such a number again, a late answer can confirm the wrong read.
+//! host uses such a number again, a late answer can confirm the wrong read. Here, the host needs
+//! [distinct numbers](crate::raft::Input::Read) only to match each answer to its read.
 
 use crate::outbox::Effects;
 use crate::raft::entry::Command;

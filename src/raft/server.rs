@@ -48,7 +48,8 @@ pub enum Input<T> {
     /// [`Refusal::Transferring`], unless you have reported it as [`Input::Unreachable`]. Then it may still win.
     Transfer(NodeId),
     /// Check that this server is still the leader, so that a read can be answered. The number identifies the
-    /// request in [`Output::Read`]. It means nothing to the server, and you can use it again.
+    /// request in [`Output::Read`]. Use a number again only after its answer or refusal. Otherwise, you may mistake the
+    /// earlier read's answer for that of the later one, and return old data. A counter avoids this.
     Read(u64),
     /// Delete the entries up to this index. The host must have a durable state that includes them.
     Compact(Index),

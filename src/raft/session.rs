@@ -12,6 +12,9 @@ use core::num::NonZeroUsize;
 
 /// Remembers the latest command of each client, and the reply to it.
 ///
+/// **A client must send one command at a time,** and repeat it until it has the reply. Otherwise, a later command can
+/// overtake it, and it is never applied. A client that has lost its count, as in a restart, needs a new client number.
+///
 /// If the same entries are applied to two tables, they are equal and hash alike.
 ///
 /// ```
@@ -29,6 +32,27 @@ use core::num::NonZeroUsize;
 /// assert_eq!(withdraw(&mut sessions, 1), Ok(70), "sent again, applied once");
 /// assert_eq!(withdraw(&mut sessions, 2), Ok(40));
 /// assert_eq!(withdraw(&mut sessions, 1), Err(SessionError::Outdated { sequence: 1, latest: 2 }));
+/// ```
+///
+/// # Pipelining
+///
+/// To have several commands under way, use several client numbers, each for one command at a time. Each number counts
+/// towards the table's [limit](Self::new). These commands may be applied in any order. If their order matters, send them
+/// as one command.
+///
+/// ```
+/// # use althing::raft::Sessions;
+/// let mut sessions = Sessions::new(1_000.try_into()?);
+/// let mut applied = Vec::new();
+///
+/// // One program uses the client numbers 70 and 71. Its second command overtakes the first, and both are sent again.
+/// let first = (70, 1, "add a row");
+/// let second = (71, 1, "add a column");
+/// for (client, sequence, command) in [second, first, first, second] {
+///     sessions.apply(client, sequence, || applied.push(command))?;
+/// }
+/// assert_eq!(applied, ["add a column", "add a row"]);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(
@@ -64,8 +88,8 @@ struct Session<R> {
 /// Why a command was not applied.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SessionError {
-    /// A later command of the client has already been applied. So the client has the reply to this one, or no
-    /// longer waits for it.
+    /// A later command of the client has already been applied. The table cannot tell whether this one ever was. This is
+    /// harmless only if the client sends [one command at a time](Sessions), because it then has the reply already.
     #[error("command {sequence} is outdated: command {latest} was already applied")]
     Outdated {
         /// The number of the command.

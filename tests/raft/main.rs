@@ -8,6 +8,7 @@
 //! | [`simulation`] | do clusters stay safe under all faults, and recover? In virtual time |
 //! | [`random`], [`bad_input`] | can unexpected messages or inputs do harm? |
 //! | [`applied`] | is each command applied exactly once? |
+//! | [`read_numbers`] | does a host that numbers its reads as documented return current data? |
 //! | [`log`], [`sessions`] | do `Log` and `Sessions` behave like naive implementations? |
 //! | [`steady_replication`] | how much memory does a step allocate? |
 
@@ -16,6 +17,7 @@ mod bad_input;
 mod log;
 mod payload;
 mod random;
+mod read_numbers;
 mod safety;
 mod scenarios;
 mod server;

@@ -12,7 +12,7 @@
 //! # Who is the orchestrator?
 //!
 //! Three agents agree, and replace the orchestrator when it is gone. The register holds its name and a beat, which it raises
-//! as long as it lives:
+//! as long as it lives. A successor raises the beat too, so the beat never falls:
 //!
 //! ```
 //! use althing::paxos::{Change, Config, Outcome, Register, Timer};
@@ -53,15 +53,26 @@
 //!
 //! // Then she falls asleep. Bob and Cleo see the same beat for too long, and both try to replace her.
 //! let awake = everyone.without(NodeId::new(0)?);
-//! assert_eq!(ask(2, awake, Some(("Ada", 2)), ("Cleo", 1)), Some(Outcome::Set));
-//! assert_eq!(ask(1, awake, Some(("Ada", 2)), ("Bob", 1)), Some(Outcome::Is(Some(("Cleo", 1)))));
-//! // When Ada wakes up, her next beat fails. So she knows that she has been replaced.
-//! assert_eq!(ask(0, everyone, Some(("Ada", 2)), ("Ada", 3)), Some(Outcome::Is(Some(("Cleo", 1)))));
+//! assert_eq!(ask(2, awake, Some(("Ada", 2)), ("Cleo", 3)), Some(Outcome::Set));
+//! assert_eq!(ask(1, awake, Some(("Ada", 2)), ("Bob", 3)), Some(Outcome::Is(Some(("Cleo", 3)))));
+//!
+//! // Ada wakes up, and still believes that she is the orchestrator. So the store refuses beats below the highest.
+//! let mut highest = 0;
+//! let mut admits = |beat| {
+//!     highest = u64::max(highest, beat);
+//!     beat == highest
+//! };
+//! assert!(admits(2), "Ada's write, before she fell asleep");
+//! assert!(admits(3), "Cleo's write");
+//! assert!(!admits(2), "Ada's late write");
+//!
+//! // Ada's next beat fails. So she knows that she has been replaced.
+//! assert_eq!(ask(0, everyone, Some(("Ada", 2)), ("Ada", 3)), Some(Outcome::Is(Some(("Cleo", 3)))));
 //! # Ok::<(), althing::node::NodeOutOfRange>(())
 //! ```
 //!
-//! Until then she may believe that she still is the orchestrator. If that can do harm, see
-//! [`contract_net::fence`](crate::contract_net::fence).
+//! The beat is a fencing token. With each write, send the latest beat for which you have received [`Outcome::Set`]. Never send
+//! one that you have only proposed: Bob and Ada both proposed beat 3, but it is Cleo's.
 //!
 //! # How it works
 //!

@@ -121,9 +121,19 @@ impl Chronicle {
 
     /// Whether a task that must be done first, directly or through others, was cancelled or given up.
     pub(super) fn waits_in_vain(&self, task: TaskId) -> bool {
-        let failed = |task: &TaskId| self.tasks.get(task).is_some_and(|story| story.failed);
-        let mut first = self.tasks.get(&task).into_iter().flat_map(|story| &story.after);
-        first.any(|task| failed(task) || self.waits_in_vain(*task))
+        let Some(story) = self.tasks.get(&task) else { return false };
+
+        // Exponentially many paths can lead to a task, so each task is visited only once.
+        let mut seen = story.after.clone();
+        let mut unvisited = seen.clone();
+        while let Some(next) = unvisited.pop_last() {
+            let Some(dependency) = self.tasks.get(&next) else { continue };
+            if dependency.failed {
+                return true;
+            }
+            unvisited.extend(dependency.after.iter().filter(|earlier| seen.insert(**earlier)));
+        }
+        false
     }
 
     /// Notes that somebody is asked for bids for this task, or is awarded it or starts it.

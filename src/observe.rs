@@ -2,6 +2,21 @@
 //!
 //! The checker, the property tests, the fuzzer and the trace validator all report what happened as [`Step`]s.
 //! An invariant of a protocol is a function of a step, or of a [`History`] that has observed every step.
+//!
+//! # What a host must report
+//!
+//! Invariants judge only what you report. If you copy the machine's outbox into [`Step::performed`], you test the machine, and
+//! even a host that never syncs passes. To test your host, record what its disk and its network really do:
+//!
+//! | report | when |
+//! |---|---|
+//! | a write | When it has become durable, even if that is in a later step. Invariants ignore [`Op::Sync`] |
+//! | a message or an output | When it leaves the host |
+//! | a crash | At once, even if the node stays down. Show the history a [`Cause::Restart`] with [`Step::crashed`] and no operations |
+//! | a restart | When it happens, with the disk that was really read |
+//!
+//! Show a history the steps of all nodes in the order in which they happened. The module `raft::election::invariants` has an
+//! example that catches a send before its sync.
 
 use crate::machine::{Durable, Event, Machine, Value};
 use crate::node::NodeId;
@@ -26,10 +41,12 @@ pub struct Step<'a, M: Machine> {
     pub cause: Cause<'a, M>,
     /// The participant before the step.
     pub before: &'a M,
-    /// Its disk before the step, with every write that had been performed.
+    /// Its disk before the step, with only the writes that were durable.
     pub disk: &'a M::Durable,
     /// The operations that the host performed, in order. If the participant crashed during the step, these
     /// are only the first of those it asked for.
+    ///
+    /// Invariants take each write in this list as durable, so [list it where it became durable](self#what-a-host-must-report).
     pub performed: &'a [Op<M>],
     /// The participant's memory after the step. If it crashed during the step, this is lost.
     pub after: &'a M,

@@ -1,7 +1,8 @@
 //! What must hold while replicas run, whatever the machine does.
 //!
 //! These invariants are made for audits of real runs. They need little time and memory however long a run is, and they
-//! hold even if its beginning, or a server, was not seen. The model `replicated` explores more.
+//! hold even if its beginning, or a server, was not seen. The model `replicated` explores more. To test a host of your own,
+//! see [what it must report](crate::observe#what-a-host-must-report).
 //!
 //! | invariant | source | looks at |
 //! |---|---|---|

@@ -8,6 +8,7 @@
 //! | [`timed`] | do two contractors ever work at once, while clocks drift? |
 //! | [`hosted`] | does the example with real threads, timers and files keep the promises? |
 //! | [`edits`] | does that example survive what a new user changes first? |
+//! | [`invariants`] | do the exported invariants judge a user's host as documented? |
 //! | [`foreign`] | can unexpected messages or inputs do harm? |
 //!
 //! `models/stateright` has the exhaustive searches, and the random runs that the fuzzer shares.
@@ -19,6 +20,7 @@ mod edits;
 mod encoding;
 mod foreign;
 mod hosted;
+mod invariants;
 mod ledger;
 mod manager;
 mod many;

@@ -34,6 +34,17 @@
 //! | [`tells_ends`]: the application is told when a task ends | one step |
 //! | [`stops_with_reason`]: a host must stop its work only when the award or its lease is over | one step |
 //! | [`sound`]: the fields of a machine are consistent | one node |
+//!
+//! # In a test of your own
+//!
+//! [Report each step](crate::observe#what-a-host-must-report) of your host. The invariants see neither your workers nor
+//! your resources:
+//!
+//! - **A killed contractor counts as working until you report its crash.** Do so as soon as its work has stopped, or
+//!   [`exclusive_execution`] raises a false alarm when the next contractor starts.
+//! - **[`exclusive_execution`] assumes that work ends with `Stop`.** To catch a worker that goes on, keep a second [`Hosts`]
+//!   for this invariant. Leave `Stop` out of its steps, and show it `Finished` or `Failed` when the work has really stopped.
+//! - **[`fenced`] tests a gate of its own,** so it passes even if your resource has none.
 
 mod chronicle;
 mod hosts;

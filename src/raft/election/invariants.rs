@@ -55,6 +55,60 @@
 //! assert_eq!(verdicts, [true, false]); // The second server also leads term 1.
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! That test reports what the machines asked for, so it would not notice a host that syncs late or never. For that,
+//! [report what the host really does](crate::observe#what-a-host-must-report), and list each write when it becomes durable:
+//!
+//! ```
+//! use althing::observe::{Cause, Step};
+//! use althing::raft::election::invariants::persist_before_send;
+//! use althing::raft::election::{Ballot, Config, Election, Timer};
+//! use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
+//!
+//! /// Stands in for the host's disk and network.
+//! #[derive(Default)]
+//! struct Recorder {
+//!     unsynced: Vec<Op<Election>>,
+//!     performed: Vec<Op<Election>>,
+//! }
+//!
+//! impl Recorder {
+//!     fn perform(&mut self, op: Op<Election>) {
+//!         match op {
+//!             Op::Write(_) => self.unsynced.push(op),
+//!             Op::Sync => self.performed.append(&mut self.unsynced),
+//!             Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => self.performed.push(op),
+//!         }
+//!     }
+//! }
+//!
+//! // A candidate stores its own vote, and asks for those of the others.
+//! let node = NodeId::new(0)?;
+//! let disk = Ballot::default();
+//! let config = Config::new(node, NodeSet::first(3))?.with_pre_vote(false);
+//! let before = Election::restart(config, disk, &mut Outbox::new());
+//! let event = Event::Timer(Timer::Election);
+//!
+//! let passes = |syncs_late: bool| {
+//!     let mut after = before;
+//!     let mut out = Outbox::new();
+//!     after.step(event.clone(), &mut out);
+//!
+//!     // This is the host under test.
+//!     let mut recorder = Recorder::default();
+//!     for op in out.drain().filter(|op| !(syncs_late && *op == Op::Sync)) {
+//!         recorder.perform(op);
+//!     }
+//!     recorder.perform(Op::Sync);
+//!
+//!     let cause = Cause::Event(&event);
+//!     let performed = &recorder.performed;
+//!     persist_before_send(&Step { node, cause, before: &before, disk: &disk, performed, after: &after, crashed: false })
+//! };
+//! assert!(passes(false));
+//! assert!(!passes(true), "the vote requests left before the sync");
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 mod elections;
 

@@ -3,7 +3,7 @@
 //! The checker, the simulation, the property tests, the fuzzer and the trace validator all call these
 //! functions. None of them uses the machine's own rules. Otherwise, a wrong rule could hide its own mistake.
 //! The [invariants of the election](crate::raft::election::invariants) also hold within a server:
-//! [`of_election`] applies them.
+//! [`of_election`] applies them. To test a host of your own, see [what it must report](crate::observe#what-a-host-must-report).
 //!
 //! | invariant | source | looks at |
 //! |---|---|---|

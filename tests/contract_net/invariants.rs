@@ -1,0 +1,180 @@
+//! Calls the exported invariants as the test of a user's host would.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroU32;
+
+use althing::contract_net::invariants::{Chronicle, Hosts, dependencies_first, exclusive_execution};
+use althing::contract_net::message::{Message, Offer, Pricing};
+use althing::contract_net::participant::{Config, Output};
+use althing::contract_net::{Bid, BidId, Epoch, Money, Published, Round, TaskId, Terms, contractor, manager};
+use althing::observe::{Cause, History, Step};
+use althing::{Capabilities, Event, Machine, Op, Outbox};
+use althing_test_support::cluster::node;
+
+use crate::random::Random;
+
+type Node = crate::world::Node<Published>;
+
+const TASK: TaskId = TaskId::new(1);
+
+/// Takes a step, and shows it to the history without `Stop`. Returns whether there was a `Stop`.
+fn step(machine: &mut Node, event: Event<Node>, history: &mut impl History<Node>) -> bool {
+    let before = machine.clone();
+    let mut out = Outbox::new();
+    machine.step(event.clone(), &mut out);
+
+    let is_stop =
+        |op: &Op<Node>| matches!(op, Op::Output(Output::Contractor(contractor::Output::Stop { .. })));
+    let (stops, performed): (Vec<_>, Vec<_>) = out.drain().partition(is_stop);
+    history.observe(&Step {
+        node: before.id(),
+        cause: Cause::Event(&event),
+        before: &before,
+        disk: &before.durable(),
+        performed: &performed,
+        after: machine,
+        crashed: false,
+    });
+    !stops.is_empty()
+}
+
+fn from_manager(message: Message) -> Event<Node> {
+    Event::Message { from: node(0), message }
+}
+
+/// A contractor that has won the task and started it. Its number is also the epoch of its award.
+fn start_worker(number: u8, hosts: &mut Hosts) -> Node {
+    let config =
+        contractor::Config::new(node(number), node(0), NonZeroU32::MIN).expect("two different nodes");
+    let mut worker = Node::restart(Config::Contractor(config), Default::default(), &mut Outbox::new());
+
+    let round = Round::new(1);
+    let price = Money::new(10);
+    let offer =
+        Offer { needs: Capabilities::NONE, reserve: price, pricing: Pricing::AsBid, idempotent: false };
+    let bid = Bid { id: BidId::default(), cost: price, capability_match: 0, time_estimate: 0 };
+    step(&mut worker, from_manager(Message::Announce { task: TASK, round, offer }), hosts);
+    step(&mut worker, Event::Input(contractor::Input::Bid { task: TASK, round, bid }.into()), hosts);
+
+    let epoch = Epoch::new(number.into());
+    step(&mut worker, from_manager(Message::Award { task: TASK, epoch, round, bid: bid.id, price }), hosts);
+    let claim = worker.contractor().and_then(|contractor| contractor.work(TASK)?.pending).expect("a claim");
+    step(&mut worker, from_manager(Message::Go { task: TASK, epoch, claim }), hosts);
+    worker
+}
+
+#[test]
+fn a_worker_that_ignores_stop_is_caught() {
+    for has_stopped in [true, false] {
+        let mut hosts = Hosts::default();
+        let mut worker = start_worker(1, &mut hosts);
+        let epoch = Epoch::new(1);
+
+        let is_told_to_stop =
+            step(&mut worker, from_manager(Message::Cancel { task: TASK, epoch }), &mut hosts);
+        assert!(is_told_to_stop);
+        if has_stopped {
+            step(
+                &mut worker,
+                Event::Input(contractor::Input::Failed { task: TASK, epoch }.into()),
+                &mut hosts,
+            );
+        }
+
+        start_worker(2, &mut hosts);
+        assert_eq!(exclusive_execution(&hosts), has_stopped);
+    }
+}
+
+#[test]
+fn a_killed_worker_raises_no_alarm_once_its_crash_is_reported() {
+    for is_reported in [true, false] {
+        let mut hosts = Hosts::default();
+        let worker = start_worker(1, &mut hosts);
+
+        if is_reported {
+            hosts.observe(&Step {
+                node: worker.id(),
+                cause: Cause::Restart,
+                before: &worker,
+                disk: &worker.durable(),
+                performed: &[],
+                after: &worker,
+                crashed: true,
+            });
+        }
+
+        start_worker(2, &mut hosts);
+        assert_eq!(exclusive_execution(&hosts), is_reported);
+    }
+}
+
+/// A manager with these tasks, each with the tasks that it depends on.
+fn manager_of(
+    plan: impl IntoIterator<Item = (u64, BTreeSet<u64>)>,
+    history: &mut impl History<Node>,
+) -> Node {
+    let config = Config::Manager(manager::Config::new(node(0)));
+    let mut manager = Node::restart(config, Default::default(), &mut Outbox::new());
+    let join =
+        manager::Input::Join { node: node(1), capabilities: Capabilities::NONE, capacity: NonZeroU32::MIN };
+    step(&mut manager, Event::Input(join.into()), history);
+
+    for (task, after) in plan {
+        let mut terms = Terms::new(Money::new(10));
+        terms.after = after.into_iter().map(TaskId::new).collect();
+        step(
+            &mut manager,
+            Event::Input(manager::Input::Create { task: TaskId::new(task), terms }.into()),
+            history,
+        );
+    }
+    manager
+}
+
+/// A search that followed each of the 4^29 paths from a last task would never end.
+#[test]
+fn dependencies_are_judged_in_a_plan_of_thirty_stages() {
+    let previous_stage = |task: u64| (0..task).filter(|other| other / 4 + 1 == task / 4).collect();
+    let mut chronicle = Chronicle::default();
+    let manager = manager_of((0..120).map(|task| (task, previous_stage(task))), &mut chronicle);
+
+    assert!(dependencies_first([&manager].into_iter(), &chronicle));
+}
+
+#[test]
+fn a_task_may_wait_unless_it_depends_on_a_cancelled_one() {
+    for seed in 0..30 {
+        let mut random = Random::new(seed);
+        let plan: Vec<(u64, BTreeSet<u64>)> =
+            (0..10).map(|task| (task, (0..task).filter(|_| random.percent(30)).collect())).collect();
+        let mut chronicle = Chronicle::default();
+        let mut manager = manager_of(plan.clone(), &mut chronicle);
+
+        let cancelled = random.below(5);
+        step(
+            &mut manager,
+            Event::Input(manager::Input::Cancel(TaskId::new(cancelled)).into()),
+            &mut chronicle,
+        );
+        assert!(dependencies_first([&manager].into_iter(), &chronicle), "seed {seed}");
+
+        let mut doomed = BTreeSet::from([cancelled]);
+        for (task, after) in plan {
+            let may_wait = after.is_disjoint(&doomed);
+            if !may_wait {
+                doomed.insert(task);
+            }
+
+            // This manager still lets the task wait. Its other tasks are stand-ins, so that only this one can fail.
+            let stand_ins: BTreeSet<_> = after.iter().map(|other| other + 100).collect();
+            let tasks = stand_ins.iter().map(|other| (*other, BTreeSet::new()));
+            let waiting = manager_of(tasks.chain([(task, stand_ins.clone())]), &mut ());
+            assert_eq!(
+                dependencies_first([&waiting].into_iter(), &chronicle),
+                may_wait,
+                "seed {seed}, task {task}"
+            );
+        }
+    }
+}

@@ -164,7 +164,8 @@ pub enum Pricing {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
 pub struct Bid {
-    /// Identifies the bid. If an agent bids twice in one round, the higher number counts.
+    /// Identifies the bid. If an agent bids twice in one round, the manager counts the higher number. But a
+    /// [`Contractor`](crate::contract_net::Contractor) refuses to replace a bid that is still valid.
     pub id: BidId,
     /// The price that the agent asks for.
     pub cost: Money,

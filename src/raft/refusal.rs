@@ -2,7 +2,10 @@
 //!
 //! No request is dropped silently. When a leader is deposed, it refuses its unanswered reads, and
 //! [`Output::Leader`](crate::raft::Output::Leader) tells you that its other unfinished requests are
-//! abandoned.
+//! abandoned. The next leader may still commit them.
+//!
+//! A proposal that a follower passes on is the exception. It may be lost on its way, and only the receiver's host hears of
+//! its refusal.
 
 use crate::node::NodeId;
 use crate::raft::position::Index;

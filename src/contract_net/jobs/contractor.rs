@@ -31,10 +31,10 @@ pub enum ContractorInput {
     Bid(TaskId, Option<Money>),
     /// The work has ended, with this result or without one. A result after [`ContractorOutput::Stop`] does not count.
     ///
-    /// With a result, all of the work must have stopped. Without one, it has a quarter of a lease from now or from `Stop`,
-    /// whichever came first.
+    /// With a result, all of the work must have stopped. Without one, it has a quarter of a lease from now, from `Stop` or
+    /// from the deadline of its [lease](JobContractor::lease), whichever came first.
     Ended(TaskId, Option<Text>),
-    /// The work has returned this result, but its threads may run for up to a quarter of a lease more.
+    /// The work has returned this result, but its threads may still run. They have as long as after `Ended` without a result.
     Stopping(TaskId, Text),
 }
 

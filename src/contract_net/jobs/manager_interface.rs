@@ -75,7 +75,8 @@ impl ManagerOutput {
 pub enum JobState {
     /// It waits for a contractor, backs off, or waits for earlier work to stop.
     Waiting,
-    /// An award is in force. Its contractor may have died less than one and a half leases ago.
+    /// An award is in force. Its contractor may have died less than one and a half leases ago, or earlier if the manager has
+    /// restarted since.
     #[non_exhaustive]
     Running {
         /// The fencing token.
@@ -107,7 +108,7 @@ pub enum ManagerInput {
     /// Adds a job with this key and this task, unless the key exists or the manager is full: it keeps a million jobs, and
     /// takes no more once their keys, tasks and results have 1 GiB. [`JobManager::job`] tells the outcome.
     Submit(Text, Text),
-    /// Forgets the job with this key. Work on it stops when its lease ends.
+    /// Forgets the job with this key. Work on it is told to stop when its lease ends, or at the next renewal of its session.
     Remove(Text),
     /// Like `Submit`, but the job is abandoned once this many awards have ended without a result. Those that a contractor
     /// gives back or declines do not count.

@@ -13,12 +13,14 @@
 //!
 //! - A job has one award at a time, so one contractor works on it at a time. This rests on the assumptions of
 //!   [`Timing`](crate::clock::Timing). Only the manager has a `Timing`: it stores that with each attempt, and announces it.
-//!   An attempt lasts until its work has had a quarter of a lease to stop.
+//!   An attempt lasts until its work has had a quarter of a lease to stop, unless the contractor reports that it has stopped.
+//!   The work must watch the deadline of its [lease](session::SessionContractor::lease) itself, because
+//!   [`ContractorOutput::Stop`] comes late if your event loop is stuck.
 //! - A job gets at most one result, whatever the clocks do.
 //! - A job whose attempt has failed backs off. It keeps its place in the backlog the first time, and goes to the end after each
 //!   further failure. A job whose work asks for a [retry](session::Input::Retry) always goes to the end, after its delay.
 //! - A contractor *passes* on a job if it makes no bid. It is asked again when its load falls, or after a delay that doubles each
-//!   time. If all contractors have passed while they were idle, the job backs off and goes to the end of the backlog.
+//!   time, up to 64 leases. If all contractors have passed while they were idle, the job backs off and goes to the end of the backlog.
 //! - Both sides forget an attempt when it is over, and the manager forgets a session.
 //!
 //! # Who wins
@@ -45,9 +47,11 @@
 //! - In a team of more than 16, prefetching does not widen the window, and a contractor that prefetches is one of two bidders
 //!   instead of four.
 //! - A task of 32 KiB or more goes only to contractors that have room and no other offer. It is not sent to one that gets room
-//!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it.
+//!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it. A
+//!   [`JobContractor`] is offered every task in this way, whatever its size.
 //! - A contractor is *slow* once it has left an offer unanswered for 0.1 to 0.2 leases. No auction waits for it until it has
-//!   answered all its offers in time, but its bids still count.
+//!   answered all its offers in time, but its bids still count. A [`JobContractor`] has half a lease to answer, and must
+//!   otherwise join again.
 //! - Under rule 3, the manager asks again, which takes a round trip for each award. Once a contractor has made the same bid at a
 //!   higher load, the manager stops asking it again until no job waits. The contractor still checks such a bid before it starts
 //!   the job, unless it is of release 0.4.0.
@@ -58,7 +62,7 @@
 //! - A contractor [prefetches](session::Input::Prefetch) a job only if no bidder can start it at once.
 //! - The last attempt that a job's limit allows is protected, and may have to wait for that. It does not share a contractor with
 //!   a job whose earlier contractor has died. It avoids the contractors that have asked to [retry](session::Input::Retry) the
-//!   job, unless all others pass.
+//!   job, unless all others pass or are slow.
 //! - A restart of the manager restores the order of submission, and forgets which contractors have died or asked for a retry.
 //!
 //! The model `jobs` checks these types, and `tests/jobs/laws` judges the scheduler on generated workloads.

@@ -18,10 +18,11 @@
 //! 1. **Each start has a new identity,** from [`ManagerInput::Enrol`](super::ManagerInput::Enrol). So no message is meant for
 //!    an earlier start, and the contractor needs no disk.
 //! 2. **Work runs only under the session's lease.** Its timer starts before the contractor asks. The manager ends all awards
-//!    of a session one and a half leases after the latest renewal, and only a renewal restarts that timer.
+//!    of a session one and a half leases after the latest renewal. A restart of the manager also restarts that timer, but
+//!    joining again does not.
 //! 3. **Batches count only in order, once, and on their link.** After a gap, a restart of the manager or the end of a lease,
-//!    the contractor joins again. It repeats its reports, and gives back the awards that it never got. Nothing else is ever
-//!    repeated, so a slow connection carries each task and result once.
+//!    the contractor joins again. It repeats its reports, and gives back the awards that it never got. No batch is resent on
+//!    a timer, so a slow connection does not fill up with copies of tasks and results.
 //! 4. **An award starts only if its bid is still true.** If other work has started since the bid, the contractor first asks its
 //!    application again. After a pass or a higher bid, it gives the award back.
 //!

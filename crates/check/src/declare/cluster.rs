@@ -29,7 +29,7 @@ use crate::faults::time::Window;
 /// # let configs = [0, 1, 2].map(|i| Config::new(NodeId::new(i).unwrap(), NodeSet::first(3)).unwrap());
 /// let report = Cluster::<Election>::new(configs)
 ///     .crashes(1)
-///     .environment(|node, _| node.term().get() < 2)
+///     .environment(|node, _| node.term().get() < 1) // Leaders of different terms can overlap.
 ///     .always("OneLeader", |view| view.nodes().filter(|(_, node)| node.is_leader()).count() <= 1)
 ///     .verify(&Limits::default());
 /// ```
@@ -58,8 +58,10 @@ use crate::faults::time::Window;
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
 /// | explore it | [`verify`](Self::verify), [`hunt`](Self::hunt), [`world`](Self::world), [`into_space`](Self::into_space) |
 ///
-/// The order of the calls does not matter. Properties, budgets and bounds add up. A second call of any other method
-/// replaces the first, and the [caveats](crate::Findings::caveats) of a check say so.
+/// Properties, budgets, bounds and the goals of [`eventually`](Self::eventually) add up, and [`faults`](Self::faults) keeps
+/// the limits that it does not set. A second call of any other method replaces the first. The
+/// [caveats](crate::Findings::caveats) of a check say if that may have left out runs or goals. Otherwise, the order of the
+/// calls matters only for [budgets](Self::budget) that accept the same event.
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
 /// of your own and use `Cluster::<YourMachine, YourHistory>::new`. The default remembers nothing.
@@ -212,7 +214,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.called("prologue")
     }
 
-    /// Leaves a copy of each message of the [prologue](Self::prologue) in the network, so that it can arrive again.
+    /// Leaves a copy of each message of the [prologue](Self::prologue) in the network, so that it can arrive again. With
+    /// [ordered links](Self::ordered_links), a check refuses this.
     #[must_use]
     pub fn repeat_prologue(mut self) -> Self {
         self.options.repeats_prologue = true;

@@ -1,7 +1,7 @@
 //! Judges a run of real servers.
 //!
 //! `althing_host` can record what each machine sees and does. [`Cluster::audit`] runs the machines again. They must do the
-//! same, and every invariant must hold. Otherwise, you learn which server broke it, and where.
+//! same, and the [invariants](Cluster::audit) must hold. Otherwise, you learn which server broke it, and where.
 //!
 //! ```no_run
 //! # use althing::raft::election::Election;
@@ -121,8 +121,9 @@ pub struct Violation {
 }
 
 impl<M: Recorded, H: History<M>> Cluster<M, H> {
-    /// Runs recorded machines again, and checks that they do the same and that every invariant holds. Witnesses,
-    /// recoverability and deadlocks don't count.
+    /// Runs recorded machines again, and checks that they do the same and that the invariants of [`always`](Self::always),
+    /// [`each_node`](Self::each_node) and [`each_step`](Self::each_step) hold. It does not check
+    /// [linearizability](Self::linearizable), witnesses, recoverability or deadlocks.
     ///
     /// If a server has done something else than its machine, that violates `Contract`. But if what it did violates an
     /// invariant, that one is named instead.

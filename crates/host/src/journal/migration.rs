@@ -10,7 +10,11 @@ use crate::journal::error::Error;
 /// How to read the data of a machine's earlier versions. Without an entry here, a version is refused.
 ///
 /// A migration writes a checkpoint in the current version, and removes the old files when that is durable. The process may
-/// be killed at any point. `tests/node/migration.rs` in this package converts a replicated counter.
+/// be killed at any point. `tests/node/migration.rs` in this package converts a replicated counter, and
+/// `tests/node/data_versions.rs` upgrades a cluster.
+///
+/// A [`Runner`](crate::Runner) and a simulated node take no migrations. Convert their folders before the start, with
+/// [`Journal::open_migrating`](super::Journal::open_migrating) and the owner `format!("{}, {}", network.cluster, network.id)`.
 ///
 /// ```
 /// use althing_host::journal::storage::Folder;
@@ -72,9 +76,17 @@ impl<D: Durable> Migrations<D> {
     /// Reads these versions with the type `Old`, and converts the state when the folder is opened. The earlier program
     /// cannot open the folder afterwards.
     ///
-    /// Keep `Old` as it was released: its writes are replayed before the conversion. For a replicated machine, call
-    /// `replicated::Disk::convert`. If the types of its writes differ, upgrade all replicas at once, or use
-    /// [`extend`](Self::extend).
+    /// Keep `Old` as it was released: its writes are replayed before the conversion.
+    ///
+    /// # Replicated machines
+    ///
+    /// Call `replicated::Disk::convert` in `convert`. That converts the folder, but not the data that other replicas send:
+    ///
+    /// - **Pass the new version to `replicated::Config::with_version`, too.** Otherwise, a lagging replica can misread a
+    ///   snapshot of the other version, and give wrong answers. With it, that replica stays behind until it has the same
+    ///   version as the leader, so upgrade the others without waiting for it.
+    /// - Upgrade one replica at a time only if writes, requests and answers keep their types and their meaning. Otherwise,
+    ///   stop all replicas before you start the first new one, or use [`extend`](Self::extend).
     #[must_use]
     pub fn convert<Old>(
         mut self,

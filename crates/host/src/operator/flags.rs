@@ -112,6 +112,9 @@ impl<P: Program> ClusterFlags<P> {
 
     /// The configuration of a replica of a machine. A server that is no founder waits until an operator adds it.
     ///
+    /// Its snapshots have version 0, whatever [`Program::DATA_VERSION`] is. If your program [converts](Migrations::convert)
+    /// earlier data, call [`with_version(P::DATA_VERSION)`](replicated::Config::with_version) on the result.
+    ///
     /// # Errors
     /// If it would have to join servers that it doesn't know.
     pub fn replica<M: Replicable>(&self, machine: M::Config) -> Result<replicated::Config<M>, Error> {

@@ -15,7 +15,8 @@ pub trait Program: 'static {
     const DATA: &'static str;
     /// The command that starts a server.
     const SERVE: &'static str = Self::NAME;
-    /// The [version](crate::node::Config::version) of the machine's types.
+    /// The [version](crate::node::Config::version) of the machine's types, in folders and backups. Snapshots have
+    /// [their own version](super::ClusterFlags::replica), which you must set when you convert the state.
     const DATA_VERSION: u32 = 1;
 }
 

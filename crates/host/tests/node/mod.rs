@@ -1,11 +1,14 @@
 //! Machines that run as processes do, with their journals, networks and timers.
 
 mod cluster;
+#[cfg(feature = "operator")]
+mod data_versions;
 mod disk;
 mod migration;
 #[cfg(feature = "operator")]
 mod operator;
 mod simulated;
+mod store;
 mod upgrade;
 
 use std::convert::Infallible;

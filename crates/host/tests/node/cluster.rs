@@ -23,9 +23,9 @@ type Replica = Node<Replicated<Counter>>;
 /// Three nodes, with the disks and addresses that they keep when they restart.
 #[derive(Clone)]
 pub(super) struct Cluster {
-    wires: Wires,
+    pub(super) wires: Wires,
     disks: [Disk; 3],
-    addresses: [SocketAddr; 3],
+    pub(super) addresses: [SocketAddr; 3],
 }
 
 impl Cluster {

@@ -7,6 +7,7 @@ mod disk;
 mod migration;
 #[cfg(feature = "operator")]
 mod operator;
+mod retries;
 mod simulated;
 mod store;
 mod upgrade;

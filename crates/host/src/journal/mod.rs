@@ -71,8 +71,11 @@
 //! every write, checkpoint, snapshot and backup back, and compares it with `==`.
 //!
 //! If a write or the state does not read back, the node stops and names the cause. It has not acknowledged that write, and it
-//! keeps its journal. If the state is at fault, remove the attribute and start the node again: nothing is lost. A message that
-//! does not read back is not sent, and such a backup fails.
+//! keeps its journal. A message that does not read back is not sent, and such a backup fails.
+//!
+//! Removing the attribute changes the encoding, so the new type cannot read earlier checkpoints, snapshots or writes that
+//! contain it. Keep a copy of the old type with its attribute, raise the version, and [convert](Migrations::convert) the
+//! folder. Nothing is lost, because the writes since the last good checkpoint are replayed before the conversion.
 //!
 //! A checkpoint above 16 MiB is tested in the parts of `Durable::part_after`. If your state has only one part, that needs
 //! memory for its encoding and for two copies.

@@ -9,7 +9,7 @@ use althing::raft::{self, Membership};
 use althing::replicated::{self, Replicated};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
 use althing_host::journal::simulated::Disk;
-use althing_host::journal::{Group, Journal};
+use althing_host::journal::{Group, Journal, Migrations};
 use althing_host::network::Network;
 use althing_host::network::simulated::Wires;
 use althing_host::node::{Config, Node, Portable};
@@ -156,6 +156,37 @@ async fn a_replicated_service_is_told_at_its_first_write() {
     tokio::spawn(run);
     assert!(node.ask(7).await.is_err());
     assert!(names_the_cause(node.ended().await));
+}
+
+item!(Unskipped, |number| Unskipped(number, 0), struct Unskipped(u64, u8););
+
+#[test]
+fn a_migration_removes_an_attribute_after_a_checkpoint() {
+    let disk = Disk::default();
+    let opened = Journal::<Items<Skip>, _>::open_migrating(disk.clone(), "test", 1, Migrations::new());
+    let mut old = opened.expect("the journal opens");
+
+    // A checkpoint reads back for as long as the skipped fields have their default.
+    for (numbers, is_refused) in [([0, 0], false), ([7, 8], true)] {
+        let mut group = Group::default();
+        for number in numbers {
+            old.state.apply(&number);
+            group.push(&number).expect("a number reads back");
+        }
+        old.journal.commit(&mut group).expect("the disk works");
+
+        let written = old.journal.checkpoint(old.state.clone()).and_then(|checkpoint| checkpoint.write());
+        assert_eq!(names_the_cause(written), is_refused);
+    }
+    drop(old);
+
+    let open = |version, migrations| Journal::open_migrating(disk.clone(), "test", version, migrations);
+    assert!(open(1, Migrations::new()).is_err(), "removing the attribute is not enough");
+
+    let convert = |old: Items<Skip>| Items(old.0.iter().map(|item| Unskipped(item.0, item.1)).collect());
+    let expected = Items([0, 0, 7, 8].map(Unskipped::from).to_vec());
+    assert_eq!(open(2, Migrations::new().convert(1..=1, convert)).expect("it converts").state, expected);
+    assert_eq!(open(2, Migrations::new()).expect("it was converted").state, expected);
 }
 
 item!(Large, |it| Large("x".repeat(17 << 20), it), struct Large(String, #[serde(skip)] u64););

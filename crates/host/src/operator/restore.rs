@@ -41,8 +41,13 @@ pub struct Restore<P: Program> {
 impl<P: Program> Restore<P> {
     /// Writes the folder, and prints how to go on. `prepare` may change the state, for example to invalidate fencing tokens.
     ///
+    /// The new cluster's [terms start over](crate::node::Node::leadership).
+    ///
+    /// A backup of another [`Program::DATA_VERSION`] is refused. Restore it with the program that has made it, and let the
+    /// new program [migrate](crate::journal::Migrations) that folder.
+    ///
     /// # Errors
-    /// If the backup is damaged, the folder is not empty, or the disk is full. No server opens the folder of an
+    /// If the backup is refused or damaged, the folder is not empty, or the disk is full. No server opens the folder of an
     /// interrupted restore, and you can run it again.
     pub fn run<D>(&self, prepare: impl FnOnce(D) -> D) -> Result<(), Error>
     where

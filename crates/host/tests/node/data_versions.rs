@@ -20,7 +20,7 @@ use super::{Add, fix_seeds};
 /// Simulated time for an election and a snapshot.
 const SETTLING_TIME: Duration = Duration::from_secs(5);
 
-type Bank<D> = Replicated<Store<D, ()>>;
+pub(super) type Bank<D> = Replicated<Store<D, ()>>;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Euros(u64);

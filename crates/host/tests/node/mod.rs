@@ -7,6 +7,8 @@ mod disk;
 mod migration;
 #[cfg(feature = "operator")]
 mod operator;
+#[cfg(feature = "operator")]
+mod restore;
 mod retries;
 mod simulated;
 mod store;

@@ -1,9 +1,8 @@
 //! Signals and the working directory belong to a whole process, so each of these tests runs in one of its own.
 
+use std::env;
 use std::future::pending;
-use std::process::Command;
 use std::time::Duration;
-use std::{env, thread};
 
 use althing_host::jobs::{Contractor, Manager, State};
 use althing_host::journal::storage::{Folder, Storage};
@@ -12,23 +11,10 @@ use rustix::process::{Signal, getpid, kill_process};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
+use crate::support::process::is_alone;
 use crate::support::{LONG, Log};
 
 const MOMENT: Duration = Duration::from_millis(30);
-
-/// Whether this is the test's own process. Otherwise it runs that process, which must succeed.
-fn is_alone() -> bool {
-    const IS_ALONE: &str = "ALTHING_TEST_IS_ALONE";
-    if env::var_os(IS_ALONE).is_some() {
-        return true;
-    }
-    let mut command = Command::new(env::current_exe().expect("it exists"));
-    command.args(["--exact", thread::current().name().expect("it is the test's")]).env(IS_ALONE, "1");
-    let output = command.output().expect("it starts");
-    let printed = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && printed.contains("1 passed"), "{printed}");
-    false
-}
 
 fn raise(signal: Signal) {
     kill_process(getpid(), signal).expect("it may signal itself");

@@ -1,6 +1,8 @@
 //! Makes tests on real sockets independent of the machine's speed, and of each other.
 
 mod log;
+#[cfg(any(feature = "operator", all(unix, feature = "jobs")))]
+pub(crate) mod process;
 
 use std::thread;
 use std::time::Duration;

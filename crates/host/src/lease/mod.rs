@@ -60,7 +60,9 @@ impl Lease {
     }
 
     /// The fencing token. Each later holder has a higher one. Send it with every change, and let the receiver refuse tokens
-    /// below the highest that it has seen.
+    /// below the highest that it has seen for the same election, or for the same job's key.
+    ///
+    /// Do not compare the tokens of different keys: those jobs run at the same time, and end in any order.
     pub fn token(&self) -> u64 {
         *self.token
     }

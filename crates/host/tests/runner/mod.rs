@@ -11,6 +11,8 @@ mod failover;
 #[cfg(feature = "election")]
 mod failover_times;
 #[cfg(all(feature = "election", feature = "jobs"))]
+mod fencing;
+#[cfg(all(feature = "election", feature = "jobs"))]
 mod fixtures;
 #[cfg(feature = "jobs")]
 mod jobs;

@@ -21,15 +21,15 @@ use super::computers::{A_WHILE, Computer};
 const SECOND: Duration = Duration::from_secs(1);
 const MILLISECOND: Duration = Duration::from_millis(1);
 
-struct Group {
+pub(super) struct Group {
     wires: Wires,
     computer: Computer,
-    manager: Manager<String, String>,
+    pub(super) manager: Manager<String, String>,
     starts: Arc<AtomicU32>,
 }
 
 impl Group {
-    async fn new() -> Result<Self, Error> {
+    pub(super) async fn new() -> Result<Self, Error> {
         let wires = Wires::new(1);
         let computer = Computer::new(&wires, 0);
         let group = Self { manager: manage(&computer).await?, wires, computer, starts: Arc::default() };
@@ -43,7 +43,7 @@ impl Group {
         self.wires.shape(far, near, MILLISECOND, bytes_per_second);
     }
 
-    fn contractor(&self, computer: u32) -> Contractor {
+    pub(super) fn contractor(&self, computer: u32) -> Contractor {
         Contractor::join("test", self.manager.address()).simulated(Computer::new(&self.wires, computer))
     }
 
@@ -67,7 +67,7 @@ impl Group {
         (leave, tokio::spawn(contractor.run_until(|_| Some(1), work, told)))
     }
 
-    async fn submit(&self, key: &str, task: &str) -> Result<(), Error> {
+    pub(super) async fn submit(&self, key: &str, task: &str) -> Result<(), Error> {
         self.manager.submit(key, &task.into()).await
     }
 

@@ -78,7 +78,8 @@
 //! folder. Nothing is lost, because the writes since the last good checkpoint are replayed before the conversion.
 //!
 //! A checkpoint above 16 MiB is tested in the parts of `Durable::part_after`. If your state has only one part, that needs
-//! memory for its encoding and for two copies.
+//! memory for its encoding and for two copies. If you implement `part_after`, implement `add_part` too: by default, each part
+//! replaces the earlier ones.
 //!
 //! # Versions
 //!

@@ -11,6 +11,7 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
+use std::iter::successors;
 use std::path::Path;
 use std::time::SystemTime;
 
@@ -58,6 +59,8 @@ impl Header {
 }
 
 /// The bytes of a backup file, piece by piece.
+///
+/// It logs an error if [`Durable::add_part`] would keep only the state's last part. The file still has all parts.
 pub struct Backup<D> {
     header: Option<Header>,
     /// `None` after the end.
@@ -87,6 +90,13 @@ impl<D: Durable + Portable> Iterator for Backup<D> {
             return Some(line.inspect(|line| _ = self.add_to_checksum(line)).map_err(io::Error::other));
         }
         let state = self.state.take()?;
+        if self.part.is_none() && keeps_only_last_part(&state) {
+            tracing::error!(
+                "each part of the state replaces the earlier ones, so a snapshot or a restore loses data: \
+                 implement `Durable::add_part`, so that the parts of `part_after` add up to the state"
+            );
+        }
+
         self.part = state.part_after(self.part.as_ref());
         let (length, content) = match self.part.as_ref().map(crate::journal::encode_checked) {
             None => (0, Vec::new()),
@@ -102,6 +112,19 @@ impl<D: Durable + Portable> Iterator for Backup<D> {
         };
         Some(Ok([&length.to_le_bytes()[..], &content, &self.add_to_checksum(&content)].concat()))
     }
+}
+
+/// Whether adding up the parts leaves only the last one, although the state has more. It stops as soon as two parts are
+/// merged, so it never builds a copy of a state that has many.
+fn keeps_only_last_part<D: Durable>(state: &D) -> bool {
+    let mut sum = D::default();
+    for part in successors(state.part_after(None), |part| state.part_after(Some(part))) {
+        sum.add_part(part.clone());
+        if sum != part {
+            return false;
+        }
+    }
+    sum != *state
 }
 
 /// Reads a backup file.

@@ -8,6 +8,8 @@ mod migration;
 #[cfg(feature = "operator")]
 mod operator;
 #[cfg(feature = "operator")]
+mod parts;
+#[cfg(feature = "operator")]
 mod restore;
 mod retries;
 mod simulated;

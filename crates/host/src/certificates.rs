@@ -16,7 +16,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 
 use crate::network::Tls;
 
-/// How long an authority lasts, in days. No certificate can last longer.
+/// How long an authority lasts, in days. The command `certificates` allows no more, but [`Certificates::days`] is not limited.
 pub const AUTHORITY_DAYS: u32 = 3_650;
 
 /// The certificates to create.

@@ -17,7 +17,7 @@ struct Counts {
     delivered: u64,
 }
 
-/// Waits for Ctrl-C or SIGTERM. From the first call on, these signals no longer end the process.
+/// Waits for Ctrl-C or SIGTERM. Once such a future has been polled, these signals no longer end the process.
 ///
 /// A signal ends all calls that are waiting. If there is none, it ends the next call. So you can drop this future and call again,
 /// as in a loop around `select!`. Under a launcher such as `timeout` or npm, one Ctrl-C can arrive as two signals.

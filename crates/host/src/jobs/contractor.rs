@@ -143,8 +143,9 @@ impl Contractor {
     /// Like [`run_until`](Self::run_until), but the work can return a [`Retry`] to ask for another attempt. A panic is still
     /// final. To stay for ever, pass `std::future::pending::<()>()` as `leave`.
     ///
-    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). It prefers a contractor that has not
-    /// asked to retry this job, and the last attempt waits for one unless all of those pass.
+    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). A contractor that has asked twice to
+    /// retry a job loses it to any bidder with spare capacity that has asked less often. The last attempt waits for a contractor
+    /// that has never asked, unless all of those pass or are slow to bid.
     ///
     /// # Errors
     /// The same.

@@ -79,7 +79,8 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     }
 
     /// Adds a job, and returns when it is durable. Submitting the same task under the same key again changes nothing, so
-    /// repeat your submissions after a restart. Concurrent calls, also on clones of the manager, share a sync of the disk.
+    /// repeat your submissions after a restart. A job that you have [removed](Self::remove) is forgotten, and would run again.
+    /// Concurrent calls, also on clones of the manager, share a sync of the disk.
     ///
     /// # Errors
     /// - The key is longer than 1 KiB, or is already used for a different task.

@@ -67,8 +67,8 @@
 //! # Types that it can store
 //!
 //! `postcard` stores no field names. So it does not support serde's `skip`, `skip_serializing_if`, `flatten`, `untagged` and
-//! `tag`, or a `serde_json::Value`. A skipped field is fine if deserialising rebuilds it, or if `==` ignores it. The host reads
-//! every write, checkpoint, snapshot and backup back, and compares it with `==`.
+//! `tag`, or a `serde_json::Value`. A skipped field is fine if deserialising rebuilds it. One that `==` ignores is accepted too,
+//! but checkpoints and snapshots lose its value. The host reads every write, checkpoint, snapshot and backup back, and compares it with `==`.
 //!
 //! If a write or the state does not read back, the node stops and names the cause. It has not acknowledged that write, and it
 //! keeps its journal. A message that does not read back is not sent, and such a backup fails.
@@ -200,7 +200,8 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
     /// Like [`Journal::open_in`], with the identity `"{owner}, version {version}"`. Data of earlier versions is migrated.
     ///
     /// # Errors
-    /// The same, and [`Error::DataVersion`] if there are migrations, but none for the version in the folder.
+    /// The same, and [`Error::DataVersion`] if there are migrations, but none for the version in the folder. If a
+    /// conversion fails or is interrupted, you can repeat it, but the earlier program may already refuse the folder.
     pub fn open_migrating(
         storage: S,
         owner: &str,

@@ -46,7 +46,7 @@ pub enum Error {
     LongName(usize),
 }
 
-/// Why a message cannot be sent at all. Trying again does not help.
+/// Why a message cannot be sent at all. Trying again does not help, unless the receiver becomes a peer first.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SendError {

@@ -334,7 +334,7 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
     /// Sends a message, as soon as the peer can be reached. Never waits; the message [may be lost](self#what-is-lost).
     ///
     /// # Errors
-    /// If the message can never be sent.
+    /// If the message can never be sent, or the node is not a peer.
     pub fn send(&self, to: NodeId, message: &T) -> Result<(), SendError> {
         self.enqueue(to, message, true)
     }
@@ -381,7 +381,8 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
         versions.oldest = versions.newest;
     }
 
-    /// Removes a peer. What is waiting is still sent. After half a second, nothing is received from it.
+    /// Removes a peer. What is waiting is still sent. After half a second, nothing is received from it, unless it
+    /// [introduces itself](self#connections) and so becomes a peer again.
     pub fn disconnect(&self, node: NodeId) {
         if let Some(peer) = self.shared.peers().remove(&node) {
             peer.close();

@@ -189,6 +189,27 @@ fn a_migration_removes_an_attribute_after_a_checkpoint() {
     assert_eq!(open(2, Migrations::new()).expect("it was converted").state, expected);
 }
 
+#[test]
+fn a_failed_conversion_locks_the_earlier_program_out_but_can_be_repeated() {
+    fn convert_to<T: Item>(disk: &Disk) -> Option<Items<T>> {
+        let convert = |old: Items<Plain>| Items(old.0.iter().map(|item| T::from(item.number)).collect());
+        let migrations = Migrations::new().convert(1..=1, convert);
+        Some(Journal::open_migrating(disk.clone(), "test", 2, migrations).ok()?.state)
+    }
+
+    let disk = Disk::default();
+    let open_old = || Journal::<Items<Plain>, _>::open_migrating(disk.clone(), "test", 1, Migrations::new());
+    let mut group = Group::default();
+    for number in [7, 8] {
+        group.push(&number).expect("a number reads back");
+    }
+    open_old().expect("the journal opens").journal.commit(&mut group).expect("the disk works");
+
+    assert_eq!(convert_to::<Skip>(&disk), None);
+    assert!(open_old().is_err());
+    assert_eq!(convert_to(&disk), Some(Items([7, 8].map(Unskipped::from).to_vec())));
+}
+
 item!(Large, |it| Large("x".repeat(17 << 20), it), struct Large(String, #[serde(skip)] u64););
 
 #[test]

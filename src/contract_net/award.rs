@@ -24,6 +24,8 @@ pub trait AwardRule: Value + Copy {
     ) -> Option<Choice>;
 
     /// How the price depends on the bids. Announcements tell this to the bidders.
+    ///
+    /// Unless it is [`Pricing::AsBid`], a manager passes only the bids of agents with room to [`choose`](Self::choose).
     fn pricing(&self) -> Pricing;
 }
 
@@ -63,8 +65,8 @@ impl AwardRule for LowestCost {
 }
 
 /// Vickrey 1961: the agent with the lowest cost wins and is paid the second-lowest cost, or the reserve if
-/// that is lower. So bidding its true cost is an agent's best choice. This only holds because ties are not
-/// broken by anything in the bids: they go to the lower agent number.
+/// that is lower. So bidding its true cost is an agent's best choice in a single auction. Ties go to the
+/// lower agent number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
 pub struct SecondPrice;
 

@@ -28,6 +28,7 @@ mod mechanism;
 mod mutants;
 mod random;
 mod runs;
+mod second_price;
 mod steady;
 mod subject;
 mod timed;

@@ -8,7 +8,7 @@ use crate::contract_net::ids::{AgentId, Claim, Money, Round, TaskId};
 use crate::contract_net::ledger::{Command, CommandError, Event, NoAward, Task};
 use crate::contract_net::manager::auction::{Answer, Auction};
 use crate::contract_net::manager::{Manager, Output, Timer};
-use crate::contract_net::message::{Message, Offer};
+use crate::contract_net::message::{Message, Offer, Pricing};
 use crate::contract_net::refusal::Refusal;
 use crate::contract_net::rules::Rules;
 use crate::node::NodeId;
@@ -176,9 +176,14 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
     /// The best bid from an agent that is still a member and has room.
     fn best_bid(&self, task: TaskId, auction: &Auction, known: &Task) -> Option<Choice> {
         let may_serve = |agent| self.ledger.may_serve(self.rules(), task, known, agent).is_ok();
+        // A bid that cannot win must not set the price, or the winner would gain by bidding just above it.
+        // If the winner is paid its own bid, only the winner needs a lookup in the ledger.
+        let competes = |agent| self.config.award.pricing() == Pricing::AsBid || may_serve(agent);
+
         let mut passed_over = BTreeSet::new();
         loop {
-            let left = auction.by_agents().filter(|(agent, _)| !passed_over.contains(agent));
+            let left =
+                auction.by_agents().filter(|(agent, _)| !passed_over.contains(agent) && competes(*agent));
             let choice = self.config.award.choose(left, known.reserve)?;
             if may_serve(choice.agent) {
                 return Some(choice);

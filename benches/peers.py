@@ -28,7 +28,8 @@ def main():
         subprocess.run([sys.executable, "-m", "venv", FOLDER / "venv"], check=True)
         subprocess.run([python, "-m", "pip", "install", "--quiet", *PINNED], check=True)
     with open(FOLDER / "althing.csv", encoding="utf-8") as file:
-        ours = [line for line in csv.DictReader(file) if not line["instance"].startswith("payments")]
+        without_peers = ("payments", "capacities", "infeasible")
+        ours = [line for line in csv.DictReader(file) if not line["instance"].startswith(without_peers)]
     instances = sys.argv[1:] or list(dict.fromkeys(line["instance"] for line in ours))
     print("| instance | solver | seconds | ratio | MB |\n|---|---|---|---|---|", flush=True)
     for instance in instances:

@@ -5,7 +5,7 @@
 //! The instances (`instances.rs`) are dense problems of three classes with n tasks and n agents; sparse
 //! problems with 100,000 tasks, as many agents or 10% more, and 10 arcs per task; and, for the payments,
 //! dense problems with more agents than tasks. Every answer is checked: ours by its certificate, the others'
-//! by its cost.
+//! by its cost. Further instances have agents with unequal capacities, or one task too many.
 //!
 //! criterion measures, and the table shows the medians of its samples. A solver that takes more than two
 //! seconds runs only once or twice, and one that would take minutes is left out. Memory is the peak of what
@@ -20,7 +20,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use allocation_counter::measure;
-use althing::auction::{AssignmentProblem, epsilon, shortest_path, solve, vcg};
+use althing::auction::{AssignmentProblem, capacity, epsilon, shortest_path, solve, vcg};
 use criterion::{Criterion, SamplingMode};
 
 mod instances;
@@ -46,6 +46,8 @@ fn main() {
     }
     for class in Class::ALL {
         payments(&mut bench, class);
+        unequal_capacities(&mut bench, class);
+        infeasible(&mut bench, class);
     }
     bench.criterion.final_summary();
     bench.print();
@@ -111,6 +113,27 @@ fn payments(bench: &mut Bench, class: Class) {
         let outcome = vcg::solve(black_box(&problem)).expect("the problem is feasible");
         assert_eq!(Some(outcome.assignment.cost), cost);
         outcome.assignment.cost
+    });
+}
+
+/// One agent cannot take an equal share, so the solver's first attempt is infeasible.
+fn unequal_capacities(bench: &mut Bench, class: Class) {
+    let capacities = [400, 400, 400, 5];
+    let problem = instances::dense_problem(class, 400, capacities.len());
+    bench.line(&format!("capacities {} 400x4", class.name()), "solve", || {
+        let placement = capacity::solve(black_box(&problem), &capacities).expect("the problem is feasible");
+        assert_eq!(placement.verify(&problem, &capacities), Ok(()));
+        placement.cost
+    });
+}
+
+/// A refusal has no cost, so these lines report 0.
+fn infeasible(bench: &mut Bench, class: Class) {
+    let problem = instances::dense_problem(class, 1_001, 1_000);
+    bench.line(&format!("infeasible {} 1001x1000", class.name()), "solve", || {
+        let refusal = solve::solve(black_box(&problem)).expect_err("an agent is missing");
+        assert_eq!(refusal.tasks.len(), problem.tasks());
+        0
     });
 }
 

@@ -59,6 +59,11 @@ impl Open {
         self.next.pop()
     }
 
+    /// One of the tasks that bid next.
+    pub(super) fn peek(&self) -> Option<u32> {
+        self.next.last().or(self.tasks.last()).copied()
+    }
+
     pub(super) fn clear(&mut self) {
         self.tasks.clear();
         self.next.clear();

@@ -30,6 +30,7 @@ use alloc::vec::Vec;
 
 use crate::auction::book::{Bid, Book, Open};
 use crate::auction::certificate::Assignment;
+use crate::auction::paths::Stuck;
 use crate::auction::problem::{AssignmentProblem, Row};
 use crate::auction::shortest_path::{self, Infeasible};
 
@@ -54,6 +55,8 @@ const RATIO: i64 = 8;
 /// phase leaves them too high by about that much. The differences between rents survive, and hardly any
 /// agent stays vacant and has to look for a task in the reverse auction.
 const EXCESS: i64 = 3;
+/// The first phase checks whether the problem is infeasible after this many passes over the arcs.
+const PASSES_BEFORE_CHECK: u64 = 8;
 
 /// An auction that runs one bid at a time, with an epsilon that the caller chooses.
 #[derive(Clone, Debug)]
@@ -237,8 +240,10 @@ impl<'a> Auction<'a> {
         let problem = &self.book.problem;
         let some_idle = problem.may_leave_some();
         let mut epsilon = first.max(last);
+        self.begin(epsilon);
+        self.run_first_phase().map_err(shortest_path::infeasible)?;
+
         loop {
-            self.begin(epsilon);
             // If a task seems hopeless, the shortest paths decide whether it is.
             if matches!(self.run(u64::MAX), Step::Hopeless(_)) || epsilon <= last {
                 return self.exact();
@@ -247,7 +252,24 @@ impl<'a> Auction<'a> {
                 self.lower(EXCESS * epsilon);
             }
             epsilon = (epsilon / RATIO).max(last);
+            self.begin(epsilon);
         }
+    }
+
+    /// Tasks with too few agents would outbid each other until their prices reach the cap, which takes
+    /// dozens of passes for each task. So this looks for such tasks, at intervals that double.
+    fn run_first_phase(&mut self) -> Result<(), Stuck> {
+        let problem = &self.book.problem;
+        let arcs: u64 = (0..problem.tasks()).map(|task| problem.row(task).len() as u64).sum();
+        let mut interval = PASSES_BEFORE_CHECK.saturating_mul(arcs);
+
+        while self.run(self.scanned().saturating_add(interval)) == Step::Bid {
+            if let Some(stuck) = self.open.peek().and_then(|task| Stuck::find(&self.book, task)) {
+                return Err(stuck);
+            }
+            interval = interval.saturating_mul(2);
+        }
+        Ok(())
     }
 
     /// Lowers all rents by this much, but not below 0.

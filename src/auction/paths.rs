@@ -52,6 +52,30 @@ pub(super) struct Paths {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Stuck(pub(super) Vec<u32>);
 
+impl Stuck {
+    /// The open task and all tasks that it could displace, directly or through others. `None` if one of them
+    /// has a reserve or a free agent. This breadth-first search ignores prices, so they need not be exact.
+    pub(super) fn find(book: &Book<'_>, open: u32) -> Option<Self> {
+        let mut tasks = vec![open];
+        let mut is_reached = vec![false; book.task_of.len()];
+        let mut next = 0;
+
+        while let Some(&task) = tasks.get(next) {
+            if book.problem.reserve(task as usize).is_some() {
+                return None;
+            }
+            for (agent, cost) in book.problem.row(task as usize).arcs() {
+                if cost <= AssignmentProblem::MAX_COST && !is_reached[agent] {
+                    is_reached[agent] = true;
+                    tasks.push(book.task_of[agent]?);
+                }
+            }
+            next += 1;
+        }
+        Some(Self(tasks))
+    }
+}
+
 impl Paths {
     pub(super) fn new(agents: usize) -> Self {
         Self {

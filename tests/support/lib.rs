@@ -2,8 +2,10 @@
 
 pub mod cluster;
 pub mod contract_net;
+mod hang;
 pub mod process;
 mod size;
 pub mod subject;
 
+pub use hang::without_hanging;
 pub use size::{is_large, sized};

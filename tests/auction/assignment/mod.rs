@@ -4,6 +4,7 @@ mod capacity;
 mod certificates;
 mod epsilon;
 mod estimate;
+mod infeasible;
 mod instances;
 mod optimal;
 mod validation;

@@ -16,10 +16,10 @@ use alloc::borrow::Cow;
 use alloc::vec::Vec;
 
 use crate::auction::book::Book;
-use crate::auction::certificate::Assignment;
+use crate::auction::certificate::{Assignment, Certificate, cost};
 use crate::auction::paths::{Node, Paths};
 use crate::auction::problem::{AssignmentProblem, InvalidProblem};
-use crate::auction::shortest_path::{Infeasible, assignment, infeasible};
+use crate::auction::shortest_path::{Infeasible, infeasible};
 use crate::auction::{solve, vcg};
 
 /// An optimal assignment for a problem that changes by one task or agent at a time.
@@ -73,7 +73,13 @@ impl LiveAssignment {
     /// placed, so it does not pass [`Assignment::verify`]. Takes `O(tasks + agents)` time, or
     /// `O(tasks + agents + arcs)` if the problem is sparse.
     pub fn assignment(&self) -> Assignment {
-        assignment(self.book.clone())
+        let Book { problem, lists, rents, prices, agent_of, .. } = &self.book;
+        Assignment {
+            agent_of: agent_of.clone(),
+            cost: cost(problem, agent_of).unwrap_or(0),
+            certificate: Certificate { prices: prices.clone(), rents: rents.clone() },
+            scanned: lists.scanned,
+        }
     }
 
     /// What each agent is paid, as in [`vcg::Outcome::payments`].

@@ -153,3 +153,17 @@ fn invalid_changes_are_refused_and_change_nothing() {
     );
     assert_eq!((standing.problem(), standing.assignment()), (&problem, before));
 }
+
+#[test]
+fn reading_the_assignment_does_not_copy_the_costs() {
+    for side in [20, 200] {
+        let plain = seeded(Class::Uniform, side, side, 100, 1);
+        for problem in [plain.dense(), plain.sparse()] {
+            let expected = solve::solve(&problem).expect("all arcs exist");
+            let live = LiveAssignment::new(problem).expect("all arcs exist");
+
+            let bytes = allocation_counter::measure(|| assert_eq!(live.assignment(), expected)).bytes_total;
+            assert!(bytes <= 32 * side as u64, "{bytes} bytes for {side} tasks");
+        }
+    }
+}

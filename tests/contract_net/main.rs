@@ -16,6 +16,7 @@
 mod contractor;
 mod counts;
 mod declines;
+mod dependencies;
 mod edits;
 mod encoding;
 mod foreign;

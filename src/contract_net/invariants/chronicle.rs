@@ -1,6 +1,7 @@
 //! Records the past of a contract net, so that invariants can refer to it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 
 use crate::contract_net::award::AwardRule;
 use crate::contract_net::contractor;
@@ -120,18 +121,18 @@ impl Chronicle {
     }
 
     /// Whether a task that must be done first, directly or through others, was cancelled or given up.
-    pub(super) fn waits_in_vain(&self, task: TaskId) -> bool {
-        let Some(story) = self.tasks.get(&task) else { return false };
+    /// `visited` has the dependencies that earlier calls found intact, so that each is searched only once.
+    pub(super) fn waits_in_vain(&self, task: TaskId, visited: &mut BTreeSet<TaskId>) -> bool {
+        let mut stack: Vec<_> = self.tasks.get(&task).into_iter().flat_map(|story| &story.after).collect();
 
-        // Exponentially many paths can lead to a task, so each task is visited only once.
-        let mut seen = story.after.clone();
-        let mut unvisited = seen.clone();
-        while let Some(next) = unvisited.pop_last() {
-            let Some(dependency) = self.tasks.get(&next) else { continue };
-            if dependency.failed {
+        while let Some(&dependency) = stack.pop() {
+            let Some(story) = self.tasks.get(&dependency) else { continue };
+            if story.failed {
                 return true;
             }
-            unvisited.extend(dependency.after.iter().filter(|earlier| seen.insert(**earlier)));
+            if visited.insert(dependency) {
+                stack.extend(&story.after);
+            }
         }
         false
     }

@@ -53,6 +53,8 @@ mod resource;
 pub use chronicle::Chronicle;
 pub use hosts::Hosts;
 
+use alloc::collections::BTreeSet;
+
 use crate::contract_net::award::AwardRule;
 use crate::contract_net::contractor::{self, Contractor};
 use crate::contract_net::ids::{AgentId, Claim, Digest, Epoch, Round, TaskId, Tenure};
@@ -212,6 +214,7 @@ pub fn dependencies_first<'a, A: AwardRule, R: Rules>(
     };
     let mut tasks =
         participants.filter_map(Participant::manager).flat_map(|manager| manager.ledger().tasks());
+    let mut visited = BTreeSet::new();
     !chronicle.broken().dependencies_first
         && tasks.all(|(id, task)| {
             let waits = match task.phase {
@@ -219,7 +222,8 @@ pub fn dependencies_first<'a, A: AwardRule, R: Rules>(
                 Phase::Bidding | Phase::Awarded | Phase::Done => 0,
                 Phase::Cancelled | Phase::Unallocated(_) => return true,
             };
-            waits == chronicle.waits_for(id) && (has_ended(task) || !chronicle.waits_in_vain(id))
+            waits == chronicle.waits_for(id)
+                && (has_ended(task) || !chronicle.waits_in_vain(id, &mut visited))
         })
 }
 

@@ -98,6 +98,14 @@ proptest! {
     }
 
     #[test]
+    fn with_delays_the_agents_are_the_bottleneck_exactly_if_more_would_help(graph in graphs(7, 20), most in 1..4_usize) {
+        prop_assume!(graph.work() > 0);
+        let (_, time, bottleneck) = summary(&planner(&graph, &Agent::alike(most)));
+        let (_, unlimited, _) = summary(&planner(&graph, &Agent::alike(7)));
+        prop_assert_eq!(bottleneck == Bottleneck::Agents, unlimited < time);
+    }
+
+    #[test]
     fn enough_agents_reach_the_critical_path(graph in graphs(60, 0)) {
         let schedule = list(&graph, &Agent::alike(enough_agents(&graph)), Priority::BottomLevel);
         prop_assert_eq!(schedule.expect("a schedule").makespan, graph.span());
@@ -145,6 +153,17 @@ fn syncs_margins_and_delays_can_be_the_bottleneck() {
     let tasks = vec![Task { time: 10, ..Task::default() }; 3];
     let slow = TaskGraph::new(tasks, &[edge(0, 1, 4), edge(0, 2, 4)]).expect("a graph");
     assert_eq!(summary(&planner(&slow, &Agent::alike(3))), (2, 24.0, Bottleneck::Delays));
+}
+
+#[test]
+fn long_delays_are_the_bottleneck_even_with_few_agents() {
+    let fork = |time| {
+        let edges = [1, 2, 3].map(|task| edge(0, task, 5));
+        TaskGraph::new(vec![Task { time, ..Task::default() }; 4], &edges).expect("a graph")
+    };
+    assert_eq!(summary(&planner(&fork(1), &Agent::alike(2))), (1, 4.0, Bottleneck::Delays));
+    assert_eq!(summary(&planner(&fork(1), &Agent::alike(10))), (1, 4.0, Bottleneck::Delays));
+    assert_eq!(summary(&planner(&fork(10), &Agent::alike(2))), (2, 30.0, Bottleneck::Agents));
 }
 
 #[test]

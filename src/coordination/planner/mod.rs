@@ -1,4 +1,4 @@
-//! Advice for a task graph that comes true: the predicted time is that of a verified schedule.
+//! Advice for a task graph: the predicted time is that of a verified schedule, plus the cost of coordination.
 //!
 //! The [`advisor`](super::advisor) knows only the total work and the critical path, so its times are lower
 //! bounds. The planner schedules the graph for teams of many sizes, and advises the fastest team.
@@ -27,6 +27,10 @@
 //! A team's time is the makespan of its schedule plus the overhead of syncs and rework, which comes from
 //! the cost model in [`regimes`](super::regimes). The schedule is a list schedule, or a HEFT schedule if
 //! results take time to travel. For up to twelve tasks, an exact search tries to improve on it.
+//!
+//! **Not promised.** The overhead counts `n/b` syncs, so a run whose last batch is not full takes up to one
+//! sync longer. A context window limits the batch and sets the smallest team, but the schedule may give one
+//! agent more tasks than its window holds.
 
 mod rows;
 mod search;
@@ -51,6 +55,8 @@ pub use search::team_sizes;
 
 /// A team is near the best if it takes at most this fraction longer.
 pub const NEAR: f64 = 0.05;
+/// To see whether more agents would help despite delays, the planner tries at least this many.
+const LARGE_TEAM: usize = 64;
 
 /// A task graph, the agents available, and the cost of coordinating them.
 #[derive(Clone, Debug)]
@@ -124,7 +130,8 @@ pub enum Bottleneck {
     CriticalPath,
     /// A larger team has a shorter schedule, but loses the gain to syncs and rework.
     Coordination,
-    /// There are too few agents, or they are too slow or lack capabilities.
+    /// There are too few agents, or they are too slow or lack capabilities. If results take time to travel,
+    /// even a large team may not reach the critical path.
     Agents,
     /// There are enough agents, but results take time to travel between them.
     Delays,
@@ -206,16 +213,11 @@ impl Planner {
         for point in [regimes.parallel, regimes.hybrid].into_iter().flatten() {
             search.tabulate(point.agents);
         }
-        let recommendation = feasible.and_then(|()| self.recommend(&workload, busy, &mut search));
+        let recommendation = feasible.and_then(|()| self.recommend(&workload, &mut search));
         Plan { recommendation, rows: search.into_rows(), by_formula: regimes.best() }
     }
 
-    fn recommend(
-        &self,
-        workload: &Workload,
-        busy: Count,
-        search: &mut Search,
-    ) -> Result<Recommendation, Infeasible> {
+    fn recommend(&self, workload: &Workload, search: &mut Search) -> Result<Recommendation, Infeasible> {
         let is_exhaustive = search.run();
         let (alone, team) = (search.point(Count::ONE), search.fastest_team());
         let mut workload = workload.clone();
@@ -232,19 +234,32 @@ impl Planner {
         for point in [Some(smallest_near), team].into_iter().flatten() {
             search.tabulate(point.agents);
         }
+        let available = workload.k_max.min(workload.sync.known());
         let bottleneck = if team.is_some_and(|team| team.time < advice.point.time * (1.0 - rows::ROUNDING)) {
             Bottleneck::Margin
         } else if schedule.makespan <= search.span() {
             Bottleneck::CriticalPath
         } else if search.has_shorter(agents, schedule.makespan) {
             Bottleneck::Coordination
-        } else if self.graph.delays() > 0 && workload.k_max >= busy && self.are_alike() {
+        } else if self.graph.delays() > 0
+            && self.are_alike()
+            && !self.larger_team_is_faster(available, schedule.makespan)
+        {
             Bottleneck::Delays
         } else {
             Bottleneck::Agents
         };
         let lower_bound = self.time(lower) + advice.point.overhead;
         Ok(Recommendation { advice, schedule, lower_bound, bottleneck, smallest_near, is_exhaustive })
+    }
+
+    /// Whether many more identical agents than the `available` ones have a schedule below `makespan`.
+    fn larger_team_is_faster(&self, available: Count, makespan: u64) -> bool {
+        // One agent for each task would be conclusive, but HEFT's time grows with the size of the team.
+        let size = (available.get() as usize).saturating_mul(2).max(LARGE_TEAM).min(self.graph.tasks().len());
+        let team: Vec<_> = self.agents.iter().copied().cycle().take(size).collect();
+        size > available.get() as usize
+            && Scheduled::new(&self.graph, &team).makespan().is_some_and(|larger| larger < makespan)
     }
 
     fn team(&self, size: Count) -> &[Agent] {

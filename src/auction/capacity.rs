@@ -36,8 +36,9 @@ pub struct Placement {
     pub agent_of: Vec<Option<u32>>,
     /// The costs of the agents for their tasks, plus the reserves of the tasks that stay unplaced.
     pub cost: i128,
-    /// The price of each task, and the rent of one place of each agent. The rent is the most that another
-    /// place could save, so it is 0 if the agent has a place to spare.
+    /// The price of each task, and the rent of one place of each agent. An agent counts as having at most
+    /// one place per task. If it has a place, another one would save at most the rent. The rent is 0 if one
+    /// of its places stays free.
     pub certificate: Certificate,
 }
 

@@ -4,7 +4,8 @@
 //! more. A window avoids this: it collects the bids for several tasks and finds the optimal assignment (see
 //! [`capacity`]). Each task costs at most its reserve, and no agent gets more tasks than it has room for. A
 //! task stays unplaced if nobody can do it within its reserve, or if the agents that can are more useful
-//! elsewhere.
+//! elsewhere. A bid that equals the reserve saves nothing, so [`clear`] may leave that task unplaced, too. A
+//! manager then awards it on its own, if the bidder still has room.
 //!
 //! The payment follows the [`Pricing`] that the tasks were announced with:
 //!
@@ -75,12 +76,12 @@ pub enum ClearError {
 /// `room` returns how many more tasks an agent can take. The price of a lot is at least the winner's bid and
 /// at most the reserve. The same window always has the same result.
 ///
-/// Amounts may be of any size, because only their differences from the lowest bid of the same task matter.
+/// A reserve may be at most [`AssignmentProblem::MAX_COST`] above the lowest bid for its task.
 ///
 /// Takes as long as [`capacity::solve`], or [`capacity::vcg`] for second prices.
 ///
 /// # Errors
-/// [`ClearError`] if the tasks were announced with scores, or the window is too large for the solver.
+/// [`ClearError`] if the tasks were announced with scores, a reserve is too high, or the window is too large.
 pub fn clear(
     lots: &[Lot],
     room: impl Fn(AgentId) -> u32,

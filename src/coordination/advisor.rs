@@ -101,8 +101,9 @@ pub struct Advice {
     /// margin. A market adds the cost of its bids and subtracts what they save. Consensus adds the cost of
     /// its vote.
     ///
-    /// From [`advise`], this is a lower bound: a real run takes longer if the tasks cannot be divided
-    /// evenly. From the [planner](super::planner::Recommendation::advice), it is the time of a schedule.
+    /// From [`advise`], this is a lower bound unless there is a margin or a market: a real run takes longer
+    /// if the tasks cannot be divided evenly. From the [planner](super::planner::Recommendation::advice), it
+    /// is the time of a schedule plus the overhead.
     pub predicted: f64,
     /// The other ways to work, and why they were rejected.
     pub rejected: Vec<Rejected>,
@@ -159,7 +160,7 @@ pub enum Infeasible {
         window: Count,
     },
     /// The tasks need several context windows, but the critical path leaves too little work for that many
-    /// agents.
+    /// agents. [`advise`] judges by the average, `W/L`, so the [planner](super::planner) may still find a team.
     #[error(
         "infeasible: the tasks fill the context windows of {needed} agents, but keep at most {useful} busy: \
          split the tasks"

@@ -10,7 +10,7 @@
 //! | a single agent | latency matters more than throughput | the critical path is nearly all of the work: `W/L < 1 + eps` | [`Criterion::LatencyBound`] |
 //! | a single agent | the domain is narrow | one agent has every capability: `specialists <= 1` | [`Criterion::Narrow`] |
 //! | a hierarchy | the work decomposes into subtasks | `n > 1` | [`Criterion::Decomposes`] |
-//! | a hierarchy | you need explicit control flow | some tasks depend on others: `L > W/n` | [`Criterion::Ordered`] |
+//! | a hierarchy | you need explicit control flow | tasks depend on others, or differ in length: `L > W/n` | [`Criterion::Ordered`] |
 //! | a hierarchy | reliability matters | agents can fail: `W/M > 0` | [`Criterion::Fails`] |
 //! | a hierarchy | agents have different capabilities | `specialists > 1` | [`Criterion::Specialised`] |
 //! | a market | similar agents have varying costs | `spread > 0` | [`Criterion::CostsVary`] |
@@ -48,7 +48,7 @@ pub enum Criterion {
     Narrow,
     /// There is more than one task.
     Decomposes,
-    /// Some tasks depend on others: the critical path is longer than the average task.
+    /// The critical path is longer than the average task: tasks depend on others, or differ in length.
     Ordered,
     /// Agents can fail during the work.
     Fails,

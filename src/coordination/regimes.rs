@@ -153,8 +153,7 @@ pub struct Regimes {
 }
 
 impl Regimes {
-    /// The fastest regime. If several are equally fast, the one with the fewest agents wins, then the one
-    /// with the smaller batch.
+    /// The fastest regime. If several are equally fast, serial wins, and then parallel.
     pub fn best(&self) -> (Regime, Point) {
         let others = [(Regime::Parallel, self.parallel), (Regime::Hybrid, self.hybrid)];
         let others = others.into_iter().filter_map(|(regime, point)| Some((regime, point?)));

@@ -13,7 +13,8 @@ use crate::coordination::schedule::{Bounds, Durations, Placement, Schedule, Sche
 /// It takes the tasks in the order of their [upward ranks](upward_ranks), highest first. It puts each where
 /// it ends first, which can be in a gap between two earlier tasks. Ties between tasks are broken by
 /// [topological order](TaskGraph::in_order), and ties between agents by the lower number. The upper bound
-/// is the time to do all tasks one after the other.
+/// is the time to do all tasks one after the other, each on its fastest agent and after its longest delay.
+/// With long delays, a single agent can be faster than this schedule.
 ///
 /// # Errors
 /// [`ScheduleError`] if no agent can do a task, or if the times add up to too many ticks.

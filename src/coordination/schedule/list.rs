@@ -33,7 +33,7 @@ pub enum Priority<'a> {
 
 /// Makes a list schedule. Each task goes to the fastest idle agent that can do it. If there are several,
 /// the one with the fewest capabilities gets it, so that the others stay free for other tasks. Any
-/// remaining tie goes to the agent with the lowest number.
+/// remaining tie goes to the lower [`Capabilities::bits`], and then to the agent with the lowest number.
 ///
 /// Let `d` be the number of different needs among the tasks, and `c` the number of different kinds of
 /// agents. Then sorting takes O(n log n), scheduling O(e + n (log k + d c)), and the bounds O(e + d (n +

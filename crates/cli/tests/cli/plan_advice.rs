@@ -1,5 +1,10 @@
 //! The advice of `althing plan` comes first, and comes true.
 
+use althing::coordination::simulator::{self, Running, Syncs, Task};
+use althing::coordination::{Count, NonNegative, Positive};
+use althing_test_support::sized;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 
 use crate::command::{althing, folder, lines, number, printed, refused};
@@ -43,6 +48,94 @@ fn the_answer_comes_first_and_the_reasons_on_request() {
     assert!(text.lines().count() < 22 && !text.contains("faults to tolerate"), "{text}");
     let details = printed(&althing(&["plan", "-", "--details"], &problem));
     assert!(details.starts_with(expected) && details.contains("- faults to tolerate: none"), "{details}");
+}
+
+fn independent_tasks(times: &[u32], agents: u32, window: u32) -> Value {
+    let task = |(number, time)| json!({"name": format!("task {number}"), "time": time});
+    let tasks: Vec<_> = times.iter().enumerate().map(task).collect();
+    json!({"agents": agents, "tasks": tasks, "context": {"window": window, "each": 1}})
+}
+
+fn text_and_advice(problem: &Value) -> (String, Value) {
+    let input = problem.to_string().into_bytes();
+    let text = printed(&althing(&["plan", "-"], &input));
+    let advice = lines(&althing(&["plan", "-", "--json"], &input), "advice").remove(0);
+    (text, advice)
+}
+
+#[test]
+fn a_warning_appears_exactly_if_the_schedule_exceeds_the_window() {
+    let (text, _) = text_and_advice(&independent_tasks(&[3, 1, 1, 1], 2, 2));
+    assert!(text.contains("one agent gets 3 tasks, but its context window holds only 2."), "{text}");
+
+    let mut random = ChaCha8Rng::seed_from_u64(1);
+    for _ in 0..sized(20, 500) {
+        let mut times: Vec<_> = (0..6).map(|_| random.random_range(0..4)).collect();
+        times.push(random.random_range(1..9));
+        let window = random.random_range(2..5);
+        let (text, advice) = text_and_advice(&independent_tasks(&times, 4, window));
+
+        let schedule = advice["schedule"].as_array().expect("a list");
+        let work = schedule.iter().filter(|task| task["start"] != task["finish"]);
+        let load = |agent: u32| work.clone().filter(|task| task["agent"] == agent).count();
+        let exceeds = (1..=4).any(|agent| load(agent) > window as usize);
+        assert_eq!(text.contains("Warning"), exceeds, "{text}");
+        assert_eq!(advice["warnings"] != json!([]), exceeds, "{advice}");
+    }
+}
+
+#[test]
+fn a_smaller_last_batch_counts_as_a_whole_sync() {
+    let mut problem = independent_tasks(&[1; 6], 3, 5);
+    problem["sync"] = json!({"price": 0.5, "shape": "linear"});
+
+    let (text, advice) = text_and_advice(&problem);
+    assert!(text.starts_with("Use 3 agents. A verified schedule takes 4.000, including 2.000 for"), "{text}");
+    assert!(text.contains("instead of 4.000 it uses 3.200."), "{text}");
+    assert!(text.contains(advice["warnings"][0].as_str().expect("a warning")), "{advice}");
+}
+
+#[test]
+fn the_first_line_has_the_time_of_a_simulated_run() {
+    let mut random = ChaCha8Rng::seed_from_u64(1);
+    for _ in 0..sized(20, 500) {
+        let tasks = random.random_range(4..10);
+        let price = random.random_range(0.05..0.5);
+        let rework = random.random_range(0.0..0.05);
+        let mut problem = independent_tasks(&vec![1; tasks], 4, random.random_range(3..8));
+        problem["sync"] = json!({"price": price, "shape": "linear"});
+        problem["rework"] = json!(rework);
+        let (text, advice) = text_and_advice(&problem);
+
+        let count = |field| Count::new(number(&advice, field) as u32).expect("a count");
+        let linear =
+            |price: f64| NonNegative::new(price * (number(&advice, "agents") - 1.0)).expect("a time");
+        let syncs = Syncs {
+            every: count("batch"),
+            pause: linear(price),
+            rework: linear(rework),
+            running: Running::Held,
+        };
+        let task = Task { time: Positive::new(1.0).expect("a time"), after: Vec::new() };
+        let run = simulator::run(&vec![task; tasks], count("agents"), syncs).expect("there is no cycle");
+        assert!(text.contains(&format!("schedule takes {:.3}", run.makespan)), "{run:?}: {text}");
+    }
+}
+
+#[test]
+fn the_limit_names_the_delays() {
+    let unequal = json!([{"name": "Ada", "speed": 2}, {"name": "Bob"}]);
+    for (time, agents, bottleneck) in
+        [(1, json!(2), "delays"), (10, json!(2), "agents"), (1, unequal, "agents")]
+    {
+        let after = json!([{"task": "first", "delay": 5}]);
+        let mut tasks = vec![json!({"name": "first", "time": time})];
+        tasks.extend(["a", "b", "c"].map(|name| json!({"name": name, "time": time, "after": after})));
+
+        let (text, advice) = text_and_advice(&json!({"agents": agents, "tasks": tasks}));
+        assert_eq!(advice["bottleneck"], bottleneck);
+        assert!(text.contains("to reach other agents"), "{text}");
+    }
 }
 
 #[test]

@@ -34,6 +34,17 @@ fn capabilities_that_look_alike_get_a_warning() {
 }
 
 #[test]
+fn a_task_whose_bid_equals_its_reserve_gets_that_reason() {
+    let tasks = json!([{"name": "t", "needs": [], "work": 1, "value": 60, "reserve": 10}]);
+    let problem =
+        json!({"agents": [{"name": "a", "capabilities": [], "cost": 10}], "tasks": tasks}).to_string();
+    for rule in ["vcg", "epsilon"] {
+        let said = text(&auction(&problem, &["--rule", rule]).stderr);
+        assert!(said.contains("the lowest bid equals the reserve, 10"), "{said}");
+    }
+}
+
+#[test]
 fn every_task_of_the_article_is_done_and_the_totals_add_up() {
     for arguments in [["--json", "--rule", "first"], ["--json", "--rule", "second"]] {
         let output = article(&arguments);

@@ -159,7 +159,8 @@ impl State<'_> {
         }
         if placement.agent_of.iter().all(Option::is_none) {
             for &number in wave {
-                let reason = "the reserve only covers the cost, so nobody gains".to_owned();
+                let reserve = self.market.tasks[number].terms.reserve;
+                let reason = format!("the lowest bid equals the reserve, {reserve}");
                 self.fates[number] = Some(Fate::Unallocated { reason });
             }
         }

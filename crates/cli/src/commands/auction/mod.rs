@@ -66,7 +66,8 @@ One auction per task (--rule first and --rule second):
 All tasks together (--rule vcg and --rule epsilon):
   All tasks that can start are assigned at once, so that the total gain (reserves minus costs) is as high as
   possible. This is a wave. When all its tasks are done, the next wave starts, with the tasks that depend on
-  them and those that found no agent with room. Reserves do not grow.
+  them and those that found no agent with room. Reserves do not grow. A task whose lowest bid equals its
+  reserve adds nothing to this gain, so it may stay unplaced, whatever its value.
 
   A certificate proves that each wave is optimal. For comparison, the output also shows the gain from selling
   the tasks of each wave one at a time. Tasks that cannot be placed are also reported on standard error.

@@ -13,6 +13,7 @@ import probes_0_3
 import probes_0_4
 import probes_0_5
 import probes_0_6
+import probes_0_7
 from facts import Facts, additions, breaks, with_additions
 
 HERE = Path(__file__).resolve().parent
@@ -35,6 +36,12 @@ RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
         "althing-lead": probes_0_6.lead,
         "althing-market": probes_0_6.market,
         "kv": probes_0_6.kv,
+    },
+    "432aacad": {
+        "althing": probes_0_7.althing,
+        "althing-lead": probes_0_7.nothing_new,
+        "althing-market": probes_0_7.nothing_new,
+        "kv": probes_0_7.nothing_new,
     },
 }
 

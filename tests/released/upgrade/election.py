@@ -27,7 +27,8 @@ MAX_ELECTIONS = 50
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", choices=["0.3.0", "0.4.0", "0.5.0", "0.6.0"], help="the release to upgrade from")
+    releases = ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]
+    parser.add_argument("release", choices=releases, help="the release to upgrade from")
     parser.add_argument("old", type=Path, help="the example `orchestrator` of that release")
     parser.add_argument("new", type=Path, help="the same example of this commit")
     options = parser.parse_args()

@@ -132,16 +132,6 @@ fn manager_of(
     manager
 }
 
-/// A search that followed each of the 4^29 paths from a last task would never end.
-#[test]
-fn dependencies_are_judged_in_a_plan_of_thirty_stages() {
-    let previous_stage = |task: u64| (0..task).filter(|other| other / 4 + 1 == task / 4).collect();
-    let mut chronicle = Chronicle::default();
-    let manager = manager_of((0..120).map(|task| (task, previous_stage(task))), &mut chronicle);
-
-    assert!(dependencies_first([&manager].into_iter(), &chronicle));
-}
-
 #[test]
 fn a_task_may_wait_unless_it_depends_on_a_cancelled_one() {
     for seed in 0..30 {

@@ -143,6 +143,11 @@ impl<M: Runnable> Operator<M> {
                 return Ok(Progress::waiting(obstacle.to_string()));
             }
             Obstacle::NoLeader => format!("{obstacle}. Ask another server, or repeat this later"),
+            Obstacle::Unreachable(voter) if change.add != Some(voter) => {
+                format!(
+                    "{obstacle}. It is connected but does not answer. Repeat this later, or restart that server"
+                )
+            }
             Obstacle::Unreachable(new) => format!("{obstacle}. {}", self.how_to_start(new, change).await),
             Obstacle::Apart(..) => format!("{obstacle}. List both in the --peers of one of them"),
             Obstacle::Alone | Obstacle::NotAMember(_) | Obstacle::LastVoter(_) => obstacle.to_string(),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use althing::NodeSet;
+use althing::hosted::Change;
 use althing::raft::{self, Membership};
 use althing::replicated::{self, Limits, Replicated, Timer};
 use althing_host::journal::simulated::Disk;
@@ -62,6 +63,33 @@ async fn a_server_that_cannot_catch_up_answers_clients_but_is_not_healthy() {
     assert!(unhealthy.copy(false).await.is_err(), "its backup would lack writes");
     healthy.health().await.expect("it has everything");
     assert_eq!(healthy.copy(false).await.expect("it has everything"), Sum(51));
+}
+
+#[tokio::test(start_paused = true)]
+async fn removing_the_leader_names_a_stuck_voter() {
+    fix_seeds();
+    let wires = Wires::new(1);
+    let mut servers = Vec::new();
+    for id in 0..3 {
+        servers.push(start(&wires, (id, 3), 1).await);
+    }
+
+    let (first, _) = &servers[0];
+    first.ask(1).await.expect("all are up");
+    let leader = first.inspect(|replica| replica.raft().leader()).await.expect("it is up");
+    let leader = (0..3).find(|id| Some(node(*id)) == leader).expect("a leader has answered");
+
+    // The voter keeps its connections, but misses this write and all that follows.
+    let stuck = (leader + 1) % 3;
+    for id in 0..3 {
+        wires.cut([127, 0, 0, 1 + id].into(), [127, 0, 0, 1 + stuck].into());
+    }
+    let (replica, operator) = &servers[usize::from(leader)];
+    replica.ask(1).await.expect("two are enough");
+
+    let removal = Change { add: None, remove: Some(node(leader)) };
+    let refusal = operator.change(removal).await.expect_err("one of two voters is no majority").to_string();
+    assert!(refusal.contains(&format!("server {stuck}. It is connected but does not answer")), "{refusal}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -12,7 +12,7 @@
 //! |---|---|
 //! | a write | When it has become durable, even if that is in a later step. Invariants ignore [`Op::Sync`] |
 //! | a message or an output | When it leaves the host |
-//! | a crash | At once, even if the node stays down. Show the history a [`Cause::Restart`] with [`Step::crashed`] and no operations |
+//! | a crash | At once, even if the node stays down. Report it as a step with [`Cause::Restart`], [`Step::crashed`], no operations, and the last machine and disk |
 //! | a restart | When it happens, with the disk that was really read |
 //!
 //! Show a history the steps of all nodes in the order in which they happened. The module `raft::election::invariants` has an

@@ -85,7 +85,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         }
 
         // A new leader is ready as soon as a majority has answered, so it may not have heard a healthy voter yet. That is worth a
-        // short wait. It is not `Behind`, because operators' commands wait for that without a limit, and the voter may be stuck.
+        // short wait. Return `Unreachable`, because operators' commands retry `Behind` for ever, and the voter may be stuck.
         let awaited = self.probed_followers().intersection(voters).intersection(reachable);
         if is_majority(up.union(awaited), voters)
             && let Some(node) = awaited.iter().find(|node| !up.contains(*node))

@@ -101,7 +101,8 @@ impl Contractor {
     /// The lease also ends when the work returns. A thread, spawned task or child process gets a quarter of a lease to stop
     /// only if a clone of the lease outlives the work. Otherwise, the job's key is free at once, also when the job is given back.
     /// So give each child to a thread or spawned task that has a clone. It must stop the child when the lease ends, and keep the
-    /// clone until the child has exited. A call of `tokio::fs` has no clone, so write files in `spawn_blocking` with one.
+    /// clone until the child has exited. A write with `tokio::fs` can outlive the work too, so use `std::fs` in
+    /// `spawn_blocking`, and move a clone into its closure.
     ///
     /// # Errors
     /// If a setting cannot be used, the runtime has no timers, the journal fails, or the manager [refuses](Error::Refused).

@@ -75,7 +75,8 @@
 //!
 //! Removing the attribute changes the encoding, so the new type cannot read earlier checkpoints, snapshots or writes that
 //! contain it. Keep a copy of the old type with its attribute, raise the version, and [convert](Migrations::convert) the
-//! folder. Nothing is lost, because the writes since the last good checkpoint are replayed before the conversion.
+//! folder. The conversion first replays the writes since the last good checkpoint, so it loses nothing. It cannot recover
+//! a field that `==` ignores and that an earlier checkpoint has dropped.
 //!
 //! A checkpoint above 16 MiB is tested in the parts of `Durable::part_after`. If your state has only one part, that needs
 //! memory for its encoding and for two copies. If you implement `part_after`, implement `add_part` too: by default, each part

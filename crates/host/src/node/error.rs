@@ -19,10 +19,11 @@ pub enum AskError {
 impl AskError {
     /// Whether the request may have had an effect. If not, you can ask again.
     ///
-    /// Otherwise, it can still arrive after your later requests and undo them, even if it is idempotent. So give each request
-    /// a client id and a sequence number. Send one at a time, and repeat it with the same number until it has an answer. Keep
-    /// each client's highest number in the durable state, and apply a request only if its number is higher. A client that
-    /// forgets its number in a restart needs a new id.
+    /// If this returns true, the request can still arrive after your later ones and undo them, even if it is idempotent.
+    ///
+    /// To prevent that, give each request a client id and a sequence number. Send one at a time, and repeat it with the same
+    /// number until it has an answer. Keep each client's highest number in the durable state, and apply a request only if its
+    /// number is higher. A client that forgets its number in a restart needs a new id.
     pub fn may_have_happened(&self) -> bool {
         match self {
             Self::NoLeader | Self::NotSent(_) | Self::Stopped => false,

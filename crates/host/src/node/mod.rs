@@ -238,8 +238,8 @@ impl<M: Runnable> Node<M> {
     /// A leader that is cut off learns that late, so two nodes can both see themselves as leaders for a moment, in different
     /// terms. Use the term as a fencing token. The feature `election` has leaders that never overlap.
     ///
-    /// **Terms start over in a cluster that was restored from a backup.** So configure each restored cluster with a higher
-    /// number than all earlier ones, and fence with the pair `(number, term)`. Do not derive that number from the backup,
+    /// **Terms start over in a cluster that was restored from a backup.** So keep a number in your own configuration,
+    /// raise it at each restore, and fence with the pair `(number, term)`. Do not derive that number from the backup,
     /// which may be restored twice.
     pub fn leadership(&self) -> LeaderChanges {
         let mut leaders = self.leaders.clone();

@@ -1,9 +1,8 @@
 //! Two ways to check a [`System`]: [`search`] visits every state, and [`walk`] follows one run.
 
 use std::num::NonZeroUsize;
-use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{error, fmt, panic};
 
 use stateright::{Checker, Expectation, HasDiscoveries, Model};
@@ -113,16 +112,18 @@ fn search_on_threads<S: Scenario + Send + Sync + 'static>(
 
 /// Waits for the checker's threads. Unlike stateright's own `join`, this keeps the message of a thread's panic.
 fn join(threads: Vec<JoinHandle<()>>, each_second: &mut dyn FnMut()) {
-    let (sender, receiver) = mpsc::channel();
-    thread::spawn(move || sender.send(threads.into_iter().try_for_each(JoinHandle::join)));
+    let mut last_call = Instant::now();
+    while !threads.iter().all(JoinHandle::is_finished) {
+        thread::sleep(Duration::from_millis(2));
 
-    loop {
-        match receiver.recv_timeout(Duration::from_secs(1)) {
-            Ok(Ok(())) => return,
-            Ok(Err(payload)) => panic::resume_unwind(payload),
-            Err(RecvTimeoutError::Timeout) => each_second(),
-            Err(RecvTimeoutError::Disconnected) => unreachable!("the thread above always sends its result"),
+        if last_call.elapsed() >= Duration::from_secs(1) {
+            last_call = Instant::now();
+            each_second();
         }
+    }
+
+    if let Err(payload) = threads.into_iter().try_for_each(JoinHandle::join) {
+        panic::resume_unwind(payload);
     }
 }
 

@@ -187,7 +187,10 @@ mod tests {
         let example = Example {
             guarantee: "safety",
             search_mutant: HOLDS,
-            ..crate::examples::of(crate::Model::Election)
+            cluster: String::new(),
+            faults: String::new(),
+            bug: "a bug",
+            explore: |_| {},
         };
         assert_fails(|out| show_mutant(out, &example), "FAILED: \"safety\" misses the mutant.");
     }

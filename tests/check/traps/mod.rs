@@ -5,6 +5,7 @@ mod bounds;
 mod calls;
 mod contract;
 mod crashes;
+mod dead;
 mod declaration;
 mod deferral;
 mod fair_runs;

@@ -261,8 +261,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
 
     /// Which messages can be dropped from the network, to have fewer states. The arguments are the
     /// message, its sender and the receiver. Return `true` if the message would change nothing now, and
-    /// never will. The property `DeadIsDead` checks the first half for each message that is dropped;
-    /// the second half is your promise. A check also follows some of the receivers further, and adds a
+    /// never will. The first half is checked: a message that would still change something stays in the network.
+    /// It also violates `DeadIsDead` if it has just been sent, or if links are ordered.
+    /// The second half is your promise. A check also follows some of the receivers further, and adds a
     /// [caveat](crate::Findings::caveats) if a dropped message seems to matter again.
     #[must_use]
     pub fn dead(mut self, dead: impl Fn(&M::Message, NodeId, &M) -> bool + Send + Sync + 'static) -> Self {

@@ -39,6 +39,13 @@ fn a_violation_can_be_repeated_from_its_seed_and_replayed() {
 }
 
 #[test]
+fn a_mutant_that_reacts_to_a_dead_message_is_not_called_nondeterministic() {
+    let output = run(&["walk", "raft-election", "--mutant", "old-vote", "--seeds", "5", "--json"]);
+    let line = &json_lines(&output)[0];
+    assert_ne!(line["property"], "Contract");
+}
+
+#[test]
 fn a_walk_that_passes_is_shown_saved_and_replayed_on_demand() {
     let folder = folder("shown-walk");
     let path = folder.display().to_string();

@@ -5,10 +5,12 @@
 //! | [`paper`] | does a server do what the paper and the thesis say? One test for each statement |
 //! | [`leadership`] | does a server follow the rules of `Leadership`? One scenario for each |
 //! | [`inductive`] | does every step preserve the inductive invariant? |
+//! | [`history`] | does the history of the invariants judge a host's runs correctly? |
 //! | [`steady`] | does a step allocate memory? |
 //!
 //! `models/stateright` has the exhaustive searches, and the random runs that the fuzzer shares.
 
+mod history;
 mod inductive;
 mod leadership;
 mod paper;

@@ -327,8 +327,8 @@ pub fn timers_run<C: Credential, R: Rules>(server: &Election<C, R>, running: &[T
         .all(|timer| !needs(timer) || running.contains(&timer))
 }
 
-/// Thesis 9.6: with pre-vote on, a server begins a term only after a majority has sent it pre-votes in the
-/// term before. And no server enters a term that no server has begun.
+/// Thesis 9.6: with pre-vote on, a server begins a term only after the pre-votes of a majority have reached it
+/// in the term before. And no server enters a term that no server has begun.
 pub fn pre_vote_earned(elections: &Elections) -> bool {
     !elections.has_unearned_term()
 }

@@ -2,8 +2,8 @@
 
 use alloc::collections::{BTreeMap, BTreeSet};
 
-use crate::machine::Event;
-use crate::node::{NodeId, NodeMap, NodeSet};
+use crate::machine::{Event, Machine};
+use crate::node::{NodeId, NodeSet};
 use crate::observe::{Cause, History, Step};
 use crate::outbox::Op;
 use crate::raft::ballot::{Ballot, Term};
@@ -20,12 +20,9 @@ pub struct Elections {
     won: BTreeMap<Term, NodeId>,
     /// The first term that had a second leader.
     split: Option<Term>,
-    /// With pre-vote, the term on each server's disk. It shows which pre-votes can still count. It repeats
-    /// what the servers' states contain anyway, so it adds no states to an exploration.
-    terms: NodeMap<Term>,
-    /// Pre-votes that were sent and can still count, as (term, voter, pre-candidate). Those of an earlier
-    /// term than their pre-candidate's are removed. Otherwise, states that differ only in outdated pre-votes
-    /// would be explored separately.
+    /// The pre-votes that have reached a pre-candidate and still count, as (term, voter, pre-candidate).
+    /// A correct server remembers the same, so this adds no states to an exploration. A record of those that
+    /// were sent would add every subset of them.
     pre_votes: BTreeSet<(Term, NodeId, NodeId)>,
     /// The latest term in which a server has voted for itself.
     begun: Term,
@@ -113,10 +110,42 @@ impl Elections {
         }
     }
 
-    /// A server begins a term. Checks that it was sent the pre-votes of a majority. It needs none if the
-    /// leader has just told it to stand for election (3.10), which looks like a heartbeat here.
+    /// Records a pre-vote that arrives, and judges each term that the server begins in this step.
+    fn observe_pre_votes<C: Credential, R: Rules>(&mut self, step: &Step<'_, Election<C, R>>) {
+        let id = step.node;
+        let before = step.before.durable();
+
+        if let Cause::Event(Event::Message { from, message }) = step.cause
+            && *message == (Message::PreVoteReply { term: before.term, granted: true })
+        {
+            self.pre_votes.insert((before.term, *from, id));
+        }
+
+        // A host may report a write in a later step, when its pre-votes are forgotten. So a ballot is judged
+        // when it first appears, in memory or on disk.
+        let in_memory = matches!(step.cause, Cause::Event(_)).then(|| step.after.durable());
+        let written = step
+            .performed
+            .iter()
+            .filter_map(|op| if let Op::Write(ballot) = op { Some(*ballot) } else { None });
+        for ballot in written.chain(in_memory) {
+            let is_new = ballot.term >= before.term && ballot != before;
+            if is_new && ballot.vote == Some(id) {
+                self.began(step, ballot.term);
+            }
+        }
+
+        // The server's own tally can only remove pre-votes from the record, so a wrong tally earns nothing.
+        let counted = match step.after.role() {
+            Role::PreCandidate { votes } => votes,
+            Role::Follower { .. } | Role::Candidate { .. } | Role::Leader { .. } => NodeSet::EMPTY,
+        };
+        self.pre_votes.retain(|(_, voter, candidate)| *candidate != id || counted.contains(*voter));
+    }
+
+    /// A server begins a term. Checks that it has received the pre-votes of a majority. It needs none if
+    /// the leader has just told it to stand for election (3.10), which looks like a heartbeat here.
     fn began<C: Credential, R: Rules>(&mut self, step: &Step<'_, Election<C, R>>, term: Term) {
-        self.begun = self.begun.max(term);
         let (server, id) = (step.before, step.node);
         let earned: NodeSet = self
             .pre_votes
@@ -138,29 +167,19 @@ impl<C: Credential, R: Rules> History<Election<C, R>> for Elections {
         self.disloyal |= !sticks_to_leader(step, self.heard.has_leader(step));
         self.led_unheard |= self.heard.leads_unheard(step);
         self.heard.observe(step);
+        self.observe_pre_votes(step);
         for op in step.performed {
             match op {
-                Op::Write(Ballot { term, vote }) if *vote == Some(id) => self.began(step, *term),
+                Op::Write(Ballot { term, vote }) if *vote == Some(id) => self.begun = self.begun.max(*term),
                 Op::Write(Ballot { term, .. }) if *term > self.begun => {
                     self.unearned = self.unearned.or(Some(*term));
                 }
                 Op::Output(LeaderChanged { term, leader }) if *leader == Some(id) => self.led(*term, id),
                 Op::Send { message: Message::Heartbeat { term }, .. } => self.led(*term, id),
-                Op::Send { to, message: Message::PreVoteReply { term, granted: true } } => {
-                    if self.terms.get(*to).is_none_or(|current| term >= current) {
-                        self.pre_votes.insert((*term, id, *to));
-                    }
-                }
                 Op::Write(_) | Op::Sync | Op::Send { .. } => {}
                 Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {}
             }
         }
-        // A server that has moved to a later term no longer counts pre-votes of earlier ones.
-        let term = step.disk_after().term;
-        if step.before.config().pre_vote() && term > Term::default() {
-            self.terms.insert(id, term);
-        }
-        self.pre_votes.retain(|(t, _, candidate)| *candidate != id || *t >= term);
     }
 }
 

@@ -29,6 +29,10 @@ const STATES: [(&str, usize); 20] = [
     ("five-servers-crash", 931_619),
 ];
 
+/// The quick profiles that are too large for the full search, with the states of the reduced one.
+const REDUCED_STATES: [(&str, usize); 2] =
+    [("five-servers-defaults", 5_445), ("four-servers-defaults", 72_305)];
+
 /// The largest factor by which an estimate may be off.
 const FACTOR: f64 = 3.5;
 
@@ -50,8 +54,31 @@ fn an_estimate_is_about_right() {
     }
     for (name, _) in &model.quick {
         assert!(
-            STATES.iter().any(|(other, _)| other == name),
+            STATES.iter().chain(&REDUCED_STATES).any(|(other, _)| other == name),
             "add the number of states of `{name}` to STATES"
         );
+    }
+}
+
+#[test]
+fn the_estimate_follows_the_number_of_crashes() {
+    let model = election::model();
+    for crashes in [0, 1, 2, 5, sized(10, 100), 255] {
+        let bounds = format!("nodes=3,terms=1,pre_vote=1,symmetry=1,crashes={crashes}");
+        let states = model.space(&bounds).expect("the bounds agree").check(&quiet()).progress.unique_states;
+        let factor = states as f64 / model.estimate(&bounds);
+        assert!((1.0 / FACTOR..FACTOR).contains(&factor), "{bounds}: off by {factor}");
+    }
+}
+
+/// A history that remembers more than the servers do would multiply these states.
+#[test]
+fn larger_clusters_with_the_default_options_stay_small() {
+    let model = election::model();
+    for (name, states) in REDUCED_STATES.into_iter().take(sized(1, 2)) {
+        let (_, bounds) = model.quick.iter().find(|(other, _)| *other == name).expect("a profile");
+        let findings = model.space(bounds).expect("the bounds agree").verify(&quiet());
+        assert!(findings.is_ok(), "{findings}");
+        assert_eq!(findings.progress.unique_states, states, "{name}");
     }
 }

@@ -62,6 +62,7 @@ const FORGETFUL: [&str; 16] = [
 
 /// The quick profiles that the Promela text can express. It has no single server, no credentials and no
 /// counted faults. `five-servers` is left out too, because it has some 25 million states without symmetry.
+/// `four-servers-defaults` and `five-servers-defaults` need the reduced search.
 const PROFILES: [&str; 7] = [
     "two-servers",
     "three-terms",

@@ -22,6 +22,23 @@ fn bounds_that_would_not_fit_into_memory_are_refused() {
 }
 
 #[test]
+fn five_servers_are_refused_only_if_they_would_not_fit() {
+    let limits = ["--memory-limit", "3GiB", "--time-limit", "0s"];
+    let check = |profile| [&["check", "raft-election", "--bounds", profile][..], &limits].concat();
+    for profile in
+        ["all-at-once", "four-servers-defaults", "five-servers-defaults", "five-servers-defaults-two-terms"]
+    {
+        let output = run(&check(profile));
+        assert_eq!(output.status.code(), Some(3), "{profile}: {}", text(&output.stderr));
+    }
+
+    let largest = check("five-servers-defaults-two-terms");
+    refused(&[&largest[..], &["--full-search"]].concat(), &["--force"]);
+    // The reduced search has 4,460,209 states.
+    refused(&[&largest[..4], &["--memory-limit", "500MB"]].concat(), &["about 4e6 states"]);
+}
+
+#[test]
 fn after_a_time_limit_there_are_partial_results_and_exit_3() {
     with_growing_time(|time| {
         let limit = format!("{}ms", time.as_millis() * sized(1, 10));

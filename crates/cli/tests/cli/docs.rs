@@ -258,7 +258,7 @@ fn the_first_screen_fits_and_is_shown_as_it_is() {
     let page = read("docs/checking/commands.md");
     let screen = blocks(&page, "text").into_iter().find_map(|block| block.strip_prefix("$ althing\n"));
     let shown = screen.expect("the page shows the screen");
-    assert!(shown.lines().count() <= 30);
+    assert!(shown.lines().count() < 24, "the next prompt needs a row too");
     assert!(shown.lines().all(|line| line.chars().count() <= 80));
     for line in shown.lines().filter_map(|line| line.strip_prefix("  althing ")) {
         let mut arguments: Vec<_> = line.split(' ').take_while(|word| !word.is_empty()).collect();

@@ -54,7 +54,7 @@ pub struct Model {
     complete: fn(&str) -> Result<String, BoundsError>,
     space: Build,
     states: Arc<dyn Fn(&str) -> f64 + Send + Sync>,
-    smaller: Arc<dyn Fn(&str, f64) -> Option<String> + Send + Sync>,
+    pub(crate) smaller: Arc<dyn Fn(&str, f64) -> Option<String> + Send + Sync>,
     endless: Arc<dyn Fn(&str) -> String + Send + Sync>,
     /// Draws the bounds of a walk.
     draw: Option<Arc<dyn Fn(&mut Draw) -> String + Send + Sync>>,
@@ -424,11 +424,20 @@ impl Mutant {
     /// # Errors
     /// [`BoundsError`] if its bounds contradict each other.
     pub fn check(&self, limits: &Limits) -> Result<Report, BoundsError> {
+        self.check_with_shortest_within(usize::MAX, limits)
+    }
+
+    /// See [`Space::shortest_within`].
+    pub(crate) fn check_with_shortest_within(
+        &self,
+        states: usize,
+        limits: &Limits,
+    ) -> Result<Report, BoundsError> {
         if self.at_random {
             return Ok(self.space()?.only(self.expected).verify_at_random(WALKS, STEPS, limits).into());
         }
         let limits = Limits { until: Some(self.expected), ..limits.clone() };
-        let report = self.space()?.only(self.expected).shortest_within(usize::MAX).verify(&limits);
+        let report = self.space()?.only(self.expected).shortest_within(states).verify(&limits);
         if report.is_violated() || report.cut.is_some() {
             return Ok(report.into());
         }

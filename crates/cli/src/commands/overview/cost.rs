@@ -9,6 +9,7 @@ use althing::coordination::simulator::{self, Running, Syncs, Task};
 use althing::coordination::sync_cost::{Shape, SyncCost};
 use althing::coordination::{Count, Fraction, NonNegative, Positive};
 use althing_check::cli::Verdict;
+use comfy_table::presets;
 
 use crate::table::{align_right, table};
 
@@ -21,7 +22,7 @@ const PARALLEL_TASKS: usize = 30;
 const SYNC_HOURS: f64 = 2.5;
 const MAX_AGENTS: u32 = 32;
 /// The table has these teams, and the best one.
-const SHOWN: [u32; 4] = [1, 4, 16, MAX_AGENTS];
+const SHOWN: [u32; 2] = [1, MAX_AGENTS];
 /// The relative error that rounding may cause.
 const TOLERANCE: f64 = 1e-12;
 
@@ -76,6 +77,8 @@ fn teams() -> Result<Vec<Team>, Box<dyn Error>> {
 fn describe(teams: &[Team]) -> (String, Verdict) {
     let best = teams.iter().min_by(|a, b| a.time.simulated.total_cmp(&b.time.simulated)).map(|it| it.agents);
     let mut table = table(["agents", "no syncing", "lower bound", "simulated", "upper bound", ""]);
+    // The screen has no row left for a line under the header.
+    table.load_style(presets::NOTHING);
     align_right(&mut table, 0..5);
     let mut verdict = Verdict::Good;
     for Team { agents, amdahl, time } in teams {
@@ -110,11 +113,11 @@ mod tests {
         assert_eq!(verdict, Verdict::Good, "{text}");
         let rows: Vec<_> =
             text.lines().map(|it| it.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
-        assert_eq!(rows[3], "1 100.0 h 100.0 h 100.0 h 100.0 h");
+        assert_eq!(rows[2], "1 100.0 h 100.0 h 100.0 h 100.0 h");
         // 10 + 90/32 by Amdahl. Each task has its own agent, so 10 + 5 + 77.5. Graham's bound adds 85/32.
-        assert_eq!(rows[7], "32 12.8 h 92.5 h 92.5 h 95.2 h");
+        assert_eq!(rows[4], "32 12.8 h 92.5 h 92.5 h 95.2 h");
         // The manual gets this team and its time from `SyncCost::optimum`.
-        assert_eq!(rows[5], "6 25.0 h 37.5 h 37.5 h 41.7 h the best team");
+        assert_eq!(rows[3], "6 25.0 h 37.5 h 37.5 h 41.7 h the best team");
     }
 
     #[test]

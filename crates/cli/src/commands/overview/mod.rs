@@ -10,7 +10,7 @@ const COMPARED: &[Highlight] = &[
     Highlight {
         title: "One leader per term",
         model: "raft-election",
-        bounds: "nodes=3,terms=1,crashes=1,pre_vote=1,check_quorum=1",
+        bounds: "nodes=5,terms=1,crashes=255,pre_vote=1,check_quorum=1,symmetry=1",
         mutant: "step-down-forgets-vote",
         fault: "a server forgets its vote when it steps down",
     },

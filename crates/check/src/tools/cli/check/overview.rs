@@ -4,18 +4,23 @@ use std::time::Duration;
 
 use super::summary;
 use super::{CheckArgs, EngineArg, Explored, at_once, print};
+use crate::base::bounds::BoundsError;
 use crate::base::limits::Limits;
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{grouped, stdout};
-use crate::tools::cli::selection::Selected;
+use crate::tools::cli::selection::{Selected, changed, value_of};
 use crate::tools::cli::session::Session;
 use crate::tools::cli::{Conclusion, Program, Verdict, mutants};
 use crate::tools::model::Mutant;
 use crate::verify::report::Report;
 
+/// Stateright and the search for the shortest counterexample visit every state. They manage this many in a few seconds.
+const MAX_FULL_STATES: f64 = 20_000.0;
+
 /// What `althing` shows without a command.
 pub struct Overview<'a> {
-    /// The guarantees that come first. Stateright repeats their searches.
+    /// The guarantees that come first. Stateright repeats their searches, within smaller bounds if the model
+    /// [estimates](crate::Model::sized) too many states.
     pub compared: &'a [Highlight],
     /// Text that follows them, and whether it reports a failure.
     pub section: (String, Verdict),
@@ -49,7 +54,7 @@ pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Conclusion, 
     let at_once = at_once(searches.len(), session.threads(), args.limits.memory());
     let explore = |search| Outcome::of(search, &session, session.threads() / at_once);
     let out = stdout();
-    let print_section = || writeln!(out, "\n{}\n", overview.section.0);
+    let print_section = || writeln!(out, "{}", overview.section.0);
     let mut outcomes = Vec::new();
     session.side_by_side(&searches, at_once, false, explore, |outcome| {
         outcome.print()?;
@@ -63,14 +68,13 @@ pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Conclusion, 
         print_section()?;
     }
 
-    let explored = outcomes.iter().map(|outcome| &outcome.explored);
+    let explored = outcomes.iter().flat_map(Outcome::searches);
     let failures: Vec<_> = explored.filter(|explored| explored.verdict() == Verdict::Bad).collect();
     failures.iter().try_for_each(|failed| print::explain(failed, false, &args))?;
 
     let steps = failures.first().map(|failed| summary::repeat_failure(failed)).into_iter();
     let steps =
         steps.chain(overview.next_steps.iter().map(|(arguments, why)| ((*arguments).to_owned(), *why)));
-    writeln!(out)?;
     summary::print_next_steps(&program.name, &steps.collect::<Vec<_>>())?;
 
     Ok(conclusion(overview, &outcomes, session.elapsed()))
@@ -80,7 +84,7 @@ pub(crate) fn run(program: &Program, overview: &Overview) -> Result<Conclusion, 
 fn conclusion(overview: &Overview, outcomes: &[Outcome], time: Duration) -> Conclusion {
     let mut failures = Vec::new();
     for outcome in outcomes {
-        failures.extend(outcome.explored.failures());
+        failures.extend(outcome.searches().flat_map(|explored| explored.failures()));
         if outcome.mutant_verdict() == Verdict::Bad {
             failures.push(mutants::survival(&outcome.search.mutant));
         }
@@ -111,6 +115,8 @@ struct Search<'a> {
     highlight: &'a Highlight,
     engine: EngineArg,
     selected: Selected<'a>,
+    /// The bounds for the comparison with stateright, if those of `selected` are too large.
+    smaller: Option<Selected<'a>>,
     /// It has the bounds of `selected`, and is expected to violate the model's guarantee.
     mutant: Mutant,
 }
@@ -129,30 +135,62 @@ impl<'a> Search<'a> {
         mutant.bounds.clone_from(&bounds);
         mutant.at_random = false;
         let selected = Selected { model, profile: highlight.bounds.into(), bounds };
-        Ok(Self { highlight, engine, selected, mutant })
+        let smaller =
+            if matches!(engine, EngineArg::Both) { shrink(&selected).map_err(refused)? } else { None };
+        Ok(Self { highlight, engine, selected, smaller, mutant })
     }
+}
+
+/// The bounds that the model suggests instead, if these are too large for a full search.
+fn shrink<'a>(selected: &Selected<'a>) -> Result<Option<Selected<'a>>, BoundsError> {
+    let Selected { model, bounds, .. } = selected;
+    if model.estimate(bounds) <= MAX_FULL_STATES {
+        return Ok(None);
+    }
+    let Some(change) = (model.smaller)(bounds, MAX_FULL_STATES) else { return Ok(None) };
+
+    let is_kept = |pair: &&str| pair.split_once('=').is_some_and(|(key, _)| value_of(key, &change).is_none());
+    let pairs: Vec<_> = bounds.split(',').filter(is_kept).chain([change.as_str()]).collect();
+    let bounds = model.bounds(&pairs.join(","))?;
+    Ok(Some(Selected { model, profile: changed(model, &bounds), bounds }))
 }
 
 /// The results of a search, for the shipped code and for the mutant.
 struct Outcome<'a> {
     search: &'a Search<'a>,
     explored: Explored<'a>,
+    /// The results for [`Search::smaller`].
+    smaller: Option<Explored<'a>>,
     mutated: Report,
 }
 
 impl<'a> Outcome<'a> {
     fn of(search: &'a Search<'a>, session: &Session, threads: usize) -> Result<Self, CommandError> {
         let Search { selected, mutant, .. } = search;
-        let args = CheckArgs { engine: search.engine, ..CheckArgs::quick() };
-        let explored = Explored::new(selected, &args, session, threads, None)?;
+        let explore = |selected, engine| {
+            Explored::new(selected, &CheckArgs { engine, ..CheckArgs::quick() }, session, threads, None)
+        };
+
+        let is_large = search.smaller.is_some();
+        let explored = explore(selected, if is_large { EngineArg::Althing } else { search.engine })?;
+        let smaller = search.smaller.as_ref().map(|smaller| explore(smaller, search.engine)).transpose()?;
+
+        let shortest_within = if is_large { 0 } else { usize::MAX };
         let mutated = session
-            .explore(mutant.name, |limits| mutant.check(&Limits { threads, ..limits.clone() }))
+            .explore(mutant.name, |limits| {
+                mutant.check_with_shortest_within(shortest_within, &Limits { threads, ..limits.clone() })
+            })
             .map_err(|reason| CommandError::Bounds { model: selected.model.name, reason })?;
-        Ok(Self { search, explored, mutated })
+        Ok(Self { search, explored, smaller, mutated })
+    }
+
+    /// The searches of the shipped code.
+    fn searches(&self) -> impl Iterator<Item = &Explored<'a>> {
+        std::iter::once(&self.explored).chain(&self.smaller)
     }
 
     fn verdict(&self) -> Verdict {
-        self.explored.verdict().max(self.mutant_verdict())
+        self.searches().map(Explored::verdict).fold(self.mutant_verdict(), Verdict::max)
     }
 
     fn mutant_verdict(&self) -> Verdict {
@@ -185,9 +223,13 @@ impl<'a> Outcome<'a> {
     }
 
     fn agreement(&self) -> Option<String> {
-        let (_, stateright) = self.explored.runs.get(1)?;
+        let compared = self.smaller.as_ref().unwrap_or(&self.explored);
+        let (_, stateright) = compared.runs.get(1)?;
         let states = grouped(stateright.progress.unique_states);
-        Some(match self.explored.agreement.as_ref()?.agrees {
+        Some(match compared.agreement.as_ref()?.agrees {
+            Some(true) if stateright.is_ok() && self.smaller.is_some() => {
+                format!("Stateright agrees for {}: {states} states.", summary::size_in_words(compared))
+            }
             Some(true) if stateright.is_ok() => {
                 format!("Stateright agrees: its own search finds the same {states} states and verdicts.")
             }

@@ -76,8 +76,14 @@ fn largest_bounds(model: &Model, proofs: &[&Explored]) -> String {
 pub(super) fn size_in_words(explored: &Explored) -> String {
     let Selected { model, bounds, .. } = explored.selected;
     let keys = model.guarantee.map_or(&[][..], |guarantee| guarantee.bounds);
+    let has_endless_crashes =
+        explored.runs.iter().any(|(_, report)| report.scope().faults.crashes == Faults::ENDLESS);
     let in_words = |key: &&str| {
         let value = value_of(key, bounds)?;
+        if *key == "crashes" && value == u64::from(Faults::ENDLESS) && has_endless_crashes {
+            return Some("any number of crashes".to_owned());
+        }
+
         // Other bounds stay as KEY=N: a name that is no plural counts nothing, and 255 can mean any number.
         let is_count = key.ends_with('s') && value < u64::from(Faults::ENDLESS);
         Some(if is_count { counted(value, &key.replace('_', " ")) } else { format!("{key}={value}") })

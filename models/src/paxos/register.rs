@@ -69,9 +69,10 @@ const LIVENESS: &[(&str, Bounds, More)] = &[
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Clients {
     proposals: Proposals<State<u8>>,
-    /// The calls in the order in which they began.
+    /// The calls by their start and their node. Those of one node are in the order in which they began.
     calls: Vec<Heard>,
-    /// Counts beginnings and answers.
+    /// Even while calls begin, and odd while they are answered. Linearizability asks only which answers came before
+    /// which calls, so a finer clock would only add states.
     time: u64,
     is_repeated: bool,
     is_contradiction: bool,
@@ -168,9 +169,10 @@ impl<R: Rules> History<Register<u8, R>> for Clients {
         self.proposals.note(step, follows);
         self.is_repeated |= repeats(step);
         if let Cause::Event(Event::Input((_, request))) = step.cause {
-            self.time += 1;
+            self.time = self.time.next_multiple_of(2);
             let (node, start, request) = (step.node, self.time, request.clone());
             self.calls.push(Heard { node, start, request, answer: None, is_lost: false });
+            self.calls.sort_by_key(|call| (call.start, call.node));
         }
         if let Cause::Restart = step.cause {
             self.calls.iter_mut().for_each(|call| call.is_lost |= call.waits_for(step.node));
@@ -222,7 +224,7 @@ impl Heard {
 impl Clients {
     /// An answer of this participant belongs to the oldest call that waits for it, because it answers one after another.
     fn hear(&mut self, node: NodeId, outcome: Outcome<u8>) {
-        self.time += 1;
+        self.time |= 1;
         if let Some(call) = self.calls.iter_mut().find(|call| call.waits_for(node)) {
             call.answer = Some((self.time, outcome));
         }

@@ -301,6 +301,19 @@ const FULL: Profiles = &[
         "two-tasks-expiries",
         Bounds { tasks: 2, rounds: 2, other_rounds: 1, lapses: false, lost_leases: false, ..Bounds::DEFAULT },
     ),
+    // The first task is awarded again after its lease has expired, and the manager crashes.
+    (
+        "two-tasks-expiries-crash",
+        Bounds {
+            tasks: 2,
+            rounds: 2,
+            other_rounds: 1,
+            lapses: false,
+            lost_leases: false,
+            manager_crashes: 1,
+            ..Bounds::DEFAULT
+        },
+    ),
     (
         "two-tasks-manager-crash",
         Bounds {

@@ -123,11 +123,8 @@ fn input_that_sends_bid(step: &str) -> Option<String> {
 #[test]
 fn all_cores_give_the_same_count_and_counterexample_as_one() {
     let correct = with_bug(ForgingServers::system(basic_servers(4, 1)), bugs::real_step, ONE_LEADER_PER_TERM);
-    let buggy = with_bug(
-        ForgingServers::system(servers(3, 2)),
-        bugs::pre_candidate_forgets_vote,
-        ONE_LEADER_PER_TERM,
-    );
+    let buggy =
+        with_bug(ForgingServers::system(basic_servers(3, 2)), bugs::missing_sync, ONE_LEADER_PER_TERM);
 
     for system in [correct, buggy] {
         assert_eq!(search_on_all_cores(system.clone(), |_| {}), search(system));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox, Persistent};
-use althing_stateright::system::{Scenario, System};
+use althing_stateright::system::{Envelope, Scenario, System};
 use stateright::{Checker, Model, Property, StateRecorder};
 
 // The ids have a gap, and the sender starts before the receiver exists.
@@ -36,25 +36,31 @@ fn a_timer_expires_once_each_time_that_it_is_armed() {
 #[test]
 #[should_panic(expected = "n3 sends to n700, which is not among")]
 fn a_message_to_an_unknown_node_is_refused() {
-    start(Probes::<1> { nodes: &[SENDER] });
+    start(Probes::<1> { nodes: &[SENDER], forged: Vec::new() });
+}
+
+#[test]
+#[should_panic(expected = "a forged message goes to n3, which is not among")]
+fn a_forged_message_to_an_unknown_node_is_refused() {
+    start(Probes::<1> { nodes: &[RECEIVER], forged: vec![Envelope::new(RECEIVER, SENDER, ())] });
 }
 
 #[test]
 #[should_panic(expected = "no nodes")]
 fn a_scenario_without_nodes_is_refused() {
-    start(Probes::<1> { nodes: &[] });
+    start(Probes::<1> { nodes: &[], forged: Vec::new() });
 }
 
 #[test]
 #[should_panic(expected = "no `always` property")]
 fn a_scenario_without_an_invariant_is_refused() {
-    start(Probes::<0> { nodes: &[SENDER, RECEIVER] });
+    start(Probes::<0> { nodes: &[SENDER, RECEIVER], forged: Vec::new() });
 }
 
 #[test]
 #[should_panic(expected = "two properties are named")]
 fn two_properties_with_one_name_are_refused() {
-    start(Probes::<2> { nodes: &[SENDER, RECEIVER] });
+    start(Probes::<2> { nodes: &[SENDER, RECEIVER], forged: Vec::new() });
 }
 
 fn start(scenario: impl Scenario) {
@@ -63,7 +69,7 @@ fn start(scenario: impl Scenario) {
 
 fn reachable(max_crashes: u8, duplicates: bool) -> Vec<Seen> {
     let (recorder, states) = StateRecorder::new_with_accessor();
-    let scenario = Probes::<1> { nodes: &[SENDER, RECEIVER] };
+    let scenario = Probes::<1> { nodes: &[SENDER, RECEIVER], forged: Vec::new() };
     let system = System { scenario, max_crashes, max_timeouts: None, duplicates };
     system.checker().visitor(recorder).spawn_bfs().join();
     states().into_iter().map(|state| state.history).collect()
@@ -117,6 +123,7 @@ impl Machine for Probe {
 /// Probes on these nodes, with this many copies of one invariant.
 struct Probes<const INVARIANTS: usize> {
     nodes: &'static [NodeId],
+    forged: Vec<Envelope<()>>,
 }
 
 /// Counting stops here, so that a search with duplicates ends.
@@ -149,6 +156,10 @@ impl<const INVARIANTS: usize> Scenario for Probes<INVARIANTS> {
             Event::Timer(()) => seen.timeouts += 1,
             Event::Input(()) => {}
         }
+    }
+
+    fn forged(&self) -> &[Envelope<()>] {
+        &self.forged
     }
 
     fn configs(&self) -> BTreeMap<NodeId, NodeId> {

@@ -36,7 +36,7 @@ use core::num::NonZeroUsize;
 ///
 /// # Pipelining
 ///
-/// To have several commands under way, use several client numbers, each for one command at a time. Each number counts
+/// To have several commands in flight, use several client numbers, each for one command at a time. Each number counts
 /// towards the table's [limit](Self::new). These commands may be applied in any order. If their order matters, send them
 /// as one command.
 ///

@@ -84,8 +84,8 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             return Ok(());
         }
 
-        // A new leader is ready as soon as a majority has answered, so it may not have heard a healthy voter yet. That is worth a
-        // short wait. Return `Unreachable`, because operators' commands retry `Behind` for ever, and the voter may be stuck.
+        // A new leader is ready as soon as a majority has answered, so a healthy voter's reply may still be in flight.
+        // Return `Unreachable`, which the host retries briefly. `Behind` is retried for ever, and the voter may be stuck.
         let awaited = self.probed_followers().intersection(voters).intersection(reachable);
         if is_majority(up.union(awaited), voters)
             && let Some(node) = awaited.iter().find(|node| !up.contains(*node))

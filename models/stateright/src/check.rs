@@ -27,7 +27,7 @@ pub fn search_on_all_cores<S: Scenario + Clone + Send + Sync + 'static>(
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
 
     match search_on_threads(system.clone(), cores, &mut progress) {
-        // Threads race to find a counterexample, so search again with one. That always finds the same run.
+        // A parallel search can find a different counterexample each time. A single thread is deterministic.
         Err(Failure::Violated { .. }) if cores > 1 => search_on_threads(system, 1, &mut progress),
         result => result,
     }

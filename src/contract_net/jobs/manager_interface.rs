@@ -75,8 +75,8 @@ impl ManagerOutput {
 pub enum JobState {
     /// It waits for a contractor, backs off, or waits for earlier work to stop.
     Waiting,
-    /// An award is in force. Its contractor may have died less than one and a half leases ago, or earlier if the manager has
-    /// restarted since.
+    /// An award is in force. Its contractor may already be dead: the manager takes up to one and a half leases to notice,
+    /// or longer if it restarts.
     #[non_exhaustive]
     Running {
         /// The fencing token.

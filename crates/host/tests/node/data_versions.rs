@@ -105,7 +105,7 @@ async fn an_old_server_that_lags_does_not_misread_a_new_snapshot() {
 async fn assert_balance(servers: [Node<Bank<Cents>>; 3], cents: u64) {
     for server in &servers {
         assert_eq!(server.ask(None).await, Ok(cents));
-        // The leader has given that answer, but any server may lead next.
+        // `ask` goes to the leader, so also check this server's own copy.
         assert_eq!(server.inspect(Replicated::committed).await, Ok(Some(Cents(cents))));
     }
 }

@@ -1,4 +1,4 @@
-//! Terms and data versions after a restore. The command prints, so each test runs in a process of its own.
+//! Terms and data versions after a restore. `Restore::run` prints to stdout, so each test runs in a subprocess.
 
 use std::path::Path;
 use std::{fs, io};

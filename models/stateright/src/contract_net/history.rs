@@ -36,7 +36,7 @@ struct Status {
     is_returned: bool,
 }
 
-/// What the properties ask.
+/// Queries for the properties.
 impl History {
     pub(super) fn ever_sent(&self) -> impl Iterator<Item = &Award> + Clone {
         self.awards.keys()
@@ -47,7 +47,7 @@ impl History {
     }
 }
 
-/// What the hosts report.
+/// Recording operations, events and crashes.
 impl History {
     pub(super) fn observe_op<R: Rules>(
         &mut self,

@@ -20,7 +20,7 @@ pub struct ForgingMarket<R> {
 }
 
 impl<R: Rules> ForgingMarket<R> {
-    /// Exposes a manager and its contractors to [all faults](super), for this many rounds of bids.
+    /// Builds a system with [this module's faults](super). The manager gives the task up after `rounds` rounds of bids.
     pub fn system(contractors: u8, rounds: u8, rules: R) -> System<Self> {
         let market = Market { contractors, tasks: 1, rounds: rounds.into(), awards_only: false, rules };
         let task = TaskId::new(1);

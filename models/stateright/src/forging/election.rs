@@ -18,7 +18,7 @@ pub struct ForgingServers<R> {
 }
 
 impl<R: Rules> ForgingServers<R> {
-    /// Exposes the servers to [all faults](super).
+    /// Builds a system of these servers, with [this module's faults](super).
     pub fn system(servers: Servers<R>) -> System<Self> {
         let ids = NodeSet::first(servers.count);
         let mut forged = Vec::new();
@@ -35,7 +35,7 @@ impl<R: Rules> ForgingServers<R> {
     }
 }
 
-/// These messages can start an election, or keep or depose a leader, but they never count as a vote.
+/// These messages affect when an election starts and when a leader steps down, but they never count as votes.
 fn harmless_messages<R>(servers: &Servers<R>) -> Vec<Message<()>> {
     let last_term = servers.last_term.get();
     let mut messages = Vec::new();
@@ -48,7 +48,7 @@ fn harmless_messages<R>(servers: &Servers<R>) -> Vec<Message<()>> {
         return messages;
     }
 
-    // A pre-vote carries the term before the election that it prepares. A refusal carries the term of its sender.
+    // Nobody starts an election in the last term, so in that term a pre-vote can only be refused.
     for term in (0..last_term).map(Term::new) {
         messages.push(Message::PreVote { term, credential: () });
         messages.push(Message::PreVoteReply { term, granted: true });

@@ -66,7 +66,7 @@ fn check_guarantee(out: &mut impl Write, searches: &[Search]) -> io::Result<Vec<
     Ok(failures)
 }
 
-/// Searches the real protocol and its mutant, prints the results, and returns any failure.
+/// Model-checks the real protocol and then its mutant, prints the results, and returns any failure.
 fn run_search(out: &mut impl Write, search: &Search) -> io::Result<Option<String>> {
     let Search { bug, cluster, guarantee, .. } = search;
 

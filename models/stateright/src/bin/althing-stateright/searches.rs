@@ -12,7 +12,7 @@ use crate::Model;
 use crate::progress::search;
 use crate::words::{describe_market, describe_servers};
 
-/// What all searches have in common.
+/// The footer, which states the fault model of all searches.
 pub(crate) const FAULTS: &str = "\
 Each search has any number of crashes, and lost, reordered or repeated messages.
 A forged message can arrive although nobody sent it. `--help` lists more sizes.";
@@ -35,7 +35,7 @@ pub(crate) fn of_screen() -> [Search; 3] {
         .map(|model| with_sizes(model, &[]).expect("the default sizes are large enough"))
 }
 
-/// A size that is not given has its default. The error says why the sizes are too small.
+/// Missing sizes get their defaults. The error says why the sizes are too small.
 pub(crate) fn with_sizes(model: Model, sizes: &[u8]) -> Result<Search, &'static str> {
     let size = |index: usize, default: u8| sizes.get(index).copied().unwrap_or(default);
 
@@ -51,7 +51,7 @@ fn election(model: Model, count: u8, terms: u8) -> Result<Search, &'static str> 
         return Err("the search needs at least 2 servers and 1 term, or no bug could elect two leaders");
     }
 
-    // Each size gets a mutant that can elect two leaders in few steps, because a deep bug would take most of the time.
+    // Choose a mutant with a short counterexample at this size. Otherwise, catching it takes longer than the real check.
     let (mutant, bug) = match count {
         3 => (ElectionMutant::SecondVote, "a server that votes twice"),
         _ if count.is_multiple_of(2) => (ElectionMutant::HalfQuorum, "a win with half of the votes"),

@@ -19,18 +19,20 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use althing::raft::Term;
 use althing::raft::election::{Ballot, Config, Election, LeaderChanged, Message, Timer};
 use althing::{Durable, Event, Machine, NodeId, NodeMap, NodeSet, Op, Outbox};
 use anyhow::{Context, Result, anyhow, bail};
 
 /// The voters. Three survive the loss of one, and five the loss of two.
-const AGENTS: NodeSet = NodeSet::first(3);
+pub(crate) const AGENTS: NodeSet = NodeSet::first(3);
 
 /// The shortest silence after which an agent stands for election. All timers scale with it. Choose at least ten round
 /// trips, each with a write to the disk.
 const ELECTION_TIMEOUT: Duration = Duration::from_millis(150);
 
-/// Called whenever an agent learns of a new leader, or loses its leader.
+/// Called whenever an agent learns of a new leader or loses its leader. It is also called, without a leader, when the
+/// agent's event loop ends.
 fn on_leader_change(agent: &Agent, change: LeaderChanged) -> Result<()> {
     // Your code goes here. Start the leader's work if `change.leader == Some(agent.id)`, and stop it otherwise. Do that
     // work on another thread: while this function runs, the agent sends no heartbeats.
@@ -61,6 +63,16 @@ struct Agent {
     outgoing: Sender<Outgoing>,
 }
 
+/// Stops the leader's work however the event loop ends: with a closed inbox, an error or a panic.
+impl Drop for Agent {
+    fn drop(&mut self) {
+        let change = LeaderChanged { term: self.disk.ballot.term, leader: None };
+        if let Err(error) = on_leader_change(self, change) {
+            let _ = self.outgoing.send(Outgoing::Failed(error));
+        }
+    }
+}
+
 /// What an agent receives.
 struct Incoming {
     from: NodeId,
@@ -68,7 +80,7 @@ struct Incoming {
 }
 
 /// What leaves an agent.
-enum Outgoing {
+pub(crate) enum Outgoing {
     Message { from: NodeId, to: NodeId, message: Message<()> },
     LeaderChanged { id: NodeId, change: LeaderChanged },
     Failed(anyhow::Error),
@@ -126,7 +138,7 @@ fn duration(timer: Timer) -> Duration {
 }
 
 /// A file that holds a ballot. After a crash, it holds either the old one or the new one, never a mix.
-struct Disk {
+pub(crate) struct Disk {
     path: PathBuf,
     ballot: Ballot,
 }
@@ -136,7 +148,7 @@ impl Disk {
         directory.join(format!("{id}.json"))
     }
 
-    fn create(directory: &Path, id: NodeId) -> Result<()> {
+    pub(crate) fn create(directory: &Path, id: NodeId) -> Result<()> {
         fs::create_dir_all(directory).with_context(|| directory.display().to_string())?;
         Self { path: Self::path(directory, id), ballot: Ballot::default() }.sync()
     }
@@ -220,28 +232,28 @@ fn demonstrate(directory: &Path) -> Result<()> {
 }
 
 /// The agents' threads, and the network between them.
-struct Group<'a> {
+pub(crate) struct Group<'a> {
     directory: &'a Path,
-    running: NodeMap<Running>,
+    pub(crate) running: NodeMap<Running>,
     /// Each agent gets a clone, which sends to `traffic`.
     outgoing: Sender<Outgoing>,
-    traffic: Receiver<Outgoing>,
+    pub(crate) traffic: Receiver<Outgoing>,
 }
 
-struct Running {
+pub(crate) struct Running {
     /// The only sender, so dropping it closes the inbox.
     inbox: Sender<Incoming>,
     thread: JoinHandle<()>,
-    last_change: Option<LeaderChanged>,
+    pub(crate) last_change: Option<LeaderChanged>,
 }
 
 impl<'a> Group<'a> {
-    fn new(directory: &'a Path) -> Self {
+    pub(crate) fn new(directory: &'a Path) -> Self {
         let (outgoing, traffic) = channel();
         Self { directory, running: NodeMap::new(), outgoing, traffic }
     }
 
-    fn start(&mut self, id: NodeId) -> Result<()> {
+    pub(crate) fn start(&mut self, id: NodeId) -> Result<()> {
         let disk = Disk::open(self.directory, id)?;
         let agent = Agent { id, disk, timers: BTreeMap::new(), outgoing: self.outgoing.clone() };
 
@@ -258,14 +270,20 @@ impl<'a> Group<'a> {
     }
 
     /// Closes the agent's inbox and waits until its thread has ended.
-    fn kill(&mut self, id: NodeId) -> Result<()> {
+    pub(crate) fn kill(&mut self, id: NodeId) -> Result<()> {
         let Some(agent) = self.running.remove(id) else { return Ok(()) };
         drop(agent.inbox);
         agent.thread.join().map_err(|_| anyhow!("agent {id} panicked"))
     }
 
-    /// Delivers messages until all running agents follow the same one of them.
     fn elect(&mut self) -> Result<NodeId> {
+        let (term, leader) = self.wait_for_leader()?;
+        writeln!(stdout(), "term {}: {leader} leads {:?}", term.get(), self.running.keys())?;
+        Ok(leader)
+    }
+
+    /// Delivers messages until all running agents follow the same one of them.
+    pub(crate) fn wait_for_leader(&mut self) -> Result<(Term, NodeId)> {
         let limit = (20 * ELECTION_TIMEOUT).max(Duration::from_secs(10));
         let deadline = Instant::now() + limit;
 
@@ -290,8 +308,7 @@ impl<'a> Group<'a> {
             if let Some(LeaderChanged { term, leader: Some(leader) }) = self.unanimous_change()
                 && self.running.keys().contains(leader)
             {
-                writeln!(stdout(), "term {}: {leader} leads {:?}", term.get(), self.running.keys())?;
-                return Ok(leader);
+                return Ok((term, leader));
             }
         }
     }

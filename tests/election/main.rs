@@ -6,11 +6,13 @@
 //! | [`leadership`] | does a server follow the rules of `Leadership`? One scenario for each |
 //! | [`inductive`] | does every step preserve the inductive invariant? |
 //! | [`history`] | does the history of the invariants judge a host's runs correctly? |
+//! | [`hosted`] | does the example stop an agent's work when its event loop ends? |
 //! | [`steady`] | does a step allocate memory? |
 //!
 //! `models/stateright` has the exhaustive searches, and the random runs that the fuzzer shares.
 
 mod history;
+mod hosted;
 mod inductive;
 mod leadership;
 mod paper;

@@ -156,6 +156,7 @@ impl<'a> Workers<'a> {
             if let Err(error) = self.do_step(attempt, number, began) {
                 *lock(&self.failures).entry(task).or_default() += 1;
                 self.log(attempt, Progress::Failed(format!("{error:#}")));
+                thread::sleep(self.plan.pause_after_failure);
                 return Input::Failed { task, epoch };
             }
         }

@@ -6,7 +6,7 @@
 //!
 //! | file | what it has | in your copy |
 //! |---|---|---|
-//! | `main.rs` | two settings, the agents, the tasks, the bids and the work | change it |
+//! | `main.rs` | the settings, the agents, the tasks, the bids and the work | change it |
 //! | `contractor.rs`, `manager.rs` | the two event loops | keep them |
 //! | `host.rs` | a node's journal, timers and inbox | keep it |
 //! | `demo.rs` | threads and channels in place of a network, and the staged faults | replace it |
@@ -41,8 +41,16 @@ const CAPACITY: NonZeroU32 = NonZeroU32::MIN;
 /// The most that the manager pays for a task.
 const RESERVE: Money = Money::new(200);
 
-/// After this many errors or panics in a task, an agent leaves that task to the others.
+/// After this many errors or panics in a task, an agent leaves that task to the others. Once all able agents have done
+/// so, the manager gives the task up.
 const MAX_FAILURES: u32 = 2;
+
+/// How long an agent keeps a task after a failure, before it reports that and the task is auctioned again. To outlast
+/// a longer outage of a service that the work calls, raise this or [`MAX_FAILURES`].
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(2);
+
+/// How often a task is auctioned before the manager gives it up. A round counts even if all agents are busy.
+const MAX_ROUNDS: NonZeroU32 = NonZeroU32::MAX;
 
 // Each skill is one bit.
 const DESIGN: u64 = 1 << 0;
@@ -151,6 +159,8 @@ pub(crate) struct Plan {
     pub(crate) round_trip: Duration,
     pub(crate) longest_step: Duration,
     pub(crate) capacity: NonZeroU32,
+    pub(crate) pause_after_failure: Duration,
+    pub(crate) max_rounds: NonZeroU32,
     pub(crate) agents: Vec<Agent>,
     pub(crate) tasks: Vec<Task>,
     pub(crate) work: Box<dyn Fn(&Agent, &Task, u64, Epoch) -> Result<()> + Send + Sync>,
@@ -162,6 +172,8 @@ impl Plan {
             round_trip: ROUND_TRIP,
             longest_step: LONGEST_STEP,
             capacity: CAPACITY,
+            pause_after_failure: PAUSE_AFTER_FAILURE,
+            max_rounds: MAX_ROUNDS,
             agents: agents(),
             tasks: tasks(),
             work: Box::new(work),

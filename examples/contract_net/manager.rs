@@ -100,14 +100,22 @@ impl<'a> ManagerNode<'a> {
             self.host.perform(&mut self.out, |timer| self.durations.of_manager(timer, &self.machine))?;
         for output in outputs {
             match output {
-                Output::Happened(ledger::Event::Released { task, tenure, cause, .. }) => {
+                Output::Happened(ledger::Event::Released { task, tenure, cause, next }) => {
                     self.parked.remove(&task);
+
+                    let agent = self.plan.agent(tenure.agent.node()).name;
                     if cause == ReleaseReason::Expired {
-                        let agent = self.plan.agent(tenure.agent.node()).name;
                         self.warn(task, &format!("is released: {agent} has not renewed its lease"))?;
                     }
+                    if next.is_none() {
+                        self.report_given_up(
+                            task,
+                            format!("{agent} won its last round, and brought no result"),
+                        )?;
+                        self.give_up_dependents()?;
+                    }
                 }
-                // This happens only if you limit the rounds in a task's terms.
+                // The last of `MAX_ROUNDS` has ended without an award.
                 Output::Happened(ledger::Event::Unallocated { task, reason }) => {
                     self.report_given_up(task, reason.to_string())?;
                     self.give_up_dependents()?;
@@ -144,8 +152,8 @@ impl<'a> ManagerNode<'a> {
             dependencies.extend(named);
         }
 
-        // A round counts even if all agents are busy, so these terms don't limit the rounds.
-        self.backlog.insert(id, Terms::new(RESERVE).needing(task.needs).after(dependencies));
+        let terms = Terms { rounds: self.plan.max_rounds, ..Terms::new(RESERVE) };
+        self.backlog.insert(id, terms.needing(task.needs).after(dependencies));
         Ok(())
     }
 

@@ -168,6 +168,40 @@ fn another_agent_does_the_task_if_the_cheapest_one_panics() -> Result<()> {
 }
 
 #[test]
+fn all_tasks_get_done_if_the_work_fails_during_its_first_second() -> Result<()> {
+    let first_call = OnceLock::new();
+    let mut plan = Plan::new();
+    plan.work = Box::new(move |_, _, _, _| {
+        let now = Instant::now();
+        ensure!(now - *first_call.get_or_init(|| now) >= Duration::from_secs(1), "rate limit");
+        Ok(())
+    });
+
+    let mut run = Run::start(plan, File::sync_data)?;
+    run.finish(&[])?;
+    assert!(run.story().contains("rate limit"), "{}", run.story());
+    Ok(())
+}
+
+#[test]
+fn a_task_whose_last_round_fails_is_given_up_with_its_dependents() -> Result<()> {
+    for (rounds, last_winner) in [(1, "A"), (2, "A"), (3, "B")] {
+        let mut plan =
+            plan(vec![Task::new("root", COMMON_SKILL), Task::new("child", COMMON_SKILL).after("root")]);
+        plan.work = Box::new(|_, _, _, _| bail!("no such file"));
+        plan.max_rounds = NonZeroU32::try_from(rounds)?;
+        plan.round_trip = Duration::from_secs(30); // No round expires, even on a busy computer.
+
+        let [root, child] = [0, 1].map(TaskId::new);
+        let mut run = Run::start(plan, File::sync_data)?;
+        run.finish(&[root, child])?;
+        run.assert_given_up(root, &format!("{last_winner} won its last round, and brought no result"));
+        run.assert_given_up(child, "it depends on \"root\", which was given up");
+    }
+    Ok(())
+}
+
+#[test]
 fn a_task_waits_for_its_only_working_agent_while_that_is_busy() -> Result<()> {
     let mut plan = plan(vec![Task::new("long", RARE_SKILL).steps(10), Task::new("tricky", COMMON_SKILL)]);
     plan.work = Box::new(|agent, _, _, _| {
@@ -294,7 +328,7 @@ fn plan(tasks: Vec<Task>) -> Plan {
         Agent { name: "D", skills: COMMON_SKILL, price_per_step: 4 },
         Agent { name: "E", skills: COMMON_SKILL | RARE_SKILL, price_per_step: 5 },
     ];
-    Plan { agents, tasks, ..Plan::new() }
+    Plan { agents, tasks, pause_after_failure: Duration::from_millis(10), ..Plan::new() }
 }
 
 /// Tasks of one step, which takes 0.1 s.

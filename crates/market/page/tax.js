@@ -76,13 +76,19 @@ function drawTax({ teams, span }, agents) {
   });
 }
 
-function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times }) {
+/** These replace the coefficients if the measurements do not need a cost per pair. */
+function amdahlFigures({ work, serial_fraction: serial }, isRunTime) {
+  const alone = isRunTime ? figure('Work', rounded(work), 'time of one agent') : figure('One agent', rounded(1 / work), 'throughput');
+  return [alone, figure('Serial share', rounded(serial), 'by Amdahl’s law')];
+}
+
+function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times, amdahl }) {
   const range = ({ low, high }) => (high === null ? `${rounded(low)} or more` : `${rounded(low)} to ${rounded(high)}`);
   const coefficient = ([name, { value, estimate }]) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
   const figures = times
     ? [figure('Work', rounded(times.work), 'time of one agent'), coefficient(['Serial share', sigma]), figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
     : Object.entries({ 'One agent': lambda, 'Serial share': sigma, 'Cost per pair': kappa }).map(coefficient);
-  $('coefficients').replaceChildren(...figures);
+  $('coefficients').replaceChildren(...(amdahl ? amdahlFigures(amdahl, Boolean(times)) : figures));
   const otherNotes = notes.filter((note) => !warnings.includes(note));
   $('reading').textContent = `${[`Read ${reading}`, ...otherNotes].join('; ')}.`;
   $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));

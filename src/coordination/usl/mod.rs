@@ -74,6 +74,7 @@ pub struct Fit {
     pub aicc: Option<f64>,
     /// Whether the measurements are better explained with coherency or without.
     pub choice: Choice,
+    chosen_law: ThroughputLaw,
     points: Vec<Point>,
     noise: Noise,
     /// The fits for other kinds of noise that the measurements do not rule out, and for the means of repetitions.
@@ -162,6 +163,13 @@ fn least_squares(points: &[Point]) -> Result<Fit, FitError> {
 }
 
 impl Fit {
+    /// The law that [`choice`](Self::choice) names: [`usl`](Self::usl), or the best fit without coherency. The latter is
+    /// Amdahl's law, and its serial fraction can be far larger than [`sigma`](Self::sigma). Both fits weight the
+    /// measurements in the same way.
+    pub fn chosen_law(&self) -> ThroughputLaw {
+        self.chosen_law
+    }
+
     fn new(points: &[Point], full: Solution, amdahl: &Solution) -> Result<Self, FitError> {
         let degrees_of_freedom = points.len() - full.free_count();
         let quantile = infer::quantile(degrees_of_freedom).ok_or(FitError::NoConvergence)?;
@@ -173,7 +181,15 @@ impl Fit {
             let interval = Interval { low: (value - half).max(low), high: (value + half).min(high) };
             Coefficient { value, estimate: full.free[place].then_some(Estimate { standard_error, interval }) }
         };
+
+        let choice = infer::choose(points.len(), &full, amdahl);
+        let chosen = match choice.model {
+            Model::Amdahl => amdahl,
+            Model::Usl => &full,
+        };
+
         let fit = Self {
+            chosen_law: law(chosen.values).map_err(|_| FitError::NoConvergence)?,
             usl: law(full.values).map_err(|_| FitError::NoConvergence)?,
             lambda: coefficient(0, 0.0, f64::MAX),
             sigma: coefficient(1, 0.0, 1.0),
@@ -182,7 +198,7 @@ impl Fit {
             degrees_of_freedom,
             r_squared: infer::r_squared(points, full.ssr),
             aicc: infer::aicc(points.len(), full.free_count(), full.ssr),
-            choice: infer::choose(points.len(), &full, amdahl),
+            choice,
             residuals: full
                 .residuals
                 .iter()

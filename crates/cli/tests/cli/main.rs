@@ -19,6 +19,7 @@ mod plan_informal;
 mod plan_outlines;
 mod plan_rows;
 mod plan_tables;
+mod serial_fraction;
 mod spill;
 mod summary;
 mod traces;

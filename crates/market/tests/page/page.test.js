@@ -208,6 +208,16 @@ test('a peak that the data do not prove comes with the warnings of the command',
   assert.equal(await count('#warnings p'), 0);
 });
 
+test('the serial share is that of the law that fits', async () => {
+  await open('tax');
+  await page.fill('#data', 'threads,seconds\n1,125\n2,51\n4,48\n8,47.5\n');
+  await sees('#coefficients', /Serial share\s*0\.326\d*\s*by Amdahl’s law/);
+
+  await page.fill('#data', readFileSync(join(ROOT, 'examples/data/build-times.csv'), 'utf8'));
+  await sees('#coefficients', /Serial share\s*0\.038/);
+  assert.doesNotMatch(await text('#coefficients'), /Amdahl/);
+});
+
 test('the keyboard alone works every demonstration, and its link restores it', async () => {
   async function restores(address) {
     await page.waitForURL(address);

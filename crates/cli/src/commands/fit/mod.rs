@@ -65,7 +65,8 @@ Statistics:
   If a coefficient is at its bound, the others are fitted again with it fixed there. Intervals are two-sided,
   at 95%, by Student's t; the interval of the peak is by profile likelihood. Each interval is widened for
   other kinds of errors, unless the rows rule those out. With repetitions, it also contains the interval for
-  the mean of each k. An F test at 5% decides whether kappa is needed.
+  the mean of each k. An F test at 5% decides whether kappa is needed. If it is not, the output begins with
+  Amdahl's law and its serial fraction, from a fit without kappa.
 
   Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
   by more than a quarter, or fits exactly: the table may have been misread.

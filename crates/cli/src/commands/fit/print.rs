@@ -39,6 +39,7 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
         "choice": {
             "model": name(choice.model), "f": choice.f, "p": choice.p,
             "amdahl_ssr": choice.amdahl_ssr, "amdahl_aicc": choice.amdahl_aicc,
+            "serial_fraction": fit.chosen_law().speedup.sigma,
         },
         "warnings": with_flags(&fitted.warnings, FLAGS), "notes": with_flags(&data.notes, FLAGS),
         "times": times, "work_column": data.work_column,
@@ -55,11 +56,23 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     writeln!(out, "{path}: {} measurements, k from {least} to {}", data.points.len(), data.most())?;
     writeln!(out, "read {}", data.reading())?;
     with_flags(&data.notes, FLAGS).iter().try_for_each(|note| writeln!(out, "{note}"))?;
-    writeln!(out)?;
+
+    writeln!(out, "\nlaw: {}", choice(fit))?;
+    writeln!(out, "{}\n", by_chosen_law(data, fit).join("\n"))?;
+
+    let is_rejected = fit.chosen_law() != fit.usl;
+    if is_rejected {
+        writeln!(out, "For comparison, this is the rejected law with kappa:")?;
+    }
+    let contention = if is_rejected {
+        "contention that kappa leaves unexplained"
+    } else {
+        "contention: the part that only one can do at a time"
+    };
     let mut coefficients = table(["coefficient", "value", "standard error", "95% from", "to", "meaning"]);
     for (name, it, what) in [
         ("lambda", &fit.lambda, "throughput of one agent"),
-        ("sigma", &fit.sigma, "contention: the part that only one can do at a time"),
+        ("sigma", &fit.sigma, contention),
         ("kappa", &fit.kappa, "coherency: the cost per pair of agents"),
     ] {
         let [error, low, high] = match it.estimate {
@@ -71,8 +84,9 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     align_right(&mut coefficients, 1..5);
     writeln!(out, "{coefficients}\n")?;
     writeln!(out, "peak: {}", peak(fitted))?;
-    in_measured_terms(data, fit).iter().try_for_each(|line| writeln!(out, "{line}"))?;
-    writeln!(out, "law: {}", choice(fit))?;
+    if let Some(line) = time_at_peak(data, fit) {
+        writeln!(out, "{line}")?;
+    }
     let [least, first, median, third, most] = quartiles(&fit.residuals).map(|it| figure(it, 4));
     writeln!(out, "residuals: from {least} to {most}, quartiles {first}, {median}, {third}")?;
     let deviation = figure((fit.ssr / fit.degrees_of_freedom as f64).sqrt(), 5);
@@ -84,6 +98,9 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
         out,
         "{weighted}SSR {ssr}, {freedom} degrees of freedom, residual standard error {deviation}; R2 {r_squared}; AICc {aicc}"
     )?;
+    if fit.kappa.estimate.is_some() {
+        writeln!(out, "{}", without_kappa(fit))?;
+    }
     for warning in with_flags(&fitted.warnings, FLAGS) {
         writeln!(out, "warning: {warning}")?;
     }
@@ -108,35 +125,45 @@ fn peak(fitted: &Fitted) -> String {
     format!("k = {}, throughput {} (95%: {interval})", figure(peak.k, 4), figure(peak.throughput, 5))
 }
 
-/// What the law says about the run time or the latency, if one of these was measured.
-fn in_measured_terms(data: &Measurements, fit: &Fit) -> Vec<String> {
-    let unit = data.unit.as_deref().map(|unit| format!(" {}", one_line(unit))).unwrap_or_default();
-    let (time, peak) = (|time| figure(time, 4) + &unit, fit.usl.peak());
+/// The serial fraction by the law that the line `law:` names, and what else that law says about the job.
+fn by_chosen_law(data: &Measurements, fit: &Fit) -> Vec<String> {
+    let law = fit.chosen_law().run_time();
+    let serial = format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction);
+
     match data.meaning {
-        Meaning::Throughput => {
-            data.work_column.as_ref().and_then(|_| scaled_speedup(data, fit)).into_iter().collect()
+        Meaning::Time => vec![
+            format!("work: {} for one agent", time(data, law.work)),
+            serial,
+            format!("cost of coordination: {} for each further agent", time(data, law.coordination_cost)),
+        ],
+        Meaning::Throughput if data.work_column.is_some() => {
+            [serial].into_iter().chain(scaled_speedup(data, fit)).collect()
         }
-        Meaning::Latency => {
-            peak.iter().map(|it| format!("latency at the peak: {}", time(it.k / it.throughput))).collect()
-        }
+        Meaning::Throughput | Meaning::Latency => vec![serial],
+    }
+}
+
+/// The run time or the latency at the peak, if one of these was measured.
+fn time_at_peak(data: &Measurements, fit: &Fit) -> Option<String> {
+    let peak = fit.usl.peak()?;
+    match data.meaning {
+        Meaning::Throughput => None,
+        Meaning::Latency => Some(format!("latency at the peak: {}", time(data, peak.k / peak.throughput))),
         Meaning::Time => {
-            let law = fit.usl.run_time();
-            let shortest =
-                peak.map(|it| format!("shortest run time: {}, at the peak", time(1.0 / it.throughput)));
-            let parts = [
-                format!("work: {} for one agent", time(law.work)),
-                format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction),
-                format!("cost of coordination: {} for each further agent", time(law.coordination_cost)),
-            ];
-            shortest.into_iter().chain(parts).collect()
+            Some(format!("shortest run time: {}, at the peak", time(data, 1.0 / peak.throughput)))
         }
     }
+}
+
+fn time(data: &Measurements, value: f64) -> String {
+    let unit = data.unit.as_deref().map(|unit| format!(" {}", one_line(unit)));
+    figure(value, 4) + &unit.unwrap_or_default()
 }
 
 /// Gustafson's serial fraction is measured on the whole team, so it is larger than sigma.
 fn scaled_speedup(data: &Measurements, fit: &Fit) -> Option<String> {
     let k = data.most();
-    let speedup = fit.usl.speedup.speedup(k.try_into().ok()?);
+    let speedup = fit.chosen_law().speedup.speedup(k.try_into().ok()?);
     let serial = Some((k - speedup) / (k - 1.0)).filter(|serial| *serial <= 1.0)?;
     Some(format!(
         "scaled speed-up at k = {k}: {}, as by Gustafson's law with a serial fraction of {:.1}%",
@@ -158,8 +185,12 @@ fn choice(fit: &Fit) -> String {
         Model::Usl => "universal scalability law; kappa improves the fit",
         Model::Amdahl => "Amdahl's law; kappa does not improve the fit",
     };
-    let (p, ssr) = (figure(choice.p, 3), figure(choice.amdahl_ssr, 6));
-    let mut said = format!("{why} ({f}, p = {p})\nwithout kappa: SSR {ssr}");
+    format!("{why} ({f}, p = {})", figure(choice.p, 3))
+}
+
+fn without_kappa(fit: &Fit) -> String {
+    let choice = &fit.choice;
+    let mut said = format!("without kappa: SSR {}", figure(choice.amdahl_ssr, 6));
     if let (Some(aicc), Some(without)) = (fit.aicc, choice.amdahl_aicc) {
         said += &format!(", AICc {}", figure(without, 5));
         let prefers = if aicc < without { Model::Usl } else { Model::Amdahl };

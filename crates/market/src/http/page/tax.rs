@@ -75,6 +75,7 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
         "warnings": with_hints(&warnings),
         "times": (data.meaning == Meaning::Time).then(|| fit.usl.run_time()),
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),
+        "amdahl": (fit.chosen_law() != fit.usl).then(|| fit.chosen_law().run_time()),
         "lambda": fit.lambda,
         "sigma": fit.sigma,
         "kappa": fit.kappa,

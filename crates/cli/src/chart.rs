@@ -32,6 +32,8 @@ pub struct Axis {
     /// Name and unit.
     pub name: String,
     pub most: f64,
+    /// Whether `most` and the positions of points are logarithms to base 10. Only a horizontal axis supports this.
+    is_logarithmic: bool,
 }
 
 pub struct Series {
@@ -145,9 +147,9 @@ impl Panel {
             .configure_mesh()
             .x_desc(self.across.name.clone())
             .y_desc(self.up.name.clone())
-            .x_labels(8)
+            .x_labels(self.across.max_labels())
             .y_labels(8)
-            .x_label_formatter(&label)
+            .x_label_formatter(&|position| self.across.label(*position))
             .y_label_formatter(&label)
             .label_style(letters(14))
             .axis_desc_style(letters(15))
@@ -228,6 +230,15 @@ impl Series {
 }
 
 impl Axis {
+    pub fn linear(most: f64, name: &str) -> Self {
+        Self { name: name.to_owned(), most, is_logarithmic: false }
+    }
+
+    /// An axis from 1 to slightly above `most`. Give each point the `log10` of its value.
+    pub fn logarithmic(most: f64, name: &str) -> Self {
+        Self { name: format!("{name} (logarithmic)"), most: most.log10() * 1.03, is_logarithmic: true }
+    }
+
     /// An axis that ends slightly above `most`, and the number by which to divide its values: 1, or a power of
     /// ten that keeps the labels short.
     pub fn up_to(most: f64, name: &str, unit: &str) -> (Self, f64) {
@@ -241,7 +252,22 @@ impl Axis {
             (true, unit) => format!(" ({unit})"),
             (false, unit) => format!(" (10^{power} {unit})").replace(" )", ")"),
         };
-        (Self { name: format!("{name}{unit}"), most: most / scale * 1.06 }, scale)
+        (Self::linear(most / scale * 1.06, &format!("{name}{unit}")), scale)
+    }
+
+    /// A logarithmic axis has room for exactly one label at each power of ten.
+    fn max_labels(&self) -> usize {
+        if self.is_logarithmic { self.most as usize + 1 } else { 8 }
+    }
+
+    fn label(&self, position: f64) -> String {
+        if !self.is_logarithmic {
+            tick(position)
+        } else if position < 5.0 {
+            tick(10_f64.powf(position))
+        } else {
+            format!("10^{}", tick(position))
+        }
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::io;
 
+use crate::commands::amdahl::SolveError;
+
 /// Why a command did not run. It prints one line on standard error and exits with 2.
 #[derive(Debug, thiserror::Error)]
 pub enum CommandError {
@@ -9,4 +11,6 @@ pub enum CommandError {
     File { path: String, reason: String },
     #[error(transparent)]
     Output(#[from] io::Error),
+    #[error(transparent)]
+    Amdahl(#[from] SolveError),
 }

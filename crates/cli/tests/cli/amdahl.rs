@@ -79,3 +79,69 @@ fn a_value_outside_its_range_is_refused_with_that_range() {
         assert!(text(&output.stderr).contains(range), "{arguments}: {}", text(&output.stderr));
     }
 }
+
+#[test]
+fn any_two_values_give_the_third() {
+    for (arguments, answer) in [
+        ("--parallel 90% --speedup 5", "A speed-up of 5 needs a team of 9.\n"),
+        ("--parallel 90% --speedup 5.01", "A speed-up of 5.01 needs a team of 10.\n"),
+        ("--parallel 1 --speedup 4e9", "A speed-up of 4000000000 needs a team of 4000000000.\n"),
+        ("--parallel 0 --speedup 1", "A speed-up of 1 needs a team of 1.\n"),
+        ("--agents 8 --speedup 4", "By Amdahl's law, 14.3% of the work is serial.\n"),
+        ("--agents 7 --speedup 7", "By Amdahl's law, 0% of the work is serial.\n"),
+        ("--agents 7 --speedup 1", "By Amdahl's law, 100% of the work is serial.\n"),
+    ] {
+        let shown = printed(&amdahl(&format!("amdahl {arguments}")));
+        assert!(shown.starts_with(answer), "{arguments}: {shown}");
+    }
+
+    let backwards = printed(&amdahl("amdahl --parallel 90% --speedup 5 --json"));
+    assert_eq!(backwards, printed(&amdahl("amdahl --parallel 90% --agents 9 --json")));
+}
+
+#[test]
+fn a_question_without_an_answer_is_refused_with_the_cause() {
+    for (arguments, cause) in [
+        (
+            "--parallel 90% --speedup 12",
+            "no team reaches a speed-up of 12: ever larger teams only approach 10",
+        ),
+        ("--parallel 90% --speedup 10", "only approach 10"),
+        ("--parallel 1 --speedup 5e9", "more than 4294967295 agents"),
+        ("--agents 8 --speedup 9", "from 1 to 8"),
+        ("--agents 8 --speedup 0.5", "from 1 to 8"),
+        ("--agents 1 --speedup 1", "a team of 2 or more"),
+        ("--agents 8", "exactly two"),
+        ("--agents 8 --speedup 4 --parallel 0.9", "exactly two"),
+        ("--agents 8 --speedup 4 --work 9 --sync 1", "cannot be used with"),
+        ("--agents 8 --speedup 4 --shape tree", "cannot be used with"),
+        ("--agents 8 --speedup 4 --work 1,000", "thousands or decimals"),
+    ] {
+        let output = amdahl(&format!("amdahl {arguments}"));
+        assert_eq!(output.status.code(), Some(2), "{arguments}");
+        assert!(text(&output.stderr).contains(cause), "{arguments}: {}", text(&output.stderr));
+    }
+}
+
+#[test]
+fn a_decimal_comma_means_the_same_as_a_point() {
+    for command in
+        ["amdahl --parallel 0,9 --agents 8 --work 7,5 --sync 0,125", "amdahl --parallel 99,5% --speedup 2,5"]
+    {
+        assert_eq!(printed(&amdahl(command)), printed(&amdahl(&command.replace(',', "."))));
+    }
+}
+
+#[test]
+fn a_large_team_gets_an_axis_with_powers_of_ten() {
+    for (agents, labels) in [
+        ("101", "1 10 100"),
+        ("5000", "1 10 100 1000"),
+        ("4000000000", "1 10 100 1000 10000 10^5 10^6 10^7 10^8 10^9"),
+        ("100", "0 20 40 60 80 100"),
+    ] {
+        let (svg, _) = plot(&["amdahl", "--parallel", "0.9", "--agents", agents], b"", "amdahl-axis");
+        let texts: Vec<_> = svg.lines().filter(|line| !line.starts_with('<')).collect();
+        assert!(texts.join(" ").contains(labels), "{agents} agents: {texts:?}");
+    }
+}

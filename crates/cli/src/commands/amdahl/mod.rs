@@ -1,10 +1,11 @@
 //! `althing amdahl`: how much faster a team is than one agent, and which team is best if syncs take time.
 //!
-//! `job.rs` calculates the times, and `print.rs` and `plot.rs` show them.
+//! `solve.rs` works backwards from a speed-up, `job.rs` calculates the times, and `print.rs` and `plot.rs` show them.
 
 mod job;
 mod plot;
 mod print;
+mod solve;
 
 use std::path::PathBuf;
 
@@ -16,8 +17,11 @@ use clap::{Args, ValueEnum};
 use crate::error::CommandError;
 use crate::files;
 use job::Job;
+pub use solve::SolveError;
 
 pub const HELP: &str = "\
+Give any two of --parallel, --agents and --speedup, and this command calculates the third.
+
 By Amdahl's law, k agents share the parallel part p of the work W, and one agent does the rest.
 With --sync, the team also spends the price c times the shape g(k) on staying in sync:
   time = W (1 - p) + W p / k + c g(k)
@@ -30,7 +34,9 @@ Columns of the table:
   efficiency   the speed-up per agent
 
 Examples:
-  althing amdahl --parallel 0.9 --agents 8
+  althing amdahl --parallel 0.9 --agents 8    how much faster are 8 agents?
+  althing amdahl --parallel 0.9 --speedup 5   how many agents are 5 times as fast?
+  althing amdahl --agents 8 --speedup 4       how much of the work is serial?
   althing amdahl --parallel 90% --agents 32 --work 100 --sync 2.5
   althing amdahl --parallel 90% --agents 32 --work 100 --sync 2.5 --shape tree --plot team.svg";
 
@@ -38,12 +44,16 @@ Examples:
 pub struct AmdahlArgs {
     /// The part of the work that agents can share, such as 0.9 or 90%
     #[arg(long, value_name = "P", value_parser = parse_fraction, allow_hyphen_values = true)]
-    parallel: Fraction,
+    parallel: Option<Fraction>,
     /// The size of the team. With --sync, the best team of up to this size is found
     #[arg(long, value_name = "N", value_parser = parse_agents, allow_negative_numbers = true)]
-    agents: Count,
-    /// How long one agent takes for all the work, in any unit
-    #[arg(long, value_name = "TIME", value_parser = parse_work, allow_negative_numbers = true)]
+    agents: Option<Count>,
+    /// A wanted or measured speed-up, in place of --agents or --parallel. Not with --sync
+    #[arg(long, value_name = "S", value_parser = parse_positive, allow_negative_numbers = true)]
+    #[arg(conflicts_with_all = ["sync", "shape"])]
+    speedup: Option<Positive>,
+    /// How long one agent takes for all the work, as a number without a unit
+    #[arg(long, value_name = "TIME", value_parser = parse_positive, allow_negative_numbers = true)]
     work: Option<Positive>,
     /// The price of a sync, in the unit of --work. By default, each further agent adds this much time
     #[arg(long, value_name = "PRICE", value_parser = parse_price, allow_negative_numbers = true, requires = "work")]
@@ -91,8 +101,8 @@ fn parse_fraction(text: &str) -> Result<Fraction, &'static str> {
     // Dividing by 100 would round a second time, so that 99.9% would differ from 0.999.
     let number =
         text.strip_suffix('%').map_or_else(|| text.to_owned(), |percent| format!("{}e-2", percent.trim()));
-    let fraction = number.parse().ok().and_then(|value| Fraction::new(value).ok());
-    fraction.ok_or("expected a number from 0 to 1, or a percentage from 0% to 100%")
+    let fraction = number.replace(',', ".").parse().ok().and_then(|value| Fraction::new(value).ok());
+    fraction.ok_or("expected a number from 0 to 1, or a percentage from 0% to 100%, such as 0.9 or 90%")
 }
 
 fn parse_agents(text: &str) -> Result<Count, String> {
@@ -100,20 +110,42 @@ fn parse_agents(text: &str) -> Result<Count, String> {
     count.ok_or_else(|| format!("expected a whole number from 1 to {}", u32::MAX))
 }
 
-fn parse_work(text: &str) -> Result<Positive, String> {
-    Positive::new(text.parse().unwrap_or(f64::NAN))
+fn parse_positive(text: &str) -> Result<Positive, String> {
+    Positive::new(parse_number(text)?)
         .map_err(|error| format!("expected a number without a unit, {}", error.domain))
 }
 
 fn parse_price(text: &str) -> Result<NonNegative, String> {
-    NonNegative::new(text.parse().unwrap_or(f64::NAN))
+    NonNegative::new(parse_number(text)?)
         .map_err(|error| format!("expected a number without a unit, {}", error.domain))
 }
 
+/// Accepts a decimal point or a decimal comma. Other text gives NaN, which the caller refuses with its own range.
+fn parse_number(text: &str) -> Result<f64, &'static str> {
+    if text.split_once(',').is_some_and(|(whole, decimals)| whole != "0" && decimals.len() == 3) {
+        return Err("the comma could separate thousands or decimals; leave it out, or write a point");
+    }
+    Ok(text.replace(',', ".").parse().unwrap_or(f64::NAN))
+}
+
 pub fn run(args: &AmdahlArgs) -> Result<Verdict, CommandError> {
+    let (parallel, agents, solution) = match (args.parallel, args.agents, args.speedup) {
+        (Some(parallel), Some(agents), None) => (parallel, agents, None),
+        (Some(parallel), None, Some(speedup)) => {
+            let agents = solve::smallest_team(parallel, speedup)?;
+            (parallel, agents, Some(format!("A speed-up of {speedup} needs a team of {agents}.")))
+        }
+        (None, Some(agents), Some(speedup)) => {
+            let parallel = solve::parallel_fraction(agents, speedup)?;
+            let serial = print::number(100.0 * (1.0 - parallel.get()));
+            (parallel, agents, Some(format!("By Amdahl's law, {serial}% of the work is serial.")))
+        }
+        _ => return Err(SolveError::NotTwoValues.into()),
+    };
+
     let job = Job {
-        parallel: args.parallel,
-        agents: args.agents,
+        parallel,
+        agents,
         work: args.work,
         sync: args.sync.map(|price| SyncCost { price, shape: args.shape.into() }),
     };
@@ -125,7 +157,7 @@ pub fn run(args: &AmdahlArgs) -> Result<Verdict, CommandError> {
     if args.json {
         print::json(&job)?;
     } else {
-        print::text(&job)?;
+        print::text(&job, solution.as_deref())?;
     }
     Ok(Verdict::Good)
 }

@@ -15,7 +15,12 @@ use crate::text::{figure, print_json};
 /// Up to this size, the teams in the table double. A table of larger ones has powers of ten, to stay short.
 const MAX_DOUBLED: u32 = 256;
 
-pub fn text(job: &Job) -> io::Result<()> {
+/// `solution` is the sentence that answers `--speedup`.
+pub fn text(job: &Job, solution: Option<&str>) -> io::Result<()> {
+    if let Some(solution) = solution {
+        writeln!(io::stdout(), "{solution}")?;
+    }
+
     let mut header = vec!["agents", "speed-up", "efficiency"];
     if job.work.is_some() {
         header.push("time");
@@ -97,7 +102,7 @@ fn teams(job: &Job) -> impl Iterator<Item = Team> {
 }
 
 /// A number with three significant digits, or with all its whole digits. It has no trailing zeros after the point.
-fn number(value: f64) -> String {
+pub fn number(value: f64) -> String {
     if (100.0..1e12).contains(&value) {
         return format!("{value:.0}");
     }

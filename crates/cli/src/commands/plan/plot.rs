@@ -108,7 +108,7 @@ impl Charts<'_> {
     }
 
     fn across(&self) -> Axis {
-        Axis { name: "number of agents".into(), most: self.most * 1.02 }
+        Axis::linear(self.most * 1.02, "number of agents")
     }
 
     fn all(&self) -> impl Iterator<Item = &Place> {
@@ -120,7 +120,7 @@ impl Charts<'_> {
         let scheduled = self.rows.iter().filter_map(|row| Some(row.times.as_ref().ok()?.speedup));
         let fastest = self.all().map(|at| self.work / at.time).chain(scheduled).fold(1.0, f64::max);
         let top = (fastest * 1.5).min(fastest.max(self.most) * 1.06);
-        let up = Axis { name: "speed-up over one agent".into(), most: top };
+        let up = Axis::linear(top, "speed-up over one agent");
         let (end, there) = (self.most.min(up.most), vec![(self.agents, 0.0), (self.agents, up.most)]);
         let mut all = vec![
             series("linear (ideal)", GREY, Mark::Dashes, vec![(1.0, 1.0), (end, end)]),
@@ -160,7 +160,7 @@ impl Charts<'_> {
             let line = series(&format!("{}: efficiency", curve.name), curve.colour, Mark::Line, points);
             all.push(Series { is_right: true, ..line });
         }
-        let right = Some(Axis { name: "efficiency (% of each agent's time)".into(), most: 106.0 });
+        let right = Some(Axis::linear(106.0, "efficiency (% of each agent's time)"));
         let title = format!("{}: overhead and efficiency", self.title);
         Panel { title, across: self.across(), up, right, series: all }
     }

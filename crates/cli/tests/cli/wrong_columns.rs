@@ -151,6 +151,49 @@ fn a_choice_between_two_durations_is_named() {
     assert!(said.contains("`Baseline duration` as the duration, not `Actual duration`"), "{said}");
 }
 
+#[test]
+fn the_low_end_of_a_range_of_estimates_is_never_taken_in_silence() {
+    for [low, middle, high] in [
+        ["min", "mode", "max"],
+        ["Min", "Most likely", "Maximum"],
+        ["Min days", "Likely days", "Max days"],
+        ["min_hours", "avg_hours", "max_hours"],
+        ["Min duration", "Typical duration", "Max duration"],
+        ["estimateMin", "estimateMode", "estimateMax"],
+        ["Min (h)", "Expected (h)", "Worst case (h)"],
+        ["Time (optimistic)", "Realistic", "Pessimistic"],
+    ] {
+        for (shift, others) in
+            [&[middle, high][..], &[high, middle], &[middle], &[high]].into_iter().enumerate()
+        {
+            let mut columns = vec![column(low, [2, 3])];
+            columns.extend(others.iter().map(|name| column(name, [4, 5])));
+            let table = chain(columns, shift);
+
+            let rival = if others.contains(&middle) { middle } else { high };
+            let said = first_line(&table, &[]);
+            assert!(said.contains(&format!("`{low}` as the duration, not `{rival}`")), "{table}{said}");
+
+            let said = first_line(&table, &["--time-column", rival]);
+            assert!(said.starts_with(&answer(9)), "{table}{said}");
+            assert!(!said.contains("--time-column"), "{table}{said}");
+        }
+    }
+}
+
+#[test]
+fn a_lone_min_means_minutes() {
+    for name in ["min", "Duration (min)"] {
+        for (other, cell) in
+            [("Max workers", "4"), ("Max cost", "4"), ("Setup (min)", "4"), ("Mode", "manual")]
+        {
+            let table = chain(vec![column(name, [2, 3]), column(other, [cell; 2])], 0);
+            let said = first_line(&table, &[]);
+            assert_eq!(said.replace(" min.", "."), format!("{}.", answer(5)), "{table}");
+        }
+    }
+}
+
 /// The rows are the law with sigma = 0.05 and kappa = 0.0026041, whose peak is at sqrt(0.95 / kappa) = 19.10.
 #[test]
 fn the_flag_that_fit_names_leads_to_the_peak() {

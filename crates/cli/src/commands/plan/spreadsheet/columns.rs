@@ -46,6 +46,11 @@ const NAMES: [(&str, &[&str]); 4] = [
 const FILLERS: &str = "task activity job estimated expected est planned immediate in working ids names";
 pub const UNITS: &str =
     "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
+/// Words for the low end of a range of estimates. `min` is also a unit.
+const LOW_ESTIMATES: &str = "min minimum low lowest lower best optimistic";
+const HIGH_ESTIMATES: &str = "max maximum maximal high highest upper worst pessimistic";
+const MIDDLE_ESTIMATES: &str =
+    "mode likely ml probable expected typical typ realistic normal nominal mean average avg median mid";
 /// Each try reads all rows again.
 const MAX_TRIED_DURATIONS: usize = 8;
 
@@ -89,6 +94,34 @@ fn is_cost(name: &str) -> bool {
 /// Whether a name such as `Actual duration` has the word, with or without others that [`rank`] does not know.
 fn says_duration(name: &str) -> bool {
     !is_cost(name) && words(name).iter().any(|word| is_among(word, "duration durations dur dauer"))
+}
+
+/// Whether a name such as `Max days` or `Most likely` has one of these words, and otherwise only describes a duration.
+/// `Max workers` does not.
+fn is_estimate(name: &str, kinds: &str) -> bool {
+    let (of_kind, others): (Vec<_>, Vec<_>) = words(name).into_iter().partition(|word| is_among(word, kinds));
+    let describes_duration = |word: &String| {
+        ["most case bound", FILLERS, UNITS].iter().any(|list| is_among(word, list))
+            || rank(DURATION, word).is_some()
+    };
+    !of_kind.is_empty() && others.iter().all(describes_duration)
+}
+
+/// If the column `name` is the low end of a range of estimates, finds the middle of that range, or else its high end.
+fn other_estimate(tasks: &Table, name: &str, unused: &[usize]) -> Option<usize> {
+    if !is_estimate(name, LOW_ESTIMATES) {
+        return None;
+    }
+
+    let find = |kinds| {
+        unused.iter().copied().find(|column| {
+            let other = tasks.name(*column);
+            // A column `Mode` may also hold words, such as "manual".
+            let has_digits = || tasks.rows().iter().any(|row| row.cell(*column).contains(char::is_numeric));
+            is_estimate(other, kinds) && !is_cost(other) && has_digits()
+        })
+    };
+    find(MIDDLE_ESTIMATES).or_else(|| find(HIGH_ESTIMATES))
 }
 
 impl Columns {
@@ -149,9 +182,7 @@ impl Columns {
 
     /// Warns if the duration is a guess, and a column that is not `used` could serve as well. `tasks` has no summary rows.
     pub fn caveat(&self, tasks: &Table, used: &[usize], args: &TableArgs) -> Option<String> {
-        let name = tasks.name(self.duration);
-        let is_guess = is_cost(name) || (says_duration(name) && rank(DURATION, name).is_none());
-        if !is_guess || args.time_column.is_some() {
+        if args.time_column.is_some() {
             return None;
         }
 
@@ -160,8 +191,15 @@ impl Columns {
                 || tasks.estimates((column, DURATION), args.decimal.map(Into::into)).is_ok()
         };
         let unused = || tasks.columns().into_iter().filter(|column| !used.contains(column));
-        let named = unused().find(|column| says_duration(tasks.name(*column)));
-        let rival = named.or_else(|| unused().find(|column| is_cost(name) && has_numbers(*column)))?;
+
+        let name = tasks.name(self.duration);
+        let rival = if is_cost(name) || (says_duration(name) && rank(DURATION, name).is_none()) {
+            let named = unused().find(|column| says_duration(tasks.name(*column)));
+            named.or_else(|| unused().find(|column| is_cost(name) && has_numbers(*column)))
+        } else {
+            None
+        };
+        let rival = other_estimate(tasks, name, &Vec::from_iter(unused())).or(rival)?;
 
         Some(format!(
             "This reads column {} as the duration, not {}; choose with --time-column COLUMN.",

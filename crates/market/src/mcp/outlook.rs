@@ -18,7 +18,7 @@ pub(super) enum Outlook {
     /// No task is in progress, and the agent can get work only after other agents have done theirs. They may be just between two
     /// tasks, or they may never come. The text says why one of the open tasks is not for this agent.
     AfterOthers(String),
-    /// No task is in progress, and the agent can get none of the unfinished ones. The text is the same as above.
+    /// No task is in progress, the agent can get none of the unfinished ones, and it has declined one. The text names that task.
     Never(String),
 }
 
@@ -39,7 +39,12 @@ impl Outlook {
 
         // This is certain only if the page holds all unfinished tasks.
         if tasks.len() == unfinished && !tasks.iter().any(suits) {
-            return Ok(Self::Never(why));
+            // A planner or a reviewer may still come, and post tasks for this agent. But an agent that has declined a task
+            // would get that one again and again while it waits.
+            let declined = open().find(|task| has_declined(task, &agent));
+            return Ok(declined
+                .and_then(|task| obstacle(task, &agent, ask))
+                .map_or(Self::AfterOthers(why), Self::Never));
         }
 
         // No agent can take a task during the delay after a failure, so that does not show that the others have gone.
@@ -59,8 +64,8 @@ impl Outlook {
             ),
             Self::AfterOthers(why) => format!(
                 "There is no task for you now, and none is in progress. The open tasks need other agents: {why}. Your turn may \
-                 come after them, so {again}. If you get this answer three times in a row with the same `counts`, report that \
-                 and stop."
+                 come after them, so {again}. If you get this answer ten times in a row with the same `counts`, report that \
+                 and stop. If your `can` or `cost` was wrong, correct it."
             ),
             Self::Never(why) => format!(
                 "No task is in progress, and none of the unfinished ones is for you: {why}. Report that the work is not complete, \
@@ -86,7 +91,11 @@ fn obstacle(task: &TaskView, agent: &Text, ask: &Ask) -> Option<String> {
     }
 
     // The task would come back after a delay, only to be declined again.
-    declines(task).any(|attempt| attempt.agent == *agent).then(|| format!("you have declined task #{number}"))
+    has_declined(task, agent).then(|| format!("you have declined task #{number}"))
+}
+
+fn has_declined(task: &TaskView, agent: &Text) -> bool {
+    declines(task).any(|attempt| attempt.agent == *agent)
 }
 
 /// The declines since the last time that an agent tried the task.

@@ -10,7 +10,7 @@ use super::{assert_next, call};
 use crate::common::Server;
 
 const STOP: &str = "and stop. Only if";
-const STOP_UNLESS_OTHERS_COME: &str = "three times in a row";
+const STOP_UNLESS_OTHERS_COME: &str = "ten times in a row";
 const ASK_AGAIN: &str = "There may be one soon";
 
 /// Why Ada does not get a task now.
@@ -79,7 +79,7 @@ fn expected_advice(list: &[Hindrance]) -> &'static str {
     let has = |hindrance| list.contains(&hindrance);
     if has(InProgress) || has(Delayed) || has(Dependency) && has(DelayedForOthers) {
         ASK_AGAIN
-    } else if has(Dependency) {
+    } else if has(Dependency) || !has(Declined) {
         STOP_UNLESS_OTHERS_COME
     } else {
         STOP
@@ -109,7 +109,9 @@ fn an_agent_is_told_to_stop_exactly_if_no_task_can_come() {
         let expected = expected_advice(&list);
         assert!(next.contains(expected), "{list:?}: {next}");
         assert_eq!(next.contains("stop"), expected != ASK_AGAIN, "{list:?}: {next}");
-        assert_eq!(next.contains(&format!("task #{start}")), expected != ASK_AGAIN, "{list:?}: {next}");
+        let cause = list.iter().position(|hindrance| expected != STOP || *hindrance == Declined);
+        let named = start + cause.expect("a task is the cause") as u64;
+        assert_eq!(next.contains(&format!("task #{named}")), expected != ASK_AGAIN, "{list:?}: {next}");
         seen.insert(expected);
 
         for task in (start..=last).rev() {
@@ -121,13 +123,25 @@ fn an_agent_is_told_to_stop_exactly_if_no_task_can_come() {
 
 #[test]
 fn a_task_far_down_a_long_list_is_not_overlooked() {
-    let server = Server::start(&[]);
-    for _ in 0..2 {
-        server.must("/v1/tasks", &vec![json!({ "title": "a", "needs": ["wings"] }); 500].into());
+    let server = Server::start(&["--retry-delay", "1h"]);
+    arrange(&server, Declined, 0);
+    for count in [499, 500] {
+        server.must("/v1/tasks", &vec![json!({ "title": "a", "needs": ["wings"] }); count].into());
     }
-    assert_next(&ask_as_ada(&server), "task #1 needs `wings`");
+    assert_next(&ask_as_ada(&server), "you have declined task #1");
     assert_next(&ask_as_ada(&server), STOP);
 
     arrange(&server, Dependency, 1);
     assert_next(&ask_as_ada(&server), STOP_UNLESS_OTHERS_COME);
+}
+
+#[test]
+fn a_coder_waits_for_a_planner_that_starts_late() {
+    let server = Server::start(&[]);
+    server.must("/v1/tasks", &json!({ "title": "plan", "needs": ["planning"] }));
+    assert_next(&ask_as_ada(&server), "task #1 needs `planning`");
+    assert_next(&ask_as_ada(&server), STOP_UNLESS_OTHERS_COME);
+
+    server.must("/v1/tasks", &json!({ "title": "code", "needs": ["rust"] }));
+    assert_eq!(ask_as_ada(&server)["task"], 2);
 }

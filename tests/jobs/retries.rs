@@ -235,6 +235,30 @@ fn one_broken_contractor_fails_no_job() {
 }
 
 #[test]
+fn two_attempts_for_each_broken_contractor_and_one_more_are_enough() {
+    let is_done = |contractors, broken: usize, jobs, limit| {
+        // The broken contractors are the cheapest.
+        let mut net = Net::with_sessions(contractors, 1, |node, _| Some(50 + node as u64));
+        for job in 0..jobs {
+            submit_with_limit(&mut net, job, limit);
+        }
+        run_with_broken(&mut net, &Vec::from_iter(1..=broken), Duration::ZERO, 6_000);
+        (0..jobs).all(|job| net.result(job).is_some())
+    };
+
+    for broken in 1..=3 {
+        for (healthy, jobs) in [(1, 1), (3, 1), (20, 1), (1, 40), (3, 40), (20, 40)] {
+            let limit = 2 * broken as u32 + 1;
+            assert!(
+                is_done(broken + healthy, broken, jobs, limit),
+                "{broken} broken, {healthy} healthy, {jobs} jobs"
+            );
+        }
+    }
+    assert!(!is_done(3, 2, 1, 3), "three attempts are too few for two broken contractors");
+}
+
+#[test]
 fn a_last_attempt_returns_to_its_contractor_if_no_other_wants_it() {
     let mut net = Net::with_sessions(2, 1, |node, _| (node == 1).then_some(50));
     submit_with_limit(&mut net, 0, 2);

@@ -16,12 +16,23 @@ new_seed() {
     echo "To draw the same cases again, set PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED"
 }
 
+# Installs a Debian package. Without root or without apt-get, it names the package and fails.
+install_package() {
+    if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
+        fail "This check needs the package $1. On Debian or Ubuntu, run: sudo apt-get install $1"
+    fi
+    apt-get update -q
+    apt-get install -y -q --no-install-recommends "$1"
+}
+
 # Installs a Debian package unless its command exists: need redis-cli redis-tools
-need() { command -v "$1" >/dev/null || { apt-get update -q && apt-get install -y -q --no-install-recommends "$2"; }; }
+need() { command -v "$1" >/dev/null || install_package "$2"; }
+
+need_cargo_fuzz() { command -v cargo-fuzz >/dev/null || cargo install cargo-fuzz --locked --debug; }
 
 # Installs Python packages into $target/NAME: venv NAME PACKAGE...
 venv() {
-    python3 -c 'import ensurepip' || { apt-get update -q && apt-get install -y -q python3-venv; }
+    python3 -c 'import ensurepip' 2>/dev/null || install_package python3-venv
     [ -x "$target/$1/bin/pip" ] || python3 -m venv "$target/$1"
     "$target/$1/bin/pip" install -q --disable-pip-version-check "${@:2}"
 }

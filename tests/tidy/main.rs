@@ -3,5 +3,7 @@
 mod blocks;
 mod layers;
 mod links;
+#[cfg(target_os = "linux")]
+mod parts;
 mod proofs;
 mod style;

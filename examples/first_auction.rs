@@ -1,7 +1,7 @@
 //! Three agents bid for four texts, and count their words. One agent dies at work, and another takes over its task.
 //!
 //! Run it with `cargo run --example first_auction`. A copy needs only `althing`, with the feature `contract-net`.
-//! Change the agents, the tasks, `bid` and `work`. The rest, from `run` on, hosts the machines.
+//! Change the agents, the tasks, `bid`, `work` and `is_dead`. The rest, from `run` on, hosts the machines.
 //!
 //! The machines are `JobManager` and `SessionContractor`, which the model `jobs` checks: `althing check jobs`. Here their
 //! time is simulated and nothing is stored. To run them on real computers, use `althing_host::jobs`.
@@ -23,7 +23,8 @@ use althing::{Event, Machine, NodeId, Op, Outbox};
 const AGENTS: &[&str] = &["Ada", "Bjorn", "Cecilia"];
 const TASKS: &[&str] = &["to be", "or not to be", "that is", "the question"];
 
-/// What an agent asks for a task, or `None` to pass. The lowest bid of an idle agent wins.
+/// What an agent asks for a task, or `None` to pass. The lowest bid of an idle agent wins. In a team of more than 16,
+/// the manager asks only four agents, and more if those pass.
 fn bid(agent: &str, task: &str) -> Option<u64> {
     Some((agent.len() * task.len()) as u64)
 }
@@ -33,6 +34,7 @@ fn work(_agent: &str, task: &str, _now: Duration) -> Result<String> {
     Ok(format!("{} words", task.split_whitespace().count()))
 }
 
+/// Stages a fault. An agent that has died does not come back.
 fn is_dead(agent: &str, now: Duration) -> bool {
     agent == "Ada" && now >= Duration::from_secs(3)
 }
@@ -43,8 +45,9 @@ const WORK_TIME: Duration = Duration::from_secs(2);
 /// How long a task waits after an error, before its next auction.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
-/// The run fails once no task has got a result for this long. Allow for several attempts.
-const STALL_TIMEOUT: Duration = Duration::from_secs(120);
+/// The run fails after this long without any new result. That leaves time for ten failures in a row, and for an outage.
+const STALL_TIMEOUT: Duration =
+    WORK_TIME.saturating_add(RETRY_DELAY).saturating_mul(10).saturating_add(Duration::from_secs(50));
 
 fn main() -> ExitCode {
     match run(&Plan::new(), &mut stdout()) {
@@ -88,7 +91,9 @@ pub(crate) fn run(plan: &Plan, log: &mut dyn Write) -> Result<Vec<String>> {
         }
     }
     if !undone.is_empty() {
-        return Err(format!("no agent has done {undone:?} within STALL_TIMEOUT ({STALL_TIMEOUT:?})").into());
+        let alive = team.agents.len();
+        let cause = format!("{alive} living agents brought no new result for {STALL_TIMEOUT:?}");
+        return Err(format!("{cause}, so these tasks stay undone: {undone:?}").into());
     }
     Ok(results)
 }

@@ -19,7 +19,7 @@ fn the_guide_shows_who_bids_who_wins_and_who_takes_over() {
     assert!(log.contains("Bjorn wins \"the question\", and takes over from Ada"), "{log}");
 
     let guide = include_str!("../../docs/library/contract-net.md");
-    let (_, excerpt) = guide.split_once("$ cargo run --example first_auction\n").unwrap();
+    let (_, excerpt) = guide.split_once("```text\n").unwrap();
     let (excerpt, _) = excerpt.split_once(&format!("results: {WORD_COUNTS:?}")).unwrap();
     for passage in excerpt.split("...\n") {
         assert!(log.contains(passage), "the guide shows:\n{passage}\nbut the example prints:\n{log}");
@@ -66,7 +66,10 @@ fn all_tasks_outlast_an_outage_of_30_seconds() {
 fn a_task_without_bids_fails_the_run_and_blocks_no_other() {
     let (results, log) = run(&Plan { bid: |_, task| (task != "to be").then_some(1), ..Plan::new() });
 
-    assert_eq!(results.unwrap_err(), "no agent has done [\"to be\"] within STALL_TIMEOUT (120s)");
+    assert_eq!(
+        results.unwrap_err(),
+        "2 living agents brought no new result for 120s, so these tasks stay undone: [\"to be\"]"
+    );
     assert!(log.contains("Cecilia passes on \"to be\""), "{log}");
     assert_eq!(log.matches(" finishes ").count(), 3, "{log}");
 }

@@ -161,6 +161,9 @@ fn the_low_end_of_a_range_of_estimates_is_never_taken_in_silence() {
         ["Min duration", "Typical duration", "Max duration"],
         ["estimateMin", "estimateMode", "estimateMax"],
         ["Min (h)", "Expected (h)", "Worst case (h)"],
+        ["Min (person-days)", "Mean (person-days)", "Max (person-days)"],
+        ["min", "p50", "p90"],
+        ["Opt. duration", "ML", "Pess."],
         ["Time (optimistic)", "Realistic", "Pessimistic"],
     ] {
         for (shift, others) in
@@ -184,9 +187,13 @@ fn the_low_end_of_a_range_of_estimates_is_never_taken_in_silence() {
 #[test]
 fn a_lone_min_means_minutes() {
     for name in ["min", "Duration (min)"] {
-        for (other, cell) in
-            [("Max workers", "4"), ("Max cost", "4"), ("Setup (min)", "4"), ("Mode", "manual")]
-        {
+        for (other, cell) in [
+            ("Max workers", "4"),
+            ("Max cost", "4"),
+            ("Setup (min)", "4"),
+            ("Mode", "manual"),
+            ("Expected", "2027-01-03"),
+        ] {
             let table = chain(vec![column(name, [2, 3]), column(other, [cell; 2])], 0);
             let said = first_line(&table, &[]);
             assert_eq!(said.replace(" min.", "."), format!("{}.", answer(5)), "{table}");

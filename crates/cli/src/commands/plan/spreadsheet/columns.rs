@@ -47,10 +47,10 @@ const FILLERS: &str = "task activity job estimated expected est planned immediat
 pub const UNITS: &str =
     "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
 /// Words for the low end of a range of estimates. `min` is also a unit.
-const LOW_ESTIMATES: &str = "min minimum low lowest lower best optimistic";
-const HIGH_ESTIMATES: &str = "max maximum maximal high highest upper worst pessimistic";
+const LOW_ESTIMATES: &str = "min minimum low lowest lower best opt optimistic p10";
+const HIGH_ESTIMATES: &str = "max maximum maximal high highest upper worst pess pessimistic p80 p90 p95";
 const MIDDLE_ESTIMATES: &str =
-    "mode likely ml probable expected typical typ realistic normal nominal mean average avg median mid";
+    "mode likely ml probable expected typical typ realistic normal nominal mean average avg median mid p50";
 /// Each try reads all rows again.
 const MAX_TRIED_DURATIONS: usize = 8;
 
@@ -96,32 +96,19 @@ fn says_duration(name: &str) -> bool {
     !is_cost(name) && words(name).iter().any(|word| is_among(word, "duration durations dur dauer"))
 }
 
-/// Whether a name such as `Max days` or `Most likely` has one of these words, and otherwise only describes a duration.
-/// `Max workers` does not.
-fn is_estimate(name: &str, kinds: &str) -> bool {
-    let (of_kind, others): (Vec<_>, Vec<_>) = words(name).into_iter().partition(|word| is_among(word, kinds));
+/// Whether the column `low` is the low end of a range of estimates, and `other` is an estimate of that range with one of
+/// these words. Beside `Min days`, that holds for `Max days` and `Worst case`, but not for `Max workers`.
+fn is_same_range(low: &str, other: &str, kinds: &str) -> bool {
+    let low_words = words(low);
+    let is_low = low_words.iter().any(|word| is_among(word, LOW_ESTIMATES));
+
+    let (of_kind, rest): (Vec<_>, Vec<_>) = words(other).into_iter().partition(|word| is_among(word, kinds));
     let describes_duration = |word: &String| {
-        ["most case bound", FILLERS, UNITS].iter().any(|list| is_among(word, list))
+        low_words.contains(word)
+            || ["most case bound", FILLERS, UNITS].iter().any(|list| is_among(word, list))
             || rank(DURATION, word).is_some()
     };
-    !of_kind.is_empty() && others.iter().all(describes_duration)
-}
-
-/// If the column `name` is the low end of a range of estimates, finds the middle of that range, or else its high end.
-fn other_estimate(tasks: &Table, name: &str, unused: &[usize]) -> Option<usize> {
-    if !is_estimate(name, LOW_ESTIMATES) {
-        return None;
-    }
-
-    let find = |kinds| {
-        unused.iter().copied().find(|column| {
-            let other = tasks.name(*column);
-            // A column `Mode` may also hold words, such as "manual".
-            let has_digits = || tasks.rows().iter().any(|row| row.cell(*column).contains(char::is_numeric));
-            is_estimate(other, kinds) && !is_cost(other) && has_digits()
-        })
-    };
-    find(MIDDLE_ESTIMATES).or_else(|| find(HIGH_ESTIMATES))
+    is_low && !is_cost(other) && !of_kind.is_empty() && rest.iter().all(describes_duration)
 }
 
 impl Columns {
@@ -199,7 +186,10 @@ impl Columns {
         } else {
             None
         };
-        let rival = other_estimate(tasks, name, &Vec::from_iter(unused())).or(rival)?;
+        let estimate = |kinds| {
+            unused().find(|column| is_same_range(name, tasks.name(*column), kinds) && has_numbers(*column))
+        };
+        let rival = estimate(MIDDLE_ESTIMATES).or_else(|| estimate(HIGH_ESTIMATES)).or(rival)?;
 
         Some(format!(
             "This reads column {} as the duration, not {}; choose with --time-column COLUMN.",

@@ -131,11 +131,15 @@ fn by_chosen_law(data: &Measurements, fit: &Fit) -> Vec<String> {
     let serial = format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction);
 
     match data.meaning {
-        Meaning::Time => vec![
-            format!("work: {} for one agent", time(data, law.work)),
-            serial,
-            format!("cost of coordination: {} for each further agent", time(data, law.coordination_cost)),
-        ],
+        Meaning::Time => {
+            let mut lines = vec![format!("work: {} for one agent", time(data, law.work)), serial];
+            // If kappa was only rejected, the cost is unproved, which is not the same as zero.
+            if fit.chosen_law() == fit.usl {
+                let cost = time(data, law.coordination_cost);
+                lines.push(format!("cost of coordination: {cost} for each further agent"));
+            }
+            lines
+        }
         Meaning::Throughput if data.work_column.is_some() => {
             [serial].into_iter().chain(scaled_speedup(data, fit)).collect()
         }

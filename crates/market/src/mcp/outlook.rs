@@ -18,7 +18,7 @@ pub(super) enum Outlook {
     /// No task is in progress, and the agent can get work only after other agents have done theirs. They may be just between two
     /// tasks, or they may never come. The text says why one of the open tasks is not for this agent.
     AfterOthers(String),
-    /// No task is in progress, the agent can get none of the unfinished ones, and it has declined one. The text names that task.
+    /// No task is in progress, none of the unfinished ones suits the agent, and it has declined one. The text names that task.
     Never(String),
 }
 

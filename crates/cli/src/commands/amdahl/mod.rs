@@ -42,7 +42,7 @@ Examples:
 
 #[derive(Args)]
 pub struct AmdahlArgs {
-    /// The part of the work that agents can share, such as 0.9 or 90%
+    /// The part of the work that agents can share, such as 0.9, 0,9 or 90%
     #[arg(long, value_name = "P", value_parser = parse_fraction, allow_hyphen_values = true)]
     parallel: Option<Fraction>,
     /// The size of the team. With --sync, the best team of up to this size is found
@@ -120,7 +120,7 @@ fn parse_price(text: &str) -> Result<NonNegative, String> {
         .map_err(|error| format!("expected a number without a unit, {}", error.domain))
 }
 
-/// Accepts a decimal point or a decimal comma. Other text gives NaN, which the caller refuses with its own range.
+/// Accepts a decimal point or a decimal comma. Other text gives NaN, so that the caller's error names the allowed range.
 fn parse_number(text: &str) -> Result<f64, &'static str> {
     if text.split_once(',').is_some_and(|(whole, decimals)| whole != "0" && decimals.len() == 3) {
         return Err("the comma could separate thousands or decimals; leave it out, or write a point");

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::Child;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -52,9 +52,7 @@ impl Work {
 
     /// Sends a signal to the guard of its program, if there is one.
     pub(crate) fn signal_guard(&self, signal: Signal) {
-        let found = Command::new("pgrep").args(["-P", &self.0.id().to_string()]).output().expect("it runs");
-        let found = std::str::from_utf8(&found.stdout).expect("text").lines().next().map(str::parse);
-        if let Some(guard) = found.and_then(|number| Pid::from_raw(number.expect("a number"))) {
+        if let Some(guard) = first_child(self.0.id()) {
             let _ = kill_process(guard, signal); // It may have ended.
         }
     }
@@ -65,6 +63,17 @@ impl Drop for Work {
         let _ = self.0.kill(); // It may have ended.
         let _ = self.0.wait();
     }
+}
+
+/// Reads the status of each process, because some kernels keep no lists of children in `/proc`.
+fn first_child(parent: u32) -> Option<Pid> {
+    let parent_line = format!("\nPPid:\t{parent}\n");
+
+    fs::read_dir("/proc").expect("this is Linux").flatten().find_map(|entry| {
+        let process = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
+        let status = fs::read_to_string(entry.path().join("status")).ok()?;
+        status.contains(&parent_line).then_some(process)
+    })
 }
 
 /// Kills or pauses an agent or its guard, but never both at the same time. Returns whether the caller should kill and replace

@@ -31,8 +31,16 @@ pub(crate) struct Server {
 
 pub(crate) fn program() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_althing-market"));
-    command.env("MIMALLOC_ALLOW_THP", "0"); // Clearing huge pages doesn't pay in such short-lived processes.
+    speed_up_start(&mut command);
     command
+}
+
+/// Makes a process and its descendants cheaper to start. These tests start tens of thousands, most of them git.
+pub(crate) fn speed_up_start(command: &mut Command) {
+    // Clearing huge pages doesn't pay in such short-lived processes.
+    command.env("MIMALLOC_ALLOW_THP", "0");
+    // Cargo puts its own folders on this path, and the loader would search them all for the system's libraries.
+    command.env_remove("LD_LIBRARY_PATH");
 }
 
 impl Server {
@@ -115,6 +123,8 @@ impl Server {
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = program();
         command.args(arguments).env("ALTHING_URL", format!("http://{}", self.address));
+        // A killed worker cannot remove its temporary files.
+        command.env("TMPDIR", self.folder.path());
         command
     }
 

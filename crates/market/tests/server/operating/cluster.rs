@@ -125,6 +125,8 @@ impl Cluster {
         let mut command = program();
         command.args(arguments).current_dir(self.path("")).env("ALTHING_URL", urls.join(","));
         command.env("ALTHING_MARKET_TOKEN", &self.manager).env("ALTHING_CA", "certificates/ca.pem");
+        // A killed worker cannot remove its temporary files.
+        command.env("TMPDIR", self.path(""));
         command
     }
 

@@ -7,6 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::{Bench, finish, spawn};
+use crate::common::speed_up_start;
 
 const IDENTITY: [&str; 4] = ["-c", "user.name=User", "-c", "user.email=user@localhost"];
 
@@ -34,6 +35,7 @@ impl Repository {
 
     /// Makes a command run in the repository, with none of the tester's git settings.
     pub(super) fn enter<'a>(&self, command: &'a mut Command) -> &'a mut Command {
+        speed_up_start(command);
         std::env::vars()
             .filter(|(name, _)| name.starts_with("GIT_") || name.starts_with("CARGO_"))
             .for_each(|(name, _)| _ = command.env_remove(name));

@@ -60,8 +60,7 @@ pub trait NamedBounds: Copy + Default + Send + Sync + 'static {
 
     /// All bounds as text, such as `nodes=3,terms=2`.
     fn text(&self) -> String {
-        let pairs = Self::keys().iter().zip(self.numbers());
-        pairs.map(|(key, value)| format!("{}={value}", key.name)).collect::<Vec<_>>().join(",")
+        format_bounds(Self::keys(), &self.numbers())
     }
 
     /// Changes the bounds that are named in a text such as `nodes=5,terms=1`.
@@ -84,6 +83,17 @@ pub trait NamedBounds: Copy + Default + Send + Sync + 'static {
         }
         Ok(self)
     }
+}
+
+/// A program formats the bounds of all its profiles and mutants whenever it starts. This function is not generic, so that
+/// it is optimised with the kit.
+fn format_bounds(keys: &[Key], values: &[u64]) -> String {
+    let mut text = String::new();
+    for (key, value) in keys.iter().zip(values) {
+        let separator = if text.is_empty() { "" } else { "," };
+        text.extend([separator, key.name, "=", &value.to_string()]);
+    }
+    text
 }
 
 /// A type that a bound can have.

@@ -10,6 +10,7 @@ use althing_check::foreign::{Foreign, Latest, Replayed};
 use althing_check::limits::Cut;
 use althing_check::walk::Walk;
 use althing_check::{Cluster, Findings, Goal, How, Limits, Liveness, Report, Space, Spill, Status};
+use althing_test_support::is_large;
 
 use crate::quiet;
 
@@ -119,6 +120,11 @@ fn declared(cluster: Cluster<Node>, inputs: u32) -> Cluster<Node> {
 
 fn cluster(program: Program, is_faithful: bool, inputs: u32) -> Cluster<Node> {
     declared(Cluster::foreign([Registers { program, is_faithful }]), inputs)
+}
+
+/// After a failed audit, hundreds of walks look for a hidden bug. If there is none, they go on for as long as inputs come.
+fn with_short_runs(cluster: Cluster<Node>) -> Cluster<Node> {
+    if is_large() { cluster } else { cluster.budget("inputs", 8, |event| matches!(event, Event::Input(_))) }
 }
 
 fn verify(cluster: Cluster<Node>) -> Findings {
@@ -268,7 +274,9 @@ fn state_that_shows_several_steps_later_is_found() {
 #[test]
 fn a_counterexample_that_borrows_another_past_is_not_reported() {
     let spends = |event: &Event<Node>| matches!(event, Event::Input(0 | 2)).then_some(0);
-    let space = |is_faithful| cluster(Program::Fork, is_faithful, 3).budgets([1], spends).into_space();
+    let space = |is_faithful| {
+        with_short_runs(cluster(Program::Fork, is_faithful, 3).budgets([1], spends)).into_space()
+    };
     assert!(space(true).verify(&quiet()).is_ok());
     for check in CHECKS {
         let findings = check(&space(false), &quiet());
@@ -282,7 +290,7 @@ fn a_counterexample_that_borrows_another_past_is_not_reported() {
 fn a_counterexample_is_confirmed_with_its_prologue() {
     let prologue = || vec![(NodeId::default(), Event::Input(0)); 3];
     assert!(verify(cluster(Program::Warmup, true, 2).prologue(prologue())).is_ok());
-    let findings = verify(cluster(Program::Warmup, false, 2).prologue(prologue()));
+    let findings = verify(with_short_runs(cluster(Program::Warmup, false, 2)).prologue(prologue()));
     assert!(cause(&findings, "Digest").contains("input 0 (3 times)"), "{findings}");
 }
 

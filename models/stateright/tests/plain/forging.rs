@@ -20,6 +20,7 @@ use crate::bugs;
 use crate::mutated::{NAMED_INVARIANT, with_bug};
 use crate::properties::choices;
 use crate::searches::steps_to_violate;
+use crate::size::sized;
 
 #[test]
 fn forging_loses_no_combination_of_servers() {
@@ -123,11 +124,14 @@ fn input_that_sends_bid(step: &str) -> Option<String> {
 #[test]
 fn all_cores_give_the_same_count_and_counterexample_as_one() {
     let correct = with_bug(ForgingServers::system(basic_servers(4, 1)), bugs::real_step, ONE_LEADER_PER_TERM);
-    let buggy =
-        with_bug(ForgingServers::system(basic_servers(3, 2)), bugs::missing_sync, ONE_LEADER_PER_TERM);
 
-    for system in [correct, buggy] {
-        assert_eq!(search_on_all_cores(system.clone(), |_| {}), search(system));
+    let cluster = sized(servers(3, 1), basic_servers(3, 2));
+    let buggy = with_bug(ForgingServers::system(cluster), bugs::missing_sync, ONE_LEADER_PER_TERM);
+
+    for (system, is_correct) in [(correct, true), (buggy, false)] {
+        let on_one_core = search(system.clone());
+        assert_eq!(on_one_core.is_ok(), is_correct, "{on_one_core:?}");
+        assert_eq!(search_on_all_cores(system, |_| {}), on_one_core);
     }
 }
 

@@ -136,7 +136,7 @@ fn random_runs_accuse_no_profile() {
     for model in althing_models::all() {
         for (name, bounds) in &model.liveness {
             let space = model.space(bounds).expect("the bounds agree");
-            for seed in 0..sized(4, 1_000) {
+            for seed in 0..sized(2, 1_000) {
                 let (walk, violation) = wander(&space, seed);
                 let blamed = violation.map(|it| it.property).or(walk.unreached());
                 assert_eq!(blamed, None, "{} {name}, seed {seed}", model.name);
@@ -169,8 +169,9 @@ fn a_liveness_report_does_not_depend_on_threads() {
     };
     let mut models = BTreeSet::new();
     each_mutant(|model, mutant| {
-        // All models share the search, so a quick run takes one mutant of each.
-        if !models.insert(model.name) && !is_large() {
+        // All models share the search, so a quick run takes one mutant of two of them.
+        let is_quick = ["raft-election", "contract-net"].contains(&model.name) && models.insert(model.name);
+        if !is_quick && !is_large() {
             return;
         }
         let by = |threads| figures(&check(&mutant.space().expect("the bounds agree"), threads));

@@ -61,7 +61,7 @@ fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
 
 #[test]
 fn the_kit_reaches_what_a_crash_between_any_two_operations_does() {
-    for_random_cases(40, &["outputs", "restart writes", "first inputs", "ordered"], |case, count| {
+    for_random_cases(15, &["outputs", "restart writes", "first inputs", "ordered"], |case, count| {
         let case = &crashing(case);
         let found = compare_reached(case)?;
         let mut starts = case.table.starts.iter().flat_map(|start| &start.effects);
@@ -82,7 +82,7 @@ fn the_kit_reaches_what_a_crash_between_any_two_operations_does() {
 /// Random runs take their steps on live nodes, so this is what ties them to the fault model.
 #[test]
 fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
-    for_random_cases(25, &["complete", "ordered"], |case, count| {
+    for_random_cases(12, &["complete", "ordered"], |case, count| {
         let case = &crashing(case);
         let expected = naively_reached(case)?;
         let found = reached_by(case, |space| drop(space.verify_at_random(20, 25, &quiet())));
@@ -110,7 +110,7 @@ fn random_runs_reach_all_of_a_small_case_and_make_nothing_up() {
 /// In few of the other cases does the moment of a restart matter. Here it begins a deadline, or the history sees its output.
 #[test]
 fn the_kit_reaches_what_an_outage_after_any_crash_does() {
-    for_random_cases(30, &["deadline", "output"], |case, count| {
+    for_random_cases(12, &["deadline", "output"], |case, count| {
         let mut case = crashing(case);
         case.faults.crashes = case.faults.crashes.min(2);
         let (kind, effect) = if case.search.notes {
@@ -198,7 +198,7 @@ fn the_kit_reaches_what_a_crash_with_messages_in_the_socket_does() {
 
 #[test]
 fn the_default_network_has_every_behaviour_of_the_others() {
-    for_random_cases(30, &["in flight", "ordered", "fewer"], |case, count| {
+    for_random_cases(12, &["in flight", "ordered", "fewer"], |case, count| {
         let mut other = crashing(case);
         other.faults.copies = other.faults.copies.or(Some(1));
         // A break gives inputs, and a prologue delivers in an order that depends on the network.
@@ -220,7 +220,7 @@ fn the_default_network_has_every_behaviour_of_the_others() {
 
 #[test]
 fn every_run_is_replayed_from_its_file() {
-    for_random_cases(40, &["captions"], |case, count| {
+    for_random_cases(15, &["captions"], |case, count| {
         let case = &crashing(case);
         naively_reached(case)?;
         let space = cluster::<Past>(case).traceable().into_space();

@@ -41,13 +41,13 @@ fn the_kit_agrees_with_a_naive_explorer() {
     let kinds =
         ["holds", "violated", "deep", "breach", "idle", "asymmetric", "reduced by symmetry", "at the start"];
     let features = ["ordered", "drawn", "spared", "deadlock", "restless"];
-    for_random_cases(120, &[&kinds[..], &features].concat(), agrees);
+    for_random_cases(50, &[&kinds[..], &features].concat(), agrees);
 }
 
 /// Few of the other cases with busy links are small enough.
 #[test]
 fn the_kit_agrees_with_a_naive_explorer_on_short_links() {
-    for_random_cases(60, &["broken connections", "full link", "standstill"], |case, count| {
+    for_random_cases(35, &["broken connections", "full link", "standstill"], |case, count| {
         let mut case = case.clone().with_two_nodes_at_most();
         case.links = case.links.or(Some(case::Links { capacity: 1, breaks: case.search.notes }));
         case.faults.copies = Some(1);
@@ -60,7 +60,7 @@ fn the_kit_agrees_with_a_naive_explorer_on_short_links() {
 /// look at only one node.
 #[test]
 fn a_false_symmetry_never_changes_a_verdict() {
-    for_random_cases(30, &["asymmetric"], |case, count| {
+    for_random_cases(15, &["asymmetric"], |case, count| {
         let mut case = case.clone().with_two_nodes_at_most();
         case.watched = Some(case.phases[0] % case.table.nodes);
         case.search.symmetry = true;

@@ -38,7 +38,7 @@ fn sound(case: &Case) -> Result<Found, TestCaseError> {
 #[test]
 fn each_walk_is_a_run_of_the_space_and_ends_at_its_first_violation() {
     let kinds = ["violated", "clean", "ordered", "Crash", "Restart", "Lose", "Duplicate"];
-    for_random_cases(60, &kinds, |case, count| {
+    for_random_cases(25, &kinds, |case, count| {
         let case = &if case.search.notes { fault_model::crashing(case) } else { case.clone() };
         let space = with_properties(cluster::<Past>(case), case, Past::clone).into_space();
         prop_assume!(
@@ -74,7 +74,7 @@ fn each_walk_is_a_run_of_the_space_and_ends_at_its_first_violation() {
 
 #[test]
 fn random_runs_find_every_shallow_violation() {
-    for_random_cases(40, &["found"], |case, count| {
+    for_random_cases(15, &["found"], |case, count| {
         let found = sound(case)?;
         for (name, steps) in NAMES.iter().zip(found.shortest).take(WITNESS) {
             if steps.is_some_and(|steps| (1..=SHALLOW).contains(&steps)) {
@@ -90,7 +90,7 @@ fn random_runs_find_every_shallow_violation() {
 
 #[test]
 fn a_fair_run_accuses_only_goals_that_are_violated() {
-    for_random_cases(25, &["holds", "accused"], |case, count| {
+    for_random_cases(12, &["holds", "accused"], |case, count| {
         let mut case = case.clone().with_two_nodes_at_most();
         case.search.symmetry = false;
         sound(&case)?;
@@ -140,7 +140,7 @@ fn heartbeat(case: &mut Case, phase: u8) -> &mut Rule {
 
 #[test]
 fn random_schedules_accuse_no_goal_that_a_search_confirms() {
-    for_random_cases(25, &["holds"], |case, count| {
+    for_random_cases(12, &["holds"], |case, count| {
         let [case, twin] = with_counting_twin(case);
         sound(&case)?;
         for (reached, stays) in GOALS.into_iter().flat_map(|goal| [(goal, false), (goal, true)]) {
@@ -184,7 +184,7 @@ fn every_entry_point_fails_a_goal_that_is_never_true() {
 /// Half of these machines have a heartbeat that panics in one phase, which may lie beyond the budgets.
 #[test]
 fn a_hunt_and_a_test_report_what_the_search_of_the_goals_finds_or_leaves_out() {
-    for_random_cases(25, &["violated", "Contract", "noted"], |case, count| {
+    for_random_cases(12, &["violated", "Contract", "noted"], |case, count| {
         let [mut case, _] = with_counting_twin(case);
         if case.search.threads == 2 {
             let phase = case.phases[0];

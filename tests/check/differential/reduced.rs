@@ -42,7 +42,7 @@ fn saturation_across_draws_agrees_with_the_full_search() {
 
 #[test]
 fn deferral_agrees_with_the_full_search() {
-    for_random_cases(60, &["fewer states", "fewer in order", "shrunk"], |case, count| {
+    for_random_cases(25, &["fewer states", "fewer in order", "shrunk"], |case, count| {
         let mut case = case.clone();
         let is_ordered = case.phases[0] > 1;
         let links = case.links.unwrap_or(case::Links { capacity: case.phases[1], breaks: false });

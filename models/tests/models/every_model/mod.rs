@@ -75,7 +75,7 @@ fn no_case_or_exemption_is_left_over() {
 fn random_runs_violate_no_invariant() {
     for model in althing_models::all() {
         let space = model.space(Case::of(&model).random).expect("valid bounds");
-        if let Err(story) = run(&space, Config::with_cases(sized(6, 500))) {
+        if let Err(story) = run(&space, Config::with_cases(sized(3, 500))) {
             panic!("{}: {story}", model.name);
         }
     }

@@ -196,7 +196,7 @@ fn the_checker_reaches_all_that_the_runner_does_but_only_with_crashes_before_out
     let mut needs_lost_output = 0;
     for seed in 0..sized(12, 400) {
         let checked = checked(seed);
-        for run in 0..sized(30, 100) {
+        for run in 0..sized(10, 100) {
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
             for (machines, outputs) in

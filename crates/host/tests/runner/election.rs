@@ -10,6 +10,7 @@ use althing_host::journal::simulated::Disk;
 use althing_host::network::simulated::Wires;
 use althing_host::node::Config;
 use althing_host::{Error, Runner, Setup, Timing};
+use althing_test_support::sized;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -17,7 +18,7 @@ use super::{address, network};
 use crate::support::{LONG, Port};
 
 #[tokio::test(start_paused = true)]
-async fn in_200_partitions_with_drifting_clocks_each_leader_has_time_to_stop() {
+async fn in_partitions_with_drifting_clocks_each_leader_has_time_to_stop() {
     let wires = Wires::new(1);
     let voters = NodeSet::first(3);
     let timing = Timing::default();
@@ -45,7 +46,7 @@ async fn in_200_partitions_with_drifting_clocks_each_leader_has_time_to_stop() {
     }
     let mut next = async || timeout(LONG, outputs.recv()).await.ok().flatten().expect("the election goes on");
     let mut elected = next().await;
-    for round in 0..200 {
+    for round in (0..200).step_by(sized(7, 1)) {
         let (leader, Output::Elected(term), _) = elected else { panic!("{elected:?}") };
         sleep(Duration::from_millis(round * 7)).await;
         let routes = voters.iter().flat_map(|other| [(leader, other), (other, leader)]);

@@ -129,7 +129,7 @@ impl Case {
 #[test]
 fn each_kind_of_failover_takes_the_time_in_the_manual() -> Result<(), Error> {
     assert!(MANUAL.contains("A split vote adds one or two times the lease."));
-    let cases = sized(42, 2_100);
+    let cases = sized(21, 2_100);
     let mut splits = 0;
     for case in (0..cases).map(Case::draw) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();

@@ -54,7 +54,7 @@ const FAULTS_OF_0_3_0: [(&str, &str); 7] = [
 #[test]
 fn random_agents_break_no_law() {
     let mut done = 0;
-    let seeds = seeds(sized(0..2, 0..20));
+    let seeds = seeds(sized(0..1, 0..20));
     for seed in seeds.clone() {
         let mut random = Rng::with_seed(seed);
         let mut world = World::new(env!("CARGO_BIN_EXE_althing-market").into(), &mut random);

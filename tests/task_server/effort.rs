@@ -5,6 +5,7 @@ use althing::contract_net::award::Pricing;
 use althing::task_market::server::{self, Options, Purpose};
 use althing::task_market::{Answer, Ask, Posting, Request, Timer, Why};
 use althing::{Event, Machine, Op, Outbox};
+use althing_test_support::sized;
 
 use super::server::{Server, holding, options};
 
@@ -47,8 +48,11 @@ fn a_long_search_is_resumed_and_finds_the_first_free_task() {
     let plain = options(0, 2, Pricing::AsBid, 0);
     let lease = plain.policy().lease;
     let list = althing::task_market::Config { windows: true, ..Default::default() };
-    for options in [plain, plain.with_learnt_awards(lease), Options::new(Default::default(), list, lease)] {
-        for free in [None, Some(70), Some(TASKS)] {
+    let all_options = [plain, plain.with_learnt_awards(lease), Options::new(Default::default(), list, lease)];
+    let free_tasks = [None, Some(70), Some(TASKS)];
+
+    for (index, options) in all_options.into_iter().enumerate() {
+        for &free in sized(&free_tasks[index..=index], &free_tasks) {
             let mut server = contested(options, free.as_slice());
             let (task, resumptions) = ask(&mut server, "bob");
             assert_eq!(task, free);

@@ -132,7 +132,7 @@ proptest! {
 
     #[test]
     fn the_index_agrees_with_comparing_all_pairs(
-        names in prop::collection::vec(r"(|||/|/|~/)((a|b|ab|a|b|\*|\*\*|a\*|b\.rs)/){0,3}[abé*]{1,2}(\.rs|\.md|\.rs|/|)", sized(20, 40)),
+        names in prop::collection::vec(r"(|||/|/|~/)((a|b|ab|a|b|\*|\*\*|a\*|b\.rs)/){0,3}[abé*]{1,2}(\.rs|\.md|\.rs|/|)", sized(12, 40)),
     ) {
         let names = Vec::from_iter(names.iter().map(String::as_str));
         let index = NameIndex::new(&names);

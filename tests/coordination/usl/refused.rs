@@ -40,7 +40,7 @@ fn results_are_finite_for_extreme_measurements() {
     let xs = [0.0, 1e-60, 1e-20, 1.0, 1e9, 1e60];
     let random = &mut ChaCha8Rng::seed_from_u64(4);
     let mut fits = 0;
-    for _ in 0..sized(300, 3_000) {
+    for _ in 0..sized(100, 3_000) {
         let mut any = |of: &[f64]| *of.choose(random).expect("there are some");
         let points: Vec<_> = (0..6).map(|_| (any(&ks), any(&xs))).collect();
         let fit = fit(&points);

@@ -57,7 +57,7 @@ fn remarks_and_other_results_are_no_series() {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: sized(64, 10_000), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
+        cases: sized(24, 10_000), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
     })]
 
     #[test]

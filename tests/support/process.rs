@@ -10,6 +10,24 @@ use std::thread;
 use tempfile::TempDir;
 use tokio::net::TcpSocket;
 
+/// The shell's own `kill`, to which you add a signal and processes. Minimal systems lack the program of that name.
+pub fn kill_command() -> Command {
+    let mut command = Command::new("sh");
+    command.args(["-c", r#"kill "$@""#, "kill"]);
+    command
+}
+
+/// The children of a process on Linux. This reads the status of each process, because some kernels keep no lists of children.
+pub fn children(parent: u32) -> impl Iterator<Item = i32> {
+    let parent_line = format!("\nPPid:\t{parent}\n");
+
+    fs::read_dir("/proc").expect("this is Linux").flatten().filter_map(move |entry| {
+        let process = entry.file_name().to_str()?.parse().ok()?;
+        let status = fs::read_to_string(entry.path().join("status")).ok()?;
+        status.contains(&parent_line).then_some(process)
+    })
+}
+
 /// A process that is killed when this is dropped.
 ///
 /// Fields are dropped in order, so declare it before the folder and the ports that it uses.
@@ -34,9 +52,9 @@ impl Process {
         assert!(self.try_signal(signal).expect("there is such a program").success());
     }
 
-    /// Sends a signal, and returns the exit status of the program `kill`.
+    /// Sends a signal, and returns the exit status of [`kill_command`].
     pub fn try_signal(&self, signal: &str) -> io::Result<ExitStatus> {
-        Command::new("kill").args([signal, &self.0.id().to_string()]).status()
+        kill_command().args([signal, &self.0.id().to_string()]).status()
     }
 
     /// Kills the process, and waits until it has ended.

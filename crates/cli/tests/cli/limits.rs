@@ -1,8 +1,8 @@
 //! How `althing check` ends at a limit on time or memory, and after Ctrl-C.
 
 use std::iter;
-use std::process::Command;
 
+use althing_test_support::process::kill_command;
 use althing_test_support::sized;
 
 use crate::check::{ENDLESS, refused, spawn};
@@ -112,7 +112,7 @@ fn after_ctrl_c_there_are_partial_results_and_exit_3() {
             if child.try_wait().expect("its status is known").is_some() {
                 break;
             }
-            let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
+            let killed = kill_command().args(["-INT", &child.id().to_string()]).status();
             assert!(killed.expect("kill runs").success());
         }
         // There are no results if the signal came before the search began.

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 
-use althing_test_support::process::{Folder, Port, Process};
+use althing_test_support::process::{Folder, Port, Process, children, kill_command};
 use althing_torture::example::{Action, actions};
 use althing_torture::links::Links;
 use tokio::time::sleep;
@@ -74,8 +74,9 @@ impl Group {
 
     /// Signals the voter's only child.
     pub(crate) fn signal_guard(&self, id: usize, signal: &str) {
-        let voter = self.processes[&id].0.id().to_string();
-        Command::new("pkill").args([signal, "-P", &voter]).status().expect("there is such a program");
+        for guard in children(self.processes[&id].0.id()) {
+            kill_command().args([signal, &guard.to_string()]).output().expect("there is a shell");
+        }
     }
 
     pub(crate) async fn exit_code(&mut self, id: usize) -> Option<i32> {

@@ -5,6 +5,8 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use althing_test_support::process::kill_command;
+
 use crate::group::{Group, until};
 
 /// `idle` ends with the test's folder, so a failed test leaves no process behind. `await FILE` also ends with that file.
@@ -146,7 +148,7 @@ async fn the_exit_code_survives_a_signal_to_all_processes() {
         assert_outcome("ready: Some(7)", async |lease| {
             let mut group = start(lease, &[], &[], &script).await;
             group.signal(0, &flag);
-            Command::new("kill").arg(&flag).args(processes(&group)).output().expect("it runs");
+            kill_command().arg(&flag).args(processes(&group)).output().expect("it runs");
             fs::write(group.folder.path("sent"), "").expect("there is room");
             outcome(&mut group).await
         })

@@ -7,6 +7,7 @@ use std::process::Child;
 use std::thread::sleep;
 use std::time::Duration;
 
+use althing_test_support::process::children;
 use fastrand::Rng;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -52,7 +53,7 @@ impl Work {
 
     /// Sends a signal to the guard of its program, if there is one.
     pub(crate) fn signal_guard(&self, signal: Signal) {
-        if let Some(guard) = first_child(self.0.id()) {
+        if let Some(guard) = children(self.0.id()).find_map(Pid::from_raw) {
             let _ = kill_process(guard, signal); // It may have ended.
         }
     }
@@ -63,17 +64,6 @@ impl Drop for Work {
         let _ = self.0.kill(); // It may have ended.
         let _ = self.0.wait();
     }
-}
-
-/// Reads the status of each process, because some kernels keep no lists of children in `/proc`.
-fn first_child(parent: u32) -> Option<Pid> {
-    let parent_line = format!("\nPPid:\t{parent}\n");
-
-    fs::read_dir("/proc").expect("this is Linux").flatten().find_map(|entry| {
-        let process = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-        let status = fs::read_to_string(entry.path().join("status")).ok()?;
-        status.contains(&parent_line).then_some(process)
-    })
 }
 
 /// Kills or pauses an agent or its guard, but never both at the same time. Returns whether the caller should kill and replace

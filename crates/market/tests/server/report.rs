@@ -5,9 +5,10 @@ use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 #[cfg(target_os = "linux")]
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use althing::coordination::dag::project::WrittenProject;
+use althing_test_support::process::kill_command;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -131,7 +132,7 @@ fn the_demo_keeps_its_server_until_it_is_stopped() {
     let url = url.expect("it names its server");
     let read = || program().args(["tasks", "1", "--json", "--url", &url]).output().expect("it runs");
     let goal = read();
-    Command::new("kill").args(["-INT", &demo.id().to_string()]).status().expect("there is such a program");
+    kill_command().args(["-INT", &demo.id().to_string()]).status().expect("there is such a program");
     assert!(demo.wait().expect("it ends").success());
     let goal: Value = serde_json::from_slice(&goal.stdout).expect("it is JSON");
     assert_eq!((&goal["state"], &goal["agent"]), (&json!("done"), &json!("eir")));

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use althing::coordination::dag::project::WrittenProject;
+#[cfg(target_os = "linux")]
 use althing_test_support::process::kill_command;
 use serde_json::{Value, json};
 use tempfile::TempDir;

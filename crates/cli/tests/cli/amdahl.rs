@@ -10,6 +10,13 @@ fn amdahl(command: &str) -> Output {
     run(&command.split(' ').collect::<Vec<_>>())
 }
 
+#[track_caller]
+fn assert_refused(arguments: &str, cause: &str) {
+    let output = amdahl(&format!("amdahl {arguments}"));
+    assert_eq!(output.status.code(), Some(2), "{arguments}");
+    assert!(text(&output.stderr).contains(cause), "{arguments}: {}", text(&output.stderr));
+}
+
 #[test]
 fn the_answer_comes_first() {
     for (arguments, answer) in [
@@ -74,9 +81,7 @@ fn a_value_outside_its_range_is_refused_with_that_range() {
         ("0.9 --agents 8 --sync 2.5", "--work"),
         ("0.9 --agents 8 --shape tree", "--sync"),
     ] {
-        let output = amdahl(&format!("amdahl --parallel {arguments}"));
-        assert_eq!(output.status.code(), Some(2), "{arguments}");
-        assert!(text(&output.stderr).contains(range), "{arguments}: {}", text(&output.stderr));
+        assert_refused(&format!("--parallel {arguments}"), range);
     }
 }
 
@@ -117,9 +122,7 @@ fn a_question_without_an_answer_is_refused_with_the_cause() {
         ("--agents 8 --speedup 4 --shape tree", "cannot be used with"),
         ("--agents 8 --speedup 4 --work 1,000", "thousands or decimals"),
     ] {
-        let output = amdahl(&format!("amdahl {arguments}"));
-        assert_eq!(output.status.code(), Some(2), "{arguments}");
-        assert!(text(&output.stderr).contains(cause), "{arguments}: {}", text(&output.stderr));
+        assert_refused(arguments, cause);
     }
 }
 

@@ -2,7 +2,7 @@
 //! file as a follower.
 //!
 //! Run it with `cargo run --example election [DIRECTORY]`. The files go into that directory, or else into a
-//! temporary one. A copy needs `althing`, `anyhow`, `fastrand` and `serde_json`.
+//! temporary one. A copy needs `anyhow`, `fastrand`, `serde_json`, and `althing` with the features `raft` and `serde`.
 //!
 //! Change the two settings and `on_leader_change`, and keep `run_agent`, `Agent` and `Disk`. The rest, from `main` on,
 //! runs the agents as threads, stands in for the network, and stages the crash.
@@ -282,7 +282,7 @@ impl<'a> Group<'a> {
         Ok(leader)
     }
 
-    /// Delivers messages until all running agents follow the same one of them.
+    /// Delivers messages until all running agents agree on a leader that is still running.
     pub(crate) fn wait_for_leader(&mut self) -> Result<(Term, NodeId)> {
         let limit = (20 * ELECTION_TIMEOUT).max(Duration::from_secs(10));
         let deadline = Instant::now() + limit;

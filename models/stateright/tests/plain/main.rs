@@ -22,7 +22,7 @@ mod program;
 mod properties;
 mod random_mutants;
 mod searches;
-// Depending on its package would make `cargo test -p althing-stateright` compile tokio and more of the library.
+// Included by path, because a dependency on `althing-test-support` would pull in tokio and more of the library.
 #[expect(unreachable_pub)]
 #[path = "../../../../tests/support/size.rs"]
 mod size;

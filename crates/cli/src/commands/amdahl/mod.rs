@@ -42,13 +42,13 @@ Examples:
 
 #[derive(Args)]
 pub struct AmdahlArgs {
-    /// The part of the work that agents can share, such as 0.9, 0,9 or 90%
+    /// The part of the work that agents can share, such as 0.9 or 90%. A decimal comma works too
     #[arg(long, value_name = "P", value_parser = parse_fraction, allow_hyphen_values = true)]
     parallel: Option<Fraction>,
     /// The size of the team. With --sync, the best team of up to this size is found
     #[arg(long, value_name = "N", value_parser = parse_agents, allow_negative_numbers = true)]
     agents: Option<Count>,
-    /// A wanted or measured speed-up, in place of --agents or --parallel. Not with --sync
+    /// A target or measured speed-up, in place of --agents or --parallel. Not with --sync
     #[arg(long, value_name = "S", value_parser = parse_positive, allow_negative_numbers = true)]
     #[arg(conflicts_with_all = ["sync", "shape"])]
     speedup: Option<Positive>,

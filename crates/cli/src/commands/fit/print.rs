@@ -133,7 +133,7 @@ fn by_chosen_law(data: &Measurements, fit: &Fit) -> Vec<String> {
     match data.meaning {
         Meaning::Time => {
             let mut lines = vec![format!("work: {} for one agent", time(data, law.work)), serial];
-            // If kappa was only rejected, the cost is unproved, which is not the same as zero.
+            // A kappa that is not significant may still be positive, so a cost of 0 would mislead.
             if fit.chosen_law() == fit.usl {
                 let cost = time(data, law.coordination_cost);
                 lines.push(format!("cost of coordination: {cost} for each further agent"));

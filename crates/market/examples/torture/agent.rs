@@ -147,15 +147,10 @@ impl Agent {
     /// Notes the lease that an award or a renewal has promised.
     fn extend(&self, award: &Award, answer: &Answer) {
         let until = self.until(answer);
-        // An award tells the time limit instead, if that is shorter.
-        let lease = answer.body["seconds"].as_u64().filter(|lease| answer.body["time_limit"] != *lease);
-        let is_award = answer.body.get("title").is_some();
         self.note(award, |tenure, _| {
             tenure.extend(until);
             tenure.renewed = answer.asked;
-            // The server subtracts from an award the whole seconds that it took to confirm it.
-            let spent = if is_award { (answer.came - answer.asked).as_secs() } else { 0 };
-            tenure.leases.extend(lease.map(|lease| (lease, lease + spent)));
+            tenure.note_lease(&answer.body, answer.came - answer.asked);
         });
     }
 

@@ -66,6 +66,19 @@ impl Tenure {
     pub(crate) fn extend(&mut self, deadline: Time) {
         self.until = self.until.max(deadline.min(self.limit.unwrap_or(Time::MAX)));
     }
+
+    /// Notes which lengths of the lease are consistent with an answer that arrived `latency` after its request.
+    ///
+    /// A renewal states the lease. An award states the lease or the time limit, whichever is shorter, minus the whole
+    /// seconds that the server took to confirm the award.
+    pub(crate) fn note_lease(&mut self, answer: &Value, latency: Duration) {
+        let Some(shortest) = answer["seconds"].as_u64() else { return };
+        let is_award = answer.get("title").is_some();
+        let longest = if is_award { shortest + latency.as_secs() } else { shortest };
+
+        let may_be_time_limit = answer["time_limit"].as_u64().is_some_and(|limit| limit <= longest);
+        self.leases.insert((shortest, if may_be_time_limit { u64::MAX } else { longest }));
+    }
 }
 
 /// A task, as somebody has posted it.

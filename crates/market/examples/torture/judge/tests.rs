@@ -153,12 +153,32 @@ fn changed_leases_are_noticed() {
     });
 }
 
-#[test]
-fn a_slow_award_may_tell_less_than_the_lease() {
+/// Whether the judge accepts an award that arrived after `latency` seconds, and then a renewal for `renewed` seconds.
+fn accepts_leases(awarded: u64, time_limit: Option<u64>, latency: u64, renewed: u64) -> bool {
+    let latency = Duration::from_secs(latency);
+    let mut tenure = Tenure::default();
+    tenure.note_lease(&json!({ "title": "a", "seconds": awarded, "time_limit": time_limit }), latency);
+    tenure.note_lease(&json!({ "seconds": renewed }), latency);
+
     let mut notes = Notes::default();
-    let award = Award { task: 1, token: 1, agent: "ada".into() };
-    notes.tenures.insert(award, Tenure { leases: [(2, 4), (3, 3)].into(), ..Tenure::default() });
-    assert_eq!(super::leases_keep_their_length(&notes), None);
+    notes.tenures.insert(Award { task: 1, token: 1, agent: "ada".into() }, tenure);
+    super::leases_keep_their_length(&notes).is_none()
+}
+
+#[test]
+fn an_award_is_accepted_exactly_if_its_time_limit_and_latency_explain_its_length() {
+    for time_limit in [None, Some(1), Some(2), Some(3)] {
+        let cap: u64 = time_limit.unwrap_or(8);
+        for lease in 1..7 {
+            for latency in 0..5 {
+                let expected: Vec<_> = (cap.min(lease).saturating_sub(latency)..=cap.min(lease)).collect();
+                let accepted: Vec<_> = (0..=cap)
+                    .filter(|&awarded| accepts_leases(awarded, time_limit, latency, lease))
+                    .collect();
+                assert_eq!(accepted, expected, "lease {lease}, limit {time_limit:?}, latency {latency}");
+            }
+        }
+    }
 }
 
 #[test]

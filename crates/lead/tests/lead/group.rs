@@ -74,7 +74,8 @@ impl Group {
 
     /// Signals the voter's only child.
     pub(crate) fn signal_guard(&self, id: usize, signal: &str) {
-        for guard in children(self.processes[&id].0.id()) {
+        // The search must end here: once the guard is dead, the voter adopts the program's processes.
+        if let Some(guard) = children(self.processes[&id].0.id()).next() {
             kill_command().args([signal, &guard.to_string()]).output().expect("there is a shell");
         }
     }

@@ -166,7 +166,7 @@ fn accepts_leases(awarded: u64, time_limit: Option<u64>, latency: u64, renewed: 
 }
 
 #[test]
-fn an_award_is_accepted_exactly_if_its_time_limit_and_latency_explain_its_length() {
+fn an_award_within_its_time_limit_is_accepted_exactly_if_it_matches_its_lease() {
     for time_limit in [None, Some(1), Some(2), Some(3)] {
         let cap: u64 = time_limit.unwrap_or(8);
         for lease in 1..7 {

@@ -35,7 +35,19 @@ const ONE: Term = Term::new(1);
 
 /// The random choices from which a state is built.
 fn digits() -> impl Strategy<Value = Vec<u16>> {
-    vec(any::<u16>(), DIGITS)
+    (vec(any::<u16>(), DIGITS), any::<u32>()).prop_filter_map(
+        "the state is not sampled",
+        |(digits, number)| {
+            let world = World::build(&mut Choices::given(digits.clone()), &RANDOM, Published);
+            is_sampled(&world, number).then_some(digits)
+        },
+    )
+}
+
+/// Server 0 is rarely a candidate or a leader by chance. A sample keeps all such states, and one in ten of the others.
+fn is_sampled(world: &World<Published>, number: u32) -> bool {
+    let stands = matches!(world.servers[0].role(), Role::Candidate { .. } | Role::Leader { .. });
+    stands || number.is_multiple_of(10)
 }
 
 /// Election Safety (paper, Figure 3) is preserved by every step out of random states with up to five
@@ -79,14 +91,13 @@ fn every_step_out_of_every_state_keeps_the_invariant(bounds: &Bounds) {
     assert_kinds_were_met(KINDS.into_iter().filter(|kind| *kind != "deposed"), &coverage);
 }
 
-/// Some states within the bounds. Server 0 is rarely a candidate or a leader by chance, so such states are preferred.
+/// Some states within the bounds.
 fn sample(bounds: &Bounds) -> Vec<World<Published>> {
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let draw = |number: u32| {
         let mut choices = Choices::given((0..DIGITS).map(|_| random.random::<u16>()).collect());
         let world = World::build(&mut choices, bounds, Published);
-        let stands = matches!(world.servers[0].role(), Role::Candidate { .. } | Role::Leader { .. });
-        (stands || number.is_multiple_of(10)).then_some(world)
+        is_sampled(&world, number).then_some(world)
     };
     (0..1_500).filter_map(draw).collect()
 }

@@ -23,8 +23,9 @@ pub(crate) struct Bounds {
     pub(crate) credentials: usize,
     /// Whether pre-vote and check-quorum are on. If `None`, each is chosen.
     pub(crate) flags: Option<bool>,
-    /// How many of the possible messages are in flight; all of them if `None`. If given, most votes in a
-    /// term go to the same candidate. Otherwise random states would rarely have a leader.
+    /// How many of the possible messages are picked to be in flight; all of them if `None`. If given, most
+    /// votes in a term go to the candidate with the lowest id, and all possible granted votes and heartbeats
+    /// are in flight too. Otherwise server 0, which takes the steps, would rarely win, lead or follow.
     pub(crate) in_flight: Option<usize>,
 }
 
@@ -211,8 +212,8 @@ impl<R: Rules> World<R> {
             self.cast[term][voter.index()] = named;
             names.extend(named.map(Some));
         }
-        let last = names[names.len() - 1];
-        names.extend([last; 4].iter().filter(|_| gather));
+        let favourite = names.iter().flatten().next().copied();
+        names.extend([favourite; 4].iter().filter(|_| gather));
         for &voter in &voters {
             if self.cast[term][voter.index()].is_none() {
                 self.cast[term][voter.index()] = choices.pick(&names);
@@ -259,7 +260,15 @@ impl<R: Rules> World<R> {
         match bounds.in_flight {
             None => possible,
             Some(_) if possible.is_empty() => possible,
-            Some(count) => (0..count).map(|_| choices.pick(&possible)).collect(),
+            Some(count) => {
+                let rare = possible.iter().copied().filter(|flight| {
+                    matches!(
+                        flight.message,
+                        Message::VoteReply { granted: true, .. } | Message::Heartbeat { .. }
+                    )
+                });
+                (0..count).map(|_| choices.pick(&possible)).chain(rare).collect()
+            }
         }
     }
 }

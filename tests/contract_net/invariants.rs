@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
-use althing::contract_net::invariants::{Chronicle, Hosts, dependencies_first, exclusive_execution};
+use althing::contract_net::invariants::{
+    Chronicle, Hosts, dependencies_first, exclusive_execution, holds_on_standing_bid,
+};
 use althing::contract_net::message::{Message, Offer, Pricing};
 use althing::contract_net::participant::{Config, Output};
 use althing::contract_net::{Bid, BidId, Epoch, Money, Published, Round, TaskId, Terms, contractor, manager};
@@ -16,6 +18,10 @@ use crate::random::Random;
 type Node = crate::world::Node<Published>;
 
 const TASK: TaskId = TaskId::new(1);
+const ROUND: Round = Round::new(1);
+const PRICE: Money = Money::new(10);
+const OFFER: Offer =
+    Offer { needs: Capabilities::NONE, reserve: PRICE, pricing: Pricing::AsBid, idempotent: false };
 
 /// Takes a step, and shows it to the history without `Stop`. Returns whether there was a `Stop`.
 fn step(machine: &mut Node, event: Event<Node>, history: &mut impl History<Node>) -> bool {
@@ -42,25 +48,59 @@ fn from_manager(message: Message) -> Event<Node> {
     Event::Message { from: node(0), message }
 }
 
-/// A contractor that has won the task and started it. Its number is also the epoch of its award.
-fn start_worker(number: u8, hosts: &mut Hosts) -> Node {
+fn award(epoch: Epoch) -> Event<Node> {
+    from_manager(Message::Award { task: TASK, epoch, round: ROUND, bid: BidId::default(), price: PRICE })
+}
+
+/// A contractor that has bid for the task.
+fn start_bidder(number: u8, hosts: &mut Hosts) -> Node {
     let config =
         contractor::Config::new(node(number), node(0), NonZeroU32::MIN).expect("two different nodes");
-    let mut worker = Node::restart(Config::Contractor(config), Default::default(), &mut Outbox::new());
+    let mut bidder = Node::restart(Config::Contractor(config), Default::default(), &mut Outbox::new());
 
-    let round = Round::new(1);
-    let price = Money::new(10);
-    let offer =
-        Offer { needs: Capabilities::NONE, reserve: price, pricing: Pricing::AsBid, idempotent: false };
-    let bid = Bid { id: BidId::default(), cost: price, capability_match: 0, time_estimate: 0 };
-    step(&mut worker, from_manager(Message::Announce { task: TASK, round, offer }), hosts);
-    step(&mut worker, Event::Input(contractor::Input::Bid { task: TASK, round, bid }.into()), hosts);
+    let bid = Bid { id: BidId::default(), cost: PRICE, capability_match: 0, time_estimate: 0 };
+    step(&mut bidder, from_manager(Message::Announce { task: TASK, round: ROUND, offer: OFFER }), hosts);
+    step(&mut bidder, Event::Input(contractor::Input::Bid { task: TASK, round: ROUND, bid }.into()), hosts);
+    bidder
+}
+
+/// A contractor that has won the task and started it. Its number is also the epoch of its award.
+fn start_worker(number: u8, hosts: &mut Hosts) -> Node {
+    let mut worker = start_bidder(number, hosts);
 
     let epoch = Epoch::new(number.into());
-    step(&mut worker, from_manager(Message::Award { task: TASK, epoch, round, bid: bid.id, price }), hosts);
+    step(&mut worker, award(epoch), hosts);
     let claim = worker.contractor().and_then(|contractor| contractor.work(TASK)?.pending).expect("a claim");
     step(&mut worker, from_manager(Message::Go { task: TASK, epoch, claim }), hosts);
     worker
+}
+
+#[test]
+fn only_a_message_from_the_manager_ends_a_bid() {
+    let messages = [0, 1, 2].map(Round::new).into_iter().flat_map(|round| {
+        [
+            (Message::Announce { task: TASK, round, offer: OFFER }, round > ROUND),
+            (Message::Reject { task: TASK, round }, round == ROUND),
+        ]
+    });
+
+    for (message, ends_bid) in messages {
+        for from in [0, 1, 2].map(node) {
+            let is_over = ends_bid && from == node(0);
+            let mut hosts = Hosts::default();
+            let mut bidder = start_bidder(1, &mut hosts);
+            let mut deaf_bidder = bidder.clone();
+            step(&mut bidder, Event::Message { from, message }, &mut hosts);
+
+            // A contractor that ignores the message takes the award, which is wrong exactly if its bid is over.
+            let mut deaf_hosts = hosts.clone();
+            step(&mut deaf_bidder, award(Epoch::new(1)), &mut deaf_hosts);
+            assert_eq!(holds_on_standing_bid(&deaf_hosts), !is_over, "{message:?} from {from}");
+
+            step(&mut bidder, award(Epoch::new(1)), &mut hosts);
+            assert!(holds_on_standing_bid(&hosts), "{message:?} from {from}");
+        }
+    }
 }
 
 #[test]

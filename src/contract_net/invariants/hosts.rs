@@ -9,6 +9,7 @@ use crate::contract_net::message::Message;
 use crate::contract_net::participant::{self, Input, Output, Participant, Write};
 use crate::contract_net::rules::Rules;
 use crate::machine::{Event, Value};
+use crate::node::NodeId;
 use crate::observe::{Cause, History, Step};
 use crate::outbox::Op;
 use crate::relabel::Relabel;
@@ -50,7 +51,12 @@ impl Hosts {
     }
 
     /// Handles what ends a bid or some work.
-    fn ends<A: AwardRule, R: Rules>(&mut self, agent: AgentId, cause: &Cause<'_, Participant<A, R>>) {
+    fn ends<A: AwardRule, R: Rules>(
+        &mut self,
+        agent: AgentId,
+        manager: NodeId,
+        cause: &Cause<'_, Participant<A, R>>,
+    ) {
         match cause {
             Cause::Restart => {
                 self.bids.retain(|(bidder, _), _| *bidder != agent);
@@ -59,7 +65,7 @@ impl Hosts {
             Cause::Event(Event::Timer(participant::Timer::Contractor(Timer::Bid(task)))) => {
                 self.bids.remove(&(agent, *task));
             }
-            Cause::Event(Event::Message { message, .. }) => {
+            Cause::Event(Event::Message { from, message }) if *from == manager => {
                 let is_over = |bid: Round| match *message {
                     Message::Announce { round, .. } => bid < round,
                     Message::Reject { round, .. } => bid == round,
@@ -77,7 +83,7 @@ impl Hosts {
             ))) => {
                 self.at_work.remove(&(agent, *task, *epoch));
             }
-            Cause::Event(Event::Timer(_) | Event::Input(_)) => {}
+            Cause::Event(Event::Message { .. } | Event::Timer(_) | Event::Input(_)) => {}
         }
     }
 
@@ -115,7 +121,7 @@ where
     fn observe(&mut self, step: &Step<'_, Participant<A, R>>) {
         let Some(contractor) = step.before.contractor() else { return };
         let agent = AgentId::from(step.node);
-        self.ends(agent, &step.cause);
+        self.ends(agent, contractor.config().manager(), &step.cause);
         for op in step.performed {
             match op {
                 Op::Write(Write::Contractor(Promised::Hold { task, .. })) => {

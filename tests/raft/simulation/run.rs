@@ -1,5 +1,6 @@
 //! A run: a storm of all kinds of faults, and then a calm in which the cluster must recover.
 
+use althing::raft::election::Role;
 use althing::raft::{Index, Input, Membership};
 use althing::{Event, NodeId, NodeSet};
 use rand::{Rng, SeedableRng};
@@ -17,7 +18,7 @@ use super::world::{Happening, T, World};
 /// The calm must lead to a leader, and to the same committed log on all members, within this time.
 const PATIENCE: u64 = 80 * T;
 
-/// With mixed options, there must be a working leader within this time.
+/// With mixed options, there must be a working leader within this time, except in a race of terms.
 const SOON: u64 = 20 * T;
 
 /// The calm lasts at least this long, to see whether the cluster loses its leader again.
@@ -277,15 +278,36 @@ impl Run {
 
     /// Waits for a working leader.
     fn find_leader(&mut self) -> Result<(), String> {
-        let end = self.world.now + SOON;
+        let start = self.world.now;
+        let mut limit = SOON;
         while !self.world.recovery.has_leader() {
-            if self.world.now >= end {
-                return Err(self.with_servers("there is no working leader", SOON));
+            let waited = self.world.now - start;
+            if waited >= limit && self.has_race_of_terms() {
+                limit = PATIENCE;
+            }
+            if waited >= limit {
+                return Err(self.with_servers("there is no working leader", limit));
             }
             self.until(self.world.now + T / 2)?;
             self.retire()?;
         }
         Ok(())
+    }
+
+    /// Whether a server counts a candidate without pre-vote as a voter, but is no voter in that candidate's membership.
+    ///
+    /// The candidate then votes for itself in each new term without telling the server. The server gets its vote only by
+    /// reaching a term first, which takes lucky timeouts.
+    fn has_race_of_terms(&self) -> bool {
+        let asks = |from: &Server, to: &Server| {
+            from.membership().voters().halves().any(|half| half.contains(to.id()))
+        };
+        let mut candidates = self.world.servers().filter(|server| {
+            !server.config().options().pre_vote && matches!(server.election().role(), Role::Candidate { .. })
+        });
+        candidates.any(|candidate| {
+            self.world.servers().any(|server| asks(server, candidate) && !asks(candidate, server))
+        })
     }
 
     /// The cluster must agree on everything, and soon.

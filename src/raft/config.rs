@@ -69,8 +69,9 @@ pub struct Options {
     /// Before a server begins a new term, it asks the others whether they would vote for it. So a server that
     /// was cut off does not disturb the cluster when it returns (thesis 9.6).
     ///
-    /// Without it, a voter that has missed a membership change can delay an election for 20 timeouts or more.
-    /// It votes for itself in term after term, and does not tell the new voters, which may need its vote.
+    /// Without pre-vote, a voter that has missed a membership change can delay an election, in rare cases for more
+    /// than 20 election timeouts. That voter does not know the new voters, so it begins term after term without
+    /// telling them. When they ask for its vote, it has already voted for itself.
     pub pre_vote: bool,
     /// A leader steps down if no majority answers it (thesis 6.2), and a server that hears a leader does not
     /// vote for another one (4.2.3).

@@ -25,7 +25,7 @@ pub(crate) struct Bounds {
     pub(crate) flags: Option<bool>,
     /// How many of the possible messages are picked to be in flight; all of them if `None`. If given, most
     /// votes in a term go to the candidate with the lowest id, and all possible granted votes and heartbeats
-    /// are in flight too. Otherwise server 0, which takes the steps, would rarely win, lead or follow.
+    /// are added. Without this bias, server 0, which takes the steps, would rarely win, lead or follow.
     pub(crate) in_flight: Option<usize>,
 }
 

@@ -294,10 +294,10 @@ impl Run {
         Ok(())
     }
 
-    /// Whether a server counts a candidate without pre-vote as a voter, but is no voter in that candidate's membership.
+    /// Whether a candidate without pre-vote is a voter in some server's membership, but not the other way round.
     ///
-    /// The candidate then votes for itself in each new term without telling the server. The server gets its vote only by
-    /// reaching a term first, which takes lucky timeouts.
+    /// The candidate then votes for itself in each new term without telling that server. The server gets the
+    /// candidate's vote only by reaching a term first, which takes lucky timeouts.
     fn has_race_of_terms(&self) -> bool {
         let asks = |from: &Server, to: &Server| {
             from.membership().voters().halves().any(|half| half.contains(to.id()))

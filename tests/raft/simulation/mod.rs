@@ -32,7 +32,7 @@ use lease::{HONEST, Leases, Missing};
 const QUICK_STORMS: [u64; 11] = [1, 3, 8, 10, 11, 24, 25, 30, 42, 61, 101];
 
 /// The seed of a storm with mixed options, after which a candidate with an old membership delays the election.
-const RACE_OF_TERMS: u64 = 6248;
+const STALE_CANDIDATE: u64 = 6248;
 
 /// The seeds that `SEEDS` asks for, if it is set.
 fn chosen_seeds() -> Option<Range<u64>> {
@@ -83,7 +83,7 @@ fn clusters_are_safe_and_recover_after_any_storm() {
 /// Members change and leaderships are transferred meanwhile.
 #[test]
 fn servers_with_mixed_options_soon_have_a_leader() {
-    let usual = || (0..sized(4, 100)).chain([RACE_OF_TERMS]).collect();
+    let usual = || (0..sized(4, 100)).chain([STALE_CANDIDATE]).collect();
     let seeds = chosen_seeds().map_or_else(usual, Vec::from_iter);
     let (mut recoveries, mut failed) = (Vec::new(), Vec::new());
     for seed in seeds {

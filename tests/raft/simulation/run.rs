@@ -18,7 +18,7 @@ use super::world::{Happening, T, World};
 /// The calm must lead to a leader, and to the same committed log on all members, within this time.
 const PATIENCE: u64 = 80 * T;
 
-/// With mixed options, there must be a working leader within this time, except in a race of terms.
+/// With mixed options, there must be a working leader within this time, unless [`Run::has_stale_candidate`].
 const SOON: u64 = 20 * T;
 
 /// The calm lasts at least this long, to see whether the cluster loses its leader again.
@@ -282,7 +282,7 @@ impl Run {
         let mut limit = SOON;
         while !self.world.recovery.has_leader() {
             let waited = self.world.now - start;
-            if waited >= limit && self.has_race_of_terms() {
+            if waited >= limit && self.has_stale_candidate() {
                 limit = PATIENCE;
             }
             if waited >= limit {
@@ -294,19 +294,19 @@ impl Run {
         Ok(())
     }
 
-    /// Whether a candidate without pre-vote is a voter in some server's membership, but not the other way round.
+    /// Whether a candidate without pre-vote has an outdated membership, which omits a rival that asks for its vote.
     ///
-    /// The candidate then votes for itself in each new term without telling that server. The server gets the
-    /// candidate's vote only by reaching a term first, which takes lucky timeouts.
-    fn has_race_of_terms(&self) -> bool {
-        let asks = |from: &Server, to: &Server| {
-            from.membership().voters().halves().any(|half| half.contains(to.id()))
-        };
-        let mut candidates = self.world.servers().filter(|server| {
-            !server.config().options().pre_vote && matches!(server.election().role(), Role::Candidate { .. })
-        });
-        candidates.any(|candidate| {
-            self.world.servers().any(|server| asks(server, candidate) && !asks(candidate, server))
+    /// This stale candidate votes for itself in each new term without telling the rival. The rival gets that vote only
+    /// if the random election timeouts let it start a term first.
+    fn has_stale_candidate(&self) -> bool {
+        let is_candidate = |server: &&Server| matches!(server.election().role(), Role::Candidate { .. });
+        let candidates = || self.world.servers().filter(is_candidate);
+        let asks = |from: &Server, to: &Server| from.membership().voters().contains(to.id());
+
+        candidates().filter(|server| !server.config().options().pre_vote).any(|stale| {
+            candidates()
+                .filter(|rival| rival.membership_index() > stale.membership_index())
+                .any(|rival| asks(rival, stale) && !asks(stale, rival))
         })
     }
 

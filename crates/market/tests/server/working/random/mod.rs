@@ -72,6 +72,7 @@ fn random_agents_break_no_law() {
             );
         }
         done += world.done;
+        println!("seed {seed} of {seeds:?} breaks no law");
     }
     // A worker that fails every attempt would keep the laws, too.
     let attempts = seeds.count() * ATTEMPTS_PER_SEED;

@@ -297,6 +297,25 @@ fn files_that_only_look_changed_or_missing_stay_in_a_sparse_and_shallow_clone() 
     assert_eq!(repository.git(&["diff", "--name-only", "main", "althing"]), "sub/new");
 }
 
+/// The edits keep each file's size and, to the second, its timestamps. The last command writes the index in a later second,
+/// after which git no longer compares the contents of these files.
+#[test]
+fn a_quick_edit_of_a_file_that_git_is_told_to_overlook_is_merged() {
+    let repository = Repository::start(&[]);
+
+    repository.attempt(
+        &[],
+        "echo old | tee assumed skipped deleted absent; git add --all
+        git update-index --assume-unchanged assumed deleted absent
+        git update-index --skip-worktree skipped absent
+        echo new | tee assumed skipped; rm deleted absent
+        sleep 1; touch later; git commit --all -m later",
+    );
+
+    assert_eq!(repository.files(), ".gitignore absent assumed later skipped");
+    assert_eq!(["assumed", "skipped"].map(|file| repository.show(file)), ["new", "new"]);
+}
+
 #[test]
 fn a_worktree_of_release_0_2_0_is_merged() {
     let repository = Repository::start(&[]);

@@ -21,6 +21,8 @@ pub(super) struct Entry {
     /// Whether it is outside a sparse checkout, so that a missing file is no deletion.
     pub(super) is_skipped: bool,
     is_assumed_unchanged: bool,
+    /// The entry as input for `git update-index -z --index-info`.
+    index_info: Vec<u8>,
 }
 
 impl Git {
@@ -35,13 +37,15 @@ impl Entry {
         let mut parts = line.as_os_str().as_bytes().splitn(2, |byte| *byte == b'\t');
         let fields: Vec<_> = str::from_utf8(parts.next()?).ok()?.split(' ').collect();
         let [tag, mode, object, stage] = fields[..] else { return None };
+        let path = parts.next()?;
         Some(Self {
-            path: OsStr::from_bytes(parts.next()?).into(),
+            path: OsStr::from_bytes(path).into(),
             object: object.into(),
             is_submodule: mode == SUBMODULE_MODE,
             is_unmerged: stage != "0",
             is_skipped: tag.eq_ignore_ascii_case("s"),
             is_assumed_unchanged: tag.starts_with(char::is_lowercase),
+            index_info: [format!("{mode} {object} {stage}\t").as_bytes(), path, b"\0"].concat(),
         })
     }
 }
@@ -57,11 +61,7 @@ impl Worktree {
         let git = self.git.with("GIT_INDEX_FILE", copy);
 
         let top = &self.record.path;
-        let assumed = entries.iter().filter(|it| it.is_assumed_unchanged);
-        git.for_files(&["update-index", "--no-assume-unchanged"], assumed.map(|it| &it.path)).await?;
-        let skipped =
-            entries.iter().filter(|it| it.is_skipped && top.join(&it.path).symlink_metadata().is_ok());
-        git.for_files(&["update-index", "--no-skip-worktree"], skipped.map(|it| &it.path)).await?;
+        reveal_hidden_files(&git, top, entries).await?;
         if entries.iter().any(|it| it.path.ends_with(".gitattributes")) {
             git.for_files(&["update-index", "--assume-unchanged"], unfiltered(&git).await?.iter()).await?;
         }
@@ -79,6 +79,21 @@ impl Worktree {
         git.for_files(&["update-index", "--add"], edited.iter().map(|it| it.0)).await?;
         Ok(git)
     }
+}
+
+/// Makes git read the files that are marked `assume-unchanged`, and the existing ones that are marked `skip-worktree`.
+///
+/// Clearing these flags is not enough. Git would trust the cached size and timestamps, and so miss an edit that kept the size
+/// and happened in the same second as the previous write. So this replaces the entries, which drops both flags and cache.
+async fn reveal_hidden_files(git: &Git, top: &Path, entries: &[Entry]) -> Result<()> {
+    let exists = |entry: &Entry| top.join(&entry.path).symlink_metadata().is_ok();
+    let hidden = entries.iter().filter(|it| if it.is_skipped { exists(it) } else { it.is_assumed_unchanged });
+
+    let input: Vec<u8> = hidden.flat_map(|it| &it.index_info).copied().collect();
+    if !input.is_empty() {
+        git.pipe(&["update-index", "-z", "--index-info"], &input).await?;
+    }
+    Ok(())
 }
 
 /// The files that only look modified, because they were committed before an attribute such as `text` applied to them.

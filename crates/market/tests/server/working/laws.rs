@@ -297,8 +297,8 @@ fn files_that_only_look_changed_or_missing_stay_in_a_sparse_and_shallow_clone() 
     assert_eq!(repository.git(&["diff", "--name-only", "main", "althing"]), "sub/new");
 }
 
-/// The edits keep each file's size and, to the second, its timestamps. The last command writes the index in a later second,
-/// after which git no longer compares the contents of these files.
+/// The "racy git" problem: each file is rewritten in the same second and with the same size, so its stat data does not change.
+/// The commit writes the index a second later, and from then on git trusts the stat data instead of reading the files.
 #[test]
 fn a_quick_edit_of_a_file_that_git_is_told_to_overlook_is_merged() {
     let repository = Repository::start(&[]);

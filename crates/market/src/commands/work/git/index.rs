@@ -84,7 +84,7 @@ impl Worktree {
 /// Makes git read the files that are marked `assume-unchanged`, and the existing ones that are marked `skip-worktree`.
 ///
 /// Clearing these flags is not enough. Git would trust the cached size and timestamps, and so miss an edit that kept the size
-/// and happened in the same second as the previous write. So this replaces the entries, which drops both flags and cache.
+/// and happened in the same second as the previous write. Replacing an index entry clears its stat data too.
 async fn reveal_hidden_files(git: &Git, top: &Path, entries: &[Entry]) -> Result<()> {
     let exists = |entry: &Entry| top.join(&entry.path).symlink_metadata().is_ok();
     let hidden = entries.iter().filter(|it| if it.is_skipped { exists(it) } else { it.is_assumed_unchanged });

@@ -30,6 +30,13 @@ impl Git {
         let lines = self.list(&["ls-files", "-z", "-v", "--stage"]).await?;
         lines.iter().map(|line| Entry::parse(line).context("cannot read git's index")).collect()
     }
+
+    pub(super) async fn replace_entries(&self, index_info: &[u8]) -> Result<()> {
+        if !index_info.is_empty() {
+            self.pipe(&["update-index", "-z", "--index-info"], index_info).await?;
+        }
+        Ok(())
+    }
 }
 
 impl Entry {
@@ -90,10 +97,7 @@ async fn reveal_hidden_files(git: &Git, top: &Path, entries: &[Entry]) -> Result
     let hidden = entries.iter().filter(|it| if it.is_skipped { exists(it) } else { it.is_assumed_unchanged });
 
     let input: Vec<u8> = hidden.flat_map(|it| &it.index_info).copied().collect();
-    if !input.is_empty() {
-        git.pipe(&["update-index", "-z", "--index-info"], &input).await?;
-    }
-    Ok(())
+    git.replace_entries(&input).await
 }
 
 /// The files that only look modified, because they were committed before an attribute such as `text` applied to them.

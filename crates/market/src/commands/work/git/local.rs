@@ -85,9 +85,7 @@ impl Repository {
             entries
                 .extend(format!("{old_mode} {old_object}\t").bytes().chain(terminated([path].into_iter())));
         }
-        if !entries.is_empty() {
-            staged.pipe(&["update-index", "-z", "--index-info"], &entries).await?;
-        }
+        staged.replace_entries(&entries).await?;
         Ok(changes)
     }
 

@@ -210,7 +210,7 @@ fn symmetric_two_phase_commit_has_one_state_for_each_orbit() {
 }
 
 /// All permutations of the numbers below `of`.
-fn permutations(of: usize) -> Vec<Vec<usize>> {
+pub(crate) fn permutations(of: usize) -> Vec<Vec<usize>> {
     let mut all = vec![Vec::new()];
     for number in 0..of {
         all = all

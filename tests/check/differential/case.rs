@@ -37,7 +37,7 @@ pub(super) struct Links {
     pub(super) breaks: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Faults {
     /// How many equal messages can be in flight. `None` is the monotone network.
     pub(super) copies: Option<u8>,
@@ -48,7 +48,7 @@ pub(super) struct Faults {
     pub(super) late_timers: u8,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Events {
     /// The inputs are the numbers below this.
     pub(super) inputs: u8,

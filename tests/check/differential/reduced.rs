@@ -4,11 +4,13 @@
 use std::collections::HashSet;
 use std::sync::Mutex;
 
+use althing::relabel::Renaming;
 use althing_check::cell::Cell;
 use althing_check::property::Scene;
 
-use super::machine::{EVENTS, Effect, Rule};
+use super::machine::{EVENTS, Effect, PHASES, Rule, Table};
 use super::*;
+use crate::published::permutations;
 
 /// The most states of a case. Many small ones find more mistakes in the same time than a few large ones.
 const MAX_STATES: usize = 2_000;
@@ -38,6 +40,39 @@ fn saturation_across_draws_agrees_with_the_full_search() {
             Some(Rule { phase: 0, effects: vec![Effect::Broadcast(case.phases[0] % 2)] });
         agrees_with_full_search(case, count)
     });
+}
+
+/// A timer of zero ticks is armed again for ever, which violates `Declaration`. In this cluster, the two searches choose
+/// different representatives of symmetric states.
+#[test]
+fn the_searches_agree_up_to_renaming_if_time_stops() {
+    let mut rules = vec![None; usize::from(PHASES) * EVENTS];
+    let arm_timer = Some(Rule { phase: 2, effects: vec![Effect::Arm(1)] });
+    let (input, timer, message) = (0, 3, 5);
+    rules[input] = Some(Rule { phase: 1, effects: Vec::new() });
+    rules[EVENTS + input] = Some(Rule { phase: 0, effects: vec![Effect::Broadcast(1)] });
+    rules[message] = arm_timer.clone();
+    rules[2 * EVENTS + timer] = arm_timer;
+
+    let starts = [(); 2].map(|()| Rule { phase: 0, effects: Vec::new() });
+    let case = Case {
+        table: Table { nodes: 3, observed: [false; 3], starts, rules, exception: None, counts: false },
+        faults: case::Faults::default(),
+        links: None,
+        events: case::Events {
+            inputs: 1,
+            choice_phase: Some(1),
+            windows: Some([(0, None), (0, Some(0))]),
+            ..case::Events::default()
+        },
+        search: case::Search { symmetry: true, dead: false, notes: false, is_exhaustive: true, threads: 1 },
+        phases: [3, 1, 1, 1],
+        watched: None,
+        waiting_phase: None,
+    };
+
+    assert!(is_violated(&combinations(&case, Space::verify).0, "Declaration"));
+    agrees_with_full_search(case, &|_| ()).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
 #[test]
@@ -116,11 +151,11 @@ fn same_combinations(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResul
     Ok(())
 }
 
+/// The nodes and the history of a state.
+type Combination = (Vec<Cell<Node>>, Senders);
+
 /// Also returns everything that an invariant was shown.
-fn combinations(
-    case: &Case,
-    verify: fn(&Space, &Limits) -> Findings,
-) -> (Findings, HashSet<(Vec<Cell<Node>>, Senders)>) {
+fn combinations(case: &Case, verify: fn(&Space, &Limits) -> Findings) -> (Findings, HashSet<Combination>) {
     let shown = Arc::new(Mutex::new(HashSet::new()));
     let record = shown.clone();
     let cluster = with_dead(cluster::<Senders>(case), case).always("Recorded", move |view| {
@@ -128,7 +163,25 @@ fn combinations(
         true
     });
     let findings = verify(&cluster.into_space().shortest_within(0).symmetry_tests(u64::MAX), &limits(case));
-    (findings, std::mem::take(&mut shown.lock().expect("no panic")))
+    let mut shown: HashSet<_> = std::mem::take(&mut shown.lock().expect("no panic"));
+
+    // Each search chooses its own representatives, so the sets are comparable only with all renamings. The tests of
+    // symmetry usually show those to the invariant, but the kit skips them if `Declaration` is violated.
+    if case.is_symmetric() && is_violated(&findings, "Declaration") {
+        shown = shown.iter().flat_map(all_renamings).collect();
+    }
+    (findings, shown)
+}
+
+fn all_renamings((cells, senders): &Combination) -> impl Iterator<Item = Combination> {
+    permutations(cells.len()).into_iter().map(move |order| {
+        let names = order.into_iter().map(|index| cells[index].node).collect();
+        let renaming = Renaming::new(names).expect("a permutation");
+
+        let mut cells = cells.relabel(&renaming);
+        cells.sort_by_key(|cell| cell.node);
+        (cells, senders.relabel(&renaming))
+    })
 }
 
 /// The full search gets no chance to replace what the reduced one says about invariants.

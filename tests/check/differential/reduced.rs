@@ -42,8 +42,8 @@ fn saturation_across_draws_agrees_with_the_full_search() {
     });
 }
 
-/// A timer of zero ticks is armed again for ever, which violates `Declaration`. In this cluster, the two searches choose
-/// different representatives of symmetric states.
+/// A zero-tick timer keeps rearming itself, so time stops and `Declaration` is violated. In this cluster, the two searches
+/// choose different representatives of symmetric states.
 #[test]
 fn the_searches_agree_up_to_renaming_if_time_stops() {
     let mut rules = vec![None; usize::from(PHASES) * EVENTS];
@@ -165,8 +165,8 @@ fn combinations(case: &Case, verify: fn(&Space, &Limits) -> Findings) -> (Findin
     let findings = verify(&cluster.into_space().shortest_within(0).symmetry_tests(u64::MAX), &limits(case));
     let mut shown: HashSet<_> = std::mem::take(&mut shown.lock().expect("no panic"));
 
-    // Each search chooses its own representatives, so the sets are comparable only with all renamings. The tests of
-    // symmetry usually show those to the invariant, but the kit skips them if `Declaration` is violated.
+    // The two searches may choose different representatives, so compare their states up to renaming. Normally the
+    // symmetry tests call the invariant on every renaming, but the kit skips those tests if `Declaration` is violated.
     if case.is_symmetric() && is_violated(&findings, "Declaration") {
         shown = shown.iter().flat_map(all_renamings).collect();
     }

@@ -58,11 +58,14 @@ impl Client {
     }
 
     /// Reads every key until there is an answer.
-    pub async fn read_everything(mut self) {
+    ///
+    /// The client tries the servers in round-robin order. A request to a server that never joined the cluster times out, so
+    /// random choices could miss a healthy cluster's only member until the run's deadline for recovery.
+    pub async fn read_everything(self) {
+        let mut server = 0;
         for key in 0..KEYS {
-            let mut server = 0;
             while self.ask(server, key, Request::Get).await.is_none() {
-                server = self.random.usize(..);
+                server = (server + 1) % self.cluster.len();
                 sleep(Duration::from_millis(10)).await;
             }
         }
@@ -96,5 +99,48 @@ impl Client {
 
     fn history(&self) -> MutexGuard<'_, History> {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use anyhow::Result;
+    use kv::workload::ServerRules;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_final_reads_wait_only_once_for_each_server_that_never_joined() -> Result<()> {
+        const NON_MEMBERS: u32 = 3;
+        const CHANGE_TIMEOUT: Duration = Duration::from_secs(120);
+
+        let mut random = Rng::with_seed(0);
+        let rules = ServerRules { confirms_reads: true };
+        let cluster = Arc::new(Cluster::new(1, rules, false, random.fork()));
+        cluster.start(0).await?;
+
+        // Each call starts a new server to replace the founder. Only the first succeeds, because the founder is gone by the second.
+        for _ in 0..=NON_MEMBERS {
+            cluster.change_members(true, Some(0), CHANGE_TIMEOUT, &mut random).await?;
+        }
+        // The newest server replaces the only member, so the client comes to it last.
+        cluster.change_members(true, Some(1), CHANGE_TIMEOUT, &mut random).await?;
+        assert!(cluster.is_removed(1));
+
+        for seed in 0..3 {
+            let client = Client {
+                cluster: cluster.clone(),
+                history: Arc::default(),
+                random: Rng::with_seed(seed),
+                number: 0,
+                pause: 1,
+                has_to_end: Arc::default(),
+                repeats: false,
+            };
+
+            let reads = timeout(PATIENCE * (NON_MEMBERS + 1), client.read_everything()).await;
+            assert!(reads.is_ok(), "the client with seed {seed} has waited too long");
+        }
+        Ok(())
     }
 }

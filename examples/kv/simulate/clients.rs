@@ -59,8 +59,8 @@ impl Client {
 
     /// Reads every key until there is an answer.
     ///
-    /// The client tries the servers in round-robin order. A request to a server that never joined the cluster times out, so
-    /// random choices could miss a healthy cluster's only member until the run's deadline for recovery.
+    /// The client tries the servers in round-robin order. Each request to a server that never joined the cluster times out.
+    /// Random choices could spend all the time for recovery on such servers, and so fail a healthy cluster.
     pub async fn read_everything(self) {
         let mut server = 0;
         for key in 0..KEYS {
@@ -119,11 +119,12 @@ mod tests {
         let cluster = Arc::new(Cluster::new(1, rules, false, random.fork()));
         cluster.start(0).await?;
 
-        // Each call starts a new server to replace the founder. Only the first succeeds, because the founder is gone by the second.
+        // Each call starts a new server to replace the founder. Server 1 does so, and the later ones never join.
         for _ in 0..=NON_MEMBERS {
             cluster.change_members(true, Some(0), CHANGE_TIMEOUT, &mut random).await?;
         }
-        // The newest server replaces the only member, so the client comes to it last.
+
+        // One more server replaces server 1. The only member now has the highest number, so the client tries it last.
         cluster.change_members(true, Some(1), CHANGE_TIMEOUT, &mut random).await?;
         assert!(cluster.is_removed(1));
 

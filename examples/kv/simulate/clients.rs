@@ -60,7 +60,7 @@ impl Client {
     /// Reads every key until there is an answer.
     ///
     /// The client tries the servers in round-robin order. Each request to a server that never joined the cluster times out.
-    /// Random choices could spend all the time for recovery on such servers, and so fail a healthy cluster.
+    /// A random order could hit such servers until the recovery deadline passes, although the cluster is healthy.
     pub async fn read_everything(self) {
         let mut server = 0;
         for key in 0..KEYS {
@@ -106,6 +106,7 @@ impl Client {
 mod tests {
     use anyhow::Result;
     use kv::workload::ServerRules;
+    use tokio::time::Instant;
 
     use super::*;
 
@@ -119,7 +120,7 @@ mod tests {
         let cluster = Arc::new(Cluster::new(1, rules, false, random.fork()));
         cluster.start(0).await?;
 
-        // Each call starts a new server to replace the founder. Server 1 does so, and the later ones never join.
+        // Server 1 replaces server 0. The later calls are refused, so the servers that they start never join.
         for _ in 0..=NON_MEMBERS {
             cluster.change_members(true, Some(0), CHANGE_TIMEOUT, &mut random).await?;
         }
@@ -139,8 +140,10 @@ mod tests {
                 repeats: false,
             };
 
+            let begin = Instant::now();
             let reads = timeout(PATIENCE * (NON_MEMBERS + 1), client.read_everything()).await;
             assert!(reads.is_ok(), "the client with seed {seed} has waited too long");
+            assert!(begin.elapsed() >= PATIENCE * NON_MEMBERS, "each non-member must cost one timeout");
         }
         Ok(())
     }

@@ -269,7 +269,7 @@ proptest! {
 }
 
 /// A ledger in which task 0 is open and task 1 depends on it. Agent 0 can do both, but only one at a time.
-fn small() -> Ledger {
+pub(crate) fn small() -> Ledger {
     let mut ledger = Ledger::default();
     let needs = Capabilities::from_bits(0b10);
     let terms = Terms::new(Money::new(9)).needing(needs).offered(Money::new(9), Ratio::ONE, count(2));
@@ -286,7 +286,7 @@ fn small() -> Ledger {
     ledger
 }
 
-fn award(task: u64, round: u32, epoch: u64, agent: u32, price: u64) -> Command {
+pub(crate) fn award(task: u64, round: u32, epoch: u64, agent: u32, price: u64) -> Command {
     let (task, round, epoch, agent) =
         (TaskId::new(task), Round::new(round), Epoch::new(epoch), AgentId::new(agent));
     Command::Award {
@@ -393,31 +393,5 @@ fn epochs_do_not_overflow() {
     for epoch in [0, 1, u64::MAX] {
         let refused = CommandError::WrongEpoch { task, said: Epoch::new(epoch), latest };
         assert_eq!(ledger.apply(award(0, 2, epoch, 0, 5)), Err(refused));
-    }
-}
-
-#[test]
-fn an_inconsistent_ledger_is_refused() {
-    let mut ledger = small();
-    ledger.apply(award(0, 1, 1, 0, 5)).expect("the award is valid");
-    let json = serde_json::to_value(&ledger).expect("it serialises");
-    type Damage = fn(&mut serde_json::Value);
-    let damages: [(Damage, &str); 10] = [
-        (|it| it["agents"]["0"]["load"] = 0.into(), "agent 0 does not match the tasks"),
-        (|it| it["agents"]["0"]["earned"] = 3.into(), "agent 0 does not match the tasks"),
-        (|it| it["tasks"]["0"]["epoch"] = 0.into(), "task 0 is inconsistent"),
-        (|it| it["tasks"]["0"]["round"] = 3.into(), "task 0 is inconsistent"),
-        (|it| it["tasks"]["1"]["phase"] = "bidding".into(), "task 1 is inconsistent"),
-        (|it| it["tasks"]["0"]["phase"] = "cancelled".into(), "task 1 is inconsistent"),
-        (|it| it["tasks"]["0"]["award"]["price"] = 10.into(), "task 0 is inconsistent"),
-        (|it| it["tasks"]["0"]["round"] = 2.into(), "task 0 is inconsistent"),
-        (|it| it["tasks"]["1"]["round"] = 2.into(), "task 1 is inconsistent"),
-        (|it| it["tasks"]["1"]["terms"]["after"] = vec![1].into(), "task 1 depends on itself"),
-    ];
-    for (damage, text) in damages {
-        let mut damaged = json.clone();
-        damage(&mut damaged);
-        let refused = serde_json::from_value::<Ledger>(damaged).expect_err("it is inconsistent").to_string();
-        assert!(refused.contains(text), "{refused}");
     }
 }

@@ -15,6 +15,7 @@
 
 mod contractor;
 mod counts;
+mod damaged;
 mod declines;
 mod dependencies;
 mod edits;

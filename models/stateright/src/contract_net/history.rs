@@ -1,4 +1,4 @@
-//! What the hosts of a contract net have seen: which awards are in force, and who works under them.
+//! What the hosts of a contract net have seen: which awards are in force, who works under them, and which tasks are paid for.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,13 +7,19 @@ use althing::contract_net::{Claim, Epoch, LowestCost, Message, Outcome, Rules, T
 use althing::contract_net::{contractor, ledger, manager};
 use althing::{Event, NodeId, Op};
 
+use super::leases::{Lease, Leases};
+
 /// What the hosts have seen.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct History {
     /// Every award that the manager has sent.
     awards: BTreeMap<Award, Status>,
     /// The work that a contractor has told its host to start, and that has not finished, failed or crashed.
-    pub(super) running: BTreeSet<Award>,
+    running: BTreeMap<Award, Order>,
+    leases: Leases,
+    /// The tasks whose result the manager has passed to its host.
+    pub(super) paid: BTreeSet<TaskId>,
+    pub(super) paid_twice: bool,
     pub(super) worked_without_award: bool,
     pub(super) released_early: bool,
     pub(super) sent_unsynced_award: bool,
@@ -36,6 +42,13 @@ struct Status {
     is_returned: bool,
 }
 
+/// What a contractor has last told its host about some work.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Order {
+    Start,
+    Stop,
+}
+
 /// Queries for the properties.
 impl History {
     pub(super) fn ever_sent(&self) -> impl Iterator<Item = &Award> + Clone {
@@ -44,6 +57,21 @@ impl History {
 
     pub(super) fn in_force(&self) -> impl Iterator<Item = &Award> + Clone {
         self.awards.iter().filter(|(_, status)| status.lease.is_some()).map(|(award, _)| award)
+    }
+
+    pub(super) fn running(&self) -> impl Iterator<Item = &Award> {
+        self.running.keys()
+    }
+
+    pub(super) fn is_stopping_work(&self) -> bool {
+        self.running.values().any(|&order| order == Order::Stop)
+    }
+
+    /// The running work that was not told to stop, and has no lease that will end before the manager's.
+    pub(super) fn without_lease(&self) -> impl Iterator<Item = &Award> {
+        self.running().filter(|award| {
+            self.running[award] == Order::Start && !self.leases.cover(award.holder, award.task)
+        })
     }
 }
 
@@ -67,19 +95,26 @@ impl History {
             }
             // A lease that begins now outlasts all earlier ones, even if a restart has reset its claim.
             Op::Arm(Timer::Manager(manager::Timer::Lease(task, epoch, claim))) => {
-                for status in self.statuses_in_force(task, epoch) {
+                for (award, status) in in_force_under(&mut self.awards, task, epoch) {
                     status.lease = Some(claim);
+                    self.leases.back(Lease { holder: award.holder, task, claim });
                 }
             }
-            Op::Output(Output::Manager(manager::Output::Happened(ledger::Event::Released {
-                task, ..
-            }))) => {
-                let is_in_force = self.in_force().any(|award| award.task == task);
-                self.released_early |= is_in_force;
-            }
+            Op::Output(Output::Manager(manager::Output::Happened(change))) => self.observe_change(change),
 
+            Op::Arm(Timer::Contractor(contractor::Timer::Lease(task, claim))) => {
+                self.leases.begin(Lease { holder: id, task, claim });
+            }
+            Op::Disarm(Timer::Contractor(contractor::Timer::Lease(task, claim))) => {
+                self.leases.end(Lease { holder: id, task, claim });
+            }
             Op::Output(Output::Contractor(contractor::Output::Start { task, epoch })) => {
                 self.start_work(Award { task, epoch, holder: id });
+            }
+            Op::Output(Output::Contractor(contractor::Output::Stop { task, epoch })) => {
+                if let Some(order) = self.running.get_mut(&Award { task, epoch, holder: id }) {
+                    *order = Order::Stop;
+                }
             }
             Op::Send {
                 message: Message::Decline { task, epoch } | Message::Report { task, epoch, .. },
@@ -94,7 +129,7 @@ impl History {
     pub(super) fn observe_event<R: Rules>(&mut self, id: NodeId, event: &Event<Participant<LowestCost, R>>) {
         match *event {
             Event::Timer(Timer::Manager(manager::Timer::Lease(task, epoch, claim))) => {
-                for status in self.statuses_in_force(task, epoch) {
+                for (_, status) in in_force_under(&mut self.awards, task, epoch) {
                     if status.lease == Some(claim) {
                         status.lease = None;
                     }
@@ -107,6 +142,9 @@ impl History {
                 }
             }
 
+            Event::Timer(Timer::Contractor(contractor::Timer::Lease(task, claim))) => {
+                self.leases.end(Lease { holder: id, task, claim });
+            }
             Event::Input(Input::Contractor(
                 contractor::Input::Finished { task, epoch, .. } | contractor::Input::Failed { task, epoch },
             )) => {
@@ -118,7 +156,22 @@ impl History {
 
     /// A host stops all its work before it restarts.
     pub(super) fn observe_crash(&mut self, id: NodeId) {
-        self.running.retain(|award| award.holder != id);
+        self.running.retain(|award, _| award.holder != id);
+        self.leases.end_all_of(id);
+    }
+
+    fn observe_change(&mut self, change: ledger::Event) {
+        match change {
+            ledger::Event::Released { task, .. } => {
+                let is_in_force = self.in_force().any(|award| award.task == task);
+                self.released_early |= is_in_force;
+            }
+            ledger::Event::Accepted { task, .. } => {
+                let is_first = self.paid.insert(task);
+                self.paid_twice |= !is_first;
+            }
+            _ => {}
+        }
     }
 
     fn put_in_force(&mut self, award: Award, claim: Claim, disk: &Disk) -> &mut Status {
@@ -136,7 +189,7 @@ impl History {
         let may_start =
             self.awards.get(&award).is_some_and(|status| status.is_granted && !status.is_returned);
         self.worked_without_award |= !may_start;
-        self.running.insert(award);
+        self.running.insert(award, Order::Start);
     }
 
     fn return_award(&mut self, award: Award) {
@@ -144,16 +197,17 @@ impl History {
         status.is_returned = true;
 
         // The manager may pass the task on at once, so the work must have stopped. Returning an ended award has no effect.
-        self.worked_without_award |= status.lease.is_some() && self.running.contains(&award);
+        self.worked_without_award |= status.lease.is_some() && self.running.contains_key(&award);
     }
+}
 
-    /// A timer names no holder, and a buggy manager can give one epoch to several.
-    fn statuses_in_force(&mut self, task: TaskId, epoch: Epoch) -> impl Iterator<Item = &mut Status> {
-        self.awards
-            .iter_mut()
-            .filter(move |(award, status)| {
-                award.task == task && award.epoch == epoch && status.lease.is_some()
-            })
-            .map(|(_, status)| status)
-    }
+/// A timer names no holder, and a buggy manager can give one epoch to several.
+fn in_force_under(
+    awards: &mut BTreeMap<Award, Status>,
+    task: TaskId,
+    epoch: Epoch,
+) -> impl Iterator<Item = (&Award, &mut Status)> {
+    awards
+        .iter_mut()
+        .filter(move |(award, status)| award.task == task && award.epoch == epoch && status.lease.is_some())
 }

@@ -58,6 +58,13 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
         timers
     }
 
+    /// Adds the witnesses that a [`Market`] with `awards_only` could not reach.
+    fn properties() -> Vec<Property<System<Self>>> {
+        let mut properties = contract_net::properties();
+        properties.extend(contract_net::witnesses_of_ended_work());
+        properties
+    }
+
     /// The manager gets no inputs, so no contractor leaves.
     fn inputs(&self, node: &Self::Node) -> Vec<Input> {
         match node {
@@ -67,10 +74,6 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
     }
 
     // The rest is the same as in `Market`.
-
-    fn properties() -> Vec<Property<System<Self>>> {
-        contract_net::properties()
-    }
 
     fn observe_op(history: &mut History, id: NodeId, op: &Op<Self::Node>, disk: &Disk) {
         Market::observe_op(history, id, op, disk);

@@ -1,7 +1,9 @@
 //! Bugs that no `Rules` can express. Each function replaces a machine's step, and returns that step's operations.
 
-use althing::contract_net::participant::{Input, Participant, Timer};
-use althing::contract_net::{Epoch, Message, Outcome, contractor, manager};
+use althing::contract_net::participant::{Input, Output, Participant, Timer};
+use althing::contract_net::{
+    Ack, Digest, Epoch, Ledger, Manager, Message, Money, Outcome, contractor, ledger, manager,
+};
 use althing::raft::election::{self, Ballot, Election, Role};
 use althing::{Event, Machine, Op, Outbox};
 
@@ -114,6 +116,76 @@ pub(crate) fn fails_before_stopping(
         ops.push(Op::Send { to: contractor.config().manager(), message });
     }
     ops
+}
+
+/// A contractor never tells its host to stop.
+pub(crate) fn never_stops(node: &mut Participant, event: Event<Participant>) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event);
+    ops.retain(|op| !matches!(op, Op::Output(Output::Contractor(contractor::Output::Stop { .. }))));
+    ops
+}
+
+/// A contractor ignores the end of its lease while it waits for a renewal.
+pub(crate) fn works_on_until_renewed(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    if let Event::Timer(Timer::Contractor(contractor::Timer::Lease(task, claim))) = event
+        && let Some(work) = node.contractor().and_then(|contractor| contractor.work(task))
+        && work.granted == Some(claim)
+        && work.pending.is_some()
+    {
+        return Vec::new();
+    }
+    real_step(node, event)
+}
+
+/// A contractor that works on two tasks ignores the end of either lease.
+pub(crate) fn two_tasks_never_stop(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let works = node.contractor().into_iter().flat_map(|contractor| contractor.works());
+    let has_two_tasks = works.filter(|(_, work)| work.executing).count() == 2;
+
+    if has_two_tasks { never_stops(node, event) } else { real_step(node, event) }
+}
+
+/// The manager tells its host of a result each time that it acknowledges the report.
+pub(crate) fn pays_each_report(node: &mut Participant, event: Event<Participant>) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event);
+
+    if let [Op::Send { message: Message::ReportAck { task, ack: Ack::Accepted, .. }, .. }] = ops[..]
+        && let Some(tenure) = node.manager().and_then(|manager| manager.ledger().task(task)?.tenure())
+    {
+        let accepted = ledger::Event::Accepted { task, tenure, result: Digest::new(1), paid: Money::new(1) };
+        ops.push(Op::Output(manager::Output::Happened(accepted).into()));
+    }
+    ops
+}
+
+/// If its host creates an ended task again, the manager forgets that task and its number.
+pub(crate) fn creates_ended_task_again(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    if let (Some(manager), Event::Input(Input::Manager(manager::Input::Create { task, .. }))) =
+        (node.manager(), &event)
+        && manager.ledger().task(*task).is_some()
+    {
+        let mut blank =
+            Participant::Manager(Manager::restart(*manager.config(), Ledger::default(), &mut Outbox::new()));
+        for (agent, record) in manager.ledger().agents() {
+            let join = manager::Input::Join {
+                node: agent.node(),
+                capabilities: record.capabilities,
+                capacity: record.capacity,
+            };
+            real_step(&mut blank, Event::Input(join.into()));
+        }
+        *node = blank;
+    }
+    real_step(node, event)
 }
 
 /// The manager grants a renewal, but keeps the timer of the first claim.

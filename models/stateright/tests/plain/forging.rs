@@ -1,6 +1,7 @@
 //! Forging loses no run, a counterexample marks what was forged, and the screen's searches catch their mutants.
 
-use std::collections::HashSet;
+use std::collections::{HashSet, VecDeque};
+use std::iter;
 
 use althing::contract_net;
 use althing::raft::election::{self, Term};
@@ -11,10 +12,10 @@ use althing_stateright::contract_net::{
 use althing_stateright::election::{ONE_LEADER_PER_TERM, Servers, VOTES_ARE_SYNCED};
 use althing_stateright::forging::{ForgingMarket, ForgingServers};
 use althing_stateright::mutants::ContractNetMutant;
-use althing_stateright::system::{Action, Scenario, System};
+use althing_stateright::system::{Action, Scenario, StateOf, System};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
-use stateright::Model;
+use stateright::{Expectation, Model};
 
 use crate::bugs;
 use crate::mutated::{NAMED_INVARIANT, with_bug};
@@ -33,6 +34,27 @@ fn forging_loses_no_combination_of_servers() {
 fn forging_loses_no_combination_of_manager_and_contractors() {
     assert_forging_only_adds(ForgingMarket::system(2, 1, contract_net::Published), NO_DOUBLE_ASSIGNMENT);
     assert_forging_only_adds(ForgingMarket::system(1, 2, contract_net::Published), NO_DOUBLE_ASSIGNMENT);
+}
+
+#[test]
+fn runs_without_forging_reach_the_witnesses_of_the_contract_net() {
+    let screen = ForgingMarket::system(2, 2, contract_net::Published);
+    let mut witnesses = screen.properties();
+    witnesses.retain(|property| property.expectation == Expectation::Sometimes);
+    assert_eq!(witnesses.len(), 4);
+
+    for witness in witnesses {
+        let mut system = with_bug(screen.clone(), bugs::real_step, witness.name);
+        system.scenario.forges = false;
+        system.max_crashes = 0;
+
+        let is_reached = system.property(NAMED_INVARIANT).condition;
+        assert!(
+            reachable(&system).any(|state| is_reached(&system, &state)),
+            "no run reaches \"{}\"",
+            witness.name
+        );
+    }
 }
 
 #[test]
@@ -157,14 +179,22 @@ fn assert_forging_only_adds<S: Scenario + Clone>(system: System<S>, invariant: &
 
 /// The combinations of machines in all reachable states.
 fn combinations<S: Scenario>(system: &System<S>) -> HashSet<Vec<S::Node>> {
-    let mut pending = system.init_states();
+    reachable(system).map(|state| state.machines().cloned().collect()).collect()
+}
+
+/// All reachable states, the nearest first.
+fn reachable<S: Scenario>(system: &System<S>) -> impl Iterator<Item = StateOf<S>> {
+    let mut pending = VecDeque::from(system.init_states());
     let mut seen = HashSet::new();
 
-    while let Some(state) = pending.pop() {
-        if !seen.contains(&state) {
-            pending.extend(system.next_states(&state));
-            seen.insert(state);
+    iter::from_fn(move || {
+        let state = pending.pop_front()?;
+        for next in system.next_states(&state) {
+            if !seen.contains(&next) {
+                seen.insert(next.clone());
+                pending.push_back(next);
+            }
         }
-    }
-    seen.iter().map(|state| state.machines().cloned().collect()).collect()
+        Some(state)
+    })
 }

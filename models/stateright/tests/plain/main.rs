@@ -4,11 +4,13 @@
 //! |---|---|
 //! | [`searches`] | does any order of events violate a guarantee, and does the same search catch each mutant? |
 //! | [`forging`] | does forging keep every run, and do the screen's searches catch their mutants? |
+//! | [`leases_and_payments`] | do the checks catch work without a lease and a second payment? |
 //! | [`majorities`] | can a candidate win without a majority of its own term? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
 //! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
 //! | [`votes`] | does the election's history record each kind of unsynced vote? |
+//! | [`wrapped`] | does a scenario that wraps a `Market` get a false alarm? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
 //! [`bugs`] has further mutants, which [`mutated`] puts into a scenario.
@@ -16,6 +18,7 @@
 mod bugs;
 mod faults;
 mod forging;
+mod leases_and_payments;
 mod majorities;
 mod mutated;
 mod program;
@@ -27,3 +30,4 @@ mod searches;
 #[path = "../../../../tests/support/size.rs"]
 mod size;
 mod votes;
+mod wrapped;

@@ -6,7 +6,7 @@ use std::fmt;
 use althing::contract_net;
 use althing::raft::election::{self, Term};
 use althing_stateright::check::walk;
-use althing_stateright::contract_net::Market;
+use althing_stateright::contract_net::{Market, VariedMarket};
 use althing_stateright::election::Servers;
 use althing_stateright::system::System;
 use proptest::prelude::*;
@@ -39,10 +39,10 @@ pub(crate) fn elections<R: election::Rules>(rules: R) -> impl Strategy<Value = S
     )
 }
 
-pub(crate) fn markets<R: contract_net::Rules>(rules: R) -> impl Strategy<Value = System<Market<R>>> {
+pub(crate) fn markets<R: contract_net::Rules>(rules: R) -> impl Strategy<Value = System<VariedMarket<R>>> {
     (2..=3_u8, 1..=3_u8, any::<bool>()).prop_map(move |(contractors, tasks, duplicates)| {
-        let scenario = Market { contractors, tasks, rounds: u32::MAX, awards_only: false, rules };
-        System { scenario, max_crashes: 3, max_timeouts: None, duplicates }
+        let market = Market { contractors, tasks, rounds: u32::MAX, awards_only: false, rules };
+        System { scenario: VariedMarket::new(market), max_crashes: 3, max_timeouts: None, duplicates }
     })
 }
 

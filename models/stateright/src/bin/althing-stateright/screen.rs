@@ -20,7 +20,7 @@ pub(crate) fn check_all(out: &mut impl Write, searches: &[Search], teams: &[Team
     }
     failures.extend(check_teams(out, teams)?);
 
-    conclude(out, &failures, "both guarantees hold here, and each simulated time is within its bounds")
+    conclude(out, &failures, "the guarantees hold here, and each simulated time is within its bounds")
 }
 
 pub(crate) fn check_one(out: &mut impl Write, search: Search) -> io::Result<Verdict> {
@@ -49,9 +49,8 @@ pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result
 
 /// Runs the searches of one guarantee under a heading, and returns their failures.
 fn check_guarantee(out: &mut impl Write, searches: &[Search]) -> io::Result<Vec<String>> {
-    let Search { guarantee, scope, .. } = searches[0];
-    let (initial, rest) = guarantee.split_at(1);
-    writeln!(out, "{}{rest}", initial.to_uppercase())?;
+    let Search { heading, scope, .. } = searches[0];
+    writeln!(out, "{heading}")?;
 
     let mut failures = Vec::new();
     for search in searches {
@@ -147,6 +146,7 @@ mod tests {
 
     fn search(run: Stub, run_mutant: Stub) -> Search {
         Search {
+            heading: "Safety",
             guarantee: "safety",
             cluster: String::new(),
             scope: &[],

@@ -18,6 +18,8 @@ Each search has any number of crashes, and lost, reordered or repeated messages.
 A forged message can arrive although nobody sent it. `--help` lists more sizes.";
 
 pub(crate) struct Search {
+    /// Names the main invariants that the search checks.
+    pub(crate) heading: &'static str,
     /// The invariant that the mutant must violate.
     pub(crate) guarantee: &'static str,
     /// The size and the settings of the cluster.
@@ -64,6 +66,7 @@ fn election(model: Model, count: u8, terms: u8) -> Result<Search, &'static str> 
     let mutated = Servers { count, last_term, is_basic, rules: mutant };
 
     Ok(Search {
+        heading: "One leader per term",
         guarantee: ONE_LEADER_PER_TERM,
         cluster: describe_servers(&servers),
         scope: &["Forged: pre-votes, refused votes, heartbeat replies. Left out: clocks, logs."],
@@ -81,6 +84,7 @@ fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
     let mutant = ContractNetMutant::AwardedTwice;
 
     Ok(Search {
+        heading: "No double assignment, no work without a lease, no double payment",
         guarantee: NO_DOUBLE_ASSIGNMENT,
         cluster: describe_market(contractors, rounds.into()),
         scope: &[

@@ -1,0 +1,64 @@
+//! The order in which the leases of the contractors and of the manager begin.
+//!
+//! A contractor's lease is shorter than the manager's. So if it begins first, it also ends first:
+//!
+//! ```text
+//! contractor   claim sent ----------------------| stops the work
+//! manager            claim granted ---------------------------| awards the task again
+//! ```
+//!
+//! A lease begins when its timer is armed, so this order needs no clock.
+
+use std::collections::BTreeMap;
+
+use althing::NodeId;
+use althing::contract_net::{Claim, TaskId};
+
+/// The contractors' leases whose timers are running.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Leases(BTreeMap<Lease, Backing>);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(super) struct Lease {
+    pub(super) holder: NodeId,
+    pub(super) task: TaskId,
+    pub(super) claim: Claim,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Backing {
+    /// The manager's lease may end before this one, for example if the claim is lost.
+    Pending,
+    /// The manager has begun a lease after this one, which therefore ends first.
+    Backed,
+}
+
+impl Leases {
+    /// Whether the holder has a lease on the task that will end before the manager's.
+    pub(super) fn cover(&self, holder: NodeId, task: TaskId) -> bool {
+        self.0.iter().any(|(lease, &backing)| {
+            lease.holder == holder && lease.task == task && backing == Backing::Backed
+        })
+    }
+
+    /// Arming a timer again postpones its end, so the lease then needs a new backing.
+    pub(super) fn begin(&mut self, lease: Lease) {
+        self.0.insert(lease, Backing::Pending);
+    }
+
+    /// The manager begins its own lease for this claim. That backs the holder's running leases up to that claim.
+    pub(super) fn back(&mut self, granted: Lease) {
+        let first = Lease { claim: Claim::default(), ..granted };
+        for (_, backing) in self.0.range_mut(first..=granted) {
+            *backing = Backing::Backed;
+        }
+    }
+
+    pub(super) fn end(&mut self, lease: Lease) {
+        self.0.remove(&lease);
+    }
+
+    pub(super) fn end_all_of(&mut self, holder: NodeId) {
+        self.0.retain(|lease, _| lease.holder != holder);
+    }
+}

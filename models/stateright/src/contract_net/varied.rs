@@ -1,0 +1,108 @@
+//! The contract net of the random runs and the fuzzer, which varies what a search must hold fixed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU32;
+
+use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
+use althing::contract_net::{LowestCost, Rules, contractor, manager};
+use althing::{Event, NodeId, Op};
+use stateright::Property;
+
+use super::{History, MANAGER, Market};
+use crate::system::{Scenario, System};
+
+const LARGE_CONTRACTOR: NodeId = NodeId::outside(1);
+const LARGE_CAPACITY: NonZeroU32 = NonZeroU32::new(2).expect("it is not 0");
+
+/// A [`Market`] with three differences:
+///
+/// - The first contractor has two slots.
+/// - The tasks with even numbers are idempotent, so their work resumes after a crash.
+/// - Once all tasks have ended, the manager's host tries to create them again.
+#[derive(Clone, Copy, Debug)]
+pub struct VariedMarket<R> {
+    market: Market<R>,
+}
+
+impl<R> VariedMarket<R> {
+    /// Varies this market. Work can resume only if the market has at least two tasks, and is not `awards_only`.
+    pub fn new(market: Market<R>) -> Self {
+        Self { market }
+    }
+}
+
+impl<R: Rules> Scenario for VariedMarket<R> {
+    type Node = Participant<LowestCost, R>;
+    type History = History;
+
+    fn configs(&self) -> BTreeMap<NodeId, Config<LowestCost, R>> {
+        let mut configs = self.market.configs();
+
+        if let Some(config) = configs.get_mut(&LARGE_CONTRACTOR) {
+            let large = contractor::Config::new(LARGE_CONTRACTOR, MANAGER, LARGE_CAPACITY);
+            *config = Config::Contractor(large.expect("it is not the manager").with_rules(self.market.rules));
+        }
+        configs
+    }
+
+    fn setup(&self) -> Vec<(NodeId, Input)> {
+        let mut setup = self.market.setup();
+
+        for (_, input) in &mut setup {
+            match input {
+                Input::Manager(manager::Input::Join { node: LARGE_CONTRACTOR, capacity, .. }) => {
+                    *capacity = LARGE_CAPACITY;
+                }
+                Input::Manager(manager::Input::Create { task, terms }) => {
+                    terms.idempotent = task.get().is_multiple_of(2);
+                }
+                _ => {}
+            }
+        }
+        setup
+    }
+
+    fn inputs(&self, node: &Self::Node) -> Vec<Input> {
+        let mut inputs = self.market.inputs(node);
+
+        // If the host did not wait for all tasks, its refused requests would fill a random run.
+        if let Participant::Manager(manager) = node
+            && manager.ledger().tasks().all(|(_, record)| record.phase.is_terminal())
+        {
+            for (task, record) in manager.ledger().tasks() {
+                inputs.push(manager::Input::Create { task, terms: record.terms.clone() }.into());
+            }
+        }
+        inputs
+    }
+
+    // The rest is the same as in `Market`.
+
+    fn properties() -> Vec<Property<System<Self>>> {
+        super::properties()
+    }
+
+    fn observe_op(history: &mut History, id: NodeId, op: &Op<Self::Node>, disk: &Disk) {
+        Market::observe_op(history, id, op, disk);
+    }
+
+    fn observe_event(history: &mut History, id: NodeId, event: &Event<Self::Node>) {
+        Market::observe_event(history, id, event);
+    }
+
+    fn observe_crash(history: &mut History, id: NodeId) {
+        Market::<R>::observe_crash(history, id);
+    }
+
+    fn describe(history: &History) -> String {
+        Market::<R>::describe(history)
+    }
+
+    fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
+        self.market.timeouts(node, armed)
+    }
+
+    fn may_crash(&self, id: NodeId) -> bool {
+        self.market.may_crash(id)
+    }
+}

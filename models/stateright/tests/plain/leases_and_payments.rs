@@ -1,0 +1,91 @@
+//! The searches and the random runs catch work without a lease and a second payment.
+
+use althing::contract_net::rules::Moment;
+use althing::contract_net::{Claim, Phase, Published, Rules};
+use althing_stateright::check::{search, violated_by_walk};
+use althing_stateright::contract_net::{Market, ONE_HOLDER_PER_EPOCH, PAID_ONCE, WORK_HAS_A_LEASE};
+use althing_stateright::forging::ForgingMarket;
+use althing_stateright::system::System;
+
+use crate::bugs;
+use crate::mutated::{NAMED_INVARIANT, with_bug};
+use crate::properties::markets;
+use crate::random_mutants::{assert_caught, assert_violates};
+use crate::searches::steps_to_violate;
+use crate::size::sized;
+
+/// `ContractNetMutant` is exhaustive, so it cannot take these.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Mutant {
+    AcceptedAgain,
+    LeaseBeginsAtGo,
+    LateGoCounts,
+    /// Resumed work takes the grant of a claim from before the crash for that of its new claim.
+    GoSurvivesCrash,
+}
+
+impl Rules for Mutant {
+    fn awaits_report(&self, phase: Phase) -> bool {
+        *self == Self::AcceptedAgain && phase == Phase::Done || Published.awaits_report(phase)
+    }
+
+    fn lease_begins(&self, at: Moment) -> bool {
+        if *self == Self::LeaseBeginsAtGo { at == Moment::Go } else { Published.lease_begins(at) }
+    }
+
+    fn go_counts(&self, granted: Claim, running: Option<Claim>) -> bool {
+        match self {
+            Self::LateGoCounts => true,
+            Self::GoSurvivesCrash => running.is_some_and(|running| running.number == granted.number),
+            Self::AcceptedAgain | Self::LeaseBeginsAtGo => Published.go_counts(granted, running),
+        }
+    }
+}
+
+#[test]
+fn one_contractor_and_one_round_show_each_mutant() {
+    steps_to_violate(PAID_ONCE, ForgingMarket::system(1, 1, Mutant::AcceptedAgain));
+    steps_to_violate(WORK_HAS_A_LEASE, ForgingMarket::system(1, 1, Mutant::LeaseBeginsAtGo));
+    steps_to_violate(WORK_HAS_A_LEASE, ForgingMarket::system(1, 1, Mutant::LateGoCounts));
+}
+
+#[test]
+fn the_search_of_the_screen_catches_a_missing_stop_and_a_second_payment() {
+    let system = || ForgingMarket::system(2, 2, Published);
+
+    steps_to_violate(NAMED_INVARIANT, with_bug(system(), bugs::never_stops, WORK_HAS_A_LEASE));
+    steps_to_violate(NAMED_INVARIANT, with_bug(system(), bugs::pays_each_report, PAID_ONCE));
+}
+
+/// The screen's search renews no lease, because it has no limit on timeouts.
+#[test]
+fn a_search_with_renewals_catches_work_that_waits_for_one() {
+    let scenario = Market { contractors: 1, tasks: 1, rounds: 1, awards_only: false, rules: Published };
+    let system = System { scenario, max_crashes: 1, max_timeouts: Some(sized(2, 4)), duplicates: true };
+
+    search(with_bug(system.clone(), bugs::real_step, WORK_HAS_A_LEASE)).expect("the real contractor stops");
+    steps_to_violate(NAMED_INVARIANT, with_bug(system, bugs::works_on_until_renewed, WORK_HAS_A_LEASE));
+}
+
+#[test]
+fn random_runs_catch_work_without_a_lease_and_a_second_payment() {
+    assert_violates(WORK_HAS_A_LEASE, markets(Published), bugs::works_on_until_renewed);
+    assert_violates(PAID_ONCE, markets(Published), bugs::pays_each_report);
+}
+
+#[test]
+fn random_runs_catch_a_bug_that_needs_two_slots() {
+    assert_violates(WORK_HAS_A_LEASE, markets(Published), bugs::two_tasks_never_stop);
+}
+
+#[test]
+fn random_runs_catch_a_bug_that_needs_resumed_work() {
+    assert_caught(markets(Mutant::GoSurvivesCrash), |system, bytes| {
+        violated_by_walk(&system, bytes) == Some(WORK_HAS_A_LEASE)
+    });
+}
+
+#[test]
+fn random_runs_catch_a_bug_that_needs_an_ended_task_to_be_created_again() {
+    assert_violates(ONE_HOLDER_PER_EPOCH, markets(Published), bugs::creates_ended_task_again);
+}

@@ -4,16 +4,19 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use althing::contract_net::invariants::{
-    Chronicle, Hosts, dependencies_first, exclusive_execution, holds_on_standing_bid,
+    Chronicle, Hosts, accepted_once, dependencies_first, exclusive_execution, holds_on_standing_bid,
 };
-use althing::contract_net::message::{Message, Offer, Pricing};
+use althing::contract_net::message::{Message, Offer, Outcome, Pricing};
 use althing::contract_net::participant::{Config, Output};
-use althing::contract_net::{Bid, BidId, Epoch, Money, Published, Round, TaskId, Terms, contractor, manager};
+use althing::contract_net::{
+    Bid, BidId, Digest, Epoch, Money, Published, Round, TaskId, Terms, contractor, manager,
+};
 use althing::observe::{Cause, History, Step};
 use althing::{Capabilities, Event, Machine, Op, Outbox};
 use althing_test_support::cluster::node;
 
 use crate::random::Random;
+use crate::subject::bid;
 
 type Node = crate::world::Node<Published>;
 
@@ -170,6 +173,38 @@ fn manager_of(
         );
     }
     manager
+}
+
+#[test]
+fn a_host_may_get_a_result_late_but_only_once() {
+    let mut chronicle = Chronicle::default();
+    let mut manager = manager_of([(TASK.get(), BTreeSet::new())], &mut chronicle);
+    let from_contractor = |message| Event::Message { from: node(1), message };
+    step(
+        &mut manager,
+        from_contractor(Message::Bid { task: TASK, round: ROUND, bid: bid(1, 5) }),
+        &mut chronicle,
+    );
+
+    let outcome = Outcome::Done(Digest::new(1));
+    let report = from_contractor(Message::Report { task: TASK, epoch: Epoch::new(1), outcome });
+    let mut out = Outbox::new();
+    manager.clone().step(report.clone(), &mut out);
+    let (result, rest): (Vec<_>, Vec<_>) = out.drain().partition(|op| matches!(op, Op::Output(_)));
+
+    let observe = |chronicle: &mut Chronicle, cause, performed: &[Op<Node>]| {
+        let disk = &manager.durable();
+        let (before, after) = (&manager, &manager);
+        chronicle.observe(&Step { node: node(0), cause, before, disk, performed, after, crashed: false });
+        accepted_once(chronicle)
+    };
+    assert!(observe(&mut chronicle, Cause::Event(&report), &rest));
+
+    // The host may have got the result before the crash.
+    assert!(!observe(&mut chronicle.clone(), Cause::Restart, &result));
+
+    assert!(observe(&mut chronicle, Cause::Event(&report), &result));
+    assert!(!observe(&mut chronicle, Cause::Event(&report), &result));
 }
 
 #[test]

@@ -8,8 +8,8 @@ use crate::contract_net::contractor;
 use crate::contract_net::ids::{AgentId, BidId, Claim, Epoch, Money, Round, TaskId, Tenure};
 use crate::contract_net::invariants::hosts::Hosts;
 use crate::contract_net::invariants::resource::Resource;
-use crate::contract_net::ledger::{Command, NoAward, ReleaseReason};
-use crate::contract_net::manager::{Auction, Manager, Timer};
+use crate::contract_net::ledger::{self, Command, NoAward, ReleaseReason};
+use crate::contract_net::manager::{self, Auction, Manager, Timer};
 use crate::contract_net::message::{Ack, Message, Outcome};
 use crate::contract_net::participant::{self, Output, Participant, Write};
 use crate::contract_net::rules::Rules;
@@ -59,6 +59,8 @@ struct Story {
     price: Money,
     /// The award whose result was accepted.
     accepted: Option<Tenure>,
+    /// Whether the manager's host has got `Accepted`, or would have got it but for a crash.
+    is_result_told: bool,
     /// Whether the task was cancelled or given up.
     failed: bool,
     /// The first node to which the award of each epoch was sent.
@@ -257,6 +259,13 @@ impl Chronicle {
         story.ends_award();
     }
 
+    /// A host that pays for each `Accepted` must get only one, even if the ledger has only one.
+    fn tells_result(&mut self, task: TaskId) {
+        let story = self.tasks.entry(task).or_default();
+        self.broken.accepted_once |= story.is_result_told;
+        story.is_result_told = true;
+    }
+
     fn says(&mut self, node: NodeId, to: NodeId, said: &Message) {
         let agent = AgentId::from(node);
         match *said {
@@ -331,6 +340,8 @@ impl Chronicle {
             if manages {
                 story.granted = Claim::default();
                 story.forget_answers();
+                // The manager cannot know whether its host got the result before the crash.
+                story.is_result_told |= story.accepted.is_some();
             } else if story.idempotent {
                 story.starts.remove(&AgentId::from(node));
             }
@@ -417,6 +428,12 @@ where
                     if let Some(contractor) = step.before.contractor() {
                         self.starts(contractor.config(), *task, *epoch);
                     }
+                }
+                Op::Output(Output::Manager(manager::Output::Happened(ledger::Event::Accepted {
+                    task,
+                    ..
+                }))) => {
+                    self.tells_result(*task);
                 }
                 Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {}
             }

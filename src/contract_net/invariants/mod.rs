@@ -9,7 +9,7 @@
 //! |---|---|
 //! | [`single_award`]: each epoch of a task is awarded to at most one agent | the past |
 //! | [`epochs_ascend`]: each award of a task has a higher epoch than the one before | the past |
-//! | [`accepted_once`]: at most one result of a task is accepted | the past |
+//! | [`accepted_once`]: at most one result of a task is accepted, and the host is told at most once | the past |
 //! | [`paid_once`]: each accepted result is paid for exactly once | all nodes and the past |
 //! | [`accepted_current`]: a result is accepted only under the award that is in force | the past |
 //! | [`started_once`]: an agent starts a task at most once per award, and never under an earlier award | the past |
@@ -77,7 +77,7 @@ pub fn epochs_ascend(chronicle: &Chronicle) -> bool {
     !chronicle.broken().epochs_ascend
 }
 
-/// At most one result of a task is accepted.
+/// At most one result of a task is accepted, and the manager tells its host of it at most once.
 pub fn accepted_once(chronicle: &Chronicle) -> bool {
     !chronicle.broken().accepted_once
 }

@@ -1,82 +1,122 @@
 //! Every guarantee can fail: random runs break it if the rule that protects it is missing, or if the host
 //! violates the contract of a machine.
 
+use althing::clock::Drift;
 use althing::contract_net::ids::{Claim, Epoch, Round, Tenure};
-use althing::contract_net::rules::BidTerms;
-use althing::contract_net::{Money, Phase, Published, Rules};
+use althing::contract_net::lease::LeaseTooLong;
+use althing::contract_net::rules::{BidTerms, Moment};
+use althing::contract_net::{Phase, Published, Rules};
 use althing_test_support::sized;
 
 use crate::world::{Host, Plan, World};
 
-/// The published rules without one. The number selects that rule.
+/// The published rules with one of them broken. `docs/checking/invariants.md` lists these names.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Without(pub(crate) u8);
+pub(crate) enum Mutant {
+    EagerBidder,
+    StaleBid,
+    NeverSentAgain,
+    SameEpochAgain,
+    Zombie,
+    AcceptedAgain,
+    AwardTakenTwice,
+    LateDecline,
+    Resurrected,
+    AwardedTwice,
+    BidBindsForEver,
+    LateExpiry,
+    BegunTooEarly,
+    NoMargin,
+    LeaseBeginsAtGo,
+    WorkBeginsAtAward,
+    LateGoCounts,
+}
 
-impl Rules for Without {
+impl Rules for Mutant {
     fn has_slot(&self, busy: u32, capacity: u32) -> bool {
-        self.0 == 1 || Published.has_slot(busy, capacity)
+        *self == Self::EagerBidder || Published.has_slot(busy, capacity)
     }
 
     fn is_of_round(&self, bid: Round, current: Round) -> bool {
-        self.0 == 2 || Published.is_of_round(bid, current)
+        *self == Self::StaleBid || Published.is_of_round(bid, current)
     }
 
     fn resends(&self) -> bool {
-        self.0 != 3 && Published.resends()
+        *self != Self::NeverSentAgain && Published.resends()
     }
 
     fn award_epoch(&self, latest: Epoch) -> Option<Epoch> {
-        if self.0 == 4 && latest > Epoch::default() { Some(latest) } else { Published.award_epoch(latest) }
+        if *self == Self::SameEpochAgain && latest > Epoch::default() {
+            Some(latest)
+        } else {
+            Published.award_epoch(latest)
+        }
     }
 
     fn report_counts(&self, said: Tenure, current: Tenure) -> bool {
-        self.0 == 5 || Published.report_counts(said, current)
+        *self == Self::Zombie || Published.report_counts(said, current)
     }
 
     fn awaits_report(&self, phase: Phase) -> bool {
-        self.0 == 6 && phase == Phase::Done
-            || self.0 == 12 && phase == Phase::Cancelled
+        *self == Self::AcceptedAgain && phase == Phase::Done
+            || *self == Self::Resurrected && phase == Phase::Cancelled
             || Published.awaits_report(phase)
     }
 
     fn may_hold(&self, epoch: Epoch, fence: Epoch) -> bool {
-        self.0 == 10 && epoch == fence || Published.may_hold(epoch, fence)
+        *self == Self::AwardTakenTwice && epoch == fence || Published.may_hold(epoch, fence)
     }
 
     fn decline_counts(&self, said: Tenure, current: Tenure) -> bool {
-        self.0 == 11 || Published.decline_counts(said, current)
+        *self == Self::LateDecline || Published.decline_counts(said, current)
     }
 
     fn is_open(&self, phase: Phase) -> bool {
-        self.0 == 13 && phase == Phase::Awarded
-            || self.0 == 103 && matches!(phase, Phase::Waiting { .. })
+        *self == Self::AwardedTwice && phase == Phase::Awarded
+            || *self == Self::BegunTooEarly && matches!(phase, Phase::Waiting { .. })
             || Published.is_open(phase)
     }
 
     fn bid_stands(&self, own: Option<BidTerms>, award: BidTerms) -> bool {
-        self.0 == 101 || Published.bid_stands(own, award)
+        *self == Self::BidBindsForEver || Published.bid_stands(own, award)
     }
 
     fn expiry_counts(&self, expired: (Epoch, Claim), running: (Epoch, Claim)) -> bool {
-        self.0 == 102 || Published.expiry_counts(expired, running)
+        *self == Self::LateExpiry || Published.expiry_counts(expired, running)
     }
 
-    fn is_affordable(&self, price: Money, reserve: Money) -> bool {
-        Published.is_affordable(price, reserve)
+    fn manager_lease(&self, contractor: u64, slack: u64, drift: Drift) -> Result<u64, LeaseTooLong> {
+        if *self == Self::NoMargin {
+            Ok(contractor)
+        } else {
+            Published.manager_lease(contractor, slack, drift)
+        }
+    }
+
+    fn lease_begins(&self, at: Moment) -> bool {
+        if *self == Self::LeaseBeginsAtGo { at == Moment::Go } else { Published.lease_begins(at) }
+    }
+
+    fn starts(&self, at: Moment) -> bool {
+        if *self == Self::WorkBeginsAtAward { at == Moment::Award } else { Published.starts(at) }
+    }
+
+    fn go_counts(&self, granted: Claim, running: Option<Claim>) -> bool {
+        *self == Self::LateGoCounts || Published.go_counts(granted, running)
     }
 }
 
 /// Runs many seeds until one breaks this property first. Others may break it only after another property.
-fn breaks(missing: u8, host: Host, property: &str) {
-    breaks_from(0, missing, host, property);
+fn breaks(rules: impl Rules, host: Host, property: &str) {
+    breaks_from(0, rules, host, property);
 }
 
 /// The same for a rare failure. A quick run begins with the seed `known`, which shows it.
-fn breaks_from(known: u64, missing: u8, host: Host, property: &str) {
+fn breaks_from(known: u64, rules: impl Rules, host: Host, property: &str) {
     let mut others = std::collections::BTreeMap::new();
     for seed in sized(known, 0)..4_000 {
         let plan = Plan { host, ..Plan::new(seed, 1 + (seed % 3) as u8, 1 + seed % 3, 300) };
-        if let Err(broken) = World::new(plan.without(Without(missing))).run() {
+        if let Err(broken) = World::new(plan.without(rules)).run() {
             let name = broken.split(" after ").next().unwrap_or_default();
             if name == property {
                 return;
@@ -84,93 +124,93 @@ fn breaks_from(known: u64, missing: u8, host: Host, property: &str) {
             *others.entry(name.to_owned()).or_insert(0) += 1;
         }
     }
-    panic!("mutant {missing}, {host:?}: no run broke {property} first, but these: {others:?}");
+    panic!("{rules:?}, {host:?}: no run broke {property} first, but these: {others:?}");
 }
 
 #[test]
 fn a_contractor_that_ignores_its_capacity_works_on_too_much() {
-    breaks(1, Host::Honest, "WithinCapacity");
+    breaks(Mutant::EagerBidder, Host::Honest, "WithinCapacity");
 }
 
 #[test]
 fn a_bid_for_an_earlier_round_wins() {
-    breaks(2, Host::Honest, "AwardOnBid");
+    breaks(Mutant::StaleBid, Host::Honest, "AwardOnBid");
 }
 
 #[test]
 fn without_resending_a_task_never_ends() {
-    breaks(3, Host::Patient, "a task does not end");
+    breaks(Mutant::NeverSentAgain, Host::Patient, "a task does not end");
 }
 
 #[test]
 fn an_award_in_the_same_epoch_goes_to_two_agents() {
-    breaks(4, Host::Honest, "SingleAward");
-    breaks(4, Host::Honest, "EpochsAscend");
+    breaks(Mutant::SameEpochAgain, Host::Honest, "SingleAward");
+    breaks(Mutant::SameEpochAgain, Host::Honest, "EpochsAscend");
 }
 
 #[test]
 fn a_report_about_an_earlier_award_is_paid() {
-    breaks_from(221, 5, Host::Honest, "AcceptedCurrent");
+    breaks_from(221, Mutant::Zombie, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
 fn a_repeated_report_is_paid_twice() {
-    breaks(6, Host::Honest, "AcceptedOnce");
+    breaks(Mutant::AcceptedAgain, Host::Honest, "AcceptedOnce");
 }
 
 #[test]
 fn an_award_that_is_sent_before_it_is_written_is_not_durable() {
-    breaks(0, Host::SendsFirst, "DurableBeforeAward");
+    breaks(Published, Host::SendsFirst, "DurableBeforeAward");
 }
 
 #[test]
 fn a_manager_that_forgets_an_epoch_uses_it_twice() {
-    breaks(0, Host::ForgetsAwards, "SingleAward");
+    breaks(Published, Host::ForgetsAwards, "SingleAward");
 }
 
 #[test]
 fn a_contractor_that_forgets_its_fence_starts_twice() {
-    breaks_from(983, 0, Host::ForgetsPromises, "StartedOnce");
+    breaks_from(983, Published, Host::ForgetsPromises, "StartedOnce");
 }
 
 #[test]
 fn a_contractor_that_takes_an_award_again_starts_twice() {
-    breaks_from(744, 10, Host::Honest, "StartedOnce");
+    breaks_from(744, Mutant::AwardTakenTwice, Host::Honest, "StartedOnce");
 }
 
 #[test]
 fn a_decline_of_an_earlier_award_releases_the_current_one() {
-    breaks_from(571, 11, Host::Honest, "ReleaseOnDecline");
+    breaks_from(571, Mutant::LateDecline, Host::Honest, "ReleaseOnDecline");
 }
 
 #[test]
 fn a_late_report_completes_a_cancelled_task() {
-    breaks_from(119, 12, Host::Honest, "AcceptedCurrent");
+    breaks_from(119, Mutant::Resurrected, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
 fn a_task_is_awarded_while_another_agent_has_it() {
-    breaks(13, Host::Honest, "ReleaseBeforeAward");
+    breaks(Mutant::AwardedTwice, Host::Honest, "ReleaseBeforeAward");
 }
 
 #[test]
 fn a_contractor_takes_an_award_after_its_bid_has_expired() {
-    breaks(101, Host::Honest, "AwardOnBid");
+    breaks(Mutant::BidBindsForEver, Host::Honest, "AwardOnBid");
 }
 
 #[test]
 fn the_late_expiry_of_an_old_lease_ends_the_current_award() {
-    breaks(102, Host::Late, "ReleaseOnExpiry");
+    breaks(Mutant::LateExpiry, Host::Late, "ReleaseOnExpiry");
 }
 
 #[test]
 fn a_failure_under_an_earlier_award_ends_the_current_one() {
-    breaks_from(383, 5, Host::Honest, "ReleaseOnFailure");
+    breaks_from(383, Mutant::Zombie, Host::Honest, "ReleaseOnFailure");
 }
 
 #[test]
 fn a_task_begins_before_another_that_it_depends_on() {
-    breaks_from(866, 103, Host::Honest, "DependenciesFirst");
+    breaks_from(866, Mutant::BegunTooEarly, Host::Honest, "DependenciesFirst");
 }
 
 /// With the published rules, the same small worlds break nothing. So the missing rule is what breaks them.

@@ -7,16 +7,15 @@ use std::num::NonZeroU32;
 
 use althing::clock::Drift;
 use althing::contract_net::award::{LowestCost, Pricing};
-use althing::contract_net::lease::{LeaseTooLong, manager_minimum};
+use althing::contract_net::lease::manager_minimum;
 use althing::contract_net::participant::{Config, Disk, Output, Participant, Timer};
-use althing::contract_net::rules::Moment;
 use althing::contract_net::{
-    Bid, BidId, Claim, Digest, Epoch, Message, Money, Published, Rules, TaskId, Terms, contractor, ledger,
-    manager,
+    Bid, BidId, Digest, Epoch, Message, Money, Published, Rules, TaskId, Terms, contractor, ledger, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 use althing_test_support::sized;
 
+use crate::mutants::Mutant;
 use crate::random::Random;
 
 /// The contractor's lease, and how long its host may take to stop, both by the contractor's own clock.
@@ -39,28 +38,6 @@ const ABSENCE: u64 = 1_000;
 /// The chance that a contractor's link fails after a message, and for how long in real time. That outlasts the manager's lease.
 const OUTAGE_PERCENT: u32 = 1;
 const OUTAGE: u64 = 500;
-
-/// The published rules without one. The number selects that rule.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-struct Without(u8);
-
-impl Rules for Without {
-    fn manager_lease(&self, contractor: u64, slack: u64, drift: Drift) -> Result<u64, LeaseTooLong> {
-        if self.0 == 14 { Ok(contractor) } else { Published.manager_lease(contractor, slack, drift) }
-    }
-
-    fn lease_begins(&self, at: Moment) -> bool {
-        if self.0 == 15 { at == Moment::Go } else { Published.lease_begins(at) }
-    }
-
-    fn starts(&self, at: Moment) -> bool {
-        if self.0 == 16 { at == Moment::Award } else { Published.starts(at) }
-    }
-
-    fn go_counts(&self, granted: Claim, running: Option<Claim>) -> bool {
-        self.0 == 17 || Published.go_counts(granted, running)
-    }
-}
 
 type Node<R> = Participant<LowestCost, R>;
 
@@ -391,18 +368,18 @@ fn if_the_lease_is_one_unit_too_short_two_work_at_the_same_time() {
     assert!(find(Published, least() - 1, SLACK, 40_000).overlap.is_some());
 }
 
-/// Mutants 14 to 17: without any one of these rules, two agents work at the same time.
+/// Without any one of these rules, two agents work at the same time.
 #[test]
 fn without_a_rule_for_leases_two_work_at_the_same_time() {
-    for missing in [14, 15, 16, 17] {
-        let rules = Without(missing);
+    for rules in [Mutant::NoMargin, Mutant::LeaseBeginsAtGo, Mutant::WorkBeginsAtAward, Mutant::LateGoCounts]
+    {
         let drift = Drift::new(RHO.0, RHO.1).expect("less than one");
         let lease = rules.manager_lease(LEASE, SLACK, drift).expect("it fits");
-        assert!(find(rules, lease, SLACK, 4_000).overlap.is_some(), "mutant {missing}");
+        assert!(find(rules, lease, SLACK, 4_000).overlap.is_some(), "{rules:?}");
     }
 }
 
-/// Mutant 18: the same happens if the host takes too long to stop.
+/// The mutant `stops-too-late`: the same happens if the host takes too long to stop.
 #[test]
 fn if_a_host_stops_too_slowly_two_work_at_the_same_time() {
     assert!(find(Published, least(), 3 * SLACK, 4_000).overlap.is_some());

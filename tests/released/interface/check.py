@@ -14,6 +14,7 @@ import probes_0_4
 import probes_0_5
 import probes_0_6
 import probes_0_7
+import probes_0_8
 from facts import Facts, additions, breaks, with_additions
 
 HERE = Path(__file__).resolve().parent
@@ -41,6 +42,12 @@ RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
         "althing": probes_0_7.althing,
         "althing-lead": probes_0_7.nothing_new,
         "althing-market": probes_0_7.nothing_new,
+        "kv": probes_0_7.nothing_new,
+    },
+    "4e8b5d49": {
+        "althing": probes_0_8.althing,
+        "althing-lead": probes_0_7.nothing_new,
+        "althing-market": probes_0_8.market,
         "kv": probes_0_7.nothing_new,
     },
 }

@@ -167,7 +167,7 @@ impl Window {
             let Bid { id, cost, .. } = row[place].1;
             let left = &mut beyond[agent as usize];
             let most = lot.reserve.get().saturating_sub(cost.get());
-            let share = u64::try_from(*left).map_or(if *left > 0 { most } else { 0 }, |left| left.min(most));
+            let share = u64::try_from(i128::from(most).min(*left)).unwrap_or(0);
             *left -= i128::from(share);
             let price = Money::new(cost.get() + share);
             Some(Choice { agent: self.agents[agent as usize], bid: id, price })

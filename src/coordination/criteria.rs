@@ -157,21 +157,7 @@ impl Criterion {
                 (team.map_or(0.0, |team| work / team.time), relation, needed)
             }
         };
-        let left = if self.is_of_times() { settled(left, right) } else { left };
-        Reason { criterion: self, left, relation, right }
-    }
-
-    /// Whether the criterion compares sums of times, which are subject to rounding. Counts are exact.
-    fn is_of_times(self) -> bool {
-        matches!(
-            self,
-            Self::Coherent
-                | Self::LatencyBound
-                | Self::Ordered
-                | Self::Interchangeable
-                | Self::AuctionPays
-                | Self::Gain
-        )
+        Reason { criterion: self, left: settled(left, right), relation, right }
     }
 
     fn what(self) -> &'static str {
@@ -197,7 +183,7 @@ impl Criterion {
 }
 
 /// Replaces `left` by `right` if they differ only by rounding. Otherwise the answer could depend on the
-/// unit of time.
+/// unit of time. Two different counts are never this close.
 fn settled(left: f64, right: f64) -> f64 {
     if (left - right).abs() <= 1e-12 * right.abs() { right } else { left }
 }
@@ -234,7 +220,7 @@ impl fmt::Display for Reason {
 
 /// A number with up to four decimals, or in scientific notation if that would hide it.
 fn rounded(value: f64) -> String {
-    if value != 0.0 && !(1e-3..1e12).contains(&value.abs()) {
+    if !(1e-3..1e12).contains(&value.abs()) {
         return format!("{value:.3e}");
     }
     format!("{value:.4}").trim_end_matches('0').trim_end_matches('.').into()

@@ -1,6 +1,6 @@
 //! Tests of the contractor's state table. Each names its row.
 
-use althing::contract_net::contractor::{Input, Output, Timer};
+use althing::contract_net::contractor::{Call, Input, Output, Promise, Timer};
 use althing::contract_net::{Ack, Epoch, Message, Refusal, Round, TaskId};
 
 use crate::subject::*;
@@ -33,6 +33,28 @@ fn a_host_may_pass() {
     assert_eq!(worker.sent(), [(BOSS, refuse(1))]);
     worker.bid(1, bid(1, 40));
     assert_eq!(worker.refused(), Some(Refusal::NotAsked { task: TASK, round: Round::new(1) }));
+}
+
+/// The host may answer only the latest announcement, and only once.
+#[test]
+fn a_late_or_second_answer_is_refused() {
+    let mut worker = Worker::bidder(1);
+    worker.hear(BOSS, announce(2));
+    worker.hear(BOSS, announce(3));
+    assert!(!worker.disarmed(Timer::Bid(TASK)), "round 2 had no bid, and so no timer");
+
+    let assert_refused = |worker: &mut Worker, round| {
+        let before = worker.machine.clone();
+        worker.ask(Input::Pass { task: TASK, round });
+        assert_eq!(worker.refused(), Some(Refusal::NotAsked { task: TASK, round }));
+        assert_eq!(worker.machine, before);
+    };
+    assert_refused(&mut worker, Round::new(2));
+    worker.bid(3, bid(2, 41));
+    assert_refused(&mut worker, Round::new(3));
+
+    let call = Call { round: Round::new(3), idempotent: false, bid: Some(bid(2, 41)) };
+    assert_eq!(worker.machine.calls().collect::<Vec<_>>(), [(TASK, &call)]);
 }
 
 /// A repeated announcement is answered again, because the first answer may have been lost. A later round
@@ -174,6 +196,15 @@ fn work_stops_when_the_lease_of_the_granted_claim_expires() {
     assert!(worker.refused().is_some() && !worker.is_executing(), "a late grant does not restart the work");
     worker.expire(Timer::Claim(TASK));
     assert!(worker.ops.is_empty());
+}
+
+/// The manager would pass the task on if it got a decline or a report, although the work has not stopped.
+#[test]
+fn a_repeated_award_gets_no_answer_until_the_work_has_stopped() {
+    let mut worker = Worker::executing();
+    worker.expire(lease(1));
+    worker.hear(BOSS, award(1, 1, bid(1, 40)));
+    assert_eq!(worker.ops, []);
 }
 
 /// Stopping: the contractor reports the failure only after the host has stopped, which may take up to
@@ -375,6 +406,24 @@ fn after_a_restart_an_idempotent_task_is_claimed_again() {
     assert!(!worker.is_executing());
     worker.hear(BOSS, Message::Go { task: TASK, epoch: Epoch::new(1), claim: anew });
     assert_eq!(worker.told(), [start(1)]);
+}
+
+/// At the highest count, another restart would repeat the numbers of earlier claims, so an old grant could count again.
+#[test]
+fn work_fails_once_its_restarts_cannot_be_counted() {
+    let promise = Promise {
+        fence: Epoch::new(1),
+        idempotent: true,
+        start: u32::MAX - 1,
+        outcome: None,
+        settled: false,
+    };
+    let disk = serde_json::json!({ "tasks": { TASK.get().to_string(): promise } });
+    let disk = serde_json::from_value(disk).expect("it is a contractor's disk");
+
+    let worker = Worker::restart(Worker::new(1).config, disk);
+    assert_eq!(worker.works(), 1);
+    assert_eq!(worker.crash().sent(), [(BOSS, failed(1))]);
 }
 
 /// Messages from unknown nodes, and messages that only a manager receives, are refused with a reason.

@@ -245,6 +245,21 @@ proptest! {
         }
     }
 
+    /// Hosts ask `has_room` before they create a task, because a task uses up its rounds while all agents are busy.
+    #[test]
+    fn an_agent_has_room_while_it_holds_fewer_awards_than_its_capacity(acts in acts()) {
+        let mut ledger = Ledger::default();
+        for act in acts {
+            let _ = ledger.apply(command(&ledger, act)); // A refused command changes nothing.
+
+            for (id, agent) in ledger.agents() {
+                let awarded = ledger.tasks().filter(|(_, task)| task.phase == Phase::Awarded);
+                let held = awarded.filter(|(_, task)| task.award.is_some_and(|award| award.agent == id)).count();
+                prop_assert_eq!(agent.has_room(), held < agent.capacity.get() as usize);
+            }
+        }
+    }
+
     #[test]
     fn every_payment_is_for_an_accepted_result(acts in acts()) {
         let (mut ledger, mut paid, mut accepted) = (Ledger::default(), 0_u128, BTreeSet::new());

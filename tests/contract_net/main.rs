@@ -33,6 +33,8 @@ mod runs;
 mod second_price;
 mod steady;
 mod subject;
+mod terms;
 mod timed;
+mod values;
 mod window;
 mod world;

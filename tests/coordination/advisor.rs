@@ -120,6 +120,24 @@ proptest! {
         prop_assert_eq!(advice.rejected.len(), 2);
     }
 
+    /// A shared decision needs the same vote whether one agent, a hierarchy or a market does the work.
+    #[test]
+    fn a_vote_adds_the_same_cost_to_every_way_to_work(problem in problem()) {
+        let Ok(voted) = advise(&problem) else { return Ok(()) };
+        let vote = voted.replicas.map_or(0.0, |replicas| problem.sync.at(replicas));
+        let plain = advise(&Workload { decision: None, ..problem }).expect("it needs no more agents");
+
+        prop_assert_eq!(voted.predicted, plain.predicted + vote);
+        for (with_vote, without) in voted.rejected.iter().zip(&plain.rejected) {
+            let expected = match without.why {
+                Why::Costs(cost) => Why::Costs(cost + vote),
+                Why::NoGain(cost) => Why::NoGain(cost + vote),
+                other => other,
+            };
+            prop_assert_eq!(with_vote.why, expected);
+        }
+    }
+
     /// The recommended team is the best one that a search through all sizes and batches finds.
     #[test]
     fn the_team_matches_a_full_search(problem in problem()) {
@@ -349,6 +367,8 @@ fn infeasible_workloads_are_refused() {
     assert_eq!(error(memory(9, 10)), Infeasible::SplitTask { each: count(10), window: count(9) });
     let said = error(memory(9, 10)).to_string();
     assert_eq!(said, "infeasible: a task takes 10 tokens, but a context window holds 9: split the task");
+    // A task may fill a context window, but then each task needs its own agent.
+    assert_eq!(error(memory(10, 10)), Infeasible::Agents { needed: count(12), at_most: count(5) });
     // With two tasks per window, twelve tasks need six agents, but there are five.
     assert_eq!(error(memory(29, 10)), Infeasible::Agents { needed: count(6), at_most: count(5) });
     let four = advise(&Workload { sync: sync(40.0, Shape::Linear), ..memory(30, 10) })

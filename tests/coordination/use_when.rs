@@ -148,6 +148,34 @@ fn relations_handle_equal_numbers() {
 }
 
 #[test]
+fn a_team_must_reach_the_margin_and_beat_one_agent() {
+    let relation = |margin| told(&Workload { margin: magnitude(margin), ..base() }, Criterion::Gain).relation;
+
+    assert_eq!(relation(0.1), Relation::AtLeast);
+    assert_eq!(relation(0.0), Relation::Above);
+}
+
+/// The sum of the tasks' times is rounded, so their average may differ from each in its last digit.
+#[test]
+fn equal_independent_tasks_need_no_control_flow_in_any_unit_of_time() {
+    for tasks in 1..=30 {
+        for time in [0.1, 0.7, 1.0 / 3.0, 1e-7, 3_600.1] {
+            let work = (0..tasks).map(|_| time).sum();
+            let workload = Workload { job: job(work, time, tasks), ..base() };
+            assert!(!Criterion::Ordered.of(&workload, None).holds(), "{tasks} tasks of {time}");
+        }
+    }
+}
+
+#[test]
+fn a_very_small_or_large_number_is_displayed_with_an_exponent() {
+    for (left, text) in [(0.000_012_34, "1.234e-5"), (0.001, "0.001"), (250.0, "250"), (5e12, "5.000e12")] {
+        let reason = Reason { criterion: Criterion::Fails, left, relation: Relation::Above, right: 0.0 };
+        assert_eq!(reason.to_string(), format!("expected number of failures: {text}"));
+    }
+}
+
+#[test]
 fn a_reason_is_displayed_with_its_numbers() {
     let said = Criterion::ALL.map(|criterion| told(&base(), criterion).to_string());
     assert_eq!(said[0], "number of tasks vs. tasks per context window: exactly 12");

@@ -17,3 +17,4 @@ mod inductive;
 mod leadership;
 mod paper;
 mod steady;
+mod values;

@@ -9,6 +9,7 @@ mod plans;
 mod queue;
 mod restore;
 mod retention;
+mod revisions;
 mod server;
 mod touches;
 mod worker;

@@ -114,3 +114,19 @@ impl<'a> arbitrary::Arbitrary<'a> for super::Ledger {
         Ok(ledger)
     }
 }
+
+#[cfg(test)]
+#[cfg(feature = "arbitrary")]
+mod tests {
+    use arbitrary::{Arbitrary, Unstructured};
+
+    use crate::contract_net::Ledger;
+
+    #[test]
+    fn a_fuzzer_gets_ledgers_with_tasks_and_with_agents() {
+        let ledger = |byte| Ledger::arbitrary(&mut Unstructured::new(&[byte; 200])).unwrap_or_default();
+
+        assert!((0..=u8::MAX).any(|byte| ledger(byte).tasks().count() > 0));
+        assert!((0..=u8::MAX).any(|byte| ledger(byte).agents().count() > 0));
+    }
+}

@@ -15,15 +15,25 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-# Each folder, with the models that judge its mutants.
-FOLDERS = {
-    "src/raft/leadership": "leadership voter-replacement",
-    "src/contract_net/jobs": "jobs",
-    "src/roster": "voter-replacement",
-}
 SURVIVORS = "survivors.toml"
 # Ends each added line, so that a compiler error leads to its mutant.
 MARKER = " // mutant "
+READ_MARKER = "read switch "
+# Extends the switch of run.py. With `BUG_TRACE`, each switch prints its number when it is first read.
+TRACER = f"""
+type BugOnce = bug_std::sync::Once;
+static BUG_TRACE: bug_std::sync::LazyLock<bool> =
+    bug_std::sync::LazyLock::new(|| bug_std::env::var("BUG_TRACE").is_ok());
+fn bug_is_on(number: usize, traced: &BugOnce) -> bool {{
+    if *BUG == 0 && *BUG_TRACE {{
+        traced.call_once(|| bug_std::eprintln!("{READ_MARKER}{{number}}"));
+    }}
+    *BUG == number
+}}
+"""
+IS_ON = "crate::bug_is_on({}, {{ static TRACED: crate::BugOnce = crate::BugOnce::new(); &TRACED }})"
+# A `const fn` cannot read a switch, so the copy drops its `const`. So must its constant callers, in these files.
+CONST_CALLERS = ("src/raft/message.rs",)
 # All branches of a function that returns `impl Iterator` need the same type.
 COMMON_ITERATOR = ".collect::<alloc::vec::Vec<_>>().into_iter()"
 
@@ -33,30 +43,79 @@ class Failure(Exception):
 
 
 @dataclass(frozen=True)
+class Scope:
+    """Some code, and the checks that must notice its mutants. The tests run before the models."""
+
+    folder: str
+    only: tuple[str, ...] = ("",)  # The beginnings of the paths in the folder that belong to the scope.
+    without: tuple[str, ...] = ()
+    tests: tuple[str, ...] = ()  # Test programs of the pure library. "lib" stands for the unit tests in `src`.
+    models: tuple[str, ...] = ()
+
+    @property
+    def selectors(self) -> tuple[str, ...]:
+        """The names by which `--model` selects this scope."""
+        return self.models or (Path(self.folder).name,)
+
+    def name(self, file: str) -> str:
+        """The path with which the names of this file's mutants begin."""
+        return Path(file).relative_to(Path(self.folder).parent).as_posix()
+
+    def contains(self, file: str) -> bool:
+        inner = file.removeprefix(f"{self.folder}/")
+        return inner != file and inner.startswith(self.only) and not inner.startswith(self.without)
+
+
+FORMULAS = (
+    "laws", "sync_cost", "regimes", "ooda", "advisor", "criteria", "simulator", "schedule/bounds", "schedule/verify"
+)
+SCOPES = [
+    Scope("src/raft/election", without=("invariants",), tests=("election", "lib", "raft")),
+    Scope("src/contract_net", without=("invariants", "jobs"), tests=("lib", "contract_net", "task_server", "jobs")),
+    Scope("src/coordination", only=FORMULAS, tests=("coordination",)),
+    Scope("src/raft/leadership", models=("leadership", "voter-replacement")),
+    Scope("src/roster", models=("voter-replacement",)),
+    # Tests come first, because the model is too slow to run for each mutant, and too small for much of the scheduler.
+    Scope("src/contract_net/jobs", tests=("jobs",), models=("jobs",)),
+]
+
+
+@dataclass(frozen=True)
 class Mutant:
     number: int
     name: str
-    model: str
+    scope: Scope
     file: str
     line: int
+    signature_lines: range
     body_lines: range  # The lines between the function's braces, counted from 0.
     mutated_body: str
     returns_iterator: bool
 
 
-def generate(root: Path) -> list[Mutant]:
+def select(names: list[str] | None) -> list[Scope]:
+    """The scopes that `--model` selects."""
+    known = {name for scope in SCOPES for name in scope.selectors}
+    if unknown := set(names or []) - known:
+        raise Failure(f"{min(unknown)} has no generated mutants; choose from {', '.join(sorted(known))}")
+    return [scope for scope in SCOPES if not names or set(names) & set(scope.selectors)]
+
+
+def generate(root: Path, scopes: list[Scope]) -> list[Mutant]:
     """Lists the mutants, numbered from 1. Equal changes in one function get the suffixes #2, #3 and so on."""
     command = ["cargo", "mutants", "--list", "--json", "--no-config", "--no-shuffle", "--package=althing"]
-    command += [f"--file={folder}/**" for folder in FOLDERS]
+    command += [f"--file={scope.folder}/**" for scope in scopes]
     listing = subprocess.run(command, cwd=root, capture_output=True, text=True)
     if listing.returncode:
         raise Failure(f"{listing.stderr}cannot list the mutants; this needs `cargo install cargo-mutants`")
     mutants: list[Mutant] = []
     seen: Counter[str] = Counter()
     for entry in sorted(json.loads(listing.stdout), key=lambda it: (it["file"], position(it["span"]["start"]))):
-        file = Path(entry["file"])
-        folder = next(Path(folder) for folder in FOLDERS if file.is_relative_to(folder))
-        name = f"{file.relative_to(folder.parent)}: {entry['name'].partition(': ')[2]}"
+        file = entry["file"]
+        scope = next((scope for scope in scopes if scope.contains(file)), None)
+        if scope is None:
+            continue
+        name = f"{scope.name(file)}: {entry['name'].partition(': ')[2]}"
         if not entry["function"]:
             print(f"left out, because a constant cannot have a switch: {name}", file=sys.stderr)
             continue
@@ -65,9 +124,10 @@ def generate(root: Path) -> list[Mutant]:
         mutant = Mutant(
             number=len(mutants) + 1,
             name=name if seen[name] == 1 else f"{name} #{seen[name]}",
-            model=FOLDERS[folder.as_posix()],
-            file=entry["file"],
+            scope=scope,
+            file=file,
             line=entry["span"]["start"]["line"],
+            signature_lines=range(position(entry["function"]["span"]["start"])[0], body_lines.start),
             body_lines=body_lines,
             mutated_body=mutated_body,
             returns_iterator=entry["function"]["return_type"].startswith("-> impl Iterator"),
@@ -96,17 +156,22 @@ def mutate(lines: list[str], entry: dict[str, Any]) -> tuple[range, str]:
     return range(brace + 1, last), before + replacement + after
 
 
-def with_mutants(root: Path, mutants: list[Mutant], is_on: str) -> dict[str, str]:
-    """The new text of each file with mutants. `is_on` is the switch, with `{}` for the number."""
-    texts = {}
+def with_mutants(root: Path, mutants: list[Mutant]) -> dict[str, str]:
+    """The new text of each file with mutants."""
+    texts = {file: (root / file).read_text().replace("const fn ", "fn ") for file in CONST_CALLERS}
     for file in {mutant.file for mutant in mutants}:
-        added = insertions([mutant for mutant in mutants if mutant.file == file], is_on)
+        of_file = [mutant for mutant in mutants if mutant.file == file]
+        added = insertions(of_file)
         lines = (root / file).read_text().splitlines(keepends=True)
+
+        for at in {at for mutant in of_file for at in mutant.signature_lines}:
+            lines[at] = lines[at].replace("const fn ", "fn ")
+
         texts[file] = "".join(added.get(at, "") + line for at, line in enumerate(lines))
     return texts
 
 
-def insertions(mutants: list[Mutant], is_on: str) -> dict[int, str]:
+def insertions(mutants: list[Mutant]) -> dict[int, str]:
     """The text to insert before each line of one file."""
     added: dict[int, str] = defaultdict(str)
     for mutant in mutants:
@@ -114,14 +179,14 @@ def insertions(mutants: list[Mutant], is_on: str) -> dict[int, str]:
         if mutant.returns_iterator:
             body += COMMON_ITERATOR
             added[mutant.body_lines.stop] = COMMON_ITERATOR + "\n"
-        branch = f"if {is_on.format(mutant.number)} {{ return {{\n{body}}}; }}"
+        branch = f"if {IS_ON.format(mutant.number)} {{ return {{\n{body}}}; }}"
         added[mutant.body_lines.start] += "".join(f"{line}{MARKER}{mutant.number}\n" for line in branch.splitlines())
     return added
 
 
 def unviable(copy: Path, target: Path) -> set[int]:
     """The numbers of the mutants in which the compiler reports errors. Empty only if the copy compiles."""
-    command = ["cargo", "check", "-p", "althing", "--message-format=json"]
+    command = ["cargo", "check", "-p", "althing", "--features=arbitrary", "--message-format=json"]
     env = {**os.environ, "CARGO_TARGET_DIR": str(target), "RUSTFLAGS": "--cap-lints=allow"}
     check = subprocess.run(command, cwd=copy, env=env, capture_output=True, text=True)
     messages = [json.loads(line).get("message") for line in check.stdout.splitlines()]
@@ -135,15 +200,23 @@ def unviable(copy: Path, target: Path) -> set[int]:
     return numbers
 
 
-def read_survivors(path: Path) -> dict[str, str]:
-    """Maps the name of each listed mutant to "harmless" or "missed"."""
+def read_survivors(path: Path, scopes: list[Scope]) -> dict[str, str]:
+    """Maps the name of each listed mutant of these scopes to "harmless" or "missed"."""
     try:
         entries = tomllib.loads(path.read_text())
     except (OSError, tomllib.TOMLDecodeError) as error:
         raise Failure(f"{path}: {error}") from error
     listed = {}
     for name, entry in entries.items():
+        scope = next((scope for scope in SCOPES if name.startswith(f"{Path(scope.folder).name}/")), None)
+        if scope is None:
+            raise Failure(f'{path}: "{name}" is in no folder with generated mutants')
+        if scope not in scopes:
+            continue
+
         match entry:
+            case {"missed": _} if not scope.models:
+                raise Failure(f'{path}: "{name}" needs a test, because no mutant of {scope.folder} may be missed')
             case {"harmless": str(reason)} | {"missed": str(reason)} if reason and len(entry) == 1:
                 listed[name] = next(iter(entry))
             case _:

@@ -6,8 +6,9 @@ repository to target/bugs, adds all bugs to the copy, each behind a switch, and 
 `althing check` and `althing liveness` with one bug at a time. It exits with 1 unless the missed bugs are exactly
 those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
-With `--generated` it checks the mutants that cargo-mutants lists for `Leadership`, `Roster` and `jobs`, and exits with 1
-unless the survivors are exactly those in survivors.toml. For `jobs`, the checker gets only the mutants that pass `tests/jobs`.
+With `--generated` it checks the mutants that cargo-mutants lists, and exits with 1 unless the survivors are exactly those in
+survivors.toml. The library's tests judge the mutants of `--model election contract_net coordination`. The checker judges
+those of `--model leadership voter-replacement`, and those of `--model jobs` that pass `tests/jobs`.
 
 The bugs are in the text files in this folder, separated by blank lines:
 
@@ -38,6 +39,7 @@ import time
 import zlib
 from collections import defaultdict
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -78,7 +80,7 @@ def main():
     bugs = [bug for path in sorted(HERE.glob("*.txt")) for bug in read(path)]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", metavar="NAME", nargs="+", help="check only these bugs")
-    parser.add_argument("--model", metavar="NAME", nargs="+", help="check only the bugs for these models")
+    parser.add_argument("--model", metavar="NAME", nargs="+", help="check only the bugs for these models or subjects")
     parser.add_argument("--sample", metavar="N", type=int, default=1, help="check about one bug in N, always the same ones")
     parser.add_argument("--list", action="store_true", help="only list the bugs, and see that each still fits the code")
     mode = parser.add_mutually_exclusive_group()
@@ -160,22 +162,29 @@ def build_and_compare(folder, chosen):
 def hunt_generated(args):
     """Checks the mutants of cargo-mutants, and exits with 1 unless the survivors are exactly the listed ones."""
     folder = args.folder.resolve()
-    listed = generated.read_survivors(HERE / generated.SURVIVORS)
-    mutants = copy_with_mutants(folder)
-    bugs = [{"name": mutant.name, "number": mutant.number, "check": mutant.model} for mutant in mutants]
+    scopes = generated.select(args.model)
+    listed = generated.read_survivors(HERE / generated.SURVIVORS, scopes)
+    mutants = copy_with_mutants(folder, scopes)
+    bugs = [
+        {"name": mutant.name, "number": mutant.number, "check": " ".join(mutant.scope.selectors), "scope": mutant.scope}
+        for mutant in mutants
+    ]
     chosen = choose(bugs, args)
     survived = {}
     if args.list:
         print("\n".join(bug["name"] for bug in chosen))
     else:
-        buggy = build_and_compare(folder, chosen)
-        # The model of the jobs is too slow to check for each of their mutants, and too small for much of the scheduler.
-        has_jobs = any(bug["check"] == "jobs" for bug in chosen)
-        tests = suite.build(folder / "buggy", folder / "buggy-target") if has_jobs else None
-        for bug in chosen:
+        modelled = [bug for bug in chosen if bug["scope"].models]
+        buggy = build_and_compare(folder, modelled) if modelled else None
+        programs = {program for bug in chosen for program in bug["scope"].tests}
+        tests = suite.build(folder / "buggy", folder / "buggy-target", programs)
+        pool = ThreadPoolExecutor(os.cpu_count())
+        tested = pool.map(lambda bug: tests.hunt(bug["number"], bug["scope"].tests), chosen)
+        # The checker has a time limit, so it does not share the processor with the tests.
+        for bug, found in zip(chosen, list(tested) if modelled else tested, strict=True):
             name = bug["name"]
-            tested = tests.hunt(bug["number"]) if bug["check"] == "jobs" else None
-            found = tested or hunt(buggy, bug, args.time_limit)
+            if bug["scope"].models and not found["by"]:
+                found = hunt(buggy, bug, args.time_limit)
             result = {"name": name, "harmless": listed.get(name) == "harmless", **found}
             survived[name] = not result["by"]
             outcome = result["by"] or ("harmless" if result["harmless"] else "MISSED")
@@ -189,14 +198,15 @@ def hunt_generated(args):
     sys.exit(1 if surprises else 0)
 
 
-def copy_with_mutants(folder):
+def copy_with_mutants(folder, scopes):
     """Writes a copy with the generated mutants that compile, and returns those."""
-    mutants = generated.generate(ROOT)
+    mutants = generated.generate(ROOT, scopes)
     total = len(mutants)
     # The compiler reports some errors only once the earlier ones are gone. These rounds have their own copy, or every run
     # would build the checker again.
     while True:
-        texts = with_bugs([]) | generated.with_mutants(ROOT, mutants, IS_ON)
+        texts = with_bugs([]) | generated.with_mutants(ROOT, mutants)
+        texts["src/lib.rs"] += generated.TRACER
         copy(folder / "trial", texts)
         broken = generated.unviable(folder / "trial", folder / "trial-target")
         if not broken:

@@ -7,7 +7,10 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
         "Each award of a task, identified by its epoch (a fencing token), is sent to only one contractor.",
     ),
     ("EpochsAscend", "Each award of a task has a higher epoch (fencing token) than the award before it."),
-    ("AcceptedOnce", "The manager accepts at most one result for a task, and tells its application of it at most once."),
+    (
+        "AcceptedOnce",
+        "The manager accepts at most one result for a task, and reports that result to its host at most once.",
+    ),
     ("PaidOnce", "Each contractor's earnings equal the sum of the prices of its accepted results."),
     (
         "AcceptedCurrent",

@@ -259,7 +259,7 @@ impl Chronicle {
         story.ends_award();
     }
 
-    /// A host that pays for each `Accepted` must get only one, even if the ledger has only one.
+    /// One result in the ledger is not enough, because a host may pay for each `Accepted` that it gets.
     fn tells_result(&mut self, task: TaskId) {
         let story = self.tasks.entry(task).or_default();
         self.broken.accepted_once |= story.is_result_told;

@@ -201,7 +201,7 @@ impl History {
     }
 }
 
-/// A timer names no holder, and a buggy manager can give one epoch to several.
+/// The awards that a timer of the manager is about. A buggy manager can give one epoch to several contractors.
 fn in_force_under(
     awards: &mut BTreeMap<Award, Status>,
     task: TaskId,

@@ -1,6 +1,7 @@
 //! The order in which the leases of the contractors and of the manager begin.
 //!
-//! A contractor's lease is shorter than the manager's. So if it begins first, it also ends first:
+//! Each side has its own lease for an award: the contractor's begins when it sends a claim, and the manager's when it
+//! grants that claim. The contractor's lease is shorter. So if it begins first, it also ends first:
 //!
 //! ```text
 //! contractor   claim sent ----------------------| stops the work
@@ -29,7 +30,7 @@ pub(super) struct Lease {
 enum Backing {
     /// The manager's lease may end before this one, for example if the claim is lost.
     Pending,
-    /// The manager has begun a lease after this one, which therefore ends first.
+    /// The manager's lease began later, so this one ends first.
     Backed,
 }
 
@@ -41,12 +42,12 @@ impl Leases {
         })
     }
 
-    /// Arming a timer again postpones its end, so the lease then needs a new backing.
+    /// Arming a timer again postpones its end, so the lease is pending again.
     pub(super) fn begin(&mut self, lease: Lease) {
         self.0.insert(lease, Backing::Pending);
     }
 
-    /// The manager begins its own lease for this claim. That backs the holder's running leases up to that claim.
+    /// The manager begins its lease for this claim. It outlasts the holder's running leases for this and earlier claims.
     pub(super) fn back(&mut self, granted: Lease) {
         let first = Lease { claim: Claim::default(), ..granted };
         for (_, backing) in self.0.range_mut(first..=granted) {

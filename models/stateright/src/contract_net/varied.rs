@@ -1,4 +1,4 @@
-//! The contract net of the random runs and the fuzzer, which varies what a search must hold fixed.
+//! The contract net of the random runs and the fuzzer, with cases that would make a search too large.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
@@ -17,7 +17,7 @@ const LARGE_CAPACITY: NonZeroU32 = NonZeroU32::new(2).expect("it is not 0");
 /// A [`Market`] with three differences:
 ///
 /// - The first contractor has two slots.
-/// - The tasks with even numbers are idempotent, so their work resumes after a crash.
+/// - Every second task is idempotent, so its work resumes after a crash.
 /// - Once all tasks have ended, the manager's host tries to create them again.
 #[derive(Clone, Copy, Debug)]
 pub struct VariedMarket<R> {

@@ -164,7 +164,7 @@ pub(crate) fn pays_each_report(node: &mut Participant, event: Event<Participant>
     ops
 }
 
-/// If its host creates an ended task again, the manager forgets that task and its number.
+/// If its host creates an ended task again, the manager starts over with an empty ledger, and so repeats its epochs.
 pub(crate) fn creates_ended_task_again(
     node: &mut Participant,
     event: Event<Participant>,

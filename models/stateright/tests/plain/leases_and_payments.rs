@@ -14,13 +14,13 @@ use crate::random_mutants::{assert_caught, assert_violates};
 use crate::searches::steps_to_violate;
 use crate::size::sized;
 
-/// `ContractNetMutant` is exhaustive, so it cannot take these.
+/// Adding these to the public enum `ContractNetMutant` would break users' programs.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Mutant {
     AcceptedAgain,
     LeaseBeginsAtGo,
     LateGoCounts,
-    /// Resumed work takes the grant of a claim from before the crash for that of its new claim.
+    /// After a crash, a contractor mistakes an old grant for the answer to its new claim.
     GoSurvivesCrash,
 }
 
@@ -57,7 +57,7 @@ fn the_search_of_the_screen_catches_a_missing_stop_and_a_second_payment() {
     steps_to_violate(NAMED_INVARIANT, with_bug(system(), bugs::pays_each_report, PAID_ONCE));
 }
 
-/// The screen's search renews no lease, because it has no limit on timeouts.
+/// The screen's search leaves renewals out to stay finite. This one limits the timeouts instead.
 #[test]
 fn a_search_with_renewals_catches_work_that_waits_for_one() {
     let scenario = Market { contractors: 1, tasks: 1, rounds: 1, awards_only: false, rules: Published };

@@ -33,7 +33,7 @@ proptest! {
 /// These hosts also cancel running work, let stopped timers expire, and finish work that must stop.
 struct UnrulyHosts {
     market: System<Market<Published>>,
-    /// The market's invariants read only the history, so any state can carry one to them.
+    /// The market's invariants read only the history, so we can put a history into any state to check it.
     blank_state: StateOf<Market<Published>>,
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::contract_net::participant::{Disk, Input, Output, Participant, Timer};
-use althing::contract_net::{Claim, Epoch, LowestCost, Message, Outcome, Rules, TaskId, Tenure};
+use althing::contract_net::{Claim, Epoch, LowestCost, Message, Outcome, Phase, Rules, TaskId, Tenure};
 use althing::contract_net::{contractor, ledger, manager};
 use althing::{Event, NodeId, Op};
 
@@ -40,6 +40,8 @@ struct Status {
     is_granted: bool,
     /// The holder has sent `Decline` or `Report`.
     is_returned: bool,
+    /// The manager has told the holder that the task is cancelled. Only a scenario that wraps ours cancels tasks.
+    is_cancelled: bool,
 }
 
 /// What a contractor has last told its host about some work.
@@ -92,6 +94,15 @@ impl History {
             Op::Send { to, message: Message::Go { task, epoch, claim } } => {
                 let status = self.put_in_force(Award { task, epoch, holder: to }, claim, disk);
                 status.is_granted = true;
+            }
+            Op::Send {
+                to,
+                message: Message::Cancel { task, epoch } | Message::ReportAck { task, epoch, .. },
+            } => {
+                if let Some(status) = self.awards.get_mut(&Award { task, epoch, holder: to }) {
+                    status.is_cancelled |=
+                        disk.ledger.task(task).is_some_and(|record| record.phase == Phase::Cancelled);
+                }
             }
             // A lease that begins now outlasts all earlier ones, even if a restart has reset its claim.
             Op::Arm(Timer::Manager(manager::Timer::Lease(task, epoch, claim))) => {
@@ -196,8 +207,9 @@ impl History {
         let Some(status) = self.awards.get_mut(&award) else { return };
         status.is_returned = true;
 
-        // The manager may pass the task on at once, so the work must have stopped. Returning an ended award has no effect.
-        self.worked_without_award |= status.lease.is_some() && self.running.contains_key(&award);
+        // The manager may pass the task on at once, so the work must have stopped.
+        let frees_task = status.lease.is_some() && !status.is_cancelled;
+        self.worked_without_award |= frees_task && self.running.contains_key(&award);
     }
 }
 

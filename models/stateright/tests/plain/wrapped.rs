@@ -15,7 +15,7 @@ use crate::properties::choices;
 use crate::size::sized;
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(sized(300, 20_000)))]
+    #![proptest_config(ProptestConfig::with_cases(sized(600, 20_000)))]
 
     #[test]
     fn a_scenario_that_wraps_the_market_gets_no_false_alarm(

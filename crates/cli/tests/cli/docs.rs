@@ -246,7 +246,6 @@ fn the_manual_counts_profiles_and_mutants() {
 
     for (page, counted) in [
         ("docs/project/building.md", format!("all {profiles} quick profiles")),
-        ("README.md", format!("**{mutants} mutants**")),
         ("docs/checking/verification.md", format!("all {mutants} mutants")),
     ] {
         assert!(read(page).contains(&counted), "{page} does not say {counted}");

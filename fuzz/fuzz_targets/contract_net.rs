@@ -1,5 +1,5 @@
 //! The fuzzer chooses a contract net, and its bids, results, deliveries, timeouts and crashes.
-//! No task may be assigned twice, worked on without a lease, or paid for twice.
+//! It looks for a double assignment, work without a lease, and a double payment.
 #![no_main]
 
 use std::sync::LazyLock;

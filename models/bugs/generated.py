@@ -32,7 +32,7 @@ fn bug_is_on(number: usize, traced: &BugOnce) -> bool {{
 }}
 """
 IS_ON = "crate::bug_is_on({}, {{ static TRACED: crate::BugOnce = crate::BugOnce::new(); &TRACED }})"
-# A `const fn` cannot read a switch, so the copy drops its `const`. So must its constant callers, in these files.
+# A `const fn` cannot read a switch, so the copy drops its `const`, and that of its callers in these files.
 CONST_CALLERS = ("src/raft/message.rs",)
 # All branches of a function that returns `impl Iterator` need the same type.
 COMMON_ITERATOR = ".collect::<alloc::vec::Vec<_>>().into_iter()"

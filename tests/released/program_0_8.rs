@@ -1,6 +1,6 @@
 //! A program written against what release 0.8.0 added. **Never adapt it:** if it fails, a user's program fails too.
 //!
-//! No function is called. The compiler checks their types, but generates no code for them, which keeps the build quick.
+//! Nothing calls these functions. The compiler type-checks them without generating code, which keeps the build fast.
 #![allow(deprecated)]
 #![expect(dead_code)]
 

@@ -59,7 +59,7 @@ struct Story {
     price: Money,
     /// The award whose result was accepted.
     accepted: Option<Tenure>,
-    /// Whether the manager's host has got `Accepted`, or would have got it but for a crash.
+    /// Whether the manager has emitted `Accepted`, or may have done so before a crash.
     is_result_told: bool,
     /// Whether the task was cancelled or given up.
     failed: bool,

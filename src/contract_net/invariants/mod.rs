@@ -77,7 +77,7 @@ pub fn epochs_ascend(chronicle: &Chronicle) -> bool {
     !chronicle.broken().epochs_ascend
 }
 
-/// At most one result of a task is accepted, and the manager tells its host of it at most once.
+/// At most one result of a task is accepted, and the manager emits `Accepted` for it at most once.
 pub fn accepted_once(chronicle: &Chronicle) -> bool {
     !chronicle.broken().accepted_once
 }

@@ -213,7 +213,7 @@ impl History {
     }
 }
 
-/// The awards that a timer of the manager is about. A buggy manager can give one epoch to several contractors.
+/// The awards in force for this task and epoch. There are several if a buggy manager reuses an epoch.
 fn in_force_under(
     awards: &mut BTreeMap<Award, Status>,
     task: TaskId,

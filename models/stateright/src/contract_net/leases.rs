@@ -28,21 +28,21 @@ pub(super) struct Lease {
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Backing {
-    /// The manager's lease may end before this one, for example if the claim is lost.
+    /// The manager has not granted the claim yet, so its lease may expire before this one.
     Pending,
-    /// The manager's lease began later, so this one ends first.
+    /// The manager's lease started later, so this one expires first.
     Backed,
 }
 
 impl Leases {
-    /// Whether the holder has a lease on the task that will end before the manager's.
+    /// Whether this contractor holds a lease on the task that will expire before the manager's lease.
     pub(super) fn cover(&self, holder: NodeId, task: TaskId) -> bool {
         self.0.iter().any(|(lease, &backing)| {
             lease.holder == holder && lease.task == task && backing == Backing::Backed
         })
     }
 
-    /// Arming a timer again postpones its end, so the lease is pending again.
+    /// Re-arming a timer postpones its expiry, so the lease becomes pending again.
     pub(super) fn begin(&mut self, lease: Lease) {
         self.0.insert(lease, Backing::Pending);
     }

@@ -25,7 +25,7 @@ pub struct VariedMarket<R> {
 }
 
 impl<R> VariedMarket<R> {
-    /// Varies this market. Work can resume only if the market has at least two tasks, and is not `awards_only`.
+    /// Wraps this market. Work can resume only if the market has at least two tasks, and is not `awards_only`.
     pub fn new(market: Market<R>) -> Self {
         Self { market }
     }

@@ -140,7 +140,7 @@ pub(crate) fn works_on_until_renewed(
     real_step(node, event)
 }
 
-/// A contractor that works on two tasks ignores the end of either lease.
+/// A contractor that works on two tasks never tells its host to stop either.
 pub(crate) fn two_tasks_never_stop(
     node: &mut Participant,
     event: Event<Participant>,

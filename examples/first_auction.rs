@@ -24,7 +24,7 @@ const AGENTS: &[&str] = &["Ada", "Bjorn", "Cecilia"];
 const TASKS: &[&str] = &["to be", "or not to be", "that is", "the question"];
 
 /// What an agent asks for a task, or `None` to pass. The lowest bid of an idle agent wins. In a team of more than 16,
-/// the manager asks only four agents, and more if those pass.
+/// only a few agents bid for each task, unless you call `ManagerConfig::with_broadcast_limit`.
 fn bid(agent: &str, task: &str) -> Option<u64> {
     Some((agent.len() * task.len()) as u64)
 }

@@ -188,6 +188,13 @@ impl Net {
         self.start(node);
     }
 
+    /// Restarts the manager with another configuration.
+    pub(crate) fn reconfigure(&mut self, change: impl FnOnce(ManagerConfig) -> ManagerConfig) {
+        let config = *self.configs[0].as_manager().expect("it is the first node");
+        self.configs[0] = Node::Manager(change(config));
+        self.crash(0);
+    }
+
     fn start(&mut self, node: usize) {
         let mut out = Outbox::new();
         self.nodes.insert(node, Node::restart(self.configs[node], self.disks[node].clone(), &mut out));

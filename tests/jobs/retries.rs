@@ -9,6 +9,9 @@ use althing::contract_net::jobs::{JobState, ManagerInput};
 use althing_test_support::sized;
 use proptest::collection::vec;
 use proptest::prelude::*;
+use rand::seq::IteratorRandom;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 
 use super::net::{HOUR, Net, Node};
 
@@ -192,16 +195,27 @@ fn only_a_last_attempt_waits_for_a_busy_contractor() {
     }
 }
 
-/// A large team asks only four contractors, and the latest winner last. So there even the first retry moves on.
 #[test]
 fn a_second_retry_goes_to_an_idle_contractor_although_the_broken_one_bids_less() {
-    for (contractors, bytes, winners) in [(4, 1, &[1, 1, 2][..]), (4, 100_000, &[1, 1, 2]), (40, 1, &[1, 2])]
-    {
-        let mut net = Net::with_sessions(contractors, 1, |node, _| Some(50 + node as u64));
+    for bytes in [1, 100_000] {
+        let mut net = Net::with_sessions(4, 1, |node, _| Some(50 + node as u64));
         net.submit_one("0", &"x".repeat(bytes));
         run_with_broken(&mut net, &[1], Duration::ZERO, 1_000);
-        assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), winners);
+        assert_eq!(net.starts.iter().map(|(_, node, _)| *node).collect::<Vec<_>>(), [1, 1, 2]);
     }
+}
+
+#[test]
+fn in_a_large_team_even_the_first_retry_moves_on_because_others_have_their_turn() {
+    let mut net = Net::with_sessions(40, 1, |node, _| Some(50 + node as u64));
+    net.submit(1);
+    net.run(10);
+    let (_, broken, _) = net.starts[0];
+
+    run_with_broken(&mut net, &[broken], Duration::ZERO, 1_000);
+    assert_eq!(net.starts.len(), 2);
+    assert_ne!(net.starts[1].1, broken);
+    assert!(net.result(0).is_some());
 }
 
 #[test]
@@ -235,7 +249,7 @@ fn one_broken_contractor_fails_no_job() {
 }
 
 #[test]
-fn two_attempts_for_each_broken_contractor_and_one_more_are_enough() {
+fn two_attempts_for_each_broken_contractor_and_one_more_are_enough_for_short_jobs() {
     let is_done = |contractors, broken: usize, jobs, limit| {
         // The broken contractors are the cheapest.
         let mut net = Net::with_sessions(contractors, 1, |node, _| Some(50 + node as u64));
@@ -256,6 +270,47 @@ fn two_attempts_for_each_broken_contractor_and_one_more_are_enough() {
         }
     }
     assert!(!is_done(3, 2, 1, 3), "three attempts are too few for two broken contractors");
+}
+
+/// Between two attempts at a job, the other jobs move the turns on. So a broken contractor may be asked about it again.
+#[test]
+fn those_attempts_are_enough_in_a_large_team_with_spare_capacity() {
+    for seed in 0..sized(3, 300) {
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let contractors = random.random_range(17..=30);
+        let broken = (1..=contractors).choose_multiple(&mut random, 1 + seed as usize % 3);
+        let cheap = broken.clone();
+        let mut net = Net::with_sessions(contractors, 1, move |node, _| {
+            Some(if cheap.contains(&node) { 10 } else { 50 + node as u64 })
+        });
+
+        for job in 0..40 {
+            submit_with_limit(&mut net, job, 2 * broken.len() as u32 + 1);
+            run_with_broken(&mut net, &broken, Duration::ZERO, random.random_range(10..60));
+        }
+        run_with_broken(&mut net, &broken, Duration::ZERO, 3_000);
+
+        assert!(net.starts.len() > 40, "seed {seed}: no attempt has failed");
+        assert!((0..40).all(|job| net.result(job).is_some()), "seed {seed}");
+    }
+}
+
+/// If one broken contractor gets all earlier attempts at a job, the last attempt can go to the other one.
+#[test]
+fn in_a_backlog_of_long_jobs_one_broken_contractor_fails_no_job_but_two_can() {
+    for contractors in [8, 20] {
+        for (broken, limit) in [(&[1][..], 3), (&[1, 2], 5)] {
+            let jobs = 4 * contractors as u64;
+            let mut net = Net::with_sessions(contractors, 1, |node, _| Some(2_000 + node as u64));
+            net.bid_millis = |_| 0;
+            (0..jobs).for_each(|job| submit_with_limit(&mut net, job, limit));
+            run_with_broken(&mut net, broken, Duration::ZERO, 18_000);
+
+            assert_eq!(counts(&net), (0, 0));
+            let are_all_done = (0..jobs).all(|job| net.result(job).is_some());
+            assert_eq!(are_all_done, broken.len() == 1, "{broken:?} of {contractors} are broken");
+        }
+    }
 }
 
 #[test]

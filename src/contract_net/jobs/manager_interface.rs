@@ -15,13 +15,24 @@ pub struct ManagerConfig<R = Published> {
     pub(super) id: NodeId,
     pub(super) timing: Timing,
     pub(super) reports_setbacks: bool,
+    pub(super) broadcast_limit: usize,
     pub(super) rules: R,
 }
 
 impl ManagerConfig {
     /// A manager on this node. Its timing also applies to its contractors.
     pub fn new(id: NodeId, timing: Timing) -> Self {
-        Self { id, timing, reports_setbacks: false, rules: Published }
+        Self { id, timing, reports_setbacks: false, broadcast_limit: 16, rules: Published }
+    }
+
+    /// Sets the size of the largest team in which every contractor with room is asked about each job. The default is 16. In a
+    /// larger team, the contractors take turns, so a job usually goes to [the best of four](super#who-wins).
+    ///
+    /// Raise the limit if a good bid saves more than it costs to send each job to the whole team. The limit is not stored,
+    /// so it may change at any restart.
+    #[must_use]
+    pub fn with_broadcast_limit(self, contractors: usize) -> Self {
+        Self { broadcast_limit: contractors, ..self }
     }
 
     /// Chooses whether the manager also emits the [outputs](ManagerOutput) that are meant for a log. By default, it does not.
@@ -32,7 +43,8 @@ impl ManagerConfig {
 
     /// Replaces the rules, to check a mutant.
     pub fn with_rules<R: Rules>(self, rules: R) -> ManagerConfig<R> {
-        ManagerConfig { id: self.id, timing: self.timing, reports_setbacks: self.reports_setbacks, rules }
+        let Self { id, timing, reports_setbacks, broadcast_limit, rules: _ } = self;
+        ManagerConfig { id, timing, reports_setbacks, broadcast_limit, rules }
     }
 }
 

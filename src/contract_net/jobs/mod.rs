@@ -27,11 +27,13 @@
 //!
 //! A contractor has *room* while it runs fewer jobs than its capacity. It bids for jobs ahead of time, also while it has no room.
 //!
-//! 1. **Every contractor with room is asked.** In a team of more than 16, only four are, and more if those pass. An auction
-//!    does not wait for a contractor that is slow or disconnected.
-//! 2. **The lowest bid among those with room wins.** A tie goes to the fewest jobs, and then to the longest time without an award.
-//!    For a retry, only the bidders with room that have asked least often to retry this job are compared. A contractor's first
-//!    request does not count.
+//! 1. **Every contractor with room is asked,** unless the team is *large*: it has more contractors than the
+//!    [broadcast limit](ManagerConfig::with_broadcast_limit), which is 16 by default. A large team takes turns. Of the least busy
+//!    contractors, the manager asks the four that it has asked longest ago, and more if those pass. An auction does not wait
+//!    for a contractor that is slow or disconnected.
+//! 2. **Of those that were asked and have room, the lowest bidder wins.** A tie goes to the fewest jobs, and then to the longest
+//!    time without an award. For a retry, only the bidders with room that have asked least often to retry this job are compared.
+//!    A contractor's first request does not count.
 //! 3. **A bid counts only while it is true.** If a contractor has won other jobs since it bid, it is asked again before the job
 //!    starts. If it has passed while it was loaded, it is asked again when its load falls.
 //! 4. **The oldest job comes first,** unless a contractor without room has bid less for it. The winner then takes a later job for
@@ -44,8 +46,8 @@
 //!
 //! - An *offer* asks for a bid. A contractor's *window* limits its open offers: 32 for each job that it can hold, up to 512, or
 //!   16 in all if its bids have changed with its load. Each further KiB of a task counts as one more offer.
-//! - In a team of more than 16, prefetching does not widen the window, and a contractor that prefetches is one of two bidders
-//!   instead of four.
+//! - In a large team, prefetching does not widen the window, and a contractor that prefetches is one of two bidders instead
+//!   of four.
 //! - A task of 32 KiB or more goes only to contractors that have room and no other offer. It is not sent to one that gets room
 //!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it. A
 //!   [`JobContractor`] is offered every task in this way, whatever its size.
@@ -65,7 +67,8 @@
 //!   job, unless all others pass or are slow.
 //! - A restart of the manager restores the order of submission, and forgets which contractors have died or asked for a retry.
 //!
-//! The model `jobs` checks these types, and `tests/jobs/laws` judges the scheduler on generated workloads.
+//! The model `jobs` checks these types, and `tests/jobs/laws` judges the scheduler on generated workloads. To let the manager
+//! survive the loss of its server, run it in `Replicated`, as `examples/elected_auction.rs` does.
 
 mod contractor;
 mod disk;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::judge::{Breaches, Law, SMALL_TEAM};
+use super::judge::{Breaches, Law};
 use super::run::{Event, Record};
 use super::workload::Workload;
 use crate::net::Seen;
@@ -64,7 +64,7 @@ pub(super) fn judge_failures(workload: &Workload, record: &Record) -> Breaches {
             Event::Seen { node, job, what: Seen::Start } => {
                 attempts[job] += 1;
                 judge.failures_block_nobody(job);
-                judge.judge_retry(node, job, workload.failures.retry_millis);
+                judge.judge_retry(node, job, workload);
                 judge.change(node, |member| member.free_slots -= 1);
             }
             Event::Seen { node, what: Seen::End, .. } => judge.change(node, |member| member.free_slots += 1),
@@ -95,8 +95,9 @@ impl Judge {
         }
     }
 
-    fn judge_retry(&mut self, node: usize, job: usize, delay: u64) {
+    fn judge_retry(&mut self, node: usize, job: usize, workload: &Workload) {
         let Some((asked_at, asked_by)) = self.retries.remove(&job) else { return };
+        let delay = workload.failures.retry_millis;
         if self.now < asked_at + delay {
             self.breach(
                 Law::DelaysAreKept,
@@ -106,7 +107,7 @@ impl Judge {
         // A restarted manager has forgotten who asked. In a large team, the idle contractor may not have been offered the job.
         let since = self.restarted_at + SLACK_MILLIS;
         if node == asked_by
-            && self.members.len() <= SMALL_TEAM
+            && self.members.len() <= workload.largest_small_team()
             && self.members.get(&node).is_some_and(|member| member.retries(job, since) > 1)
             && let Some(idler) = self.idler(job)
         {

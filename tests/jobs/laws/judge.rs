@@ -17,13 +17,14 @@ const SILENCE_MILLIS: u64 = 200;
 /// The job of a dead contractor is due after one and a half leases, and a backoff that doubles from a quarter of a lease.
 const EXPIRY_MILLIS: u64 = 1_500;
 const BACKOFF_MILLIS: u64 = 250;
-pub(super) const SMALL_TEAM: usize = 16;
+/// On average, the contractors may be asked again this often about one job.
+const REBIDS_PER_JOB: usize = 18;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Law {
     /// No job waits while a connected contractor with room would bid for it, beyond a few round trips.
     NobodyIdles,
-    /// In a team of up to 16, no contractor with room would do a job for less than its winner.
+    /// In a team within the broadcast limit, no contractor with room would do a job for less than its winner.
     LowestBidWins,
     /// No contractor starts a job on which it would pass.
     BidsAreTrue,
@@ -31,16 +32,22 @@ pub(super) enum Law {
     OnlyPoisonFails,
     /// The job of a dead contractor is not overtaken by the backlog, unless it was lost before.
     LostJobsKeepTheirPlace,
-    /// The bids and transfers for a job have a bound that does not grow with the backlog or beyond a team of 16.
+    /// The bids and transfers for a job have a bound that does not grow with the backlog or with a team beyond the broadcast limit.
     CostIsBounded,
     /// A failing job cannot keep other jobs from running.
     FailuresBlockNobody,
-    /// In a team of up to 16, if a contractor has failed a job twice, the manager prefers any other that has room and has not failed it.
+    /// In a team within the broadcast limit, if a contractor has failed a job twice, the manager prefers any other that has room and has not failed it.
     RetriesMoveOn,
     /// Unless a contractor has died, no retry waits beside a contractor that has room and has not failed at it.
     OnlyDeathsKeepJobsApart,
     /// No retry starts before its delay has passed, even if the manager restarts.
     DelaysAreKept,
+    /// In an idle large team, the mean winning bid is closer to the best of four bids than to a random one.
+    BidsCount,
+    /// In an idle large team of which half passes, a job has at most 12 offers on average, whatever the size of the team.
+    OffersAreFew,
+    /// In an idle large team, all contractors are asked about equally often.
+    AllTakeTurns,
 }
 
 /// The first breach of each law.
@@ -238,7 +245,7 @@ impl Judge<'_> {
     /// Nobody can know a load sooner than its message arrives. So this compares the winner's best bid around that time with what
     /// the others would bid if all their jobs around that time ran at once.
     fn lowest_bid_wins(&mut self, start: u64, node: usize, job: usize) {
-        if self.workload.contractors.len() > SMALL_TEAM
+        if self.workload.contractors.len() > self.workload.largest_small_team()
             || self.workload.has_large_tasks()
             || self.may_be_lost(job)
         {
@@ -315,12 +322,12 @@ impl Judge<'_> {
                 .filter(|(_, event)| matches!(event, Event::Seen { what, .. } if *what == chosen))
                 .count()
         };
-        let team = self.workload.contractors.len().min(SMALL_TEAM);
+        let team = self.workload.contractors.len().min(self.workload.largest_small_team());
         let slots: usize =
             self.workload.contractors.iter().map(|contractor| contractor.capacity as usize).sum();
         let (bids, starts) = (count(Seen::Bid), count(Seen::Start));
         // Each contractor bids once, and some of them again. In each wave, the first window may be in vain.
-        if bids > starts * (team + SMALL_TEAM + 2) + 3 * 32 * slots {
+        if bids > starts * (team + REBIDS_PER_JOB) + 3 * 32 * slots {
             self.breach(Law::CostIsBounded, format!("{starts} starts have taken {bids} bids"));
         }
     }

@@ -1,10 +1,11 @@
 //! The laws of the scheduler, on generated workloads under simulated time.
 //!
-//! Apart from `Input::Retry`, this uses only what release 0.4.0 has, so that `.ci/simulate` can show that the judge finds the
-//! faults of 0.4.0 and 0.5.0.
+//! Apart from `Input::Retry` and `with_broadcast_limit`, this uses only what release 0.4.0 has, so that `.ci/simulate` can show
+//! that the judge finds the faults of 0.4.0, 0.5.0 and 0.8.0.
 
 mod failures;
 mod judge;
+mod large_teams;
 mod naive;
 mod run;
 mod workload;
@@ -21,17 +22,21 @@ use workload::{Contractor, Failures, Job, LARGE_BYTES, Pricing, Workload};
 
 #[test]
 fn generated_workloads_keep_all_laws() {
-    assert_laws(sized(40, 1_200), Workload::generate, judge);
+    assert_laws(0..sized(40, 1_200), Workload::generate, judge);
 }
 
 #[test]
 fn workloads_with_failures_keep_their_laws() {
-    assert_laws(sized(80, 3_000), Workload::generate_failures, judge_failures);
+    assert_laws(0..sized(80, 3_000), Workload::generate_failures, judge_failures);
 }
 
-fn assert_laws(seeds: u64, generate: fn(u64) -> Workload, judge: fn(&Workload, &Record) -> Breaches) {
+fn assert_laws(
+    seeds: impl IntoIterator<Item = u64>,
+    generate: impl Fn(u64) -> Workload,
+    judge: fn(&Workload, &Record) -> Breaches,
+) {
     let mut breaches = BTreeMap::<_, Vec<_>>::new();
-    for seed in 0..seeds {
+    for seed in seeds {
         let workload = generate(seed);
         for (law, text) in judge(&workload, &run(&workload)) {
             breaches.entry(law).or_default().push(format!("seed {seed}: {text}"));
@@ -144,6 +149,7 @@ fn backlog(contractors: u64, capacity: u32, pricing: Pricing, millis: u64) -> Wo
         contractors: (0..contractors).map(contractor).collect(),
         jobs: vec![job; 1_200],
         failures: Failures::default(),
+        broadcast_limit: None,
     }
 }
 

@@ -90,6 +90,9 @@ impl Run {
         net.delay = workload.delay;
         net.bytes_per_milli = BYTES_PER_MILLI * if workload.has_large_tasks() { 1 } else { 1_000 };
         net.prefetches = workload.prefetches;
+        if let Some(limit) = workload.broadcast_limit {
+            net.reconfigure(|config| config.with_broadcast_limit(limit));
+        }
         Self { workload, net, contractors, script: BTreeMap::new(), scripted: 0, events: Vec::new() }
     }
 

@@ -9,6 +9,7 @@ use rand_chacha::ChaCha8Rng;
 /// A task of this size takes longer to transfer than a tenth of a lease.
 pub(super) const LARGE_BYTES: usize = 100_000;
 pub(super) const BYTES_PER_MILLI: u64 = 800;
+pub(super) const DEFAULT_BROADCAST_LIMIT: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(super) struct Workload {
@@ -19,6 +20,8 @@ pub(super) struct Workload {
     /// In the order of submission.
     pub(super) jobs: Vec<Job>,
     pub(super) failures: Failures,
+    /// Replaces the manager's default.
+    pub(super) broadcast_limit: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -135,6 +138,7 @@ impl Workload {
             contractors,
             jobs,
             failures: Failures::default(),
+            broadcast_limit: None,
         }
     }
 
@@ -168,7 +172,19 @@ impl Workload {
                 contractors[0].price = 1;
             }
         }
-        Self { delay: one_of(random, [1, 5]), prefetches: random.random(), contractors, jobs, failures }
+        Self {
+            delay: one_of(random, [1, 5]),
+            prefetches: random.random(),
+            contractors,
+            jobs,
+            failures,
+            broadcast_limit: None,
+        }
+    }
+
+    /// The size of the largest team in which all contractors with room must be asked.
+    pub(super) fn largest_small_team(&self) -> usize {
+        self.broadcast_limit.unwrap_or(DEFAULT_BROADCAST_LIMIT)
     }
 
     pub(super) fn has_large_tasks(&self) -> bool {

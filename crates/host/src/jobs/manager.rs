@@ -6,8 +6,8 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
-use althing::NodeSet;
 use althing::contract_net::jobs::{JobCounts, JobManager, JobState, ManagerConfig, ManagerInput};
+use althing::{NodeId, NodeSet};
 
 use super::payload::{Outcome, decode, encode};
 use super::reception::{Reception, Waiters};
@@ -58,11 +58,35 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
     /// # Errors
     /// If the id is not 0, or the address or the folder cannot be used.
     pub async fn start(setup: Setup, address: impl ToString, timing: Timing) -> Result<Self, Error> {
+        Self::start_machine(setup, address, |id| ManagerConfig::new(id, timing)).await
+    }
+
+    /// Like [`start`](Self::start), but a team may have up to this many contractors, instead of 16, and still have each job
+    /// offered to all that have spare capacity. See [`ManagerConfig::with_broadcast_limit`]. The limit is not stored, so
+    /// pass it at each start.
+    ///
+    /// # Errors
+    /// The same as for `start`.
+    pub async fn start_with_broadcast_limit(
+        setup: Setup,
+        address: impl ToString,
+        timing: Timing,
+        contractors: usize,
+    ) -> Result<Self, Error> {
+        let config = |id| ManagerConfig::new(id, timing).with_broadcast_limit(contractors);
+        Self::start_machine(setup, address, config).await
+    }
+
+    async fn start_machine(
+        setup: Setup,
+        address: impl ToString,
+        config: impl FnOnce(NodeId) -> ManagerConfig,
+    ) -> Result<Self, Error> {
         if setup.id != MANAGER_ID {
             return Err(Error::Invalid(format!("the manager has the id {MANAGER_ID}, not {}", setup.id)));
         }
         let network = setup.network(KIND, vec![(MANAGER_ID, address.to_string())], Duration::ZERO).await?;
-        let machine = ManagerConfig::new(network.id, timing).with_setback_reports(true);
+        let machine = config(network.id).with_setback_reports(true);
         // Any process can connect as a contractor, so none may stop the manager.
         let trust = Trust { configured: Some(NodeSet::EMPTY), is_contractor: false, voter: None };
         let waiters = Waiters::default();

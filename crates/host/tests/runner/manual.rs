@@ -49,6 +49,15 @@ async fn manage(text: Text) -> Fallible<Count> {
     Ok(count)
 }
 
+async fn manage_large_team(setup: althing_host::Setup) -> Fallible<althing_host::jobs::Manager<Text, Count>> {
+    use althing_host::Timing;
+    use althing_host::jobs::Manager;
+
+    let timing = Timing::new(Duration::from_secs(10))?;
+    let manager = Manager::start_with_broadcast_limit(setup, "127.0.0.1:7500", timing, 100).await?;
+    Ok(manager)
+}
+
 async fn contract() -> Fallible<()> {
     tracing_subscriber::fmt::init(); // Shows why the manager cannot be reached, and tasks of another type.
     let bid = |text: &Text| Some(text.body.len() as u64); // Return `None` to decline a task.

@@ -88,6 +88,39 @@ async fn manage(computer: &Computer) -> Result<Manager<String, String>, Error> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_cheapest_of_20_contractors_wins_every_job_only_with_a_raised_broadcast_limit()
+-> Result<(), Error> {
+    for (limit, expected_wins) in [(None, 2), (Some(20), 10)] {
+        let wires = Wires::new(1);
+        let setup = Setup::new("test", 0, "").simulated(Computer::new(&wires, 0));
+        let address = address(NodeId::default());
+        let manager: Manager<u32, u32> = match limit {
+            None => Manager::start(setup, address, Timing::default()).await?,
+            Some(limit) => {
+                Manager::start_with_broadcast_limit(setup, address, Timing::default(), limit).await?
+            }
+        };
+
+        let mut contractors = JoinSet::new();
+        for price in 1..=20 {
+            let contractor =
+                Contractor::join("test", manager.address()).simulated(Computer::new(&wires, price));
+            contractors.spawn(contractor.run(move |_: &u32| Some(price.into()), move |_, _| ready(price)));
+        }
+        sleep(SECOND).await;
+
+        let mut wins = 0;
+        for job in 0..10 {
+            manager.submit(&job.to_string(), &job).await?;
+            wins += u32::from(manager.result(&job.to_string()).await? == 1);
+            sleep(SECOND / 10).await;
+        }
+        assert_eq!(wins, expected_wins);
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn at_8_megabits_each_payload_travels_once_and_costs_no_lease() -> Result<(), Error> {
     let group = Group::new().await?;
     group.shape(1, NonZeroU64::new(1_000_000).expect("it is positive"));

@@ -69,7 +69,7 @@ impl<R: Rules> Machine for JobManager<R> {
     type Output = ManagerOutput;
 
     fn restart(config: Self::Config, disk: ManagerDisk, out: &mut Outbox<Self>) -> Self {
-        let ManagerConfig { id, timing, reports_setbacks, rules } = config;
+        let ManagerConfig { id, timing, reports_setbacks, broadcast_limit, rules } = config;
         let mut ops = Outbox::new();
         // With windows, the inner manager leaves the choice of a winner to the market.
         let inner = Manager::restart(
@@ -82,7 +82,7 @@ impl<R: Rules> Machine for JobManager<R> {
             reports_setbacks,
             inner,
             jobs: Persistent::restored(disk.jobs),
-            market: Market::default(),
+            market: Market::new(broadcast_limit),
             workers: Workers::default(),
             calls: BTreeMap::new(),
             sessions: BTreeMap::new(),

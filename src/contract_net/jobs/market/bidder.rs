@@ -19,6 +19,8 @@ pub(super) struct Bidder {
     /// Its awards that are in force.
     pub(super) load: u32,
     pub(super) latest_award: TaskId,
+    /// The value of `Market::turns` at its latest offer in a large team.
+    pub(super) latest_turn: u64,
     /// The highest place of a job that it has won in a session.
     pub(super) furthest_win: Place,
     /// It has missed the deadline for its bids, and has not caught up.

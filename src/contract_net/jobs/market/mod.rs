@@ -50,6 +50,8 @@ use passes::Passes;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Market {
+    /// A team with more bidders than this is *large*.
+    broadcast_limit: usize,
     backlog: Backlog,
     bidders: BTreeMap<NodeId, Bidder>,
     /// The bidders that have room.
@@ -59,6 +61,8 @@ pub(super) struct Market {
     reoffer: Option<Place>,
     /// How often passes have expired since no job was left waiting; at most `MAX_DOUBLINGS`.
     reoffers: u8,
+    /// Counts the offers that were made while the team was large.
+    turns: u64,
     agenda: Agenda,
 }
 
@@ -94,6 +98,12 @@ struct Offer {
     is_pending: bool,
     /// The contractor had at least this load when it bid.
     load: u32,
+}
+
+impl Market {
+    pub(super) fn new(broadcast_limit: usize) -> Self {
+        Self { broadcast_limit, ..Self::default() }
+    }
 }
 
 /// The jobs.

@@ -7,6 +7,7 @@ mod leaving;
 mod market;
 mod net;
 mod offers;
+mod replicated;
 mod retries;
 mod stored;
 

@@ -9,7 +9,7 @@ use althing::contract_net::jobs::{JobState, ManagerInput};
 use althing_test_support::sized;
 use proptest::collection::vec;
 use proptest::prelude::*;
-use rand::seq::IteratorRandom;
+use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -278,7 +278,10 @@ fn those_attempts_are_enough_in_a_large_team_with_spare_capacity() {
     for seed in 0..sized(3, 300) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let contractors = random.random_range(17..=30);
-        let broken = (1..=contractors).choose_multiple(&mut random, 1 + seed as usize % 3);
+        let mut broken = Vec::from_iter(1..=contractors);
+        broken.shuffle(&mut random);
+        broken.truncate(1 + seed as usize % 3);
+
         let cheap = broken.clone();
         let mut net = Net::with_sessions(contractors, 1, move |node, _| {
             Some(if cheap.contains(&node) { 10 } else { 50 + node as u64 })

@@ -1,6 +1,7 @@
 //! Bids must count in a team that has more contractors than the default broadcast limit.
 
 use althing_test_support::sized;
+use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -117,9 +118,10 @@ fn idle_team(seed: u64, passing: Passing, joining: Joining) -> Workload {
         })
         .collect();
     if passing == Passing::Half {
-        for index in rand::seq::index::sample(&mut random, team, team / 2) {
-            contractors[index].kind = 1;
+        for contractor in &mut contractors[..team / 2] {
+            contractor.kind = 1;
         }
+        contractors.shuffle(&mut random);
     }
     if joining == Joining::AlikeTogether {
         contractors.sort_by_key(|contractor| (contractor.kind, contractor.price));

@@ -1,8 +1,8 @@
 //! Three servers elect a leader, which auctions four texts to three agents. The leader dies during the work, and its
 //! successor collects all results.
 //!
-//! Run it with `cargo run --example elected_auction`. A copy needs only `althing`, with the features `contract-net` and
-//! `replicated`. Change the agents, the tasks, `bid`, `work` and `LEADER_DIES_AT`. The rest, from `run` on, is the host.
+//! Run it with `cargo run --example elected_auction`. A copy needs edition 2024, and `althing` with the features
+//! `contract-net` and `replicated`. Change the constants, `bid` and `work`. The rest, from `run` on, is the host.
 //!
 //! Each server is a `Replicated<JobManager>`: the leader runs the manager, and Raft copies its writes to the others. Time,
 //! the disks and the network are simulated. For agents that fail or die, see `first_auction.rs`.
@@ -35,17 +35,19 @@ fn work(_agent: &str, task: &str) -> String {
     format!("{} words", task.split_whitespace().count())
 }
 
-/// At each of these times, the leader dies, if there is one. It restarts from its disk after `DOWNTIME`.
+/// At each of these times, the leader dies. It restarts from its disk after `DOWNTIME`.
 const LEADER_DIES_AT: &[Duration] = &[Duration::from_secs(1)];
 const DOWNTIME: Duration = Duration::from_secs(10);
 const WORK_TIME: Duration = Duration::from_secs(2);
+
+/// A message takes 10 ms, so choose at least 100 ms.
 const ELECTION_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// Without a leader, work goes on until its lease ends. So make the lease several times as long as an election.
+/// Only a leader renews leases, so a lease must outlast an election. Below a second, some bids come too late to count.
 const LEASE: Duration = Duration::from_secs(2);
 
 /// The run fails after this long without any new result.
-const STALL_TIMEOUT: Duration = WORK_TIME.saturating_add(DOWNTIME).saturating_add(Duration::from_secs(60));
+const STALL_TIMEOUT: Duration = WORK_TIME.saturating_add(DOWNTIME).saturating_add(LEASE).saturating_mul(5);
 
 fn main() -> Result<()> {
     let results = run(AGENTS, TASKS, LEADER_DIES_AT, &mut stdout())?;
@@ -91,17 +93,15 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 type Server = Replicated<JobManager>;
 /// `Outsider` sends an agent's messages to all servers, so the agent need not know who leads.
 type Worker = Outsider<SessionContractor, JobManager>;
-/// What a server stores. The manager's part, `ManagerDisk`, can only be named as `<JobManager as Machine>::Durable`.
+/// What a server stores. The type of the manager's part, `ManagerDisk`, is not exported, so name it through `Durable`.
 type Disk = replicated::Disk<<JobManager as Machine>::Durable>;
 /// The messages in transit, each with its sender and its receiver.
 type Network = Vec<(NodeId, NodeId, replicated::Message<JobManager>)>;
 type TimerDuration<M> = fn(NodeId, <M as Machine>::Timer) -> Duration;
 
 const SERVERS: NodeSet = NodeSet::first(3);
-/// The agents know the manager by this number, whichever server runs it.
-const MANAGER: NodeId = NodeId::outside(0);
-/// One step of the simulated clock. A message takes this long.
-const TICK: Duration = Duration::from_millis(10);
+const MANAGER: NodeId = NodeId::outside(0); // The agents know it by this number, whichever server runs it.
+const TICK: Duration = Duration::from_millis(10); // One step of the simulated clock, and a message's delay.
 
 fn start_server(id: NodeId, disk: Disk) -> Result<Node<Server>> {
     let raft = raft::Config::new(id, Membership::new(SERVERS, NodeSet::EMPTY)?);
@@ -146,12 +146,12 @@ struct Agent<'a> {
 
 impl Team<'_> {
     fn kill_leader(&mut self) -> Result<()> {
-        if let Some(index) = self.servers.iter().position(|server| server.machine.raft().is_leader()) {
-            let leader = self.servers.remove(index);
-            self.say(format!("server {} dies", leader.id))?;
-            self.stopped.insert(leader.id, (self.now + DOWNTIME, leader.disk));
-        }
-        Ok(())
+        let Some(leader) = self.servers.extract_if(.., |server| server.machine.raft().is_leader()).next()
+        else {
+            return self.say("no server leads, so none dies".into());
+        };
+        self.stopped.insert(leader.id, (self.now + DOWNTIME, leader.disk));
+        self.say(format!("server {} dies", leader.id))
     }
 
     fn tick(&mut self) -> Result<()> {
@@ -186,7 +186,7 @@ impl Team<'_> {
                 Output::Begun(_) => {
                     self.say(format!("server {} is elected, and runs the manager", server.id))?;
 
-                    // `Ended` may have died with the old leader. Until its next step, the new one has only committed results.
+                    // The old leader may not have reported all results. Read them now: later, some may be uncommitted.
                     for index in 0..self.tasks.len() {
                         self.collect(server, index)?;
                     }
@@ -219,7 +219,7 @@ impl Team<'_> {
         Ok(())
     }
 
-    /// Each start of an agent needs a new number. No message carries it: the client asks with `Enrol`, and passes it on.
+    /// Each start of an agent needs a new number. The client gets one with `Enrol`, and must give it to the agent itself.
     fn start_agent(&mut self, id: NodeId) -> Result<()> {
         if let Some(&name) = self.names.get(self.agents.len()) {
             let inner = contractor::Config::new(id, MANAGER, NonZeroU32::MIN)?; // One task at a time.

@@ -47,9 +47,15 @@ fn without_a_majority_the_work_stops_until_a_server_restarts() {
 }
 
 #[test]
+fn a_death_before_the_first_election_is_reported_as_skipped() {
+    let (_, log) = run(&AGENTS, &TASKS, &[100]);
+    assert!(log.starts_with(" 0.10 s  no server leads, so none dies"), "{log}");
+}
+
+#[test]
 fn a_run_without_agents_fails_and_names_a_task() {
     let (results, _) = run(&[], &TASKS, &[]);
-    assert_eq!(results.unwrap_err(), "no result for 72s; still undone: to be");
+    assert_eq!(results.unwrap_err(), "no result for 70s; still undone: to be");
 }
 
 proptest! {

@@ -26,7 +26,7 @@ impl ManagerConfig {
     }
 
     /// Sets the size of the largest team in which every contractor with room is asked about each job. The default is 16. In a
-    /// larger team, the contractors take turns, so a job usually goes to [the best of four](super#who-wins).
+    /// larger team, the contractors take turns, and [about four are asked](super#who-wins) about each job.
     ///
     /// Raise the limit if a good bid saves more than it costs to send each job to the whole team. The limit is not stored,
     /// so it may change at any restart.

@@ -29,7 +29,7 @@
 //!
 //! 1. **Every contractor with room is asked,** unless the team is *large*: it has more contractors than the
 //!    [broadcast limit](ManagerConfig::with_broadcast_limit), which is 16 by default. A large team takes turns. Of the least busy
-//!    contractors, the manager asks the four that it has asked longest ago, and more if those pass. An auction does not wait
+//!    contractors, the manager asks the four that it has asked longest ago, and more until one bids. An auction does not wait
 //!    for a contractor that is slow or disconnected.
 //! 2. **Of those that were asked and have room, the lowest bidder wins.** A tie goes to the fewest jobs, and then to the longest
 //!    time without an award. For a retry, only the bidders with room that have asked least often to retry this job are compared.
@@ -46,8 +46,8 @@
 //!
 //! - An *offer* asks for a bid. A contractor's *window* limits its open offers: 32 for each job that it can hold, up to 512, or
 //!   16 in all if its bids have changed with its load. Each further KiB of a task counts as one more offer.
-//! - In a large team, prefetching does not widen the window, and a contractor that prefetches is one of two bidders instead
-//!   of four.
+//! - In a large team, prefetching does not widen the window, and if a contractor prefetches, only one other is asked about
+//!   the same job.
 //! - A task of 32 KiB or more goes only to contractors that have room and no other offer. It is not sent to one that gets room
 //!   while the auction runs, so in a backlog it usually travels once, and the first contractor with room wins it. A
 //!   [`JobContractor`] is offered every task in this way, whatever its size.

@@ -61,9 +61,9 @@ impl<T: Portable + PartialEq, R: Portable> Manager<T, R> {
         Self::start_machine(setup, address, |id| ManagerConfig::new(id, timing)).await
     }
 
-    /// Like [`start`](Self::start), but a team may have up to this many contractors, instead of 16, and still have each job
-    /// offered to all that have spare capacity. See [`ManagerConfig::with_broadcast_limit`]. The limit is not stored, so
-    /// pass it at each start.
+    /// Like [`start`](Self::start), but sets the [broadcast limit](ManagerConfig::with_broadcast_limit), which is 16 by
+    /// default. In a team of up to this size, all contractors with spare capacity are asked about each job. The limit is not
+    /// stored, so pass it at each start.
     ///
     /// # Errors
     /// The same as for `start`.

@@ -1,4 +1,5 @@
-//! Runs a contract net: a [`Manager`] gives each task to the [`Contractor`] that bids least, and keeps its result.
+//! Runs a contract net: a [`Manager`] gives each task to the [`Contractor`] that bids least, and keeps its result. In a team of
+//! more than 16, it asks only a few contractors for bids, unless you [raise that limit](Manager::start_with_broadcast_limit).
 //!
 //! ```
 //! use althing_host::jobs::{Contractor, Manager};
@@ -60,8 +61,7 @@
 //!   more of each. The disk must write that within a quarter of the lease. The limit does not cover results from a contractor that has
 //!   a folder or has just lost its connection, or a backlog of over 256 MiB or 65,536 messages.
 //! - With up to 16 contractors, each calls `bid` about once for every job, and two to three times if its bids depend on its
-//!   load. `bid` blocks its thread, so keep it quick. In a larger team, only a few contractors bid for each job, unless you
-//!   [raise that limit](Manager::start_with_broadcast_limit).
+//!   load. `bid` blocks its thread, so keep it quick.
 //! - A contractor whose bids depend on its load wins at most one job in each round trip.
 //! - In a backlog, tasks of about 20 KiB or more no longer go reliably to their cheapest contractors, because a contractor
 //!   is offered only a few at a time. With a capacity of 1, this starts at 8 KiB. Pass large data by reference, such as a

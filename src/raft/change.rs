@@ -60,7 +60,7 @@ impl<T: Command, R: Rules> Raft<T, R> {
         if self.leading.is_some()
             && self.rules().must_resign(self.config.id, current.voters(), index, self.commit)
         {
-            if let Some(successor) = self.successor() {
+            if let Some(successor) = self.successor(current.all()) {
                 out.send(successor, Message::TimeoutNow { term: self.term() });
             }
             let before = self.election.status();

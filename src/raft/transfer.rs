@@ -7,7 +7,7 @@
 //!    the transfer, unless the host has reported the target as
 //!    [unreachable](crate::raft::Input::Unreachable) since its last answer.
 
-use crate::node::NodeId;
+use crate::node::{NodeId, NodeSet};
 use crate::outbox::Effects;
 use crate::raft::ballot::Term;
 use crate::raft::election::{Role, Timer};
@@ -91,17 +91,23 @@ impl<T: Command, R: Rules> Raft<T, R> {
         }
     }
 
-    /// The voter to which a leader leaves the cluster when it steps down: the one with most of the log. Of those that have
-    /// as much, it is the target of a transfer, or one that has answered lately.
-    pub(crate) fn successor(&self) -> Option<NodeId> {
-        let (leading, voters) = (self.leading.as_ref()?, self.membership().voters());
+    /// The voter among `candidates` to which a leader leaves the cluster when it steps down. Voters that keep up come first,
+    /// and then the one with most of the log. Of those that have as much, it is the target of a transfer, or one that has
+    /// answered lately.
+    pub(crate) fn successor(&self, candidates: NodeSet) -> Option<NodeId> {
+        let leading = self.leading.as_ref()?;
+        // A transfer to a voter that is being removed would be refused.
+        let voters = self.membership().voters().incoming.intersection(candidates);
         let others = leading.followers.iter().filter(|(node, _)| voters.contains(*node));
         let is_active = |node| match self.election.role() {
             Role::Leader { active } => active.contains(node),
             Role::Follower { .. } | Role::PreCandidate { .. } | Role::Candidate { .. } => false,
         };
         let best = others.max_by_key(|(node, progress)| {
-            (progress.matched, leading.transfer == Some(*node), is_active(*node))
+            // A follower that was reported as unreachable is probed until it answers again. It may have the longest log,
+            // and may have answered just before it died, so this comes first.
+            let keeps_up = progress.mode == Mode::Replicate;
+            (keeps_up, progress.matched, leading.transfer == Some(*node), is_active(*node))
         });
         best.map(|(node, _)| node)
     }

@@ -47,7 +47,7 @@ where
     }
 
     fn hand_over(&self) -> Option<Self::Input> {
-        self.raft.successor().map(Input::Transfer)
+        self.raft.successor(self.raft.membership().all()).map(Input::Transfer)
     }
 
     fn is_journalled(message: &Self::Message) -> bool {

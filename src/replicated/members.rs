@@ -50,7 +50,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             return Ok(None);
         }
         // Another leader removes this one. So nobody waits while there is none.
-        match raft.successor() {
+        match raft.successor(reachable) {
             Some(successor) if change.remove == Some(raft.id()) => Ok(Some(Input::Transfer(successor))),
             _ => Ok(members(voters, learners)),
         }

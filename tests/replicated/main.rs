@@ -1,11 +1,13 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
+mod keys;
 mod leader_removal;
 mod members;
 mod replicas;
 mod snapshots;
 mod steady;
 mod store;
+mod successor;
 
 use althing::raft::{self, Membership};
 use althing::replicated::{Input, Limits, Message, Output, Refusal, Timer};

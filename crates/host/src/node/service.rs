@@ -171,6 +171,7 @@ impl<M: Runnable> Layer<M> for Service<M> {
             return;
         }
         self.has_handed_over = true;
+        report_disconnected_voters(core);
         match core.machine.hand_over() {
             Some(input) => core.step(Event::Input(input)),
             None => self.stop_by = Some(Instant::now()),
@@ -235,5 +236,21 @@ impl<M: Runnable> Service<M> {
                 }))
             }
         }
+    }
+}
+
+/// Tells a leader which voters have no connection, before it chooses its successor. The network has reported them already,
+/// but a dead voter's last answer can be handled after that report, and then the voter seems to be back.
+fn report_disconnected_voters<M: Runnable>(core: &mut Core<M>) {
+    let id = core.network.id();
+    let status = core.machine.status();
+    if status.leader != Some(id) {
+        return;
+    }
+
+    let connected = core.network.connected();
+    let disconnected = status.voters.without(id).iter().filter(|voter| !connected.contains(*voter));
+    for input in disconnected.filter_map(M::unreachable) {
+        core.step(Event::Input(input));
     }
 }

@@ -14,6 +14,7 @@ mod restore;
 mod retries;
 mod simulated;
 mod store;
+mod successor;
 mod upgrade;
 
 use std::convert::Infallible;

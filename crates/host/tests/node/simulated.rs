@@ -1,42 +1,59 @@
 //! Nodes under simulated time, on simulated disks and wires.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use althing::raft::{self, Membership};
-use althing::replicated::{self, Replicated, Timer};
+use althing::replicated::{self, Replicable, Replicated, Timer};
 use althing::{NodeId, NodeSet};
 use althing_host::journal::simulated::Disk;
 use althing_host::network;
 use althing_host::network::simulated::Wires;
-use althing_host::node::{AskError, Config, LeaderChanges, Node};
+use althing_host::node::{AskError, Config, LeaderChanges, Node, Runnable};
 use althing_test_support::sized;
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 use super::{Counter, node};
 
 type Replica = Node<Replicated<Counter>>;
 
+pub(super) const ELECTION_TIMEOUT: Duration = Duration::from_millis(100);
+
 fn address(id: u8) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1 + id], 7400))
 }
 
 async fn start(id: u8, wires: &Wires) -> Replica {
-    let peers: BTreeMap<_, _> = (0..3).map(|peer| (node(peer), address(peer).to_string())).collect();
+    start_among(3, id, Disk::default(), wires).await.0
+}
+
+/// Starts one of `size` voters. To kill it, abort the task.
+pub(super) async fn start_among<M>(
+    size: u8,
+    id: u8,
+    disk: Disk,
+    wires: &Wires,
+) -> (Node<Replicated<M>>, JoinHandle<()>)
+where
+    M: Replicable<Config = (), Timer = Infallible>,
+    Replicated<M>: Runnable<Config = replicated::Config<M>, Timer = Timer<Infallible>>,
+{
+    let peers: BTreeMap<_, _> = (0..size).map(|peer| (node(peer), address(peer).to_string())).collect();
     let network = network::Config { peers, ..network::Config::new("test", node(id), address(id)) };
     let timers = |timer| match timer {
-        Timer::Raft(timer) => raft::Timer::duration(timer, Duration::from_millis(100)),
+        Timer::Raft(timer) => raft::Timer::duration(timer, ELECTION_TIMEOUT),
         Timer::Machine(_, never) => match never {},
     };
     let config = Config { seed: id.into(), ..Config::new("", network, timers) };
-    let members = Membership::new(NodeSet::first(3), NodeSet::EMPTY).expect("there are voters");
+    let members = Membership::new(NodeSet::first(size), NodeSet::EMPTY).expect("there are voters");
     let machine = replicated::Config::new(raft::Config::new(node(id), members), ());
     let sockets = wires.machine(address(id).ip());
     let (replica, run) =
-        Node::simulate(Disk::default(), sockets, config, machine).await.expect("disk and port are free");
-    tokio::spawn(run);
-    replica
+        Node::simulate(disk, sockets, config, machine).await.expect("disk and port are free");
+    (replica, tokio::spawn(run))
 }
 
 /// Asks all nodes again and again, and cuts off each leader for a while. Returns the answers with their times.

@@ -45,8 +45,9 @@ pub struct Limits {
     /// replicas, and nothing would be committed any more. So instead of making it, the machine restarts from the committed
     /// state. Better refuse the request that leads to it. 0 means 1.
     pub write_bytes: u64,
-    /// If a follower doesn't answer for this many heartbeats, the leader sends it the current part of the state again, and
-    /// no longer keeps its log long for it. Choose enough for a part to arrive. 0 means 1.
+    /// If a follower doesn't acknowledge a part of the state for this many heartbeats, the leader sends that part again. If
+    /// the follower hasn't answered those heartbeats either, or has no part yet, the leader no longer keeps its log long for
+    /// it. Choose enough for a part to arrive. 0 means 1.
     pub patience: u32,
 }
 

@@ -148,7 +148,12 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             Message::Raft(raft::Message::Snapshot { .. } | raft::Message::Propose { .. }) => {
                 self.refuse(Request::Message(from), raft::Refusal::Malformed.into(), out);
             }
-            Message::Raft(message) => self.replicate(Event::Message { from, message }, out),
+            Message::Raft(message) => {
+                if matches!(message, raft::Message::AppendReply { .. }) {
+                    self.note_answer(from);
+                }
+                self.replicate(Event::Message { from, message }, out);
+            }
             Message::Part { offer, version, number, part, is_last } => {
                 self.receive(from, offer, version, (number, part, is_last), out);
             }

@@ -39,13 +39,15 @@ pub(super) struct Sending<D> {
     matched: Index,
     /// Heartbeats since the follower last got further, or since the part was last sent.
     heartbeats: u32,
-    /// Whether the follower seems to be down. Then the log doesn't stay long for it.
-    is_silent: bool,
+    /// Heartbeats since the follower's last sign of life, up to the leader's patience. At that limit, the follower seems to
+    /// be down, and the log doesn't stay long for it.
+    silence: u32,
 }
 
 impl<D> Sending<D> {
     fn gets_further(&mut self) {
-        (self.heartbeats, self.is_silent) = (0, false);
+        self.heartbeats = 0;
+        self.silence = 0;
     }
 }
 
@@ -59,11 +61,10 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             // The state is about to change. The server soon repeats its offer.
             _ if self.shorten_to.is_some() => return None,
             earlier => {
-                let is_silent = earlier.is_some_and(|sending| sending.is_silent);
+                let silence = earlier.map_or(0, |sending| sending.silence);
                 let part = self.saved.state.state().part_after(None).unwrap_or_default();
                 let (matched, heartbeats) = (Index::default(), 0);
-                let sending =
-                    Sending { offer, number: 0, part, is_due: true, matched, heartbeats, is_silent };
+                let sending = Sending { offer, number: 0, part, is_due: true, matched, heartbeats, silence };
                 self.sending.insert(to, sending);
             }
         }
@@ -77,7 +78,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         let current = (sending.offer.term, sending.offer.snapshot.last.index);
         if of.0 == current.0 {
             // Even if it has a part of an older state: now the log stays long for it, and the state is no longer replaced.
-            sending.is_silent = false;
+            sending.silence = 0;
         }
         if of != current || of.1 != self.saved.state.index() || parts == sending.number {
             return;
@@ -108,18 +109,35 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
 
     /// A heartbeat is due. A follower that hasn't got further for a while gets the current part again.
     pub(super) fn count_heartbeat(&mut self) {
+        let patience = self.patience();
         for node in self.sending.keys().iter() {
             let matched = self.progress(node).map_or(Index::default(), |progress| progress.matched);
             let Some(sending) = self.sending.get_mut(node) else { continue };
+            sending.silence = sending.silence.saturating_add(1).min(patience);
             if matched > sending.matched {
                 sending.matched = matched;
                 sending.gets_further();
-            } else if sending.heartbeats + 1 < self.config.limits.patience {
+            } else if sending.heartbeats + 1 < patience {
                 sending.heartbeats += 1;
             } else {
-                (sending.heartbeats, sending.is_silent, sending.is_due) = (0, true, true);
+                sending.heartbeats = 0;
+                sending.is_due = true;
             }
         }
+    }
+
+    /// A follower has answered a heartbeat. If it has some parts and gets no further, a message was lost, and a newer state
+    /// would make it begin again. A follower without any part has nothing to lose, and may be refusing the state's version.
+    pub(super) fn note_answer(&mut self, from: NodeId) {
+        if let Some(sending) = self.sending.get_mut(from)
+            && sending.number > 0
+        {
+            sending.silence = 0;
+        }
+    }
+
+    fn patience(&self) -> u32 {
+        self.config.limits.patience.max(1)
     }
 
     /// Messages to this follower were lost, perhaps a part among them.
@@ -166,7 +184,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
                 self.sending.remove(node);
             }
         }
-        let is_needed = self.sending.iter().any(|(_, sending)| !sending.is_silent);
+        let is_needed = self.sending.iter().any(|(_, sending)| sending.silence < self.patience());
         let (longest, largest) = if is_needed { (LONGEST, LARGEST) } else { (1, 1) };
         let is_long = length >= limit.saturating_mul(longest) || bytes >= bytes_limit.saturating_mul(largest);
         is_long.then_some(index)

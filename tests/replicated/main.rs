@@ -2,6 +2,7 @@
 
 mod keys;
 mod leader_removal;
+mod lossy_link;
 mod members;
 mod replicas;
 mod snapshots;

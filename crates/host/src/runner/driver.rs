@@ -23,6 +23,10 @@ const MESSAGES: usize = 4_096;
 pub(super) const ORDERS: usize = 4_096;
 /// The state's encoding is sampled only while the journal is this small, because that blocks the machine.
 const MAX_SAMPLED_BYTES: u64 = 256 << 10;
+/// While the journal is this small, a sample is so quick that even a vote may wait for it.
+const MAX_CHEAP_SAMPLE_BYTES: u64 = 8 << 10;
+/// Any other sample covers at most this many bytes of the journal for each byte that is new since the previous sample.
+const SAMPLED_PER_NEW_BYTE: u64 = 32;
 
 pub(super) struct Driver<M: Serializable, L: Layer<M>, S: Storage> {
     core: Core<M, L::Packet>,
@@ -36,6 +40,8 @@ pub(super) struct Driver<M: Serializable, L: Layer<M>, S: Storage> {
     syncs: metrics::Histogram,
     /// The groups that were committed since the start.
     commits: u64,
+    /// The size of the journal at the latest sample, or 0 before the first.
+    sampled_bytes: u64,
     background: Background,
     /// How the latest checkpoint ends.
     checkpoint: Option<oneshot::Receiver<Result<(), journal::Error>>>,
@@ -57,6 +63,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             later: Vec::new(),
             syncs: metrics::histogram!("althing_sync_seconds"),
             commits: 0,
+            sampled_bytes: 0,
             background,
             checkpoint: None,
         }
@@ -105,6 +112,8 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         inbox: &mut Inbox<L::Packet>,
         orders: &mut mpsc::Receiver<L::Order>,
     ) -> Result<(), Error> {
+        // No timer runs yet, so the stored state is sampled now, and not while a candidate waits for the first vote.
+        self.sample_if_worthwhile()?;
         self.perform().await?;
         self.save_if_due()?;
         let has_guests = self.layer.guests().is_some();
@@ -231,13 +240,27 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             self.syncs.record(begin.elapsed());
             self.commits += 1;
             // A user's first test is short, so the first commits are all sampled.
-            if (self.commits < 16 || self.commits.is_power_of_two())
-                && self.journal.bytes().is_some_and(|bytes| bytes < MAX_SAMPLED_BYTES)
-            {
-                journal::encode_checked(&L::sample(&self.core.machine))?;
+            if self.commits < 16 || self.commits.is_power_of_two() {
+                self.sample_if_worthwhile()?;
             }
         }
         perform_all(&mut self.later, &mut self.layer, &mut self.core)
+    }
+
+    /// Tests that the whole state reads back, unless that would take long for little new data. Votes add almost nothing to
+    /// the journal. If each waited for a sample, elections could time out one after another.
+    fn sample_if_worthwhile(&mut self) -> Result<(), journal::Error> {
+        let Some(bytes) = self.journal.bytes().filter(|bytes| *bytes < MAX_SAMPLED_BYTES) else {
+            return Ok(());
+        };
+
+        // A checkpoint can also make the journal smaller.
+        let new_bytes = bytes.abs_diff(self.sampled_bytes);
+        if bytes <= MAX_CHEAP_SAMPLE_BYTES || bytes <= new_bytes * SAMPLED_PER_NEW_BYTE {
+            self.sampled_bytes = bytes;
+            journal::encode_checked(&L::sample(&self.core.machine))?;
+        }
+        Ok(())
     }
 
     /// Begins a checkpoint if the journal has become long.

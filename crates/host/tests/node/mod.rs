@@ -12,6 +12,7 @@ mod parts;
 #[cfg(feature = "operator")]
 mod restore;
 mod retries;
+mod sampling;
 mod simulated;
 mod store;
 mod successor;

@@ -10,7 +10,7 @@ use althing::coordination::planner::{
     Bottleneck, NoSchedule, PlanError, Planner, Recommendation, enough_agents,
 };
 use althing::coordination::schedule::{Agent, Priority, ScheduleError, list, verify};
-use althing::coordination::sync_cost::Shape;
+use althing::coordination::sync_cost::{Shape, Table};
 use proptest::prelude::*;
 
 use crate::schedules::world::{agent, agents, edge, graph, graphs, needing_nothing};
@@ -105,6 +105,28 @@ proptest! {
         prop_assert_eq!(bottleneck == Bottleneck::Agents, unlimited < time);
     }
 
+    /// The twin has an agent for each task, so it shows what more agents would do.
+    #[test]
+    fn with_syncs_the_agents_are_the_bottleneck_exactly_if_more_would_help(
+        graph in prop_oneof![graphs(7, 20), graphs(30, 0), (11..30_usize).prop_map(fork_join)],
+        most in 1..9_usize,
+        price in prop_oneof![1e-3..3.0, 3.0..60.0],
+        rework in prop_oneof![Just(0.0), 1e-3..0.5],
+        shape in prop::sample::select(shapes()),
+    ) {
+        prop_assume!(graph.work() > 0);
+        let outcome = |agents| {
+            let mut planner = planner(&graph, &Agent::alike(agents));
+            planner.workload_mut().sync = sync(price, shape.clone());
+            planner.workload_mut().rework = magnitude(rework);
+            summary(&planner)
+        };
+
+        let (_, time, bottleneck) = outcome(most);
+        let (_, unlimited, cause) = outcome(most.max(graph.tasks().len()));
+        prop_assert_eq!(bottleneck, if unlimited < time { Bottleneck::Agents } else { cause });
+    }
+
     #[test]
     fn enough_agents_reach_the_critical_path(graph in graphs(60, 0)) {
         let schedule = list(&graph, &Agent::alike(enough_agents(&graph)), Priority::BottomLevel);
@@ -153,6 +175,64 @@ fn syncs_margins_and_delays_can_be_the_bottleneck() {
     let tasks = vec![Task { time: 10, ..Task::default() }; 3];
     let slow = TaskGraph::new(tasks, &[edge(0, 1, 4), edge(0, 2, 4)]).expect("a graph");
     assert_eq!(summary(&planner(&slow, &Agent::alike(3))), (2, 24.0, Bottleneck::Delays));
+}
+
+/// Twelve independent tasks that each take 10. A thirteenth takes no time, and spares the tests the exact search.
+fn twelve_tasks() -> TaskGraph {
+    graph(&[[10; 12].as_slice(), &[0]].concat(), &[])
+}
+
+#[test]
+fn the_teams_that_are_not_available_decide_between_agents_and_syncs() {
+    let outcome = |agents, cost| {
+        let mut planner = planner(&twelve_tasks(), &Agent::alike(agents));
+        planner.workload_mut().sync = cost;
+        summary(&planner)
+    };
+
+    // No team of 7 to 11 has a shorter schedule than six agents, and twelve take 10 + 33.
+    for agents in 6..=13 {
+        assert_eq!(outcome(agents, sync(3.0, Shape::Linear)), (6, 35.0, Bottleneck::Coordination));
+    }
+    assert_eq!(outcome(5, sync(3.0, Shape::Linear)), (4, 39.0, Bottleneck::Agents));
+
+    // Twelve agents only tie with six, but win if a sync is a little cheaper.
+    assert_eq!(outcome(11, sync(10.0 / 6.0, Shape::Linear)).2, Bottleneck::Coordination);
+    assert_eq!(outcome(11, sync(1.5, Shape::Linear)), (6, 27.5, Bottleneck::Agents));
+
+    // Two agents lose more to this sync than they gain, but three would take only 40 + 65.
+    assert_eq!(outcome(2, sync(65.0, Shape::Constant)), (1, 120.0, Bottleneck::Agents));
+}
+
+#[test]
+fn a_faster_team_is_found_among_many_larger_ones() {
+    let bottleneck = |agents, price| {
+        let mut planner = planner(&graph(&[10; 400], &[]), &Agent::alike(agents));
+        planner.workload_mut().sync = sync(price, Shape::Linear);
+        advised(&planner).bottleneck
+    };
+
+    // Only the largest team has a shorter schedule than 200 agents.
+    assert_eq!(bottleneck(200, 0.04), Bottleneck::Agents);
+    assert_eq!(bottleneck(200, 0.06), Bottleneck::Coordination);
+    // 200 agents beat 134, but neither 135 nor 400 do.
+    assert_eq!(bottleneck(134, 0.1), Bottleneck::Agents);
+}
+
+#[test]
+fn teams_with_an_unknown_cost_or_other_agents_are_not_ruled_out() {
+    let tasks = twelve_tasks();
+
+    let mut measured = planner(&tasks, &Agent::alike(20));
+    let costs = Table::new((0..8).map(f64::from).collect()).expect("a table");
+    measured.workload_mut().sync = sync(3.0, Shape::Measured(costs));
+    assert_eq!(summary(&measured), (6, 35.0, Bottleneck::Agents));
+
+    let mut team = Agent::alike(8);
+    team[7] = agent(1, 1);
+    let mut unequal = planner(&tasks, &team);
+    unequal.workload_mut().sync = sync(3.0, Shape::Linear);
+    assert_eq!(summary(&unequal), (6, 35.0, Bottleneck::Agents));
 }
 
 #[test]

@@ -57,6 +57,8 @@ pub use search::team_sizes;
 pub const NEAR: f64 = 0.05;
 /// To see whether more agents would help despite delays, the planner tries at least this many.
 const LARGE_TEAM: usize = 64;
+/// If this many teams beyond the available agents may be faster, the planner schedules only a sample of them.
+const MAX_LARGER_TEAMS: usize = 64;
 
 /// A task graph, the agents available, and the cost of coordinating them.
 #[derive(Clone, Debug)]
@@ -128,7 +130,8 @@ pub struct Recommendation {
 pub enum Bottleneck {
     /// The schedule is as short as the critical path.
     CriticalPath,
-    /// A larger team has a shorter schedule, but loses the gain to syncs and rework.
+    /// A larger team has a shorter schedule, but loses the gain to syncs and rework. If the agents are identical,
+    /// that team may have more of them than are available.
     Coordination,
     /// There are too few agents, or they are too slow or lack capabilities. If results take time to travel,
     /// even a large team may not reach the critical path.
@@ -199,7 +202,8 @@ impl Planner {
     /// Schedules the graph for teams of many sizes, and advises the fastest.
     ///
     /// A schedule takes O(n log n + e), or O(k (n^2 + e)) if results take time to travel. A large graph
-    /// takes fewer than 100 schedules for up to 10,000 agents.
+    /// takes fewer than 100 schedules for up to 10,000 agents. If syncs have a cost and identical agents are
+    /// too few for the critical path, up to 66 schedules of larger teams find the [`Bottleneck`].
     pub fn plan(&self) -> Plan {
         let mut workload = self.workload.clone();
         workload.k_max = workload.k_max.min(Count::nearest(self.agents.len() as u32));
@@ -239,6 +243,8 @@ impl Planner {
             Bottleneck::Margin
         } else if schedule.makespan <= search.span() {
             Bottleneck::CriticalPath
+        } else if let Some(bottleneck) = self.bottleneck_by_larger_teams(available, advice.point, &schedule) {
+            bottleneck
         } else if search.has_shorter(agents, schedule.makespan) {
             Bottleneck::Coordination
         } else if self.graph.delays() > 0
@@ -253,10 +259,50 @@ impl Planner {
         Ok(Recommendation { advice, schedule, lower_bound, bottleneck, smallest_near, is_exhaustive })
     }
 
+    /// Tries teams beyond the `available` agents, because only they show whether more agents would pay for
+    /// their syncs. `None` if the agents differ, if syncs are free, or if no such team has a shorter schedule.
+    fn bottleneck_by_larger_teams(
+        &self,
+        available: Count,
+        advised: Point,
+        schedule: &Schedule,
+    ) -> Option<Bottleneck> {
+        let size =
+            if self.graph.delays() > 0 { self.large_team(available) } else { enough_agents(&self.graph) };
+        let most = Count::nearest(size as u32).min(self.workload.sync.known());
+        let surface = self.workload.surface();
+        if most <= available || !self.are_alike() || surface.best_batch(most).overhead == 0.0 {
+            return None;
+        }
+
+        let makespan = |size: Count| {
+            Scheduled::new(&self.graph, &alloc::vec![self.agents[0]; size.get() as usize]).makespan()
+        };
+        let time_to_beat = advised.time * (1.0 - rows::ROUNDING);
+        let is_faster = |team: &Point| {
+            makespan(team.agents).is_some_and(|ticks| self.time(ticks) + team.overhead < time_to_beat)
+        };
+
+        // The formula's time is a lower bound, so it rules out most teams without a schedule.
+        let teams =
+            (available.get()..=most.get()).skip(1).map(|size| surface.best_batch(Count::nearest(size)));
+        let open: Vec<_> = teams.filter(|team| team.time < time_to_beat).collect();
+        let mut sample = open.iter().step_by(open.len() / MAX_LARGER_TEAMS + 1).chain(open.last());
+        if sample.any(is_faster) {
+            return Some(Bottleneck::Agents);
+        }
+
+        (makespan(most)? < schedule.makespan).then_some(Bottleneck::Coordination)
+    }
+
+    /// One agent for each task would be conclusive, but HEFT's time grows with the size of the team.
+    fn large_team(&self, available: Count) -> usize {
+        (available.get() as usize).saturating_mul(2).max(LARGE_TEAM).min(self.graph.tasks().len())
+    }
+
     /// Whether many more identical agents than the `available` ones have a schedule below `makespan`.
     fn larger_team_is_faster(&self, available: Count, makespan: u64) -> bool {
-        // One agent for each task would be conclusive, but HEFT's time grows with the size of the team.
-        let size = (available.get() as usize).saturating_mul(2).max(LARGE_TEAM).min(self.graph.tasks().len());
+        let size = self.large_team(available);
         let team: Vec<_> = self.agents.iter().copied().cycle().take(size).collect();
         size > available.get() as usize
             && Scheduled::new(&self.graph, &team).makespan().is_some_and(|larger| larger < makespan)

@@ -15,6 +15,10 @@ const MAX_SHORTFALL: f64 = 6.0;
 const ROUNDS: usize = 2;
 /// The fit whose values are reported gets more rounds, so that they do not depend on that poor start.
 const REPORTED_ROUNDS: usize = 12;
+/// How many more rounds that fit may take to converge. With a row far off the law, it can swing between two laws for ever.
+const MAX_EXTRA_ROUNDS: usize = 100;
+/// A fit has converged if another round would change no weight by more than this fraction.
+const WEIGHT_TOLERANCE: f64 = 1e-6;
 
 /// How the errors of the measurements compare.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -61,11 +65,15 @@ impl Fit {
     fn plausible(points: &[Point], assumed: Noise) -> Result<(Self, Vec<Self>), FitError> {
         let equal = least_squares(points)?;
         let others = [Noise::Proportional, Noise::EqualInTime, Noise::EqualInLatency];
-        let rounds = |noise| if noise == assumed { REPORTED_ROUNDS } else { ROUNDS };
-        let weighted = others.map(|noise| equal.weighted(noise, rounds(noise)));
+        let refit =
+            |noise| if noise == assumed { equal.converged(noise) } else { equal.weighted(noise, ROUNDS) };
+        let weighted = others.map(refit);
         let mut fits: Vec<_> = [equal].into_iter().chain(weighted.into_iter().flatten()).collect();
-        // If the weighted fit does not converge, the unweighted one is better than none.
-        let fit = fits.remove(fits.iter().position(|fit| fit.noise == assumed).unwrap_or(0));
+        let Some(place) = fits.iter().position(|fit| fit.noise == assumed) else {
+            // If the weighted fit does not converge, the unweighted one is better than none.
+            return Self::plausible(points, Noise::Equal);
+        };
+        let fit = fits.remove(place);
         let least = fit.log_likelihood() - MAX_SHORTFALL;
         fits.retain(|rival| rival.log_likelihood() > least);
         Ok((fit, fits))
@@ -88,7 +96,22 @@ impl Fit {
         self.points.iter().map(|point| point.throughput).fold(0.0, f64::max)
     }
 
-    /// `None` if the fit does not converge.
+    /// The fit whose weights follow from its own law. `None` if the rounds do not reach it.
+    fn converged(&self, noise: Noise) -> Option<Self> {
+        let first = self.weighted(noise, REPORTED_ROUNDS);
+        let rounds = core::iter::successors(first, |fit| fit.weighted(noise, 1));
+        rounds.take(MAX_EXTRA_ROUNDS).find(Self::has_own_weights)
+    }
+
+    fn has_own_weights(&self) -> bool {
+        let highest = self.highest();
+        self.points.iter().zip(&self.residuals).all(|(point, residual)| {
+            let next = self.noise.size(point.k, point.throughput - residual, highest);
+            (next / point.noise - 1.0).abs() <= WEIGHT_TOLERANCE
+        })
+    }
+
+    /// `None` if the solver fails in one of the rounds.
     fn weighted(&self, noise: Noise, rounds: usize) -> Option<Self> {
         let highest = self.highest();
         let mut fit = self.clone();

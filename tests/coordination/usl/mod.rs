@@ -6,6 +6,7 @@ mod coverage;
 mod fits;
 mod law;
 mod refused;
+mod rounds;
 
 use althing::coordination::laws::Usl;
 use althing::coordination::usl::ThroughputLaw;

@@ -139,6 +139,23 @@ fn the_limit_names_the_delays() {
 }
 
 #[test]
+fn the_limit_names_the_syncs() {
+    let mut problem = independent_tasks(&[1; 14], 9, 14);
+    problem["sync"] = json!({"price": 0.3, "shape": "linear"});
+
+    // Only 14 agents have a shorter schedule than 7, and they save 1 for 2.1 more in syncs.
+    let (text, advice) = text_and_advice(&problem);
+    assert!(text.starts_with("Use 7 agents."), "{text}");
+    assert!(text.contains("The limit is coordination: more agents lose more to syncs"), "{text}");
+    assert_eq!(advice["bottleneck"], "coordination");
+
+    problem["agents"] = json!(2);
+    let (text, advice) = text_and_advice(&problem);
+    assert!(text.contains("at most 2. Syncs and rework take time"), "{text}");
+    assert_eq!(advice["bottleneck"], "agents");
+}
+
+#[test]
 fn the_gantt_chart_shows_the_advised_schedule_and_its_critical_path() {
     let file = folder("gantt").join("plan.svg");
     let arguments = ["plan", "-", "--gantt", file.to_str().expect("a path")];

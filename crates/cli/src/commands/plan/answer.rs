@@ -107,6 +107,7 @@ fn bottleneck(problem: &PlanProblem, it: &Recommendation) -> String {
     let span = duration(problem, problem.work_and_span().1);
     let available = problem.workload().k_max.min(problem.workload().sync.known());
     let has_delays = problem.graph().delays() > 0;
+    let has_overhead = problem.workload().sync.price.get() > 0.0;
     match it.bottleneck {
         Bottleneck::CriticalPath => {
             let path = match &problem.critical_path()[..] {
@@ -131,6 +132,10 @@ fn bottleneck(problem: &PlanProblem, it: &Recommendation) -> String {
         _ if has_delays => "The limit is the listed agents (their number, speeds and capabilities), \
              or the time that results take to reach other agents."
             .into(),
+        _ if problem.agent_names.is_empty() && has_overhead => format!(
+            "The limit is the number of agents, at most {available}. Syncs and rework take time, so even a large \
+             team needs longer than the critical path, which takes {span}."
+        ),
         _ if problem.agent_names.is_empty() => {
             format!(
                 "The limit is the number of agents, at most {available}. With enough of them, the critical path takes {span}."

@@ -23,7 +23,7 @@ export default async function show(link, signal) {
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.message}.`);
-      for (const id of ['fit', 'coefficients', 'reading', 'warnings']) $(id).replaceChildren();
+      for (const id of ['fit', 'coefficients', 'doubt', 'reading', 'warnings']) $(id).replaceChildren();
     }
   }
 
@@ -82,7 +82,7 @@ function amdahlFigures({ work, serial_fraction: serial }, isRunTime) {
   return [alone, figure('Serial share', rounded(serial), 'by Amdahl’s law')];
 }
 
-function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times, amdahl }) {
+function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times, amdahl, doubt }) {
   const range = ({ low, high }) => (high === null ? `${rounded(low)} or more` : `${rounded(low)} to ${rounded(high)}`);
   const coefficient = ([name, { value, estimate }]) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
   const figures = times
@@ -91,7 +91,11 @@ function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, 
   $('coefficients').replaceChildren(...(amdahl ? amdahlFigures(amdahl, Boolean(times)) : figures));
   const otherNotes = notes.filter((note) => !warnings.includes(note));
   $('reading').textContent = `${[`Read ${reading}`, ...otherNotes].join('; ')}.`;
-  $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));
+
+  // The doubt about the serial share belongs directly below that figure.
+  const paragraph = (warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`);
+  $('doubt').replaceChildren(...warnings.filter((warning) => warning === doubt).map(paragraph));
+  $('warnings').replaceChildren(...warnings.filter((warning) => warning !== doubt).map(paragraph));
 
   const headline = peak ? `Throughput ${proved ? 'peaks' : 'may peak'} at about ${count(Math.round(peak.k), 'agent')}.` : 'These measurements show no peak.';
   const certainty = peak && interval ? `With 95% confidence, the best number is ${range(interval)}.` : 'Measure larger teams to look for one.';

@@ -163,6 +163,21 @@ fn slow_runs_count_as_much_as_fast_ones() {
 }
 
 #[test]
+fn a_fit_that_lost_its_weights_says_so() {
+    for (single, is_weighted) in [(30, false), (170, true)] {
+        let table = format!("threads,seconds\n1,{single}\n2,92\n4,48\n8,26\n16,14.5\n32,9\n");
+        let text = printed(&fit(table.as_bytes(), &[]));
+        assert_eq!(text.contains("weighted SSR"), is_weighted, "{text}");
+        assert_eq!(text.contains("relative errors did not converge"), !is_weighted, "{text}");
+    }
+
+    for exact in ["1,30\n2,30\n4,30\n8,30\n", "1,80\n2,40\n4,20\n8,10\n", "1,100\n2,55\n5,28\n10,19\n"] {
+        let text = printed(&fit(format!("threads,seconds\n{exact}").as_bytes(), &[]));
+        assert!(!text.contains("relative errors did not converge"), "{text}");
+    }
+}
+
+#[test]
 fn a_law_that_fits_too_badly_or_too_well_gets_a_warning() {
     let warnings = |rows: &str| {
         fitted(&fit(format!("threads,seconds\n{rows}").as_bytes(), &["--json"]))["warnings"].to_string()

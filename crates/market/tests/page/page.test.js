@@ -201,7 +201,7 @@ test('a peak that the data do not prove comes with the warnings of the command',
   await sees('#peak.good', 'Throughput peaks');
   await page.fill('#data', table);
   await sees('#peak.warn', 'Throughput may peak');
-  assert.deepEqual(await page.locator('#warnings p').allTextContents(), warnings.map((warning) => `Warning: ${warning}.`));
+  assert.deepEqual(await page.locator('#doubt p, #warnings p').allTextContents(), warnings.map((warning) => `Warning: ${warning}.`));
 
   await page.fill('#data', '1, 2\n2, many');
   await sees('#peak', 'cannot be fitted');
@@ -216,6 +216,17 @@ test('the serial share is that of the law that fits', async () => {
   await page.fill('#data', readFileSync(join(ROOT, 'examples/data/build-times.csv'), 'utf8'));
   await sees('#coefficients', /Serial share\s*0\.038/);
   assert.doesNotMatch(await text('#coefficients'), /Amdahl/);
+});
+
+test('a serial share that the rows do not decide has its warning directly below', async () => {
+  await open('tax');
+  await page.fill('#data', 'threads,seconds\n1,101\n2,56\n4,45\n8,51\n');
+  await sees('#coefficients + #doubt', /do not decide.*gives 42\.4%.*gives 6\.4%.*larger teams/);
+  assert.doesNotMatch(await text('#warnings'), /do not decide/);
+
+  await page.fill('#data', '1, 2\n2, many');
+  await sees('#peak', 'cannot be fitted');
+  assert.equal(await count('#doubt p'), 0);
 });
 
 test('the keyboard alone works every demonstration, and its link restores it', async () => {

@@ -124,6 +124,19 @@ fn the_page_has_every_warning_of_the_command_and_calls_no_doubted_peak_proved() 
 }
 
 #[test]
+fn the_page_doubts_a_serial_fraction_as_the_command_does() {
+    let server = Server::start(&[]);
+    let fit =
+        |rows: &str| server.get(&format!("/demo/fit?data=threads,seconds%0A{}", rows.replace(' ', "%0A"))).1;
+
+    let undecided = fit("1,101 2,56 4,45 8,51");
+    assert!(undecided["doubt"].as_str().expect("a doubt").contains("gives 6.4%"), "{undecided}");
+    assert_eq!(undecided["doubt"], undecided["warnings"][0]);
+
+    assert!(fit("1,100 2,55.2 4,32.4 8,21.3")["doubt"].is_null());
+}
+
+#[test]
 fn bad_links_are_refused_with_the_reason() {
     let server = Server::start(&[]);
     for (path, words) in [

@@ -66,7 +66,8 @@ Statistics:
   at 95%, by Student's t; the interval of the peak is by profile likelihood. Each interval is widened for
   other kinds of errors, unless the rows rule those out. With repetitions, it also contains the interval for
   the mean of each k. An F test at 5% decides whether kappa is needed. If it is not, the output begins with
-  Amdahl's law and its serial fraction, from a fit without kappa.
+  Amdahl's law and its serial fraction, from a fit without kappa. That law counts any cost of coordination as
+  serial work, so a warning follows if the law with kappa gives a much smaller fraction.
 
   Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
   by more than a quarter, or fits exactly: the table may have been misread.

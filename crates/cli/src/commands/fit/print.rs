@@ -3,7 +3,7 @@
 use std::io::{Write, stdout};
 
 use althing::coordination::usl::{Coefficient, Fit, Model};
-use althing_table::fitted::{Fitted, is_timed};
+use althing_table::fitted::{Fitted, is_weighted};
 use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
@@ -58,7 +58,7 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     with_flags(&data.notes, FLAGS).iter().try_for_each(|note| writeln!(out, "{note}"))?;
 
     writeln!(out, "\nlaw: {}", choice(fit))?;
-    writeln!(out, "{}\n", by_chosen_law(data, fit).join("\n"))?;
+    writeln!(out, "{}\n", by_chosen_law(data, fitted).join("\n"))?;
 
     let is_rejected = fit.chosen_law() != fit.usl;
     if is_rejected {
@@ -93,7 +93,7 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     let or_none = |value: Option<f64>, digits| value.map_or_else(|| "-".into(), |it| figure(it, digits));
     let (r_squared, aicc): (String, String) = (or_none(fit.r_squared, 6), or_none(fit.aicc, 5));
     let (ssr, freedom) = (figure(fit.ssr, 9), fit.degrees_of_freedom);
-    let weighted = if is_timed(data) { "weighted " } else { "" };
+    let weighted = if is_weighted(fit, data) { "weighted " } else { "" };
     writeln!(
         out,
         "{weighted}SSR {ssr}, {freedom} degrees of freedom, residual standard error {deviation}; R2 {r_squared}; AICc {aicc}"
@@ -101,7 +101,11 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     if fit.kappa.estimate.is_some() {
         writeln!(out, "{}", without_kappa(fit))?;
     }
-    for warning in with_flags(&fitted.warnings, FLAGS) {
+
+    // The doubt about the serial fraction is already below that number.
+    let mut warnings = fitted.warnings.clone();
+    warnings.retain(|warning| Some(warning) != fitted.serial_doubt.as_ref());
+    for warning in with_flags(&warnings, FLAGS) {
         writeln!(out, "warning: {warning}")?;
     }
     Ok(())
@@ -126,9 +130,13 @@ fn peak(fitted: &Fitted) -> String {
 }
 
 /// The serial fraction by the law that the line `law:` names, and what else that law says about the job.
-fn by_chosen_law(data: &Measurements, fit: &Fit) -> Vec<String> {
+fn by_chosen_law(data: &Measurements, fitted: &Fitted) -> Vec<String> {
+    let fit = &fitted.fit;
     let law = fit.chosen_law().run_time();
-    let serial = format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction);
+    let mut serial = format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction);
+    if let Some(doubt) = &fitted.serial_doubt {
+        serial += &format!("\nwarning: {}", doubt.text);
+    }
 
     match data.meaning {
         Meaning::Time => {

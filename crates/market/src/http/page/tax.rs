@@ -60,7 +60,7 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
 
     let with_hints =
         |notes: &[Note]| notes.iter().map(|note| with_hint(&note.text, note.choice)).collect::<Vec<_>>();
-    let Fitted { fit, peak_interval, is_peak_proved, warnings } =
+    let Fitted { fit, peak_interval, is_peak_proved, serial_doubt, warnings } =
         Fitted::new(&data).map_err(|refusal| anyhow!(with_hint(&refusal.text, refusal.choice)))?;
 
     let largest = data.most();
@@ -76,6 +76,7 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
         "times": (data.meaning == Meaning::Time).then(|| fit.usl.run_time()),
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),
         "amdahl": (fit.chosen_law() != fit.usl).then(|| fit.chosen_law().run_time()),
+        "doubt": serial_doubt.map(|doubt| doubt.text),
         "lambda": fit.lambda,
         "sigma": fit.sigma,
         "kappa": fit.kappa,

@@ -86,7 +86,10 @@ pub enum Error {
     AmbiguousMeaning { name: String, cause: &'static str },
     #[error("{reason} (JSON must be an export of hyperfine)")]
     Json { reason: String },
-    #[error("hyperfine's export has no parameter: measure with --parameter-scan or --parameter-list")]
+    #[error(
+        "hyperfine's export has no parameter: measure with --parameter-scan or --parameter-list, or add a column \
+         with the number of agents"
+    )]
     NoParameter,
     #[error("row {row}: {} and {} were measured with the same k; export one command at a time", quoted(.one), quoted(.other))]
     SeveralCommands { row: usize, one: String, other: String },

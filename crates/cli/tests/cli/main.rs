@@ -10,6 +10,7 @@ mod compare;
 mod data;
 mod docs;
 mod fit;
+mod fit_agents;
 mod limits;
 mod liveness;
 mod overview;

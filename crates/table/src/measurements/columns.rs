@@ -1,12 +1,13 @@
 //! Chooses the column with the number of agents and the column with the measured value.
 
-use super::names::{Kind, rank_of_statistic};
+use super::names::{Kind, counts_repeats, rank_of_statistic};
 use super::series::REPETITIONS;
 use super::{AGENTS, Meaning, Options, VALUE, WORK, hyperfine};
 use crate::informal::{self, Quantity};
-use crate::number::is_quantity;
-use crate::text::{is_among, words};
-use crate::{Error, Table};
+use crate::number::{Reading, is_quantity};
+use crate::text::{is_among, quoted, words};
+use crate::unit::time_unit;
+use crate::{Choice, Error, Note, Table};
 
 /// How many rows are looked at to see whether a column has numbers.
 const SAMPLE_ROWS: usize = 50;
@@ -49,8 +50,11 @@ impl Columns {
                 found => found?,
             };
         }
+        let unknown = |role| Error::NoColumn { role, columns: table.labels(&all) };
         if is_hyperfine && agents.is_none() {
-            return Err(Error::NoParameter);
+            // Nobody needs to measure again if a column such as the names of the commands can serve.
+            let may_serve = |column: &usize| kinds[*column] == Kind::Unknown && has_counts(table, *column);
+            return Err(if all.iter().any(may_serve) { unknown(AGENTS) } else { Error::NoParameter });
         }
         // A first column with a name like `rate` is the offered load if the second one is the throughput.
         let is_pair = |it: usize| all.len() == 2 && agents.is_none() && it == all[0];
@@ -75,7 +79,6 @@ impl Columns {
             let usable: Vec<_> = others.iter().copied().filter(is_usable).collect();
             if all.len() <= 2 { others } else { usable }
         };
-        let unknown = |role| Error::NoColumn { role, columns: table.labels(&all) };
         let (agents, value) = match (agents, value, &rest(agents.or(value))[..]) {
             (Some(agents), Some(value), _) => (agents, value),
             (Some(agents), None, &[value]) | (None, Some(value), &[agents]) => (agents, value),
@@ -83,12 +86,36 @@ impl Columns {
             (None, ..) => return Err(unknown(AGENTS)),
             (Some(_), None, _) => return Err(unknown(VALUE)),
         };
+        // A benchmark repeats fast runs more often, so its iterations would pass for agents that scale perfectly.
+        if options.agents.is_none() && (counts_repeats(table.name(agents)) || has_usage(table, agents)) {
+            return Err(unknown(AGENTS));
+        }
         // Work must be divided by a run time.
         let is_rate = matches!(kinds[value], Kind::Value(Meaning::Throughput) | Kind::SpeedUp);
         if work.is_some() && is_rate && options.value.is_none() {
             return Err(Error::NoColumn { role: VALUE, columns: table.labels(&all) });
         }
         Ok(Self { agents: (agents, kinds[agents]), value: (value, kinds[value]), work })
+    }
+
+    /// Warns if the column of agents was taken only because no other was left. The real number may be inside a label
+    /// such as `render/threads:4`. A table of two columns has no room for that.
+    pub(super) fn guess_warning(&self, table: &Table, options: &Options) -> Option<Note> {
+        let (agents, kind) = self.agents;
+        let is_other = |column: &usize| {
+            ![Some(agents), Some(self.value.0), self.work].contains(&Some(*column))
+                && !is_index(table, *column)
+        };
+        if options.agents.is_some()
+            || kind.rank_as_agents().is_some()
+            || !table.columns().iter().any(is_other)
+        {
+            return None;
+        }
+
+        let name = quoted(&table.label(agents));
+        let text = format!("column {name} was read as the number of agents, but its name does not say so");
+        Some(Note::new(text, Some(Choice::Column(AGENTS))))
     }
 }
 
@@ -124,12 +151,29 @@ fn has_numbers(table: &Table, column: usize) -> bool {
     sample.any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
 }
 
+/// Whether each cell could be a number of agents, such as `4` or `threads=4`.
+fn has_counts(table: &Table, column: usize) -> bool {
+    let mut sample = table.rows().iter().take(SAMPLE_ROWS).map(|row| row.cell(column));
+    sample.all(|cell| informal::read(cell, Quantity::Count).is_some())
+}
+
+/// Whether the cells have times, or percentages under a name such as `CPU`. Those say how busy the agents were.
+fn has_usage(table: &Table, column: usize) -> bool {
+    let names_workers = Kind::of(table.name(column)) == Kind::Workers;
+    let is_usage = |unit: &str| time_unit(unit).is_some() || (names_workers && unit == "%");
+
+    let sample = table.rows().iter().take(SAMPLE_ROWS).map(|row| row.cell(column));
+    sample.filter_map(Reading::new).any(|reading| is_usage(&reading.unit))
+}
+
 fn kind(table: &Table, column: usize, is_hyperfine: bool) -> Kind {
     let name = table.name(column).to_lowercase();
+    let by_name = Kind::of(table.name(column));
     match is_hyperfine {
         true if hyperfine::TIMES.contains(&name.as_str()) => Kind::Value(Meaning::Time),
         true if is_among(&name, "user system") => Kind::SideNote,
-        _ => Kind::of(table.name(column)),
+        _ if by_name.rank_as_agents().is_some() && has_usage(table, column) => Kind::SideNote,
+        _ => by_name,
     }
 }
 

@@ -87,7 +87,7 @@ pub struct Measurements {
     pub unit: Option<String>,
     /// What was left out or assumed.
     pub notes: Vec<Note>,
-    /// Reasons to doubt that the meaning is right, runs that were left out, series that were pooled, and work that grows.
+    /// Reasons to doubt the columns or the meaning, runs that were left out, series that were pooled, and work that grows.
     pub warnings: Vec<Note>,
 }
 
@@ -132,6 +132,7 @@ impl Measurements {
         options: &Options,
         caveat: Option<Note>,
     ) -> Result<Self, Error> {
+        let guess = chosen.guess_warning(&table, options);
         let Columns { agents: (agents, agents_kind), value: (value, kind), work } = chosen;
         let is_hyperfine = hyperfine::is_export(&table);
         if is_hyperfine {
@@ -179,7 +180,11 @@ impl Measurements {
             meaning,
             unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
             notes: table.notes(&used).into_iter().chain(ks.note).chain(suffix).chain(values.note).collect(),
-            warnings: [warning, caveat, uncounted, growth].into_iter().flatten().chain(pooled).collect(),
+            warnings: [guess, warning, caveat, uncounted, growth]
+                .into_iter()
+                .flatten()
+                .chain(pooled)
+                .collect(),
         };
         if let Some(column) = work {
             read.count_work(&table, column, options.decimal_mark)?;

@@ -21,6 +21,9 @@ const TIMES: &str = "time times t duration zeit dauer";
 const SIDE_NOTES: &str = "stddev stdev std sd sem deviation variance error errors err failed failure failures \
     timestamp stamp date start started end ended think warmup timeout % id";
 
+/// Words for how often a benchmark was repeated.
+const REPEATS: &str = "iteration iter run round sample repetition repeat rep trial loop cnt";
+
 /// The kind of number in a column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Kind {
@@ -128,6 +131,13 @@ pub(super) fn is_per_agent(name: &str) -> bool {
     words(name)
         .windows(2)
         .any(|pair| pair[0] == "per" && (is_among(&pair[1], WORKERS) || is_among(&pair[1], CLIENTS)))
+}
+
+/// Whether a name such as `iterations` or `n_runs` counts repetitions. `parallel runs` does not.
+pub(super) fn counts_repeats(name: &str) -> bool {
+    let mut words = words(name);
+    words.retain(|word| !is_among(word, "n num number no # of count total"));
+    matches!(&words[..], [word] if is_among(word.trim_end_matches('s'), REPEATS))
 }
 
 /// Whether the name is the law's own symbol for throughput.

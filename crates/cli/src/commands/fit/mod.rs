@@ -15,6 +15,7 @@ mod tests;
 use std::path::PathBuf;
 
 use althing_check::cli::Verdict;
+use althing_table::Error;
 use althing_table::fitted::Fitted;
 use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE, WORK};
 use clap::{Args, ValueEnum};
@@ -134,9 +135,9 @@ impl FitArgs {
 }
 
 pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
-    let data = Measurements::read(&files::read(&args.data)?, &args.options());
-    let data =
-        data.map_err(|error| files::file_error(&args.data, with_flag(&error, error.choice(), FLAGS)))?;
+    let bytes = files::read(&args.data)?;
+    let data = Measurements::read(&bytes, &args.options());
+    let data = data.map_err(|error| files::file_error(&args.data, with_remedy(&error, &bytes, args)))?;
     let fitted = Fitted::new(&data).map_err(|refusal| {
         // The warnings may explain the error. For example, dropping failed runs can leave too few rows.
         let causes: Vec<_> = [refusal].into_iter().chain(data.warnings.iter().cloned()).collect();
@@ -152,4 +153,21 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
         print::tables(args, &data, &fitted)?;
     }
     Ok(Verdict::Good)
+}
+
+/// The message of an error in the table, followed by what the user can do about it.
+fn with_remedy(error: &Error, bytes: &[u8], args: &FitArgs) -> String {
+    let message = with_flag(error, error.choice(), FLAGS);
+    if !matches!(error, Error::NoColumn { role: AGENTS, .. }) {
+        return message;
+    }
+
+    // A command named `threads=4` has the number of agents, but one named `size=4` does not. Only the user can tell.
+    let mut options = args.options();
+    options.agents = Some("command".into());
+    if Measurements::read(bytes, &options).is_ok() {
+        format!("{error}; if the commands are named after it, choose with --k-column command")
+    } else {
+        format!("{message}, or add the column if it is missing")
+    }
 }

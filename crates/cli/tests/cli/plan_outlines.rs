@@ -62,6 +62,28 @@ fn other_columns_are_no_outline() {
 }
 
 #[test]
+fn an_epic_gets_a_warning_exactly_if_it_has_a_row_beside_its_stories() {
+    let notes = |table: &str| plan(table, &["--after-column", "none"], "problem")["notes"].to_string();
+
+    for name in ["Epic", "Epic Link", "Custom field (Epic Link)", "parent_key", "Parent item"] {
+        for epic in ["Login", "APP-1"] {
+            let header = format!("Issue key,task,days,Parent,{name}\n");
+            let stories = format!("APP-2,Form,2,,{epic}\nAPP-3,Reset,3,,{epic}\n");
+
+            let said = notes(&format!("{header}APP-1,Login,5,,\n{stories}"));
+            assert!(said.contains(&format!("`{name}` suggests summary rows")), "{name}, {epic}: {said}");
+
+            let said = notes(&format!("{header}{stories}"));
+            assert!(!said.contains("summary rows"), "{name}, {epic}: {said}");
+        }
+    }
+
+    assert!(notes("Type,task,days\nEpic,Login,5\nStory,Form,2\n").contains("`Type` suggests summary rows"));
+    assert!(!notes("Type,task,days\nEpic,Login,5\nEpic,Search,2\n").contains("summary rows"));
+    assert!(!notes("Epic name,task,days\nLogin,Login,5\nSearch,Search,2\n").contains("summary rows"));
+}
+
+#[test]
 fn rows_that_may_not_be_work_get_a_warning() {
     for (table, warning) in [
         ("task,days,Summary\na,2,Yes\nb,2,No\n", "`Summary` suggests summary rows"),

@@ -6,6 +6,7 @@ use althing_table::text::{is_among, normalised, quoted, words};
 use althing_table::{Row, Table};
 
 use super::columns::{Columns, DURATION, OUTLINE};
+use super::references::{is_nothing, key};
 use super::totals::is_labelled;
 use super::{SpreadsheetError, TableArgs};
 
@@ -133,8 +134,10 @@ impl Reader<'_> {
             Some((quoted(&self.table.label(column)), row.line()))
         };
         let summary = marked("summary issummary sammelvorgang", |it| is_among(it, "yes true ja"))
-            .or_else(|| marked("parent parentid parenttask", |it| !it.is_empty()));
-        let summary = summary.filter(|_| !has_outline).map(|(column, _)| {
+            .or_else(|| marked("parent parentid parenttask", |it| !it.is_empty()))
+            .map(|(column, _)| column)
+            .or_else(|| self.column_of_groups().map(|column| quoted(&self.table.label(column))));
+        let summary = summary.filter(|_| !has_outline).map(|column| {
             format!("column {column} suggests summary rows, but every row counts as work; add outline levels or numbers")
         });
         let inactive = marked("active aktiv", |it| is_among(it, "no false nein")).map(|(column, row)| {
@@ -143,6 +146,33 @@ impl Reader<'_> {
             )
         });
         summary.into_iter().chain(inactive).collect()
+    }
+
+    /// A column such as `Epic link` that assigns rows to other rows, or one such as `Type` that calls some rows epics.
+    fn column_of_groups(&self) -> Option<usize> {
+        let named = |list: &'static str| {
+            let has_word =
+                move |column: &usize| words(self.table.name(*column)).iter().any(|word| is_among(word, list));
+            self.table.columns().into_iter().filter(has_word)
+        };
+        let used = self.columns.used();
+        let links: Vec<_> = named("epic parent").filter(|column| !used.contains(column)).collect();
+
+        // An export of stories alone names their epics too, but has no rows for them.
+        let keys = named("id key").filter(|column| !links.contains(column));
+        let keys = keys.chain([self.columns.name]).chain(self.columns.id);
+        let filled = |column| self.cells(column).enumerate().filter(|(_, cell)| !is_nothing(cell));
+        let rows: HashMap<_, _> = keys.flat_map(filled).map(|(row, cell)| (key(cell), row)).collect();
+        let names_other_row = |column: &usize| {
+            filled(*column).any(|(row, cell)| rows.get(&key(cell)).is_some_and(|other| *other != row))
+        };
+
+        let has_some_epics = |column: &usize| {
+            let epics = self.cells(*column).filter(|cell| cell.eq_ignore_ascii_case("epic")).count();
+            (1..self.table.rows().len()).contains(&epics)
+        };
+
+        links.iter().copied().find(names_other_row).or_else(|| named("type issuetype").find(has_some_epics))
     }
 
     /// One for each summary row that has a duration.

@@ -18,6 +18,7 @@ mod plan;
 mod plan_advice;
 mod plan_informal;
 mod plan_outlines;
+mod plan_predecessors;
 mod plan_rows;
 mod plan_tables;
 mod serial_fraction;

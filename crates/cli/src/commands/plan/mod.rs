@@ -48,6 +48,7 @@ The simplest problem is a table, in CSV or Markdown:
   Columns are found by their names, in any order; others are ignored. If there is a column of IDs,
   predecessors may be listed by ID, and otherwise by row number, with 1 for the first task.
   Separate them with semicolons, commas or spaces. Totals and subtotals are left out.
+  Predecessors may also fill several columns, such as `Predecessor 1` and `Predecessor 2`.
   `T1` finds the task `T1: Dig`, and `Phases 1-3` three tasks. A duration of `3-5h` counts as 4 hours.
   With outline levels or numbers such as 1.2, summary rows are not work: they stand for their tasks.
 

@@ -32,7 +32,7 @@ pub struct PlanProblem {
     pub unit: Option<String>,
     /// How a table was read.
     pub notes: Vec<String>,
-    /// A sentence that says that the durations may come from the wrong column.
+    /// Sentences that say that the durations may come from the wrong column, or that predecessors may be missing.
     pub caveat: Option<String>,
 }
 

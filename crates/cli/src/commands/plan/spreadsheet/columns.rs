@@ -4,6 +4,7 @@ use althing_table::text::{is_among, quoted, words};
 use althing_table::{Error, Schema, Table};
 
 use super::TableArgs;
+use super::predecessors::{first_of_namesakes, namesakes, without_number};
 
 pub const NAME: &str = "name";
 pub const DURATION: &str = "duration";
@@ -54,11 +55,13 @@ const MIDDLE_ESTIMATES: &str =
 /// Each try reads all rows again.
 const MAX_TRIED_DURATIONS: usize = 8;
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub struct Columns {
     pub name: usize,
     pub duration: usize,
     pub after: Option<usize>,
+    /// The columns that have more predecessors. Empty if `after` is `None`.
+    pub further: Vec<usize>,
     pub id: Option<usize>,
 }
 
@@ -74,7 +77,8 @@ pub fn table(bytes: &[u8], args: &TableArgs) -> Result<Table, Error> {
 }
 
 /// How well a name fits a role. Higher is better.
-fn rank(role: &str, name: &str) -> Option<usize> {
+pub fn rank(role: &str, name: &str) -> Option<usize> {
+    let name = if role == AFTER { without_number(name) } else { name };
     let bare = name.split(['(', '[', '\u{ff08}']).next().filter(|it| !it.is_empty()).unwrap_or(name);
     let (all, (_, lists)) = (words(bare), NAMES.iter().find(|(it, _)| *it == role)?);
     let is_unit = |word: &str| role == DURATION && is_among(word, UNITS);
@@ -118,7 +122,7 @@ impl Columns {
         let is_wanted = |role| role != AFTER || !is_independent;
         for (at, (choice, (role, _))) in args.columns().into_iter().zip(NAMES).enumerate() {
             let Some(choice) = choice.as_ref().filter(|_| is_wanted(role)) else { continue };
-            let column = table.chosen(role, choice)?;
+            let column = table.chosen(role, choice).or_else(|error| first_of_namesakes(table, error))?;
             // The names may serve as IDs.
             if let Some(other) =
                 chosen.iter().position(|it| *it == Some(column)).filter(|it| (*it, role) != (0, ID))
@@ -137,9 +141,10 @@ impl Columns {
                         role == NAME
                             && table.rows().iter().any(|row| !row.cell(column).contains(char::is_numeric))
                     };
-                    table.best(role, |it| {
+                    let best = table.best(role, |it| {
                         rank(role, table.name(it)).filter(|_| is_free(&it)).map(|rank| (rank, has_words(it)))
-                    })?
+                    });
+                    best.or_else(|error| first_of_namesakes(table, error).map(Some))?
                 }
                 None if all.len() <= 3 && role != ID => all.iter().copied().find(is_free),
                 None => None,
@@ -154,7 +159,11 @@ impl Columns {
             |column: &usize| says_duration(table.name(*column)) && !chosen.contains(&Some(*column));
         let duration = duration.or_else(|| all.iter().copied().find(is_duration));
         let name = required(name.or(id), NAME)?;
-        Ok(Self { name, duration: required(duration, DURATION)?, after, id: id.filter(|id| *id != name) })
+        let duration = required(duration, DURATION)?;
+
+        let mut further = after.map(|after| namesakes(table, after)).unwrap_or_default();
+        further.retain(|column| !chosen.contains(&Some(*column)));
+        Ok(Self { name, duration, after, further, id: id.filter(|id| *id != name) })
     }
 
     /// The columns to try as the duration before a cost, which may be money, from left to right.
@@ -198,8 +207,13 @@ impl Columns {
         ))
     }
 
+    /// All columns that have predecessors.
+    pub fn predecessors(&self) -> impl Iterator<Item = usize> + Clone {
+        self.after.into_iter().chain(self.further.iter().copied())
+    }
+
     pub fn used(&self) -> Vec<usize> {
-        [Some(self.name), Some(self.duration), self.after, self.id].into_iter().flatten().collect()
+        [self.name, self.duration].into_iter().chain(self.predecessors()).chain(self.id).collect()
     }
 
     /// Says which columns were read, and as what.

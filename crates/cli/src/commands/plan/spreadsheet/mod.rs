@@ -5,6 +5,7 @@ mod columns;
 mod hierarchy;
 mod numbering;
 mod outline;
+mod predecessors;
 mod references;
 mod totals;
 
@@ -22,6 +23,7 @@ use codes::Codes;
 use columns::{AFTER, Columns, DURATION, ID, NAME, OUTLINE};
 use hierarchy::Hierarchy;
 use outline::{MAX_DEPENDENCIES, Outline};
+use predecessors::Candidates;
 use references::References;
 use totals::Totals;
 
@@ -127,7 +129,8 @@ impl Tasks {
 
         // A column such as `Actual duration` may have gaps or only zeros. Then the cost serves, with a caveat.
         for duration in columns.better_durations(&table, args) {
-            if let Ok(tasks) = Self::from_columns(table.clone(), Columns { duration, ..columns }, args)
+            if let Ok(tasks) =
+                Self::from_columns(table.clone(), Columns { duration, ..columns.clone() }, args)
                 && tasks.graph.work() > 0
             {
                 return Ok(tasks);
@@ -137,21 +140,29 @@ impl Tasks {
         Self::from_columns(table, columns, args)
     }
 
-    fn from_columns(mut table: Table, columns: Columns, args: &TableArgs) -> Result<Self, SpreadsheetError> {
+    fn from_columns(
+        mut table: Table,
+        mut columns: Columns,
+        args: &TableArgs,
+    ) -> Result<Self, SpreadsheetError> {
         let mut outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
         let totals = Totals::find(&table, &columns, &outline, args);
         if !totals.lines.is_empty() {
             table.skip(|row| totals.lines.contains(&row.line()));
             outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
         }
-        let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
         let mut work = table.clone();
         work.retain(|row| outline.is_task(row));
         let durations = work.estimates((columns.duration, DURATION), args.decimal.map(Into::into))?;
         let codes = Codes::new(&table, &columns);
         let is_numbered = numbering::is_used(&table, &columns, &codes);
         let references = References::new(&table, &columns, is_numbered)?;
+        let candidates = Candidates { table: &table, references: &references, codes: &codes };
+        candidates.add_unnamed(&mut columns);
+        let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
+
         let mut notes = vec![columns.reading(&table)];
+        notes.extend(predecessors::note(&table, &columns));
         let links = links(&table, &columns, &references, &codes, &mut notes)?;
         if is_numbered {
             let first_total = totals.lines.first().copied();
@@ -181,7 +192,9 @@ impl Tasks {
         notes.extend(with_flags(&table.notes(&used), FLAGS));
         notes.extend(with_flags(durations.note.as_slice(), FLAGS));
         notes.extend(totals.notes);
-        let caveat = columns.caveat(&work, &used, args);
+
+        let caveats = [columns.caveat(&work, &used, args), candidates.caveat(&columns, &used, &links)];
+        let caveat = caveats.into_iter().flatten().reduce(|one, other| format!("{one} {other}"));
         Ok(Self { graph, names, ticks, unit: durations.unit, notes, caveat })
     }
 }
@@ -197,8 +210,10 @@ fn links(
     const SHOWN: usize = 3;
     let mut links = Vec::new();
     let mut informal = 0;
-    for (to, row) in table.rows().iter().enumerate() {
-        let cell = columns.after.map_or("", |column| row.cell(column));
+    let rows = table.rows().iter().enumerate();
+    let cells =
+        rows.flat_map(|(to, row)| columns.predecessors().map(move |column| (to, row, row.cell(column))));
+    for (to, row, cell) in cells {
         let from = match references.resolve(cell, row.line()) {
             Err(unknown @ SpreadsheetError::Unknown { .. }) => {
                 let from = codes.resolve(cell, to, |name| references.find(name)).ok_or(unknown)?;

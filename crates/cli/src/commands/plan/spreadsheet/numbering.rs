@@ -12,13 +12,16 @@ use super::references::{is_nothing, key, mentions};
 
 /// Whether a table without IDs lists its predecessors by number, although no task has such a name.
 pub fn is_used(table: &Table, columns: &Columns, codes: &Codes) -> bool {
-    let Some(after) = columns.after.filter(|_| columns.id.is_none()) else { return false };
+    if columns.id.is_some() {
+        return false;
+    }
     let names: HashSet<_> = table.rows().iter().map(|row| key(row.cell(columns.name))).collect();
     let is_numeric = |cell: &str| {
         cell.trim_start_matches(['#', '[', '\'', '"']).starts_with(|char: char| char.is_ascii_digit())
             && !mentions(cell).any(|part| names.contains(&key(part)))
     };
-    let cells = || table.rows().iter().map(|row| row.cell(after)).filter(|it| !is_nothing(it));
+    let cells_of = |column| table.rows().iter().map(move |row| row.cell(column));
+    let cells = || columns.predecessors().flat_map(cells_of).filter(|cell| !is_nothing(cell));
     let numbers = cells().flat_map(|cell| cell.split(|char: char| !char.is_ascii_digit() && char != '.'));
     let numbers: Vec<_> = numbers.filter(|number| !number.is_empty()).collect();
     cells().next().is_some()

@@ -72,6 +72,12 @@ impl<'a> References<'a> {
         }
     }
 
+    /// Like [`resolve`](Self::resolve), but without an explanation, which takes a pass over all rows.
+    pub fn tasks(&self, cell: &str) -> Option<Vec<usize>> {
+        let mut tasks = Vec::new();
+        self.add(cell, &SEPARATORS, &mut tasks).ok().map(|()| tasks)
+    }
+
     /// The one task that has this ID or name.
     pub fn find(&self, text: &str) -> Option<usize> {
         let mut tasks = Vec::new();

@@ -78,8 +78,7 @@ impl Totals {
             .flat_map(|row| columns.id.into_iter().chain([columns.name]).map(|column| row.cell(column)));
         let names: HashSet<_> = names.filter(|name| !is_nothing(name)).collect();
         let codes = Codes::new(table, columns);
-        let after = |row: &Row| {
-            let cell = columns.after.map_or("", |column| row.cell(column));
+        let has_link = |row: &Row, cell: &str| {
             // A total may have a remark in this column, such as `Sequential`.
             let is_remark = || {
                 Label::of(row, columns).map_or(row.is_total(), |label| label == Label::Total)
@@ -89,7 +88,8 @@ impl Totals {
             };
             !is_nothing(cell) && !is_remark()
         };
-        let cells = columns.after.into_iter().flat_map(|it| table.rows().iter().map(move |row| row.cell(it)));
+        let after = |row: &Row| columns.predecessors().any(|column| has_link(row, row.cell(column)));
+        let cells = columns.predecessors().flat_map(|it| table.rows().iter().map(move |row| row.cell(it)));
         let needed: HashSet<_> = cells.flat_map(mentions).collect();
         let is_needed = |row: &Row| {
             let mut keys = columns.id.into_iter().chain([columns.name]).map(|it| row.cell(it));

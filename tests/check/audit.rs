@@ -1,16 +1,18 @@
 //! Audits of recordings that were made by hand.
 
+mod restarts;
+
 use std::fs;
 use std::path::PathBuf;
 
 use althing::observe::{Cause, History, Step};
 use althing::recording::{Line, Start, VERSION};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox, Persistent};
-use althing_check::Cluster;
 use althing_check::audit::{AuditError, Audited, Violation};
+use althing_check::{Cluster, Register};
 use serde::{Deserialize, Serialize};
 
-/// Tells the other node about each number, and keeps the sum of what it was told.
+/// Tells the other node about each number, and keeps the sum of what it was told. A restart sends that sum.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Adder {
     other: NodeId,
@@ -36,7 +38,10 @@ impl Machine for Adder {
     type Timer = ();
     type Output = u64;
 
-    fn restart(other: NodeId, sum: Sum, _: &mut Outbox<Self>) -> Self {
+    fn restart(other: NodeId, sum: Sum, out: &mut Outbox<Self>) -> Self {
+        if sum.0 > 0 {
+            out.send(other, sum.0);
+        }
         Self { other, sum: Persistent::restored(sum) }
     }
 
@@ -96,8 +101,9 @@ impl Run {
 
     fn start(&mut self, node: usize, at: u64, sum: u64) {
         let (config, disk) = (nodes()[1 - node], Sum(sum));
-        self.machines[node] = Adder::restart(config, disk.clone(), &mut Outbox::new());
-        let effects = Vec::<Op<Adder>>::new();
+        let mut out = Outbox::new();
+        self.machines[node] = Adder::restart(config, disk.clone(), &mut out);
+        let effects: Vec<Op<Adder>> = out.drain().collect();
         let start = Start { althing_recording: VERSION, node: nodes()[node], at, config, disk, effects };
         self.texts[node] += &(serde_json::to_string(&start).expect("it is plain data") + "\n");
     }
@@ -117,6 +123,15 @@ impl Run {
     }
 
     fn audit(&self) -> Result<Audited, AuditError> {
+        let cluster = Cluster::<Adder, Seen>::recorded()
+            .always("NothingIsEarly", |view| !view.history().is_early)
+            .always("NothingIsForgotten", |view| !view.history().has_forgotten)
+            .each_node("SmallSums", |node| node.disk.0 < 1_000)
+            .each_step("NoSevens", |step| !step.sends().any(|(_, _, number)| *number == 7));
+        self.audit_by(&cluster)
+    }
+
+    fn audit_by<H: History<Adder>>(&self, cluster: &Cluster<Adder, H>) -> Result<Audited, AuditError> {
         let name = std::thread::current().name().expect("tests have names").replace(':', "-");
         let folder = std::env::temp_dir().join(format!("althing-audit-{}-{name}", std::process::id()));
         fs::create_dir_all(&folder).expect("there is room");
@@ -124,12 +139,7 @@ impl Run {
         for (file, text) in files.iter().zip(&self.texts) {
             fs::write(file, text).expect("there is room");
         }
-        let audited = Cluster::<Adder, Seen>::recorded()
-            .always("NothingIsEarly", |view| !view.history().is_early)
-            .always("NothingIsForgotten", |view| !view.history().has_forgotten)
-            .each_node("SmallSums", |node| node.disk.0 < 1_000)
-            .each_step("NoSevens", |step| !step.sends().any(|(_, _, number)| *number == 7))
-            .audit(files);
+        let audited = cluster.audit(files);
         fs::remove_dir_all(folder).expect("it is ours");
         audited
     }
@@ -217,6 +227,32 @@ fn recordings_need_not_be_complete() {
     assert!(matches!(run.audit(), Err(AuditError::Malformed { line: 4, .. })));
     run.texts = [String::new(), "whatever\n".into()];
     assert!(matches!(run.audit(), Err(AuditError::Nothing)));
+}
+
+#[test]
+fn every_line_is_counted_wherever_a_file_is_cut() {
+    let mut run = Run::new();
+    (1..=2).for_each(|number| run.send(number, number * 10, number * 10 + 1));
+    run.start(1, 25, 3);
+    (3..=4).for_each(|number| run.send(number, number * 10, number * 10 + 1));
+    let complete = run.texts[1].clone();
+
+    for missing in 0..=complete.lines().count() {
+        run.texts[1] = complete.split_inclusive('\n').skip(missing).collect();
+        let audited = run.audit().expect("what is there is right");
+        let lines = run.texts.concat().lines().count() as u64;
+        assert_eq!(audited.starts + audited.steps + audited.skipped, lines, "without {missing} lines");
+    }
+}
+
+#[test]
+fn an_audit_skips_goals_and_refuses_linearizability() {
+    let cluster = Cluster::<Adder>::recorded().eventually("Never", |_| false);
+    Run::new().audit_by(&cluster).expect("goals are not checked");
+
+    let cluster = Cluster::<Adder>::recorded().linearizable(Register(0), |number| Some(Some(number)), Some);
+    let refusal = Run::new().audit_by(&cluster).expect_err("it cannot be judged").to_string();
+    assert!(refusal.contains("an audit cannot judge linearizable()"), "{refusal}");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use althing::machine::{Durable, Event, Machine, WriteOf};
-use althing::node::NodeId;
+use althing::node::{NodeId, NodeSet};
 use althing::observe::{Cause, History, Step};
 use althing::outbox::{Op, Outbox};
 use althing::recording::{Line, Start};
@@ -18,6 +18,10 @@ use crate::trace::shortened;
 
 /// The disk is cloned after this many writes, which takes less time than applying each of them twice.
 const MANY: usize = 1_000;
+
+/// Follows a violation in a restart whose disk the recorded writes don't explain.
+const UNEXPLAINED_DISK: &str = "the recorded writes do not lead to the disk that it has read: either it has lost synced writes, \
+                                or a part of the recording is missing";
 
 pub(super) struct Judge<'a, M: Machine, H: History<M>> {
     cluster: &'a Cluster<M, H>,
@@ -56,9 +60,21 @@ impl<M: Machine> Shadow<M> {
         self.synced = self.writes.len();
     }
 
-    /// The server has stopped: its disk has what was durable for certain.
-    fn stop(&mut self) {
+    /// The server has stopped, and its restart has read this disk. Returns whether a crash can leave that disk: it has the
+    /// synced writes, and the first few of the others.
+    ///
+    /// If so, the shadow gets the same disk. If not, it keeps the synced writes, so that invariants can see what was lost.
+    fn stop(&mut self, read: &M::Durable) -> bool {
         self.writes.drain(..self.synced).for_each(|write| self.disk.apply(&write));
+
+        let mut possible = self.disk.clone();
+        let mut unsynced = self.writes.iter();
+        while possible != *read {
+            let Some(write) = unsynced.next() else { return false };
+            possible.apply(write);
+        }
+        self.disk = possible;
+        true
     }
 }
 
@@ -90,6 +106,11 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
         })
     }
 
+    /// The servers that invariants see.
+    pub(super) fn started(&self) -> NodeSet {
+        self.cells.iter().map(|cell| cell.node).collect()
+    }
+
     fn place(&self, node: NodeId) -> Result<usize, usize> {
         self.cells.binary_search_by_key(&node, |cell| cell.node)
     }
@@ -119,12 +140,17 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
             }
             None => self.cells[place] = cell,
         }
-        before.stop();
+        let is_explained = before.stop(&self.cells[place].disk);
         let Shadow { machine: before, disk, .. } = &before;
         let (cause, after) = (Cause::Restart, &self.cells[place].machine);
         let step = Step { node, cause, before, disk, performed: &effects, after, crashed: false };
         let broken = see(self.cluster, &mut self.history, &step);
-        self.perform(place, broken, difference, &format_args!("its start"), effects)
+        match self.perform(place, broken, difference, &format_args!("its start"), effects) {
+            Err(Wrong::Violates(rule, what)) if !is_explained => {
+                Err(Wrong::Violates(rule, format!("{what}\n{UNEXPLAINED_DISK}")))
+            }
+            judged => judged,
+        }
     }
 
     fn step(&mut self, node: NodeId, line: LineOf<M>) -> Result<Vec<Op<M>>, Wrong> {

@@ -24,8 +24,20 @@
 //! Each start begins a new file, with one JSON object per line. Read it with the version that wrote it.
 //!
 //! At each start, a recording has everything that was on the disk. So you can leave out early files, and files of servers.
-//! Whatever comes before the first start in a file is skipped. Then your invariants see only a part of the run: a
-//! [`History`] must not rely on having seen the beginning. After `kill -9`, the last line may be incomplete, and is ignored.
+//! Whatever comes before the first start in a file is skipped, and so is a file without a start. [`Audited::skipped`] counts
+//! those lines. Then your invariants see only a part of the run: a [`History`] must not rely on having seen the beginning.
+//! After `kill -9`, the last line may be incomplete, and is ignored.
+//!
+//! # What invariants see
+//!
+//! A recording does not say when its server has stopped. So [`always`](Cluster::always) still sees a killed server, in its last
+//! state, until that server restarts. It does not see a server before its first start. An invariant such as "at most one
+//! server holds the lease" therefore blames the successor of a killed holder. The error names each server that may have
+//! stopped, or that starts later.
+//!
+//! In a restart, [`Step::disk`](althing::observe::Step::disk) is the disk that the server has read, if a crash can leave that
+//! disk: it has all synced writes, and the first few of the later ones. Otherwise `Step::disk` has the synced writes of the
+//! recording, so an invariant can see a loss by comparing it with the restarted machine.
 //!
 //! # In which order
 //!
@@ -44,10 +56,11 @@ use althing::observe::History;
 use althing::recording::VERSION;
 
 use crate::declare::cluster::Cluster;
+use crate::declare::property::PropertyKind;
 use crate::faults::cell::{Traceable, Written};
 use judge::Judge;
 use order::Streams;
-use recording::What;
+use recording::{What, sort};
 
 /// A machine for [`Cluster::audit`]: all its types can be written as JSON and read back.
 pub trait Recorded: Traceable + Machine<Config: Written, Durable: Durable + Written> {}
@@ -122,8 +135,11 @@ pub struct Violation {
 
 impl<M: Recorded, H: History<M>> Cluster<M, H> {
     /// Runs recorded machines again, and checks that they do the same and that the invariants of [`always`](Self::always),
-    /// [`each_node`](Self::each_node) and [`each_step`](Self::each_step) hold. It does not check
-    /// [linearizability](Self::linearizable), witnesses, recoverability or deadlocks.
+    /// [`each_node`](Self::each_node) and [`each_step`](Self::each_step) hold. It skips liveness goals, witnesses,
+    /// recoverability and deadlocks. It refuses a cluster with [`linearizable`](Self::linearizable): that violates `Declaration`.
+    ///
+    /// Unlike in a search, `always` [can see a server that has stopped](crate::audit#what-invariants-see), and does not see one
+    /// that starts later.
     ///
     /// If a server has done something else than its machine, that violates `Contract`. But if what it did violates an
     /// invariant, that one is named instead.
@@ -131,9 +147,10 @@ impl<M: Recorded, H: History<M>> Cluster<M, H> {
     /// # Errors
     /// The first violation, or why a file cannot be read.
     pub fn audit(&self, files: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Audited, AuditError> {
-        let mut streams = Streams::open(files)?;
+        let sorted = sort(files)?;
+        let mut streams = Streams::open(sorted.files)?;
         let mut judge = Judge::new(self);
-        let mut audited = Audited::default();
+        let mut audited = Audited { skipped: sorted.lines_without_start, ..Audited::default() };
         while let Some(item) = streams.next()? {
             audited.servers = audited.servers.with(item.node);
             match item.what {
@@ -141,9 +158,22 @@ impl<M: Recorded, H: History<M>> Cluster<M, H> {
                 What::Start(_) => audited.starts += 1,
                 What::Step(_) => audited.steps += 1,
             }
-            let performed = judge.judge(item)?;
+            let performed = match judge.judge(item) {
+                Err(AuditError::Violated(mut violation)) if self.looks_at_all_servers(violation.rule) => {
+                    // The real cause may be a server that did not run at that moment.
+                    for absence in streams.absences(judge.started()) {
+                        violation.what += &format!("\n{absence}");
+                    }
+                    return Err(violation.into());
+                }
+                judged => judged?,
+            };
             streams.add_sent(&performed);
         }
         if audited.starts == 0 { Err(AuditError::Nothing) } else { Ok(audited) }
+    }
+
+    fn looks_at_all_servers(&self, rule: &str) -> bool {
+        self.options.properties.iter().any(|(name, kind)| *name == rule && *kind == PropertyKind::Always)
     }
 }

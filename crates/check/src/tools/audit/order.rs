@@ -1,18 +1,18 @@
 //! Puts the recordings of several servers into one order.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::hash::{Hash, Hasher};
-use std::path::Path;
+use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::thread;
 
 use althing::machine::{Event, Machine};
-use althing::node::NodeId;
+use althing::node::{NodeId, NodeSet};
 use althing::outbox::Op;
 use hashbrown::HashMap;
 use rustc_hash::{FxBuildHasher, FxHasher};
 
-use crate::tools::audit::recording::{Item, What, read, sort};
+use crate::tools::audit::recording::{Item, What, read};
 use crate::tools::audit::{AuditError, Recorded};
 
 /// How many lines of a server are read in advance.
@@ -43,9 +43,9 @@ struct Next<M: Machine> {
 }
 
 impl<M: Recorded> Streams<M> {
-    pub(super) fn open(files: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Self, AuditError> {
+    pub(super) fn open(files: BTreeMap<NodeId, Vec<PathBuf>>) -> Result<Self, AuditError> {
         let mut streams = Vec::new();
-        for (node, files) in sort(files)? {
+        for (node, files) in files {
             let (sender, items) = sync_channel(AHEAD);
             // It ends when nobody listens any more.
             thread::spawn(move || {
@@ -82,6 +82,26 @@ impl<M: Recorded> Streams<M> {
                     matches!(item.what, What::Start(_)) || item.at() > next.item.at() + PATIENCE
                 }
             }
+    }
+
+    /// One sentence for each other server that may not run at the line that was taken last. Only those in `started` have
+    /// had a start so far.
+    pub(super) fn absences(&self, started: NodeSet) -> Vec<String> {
+        let current = self.streams[self.latest].node;
+        let mut absences = Vec::new();
+        for stream in self.streams.iter().filter(|stream| stream.node != current) {
+            let server = stream.node.get();
+            let goes_on = stream.next.as_ref().is_some_and(|next| matches!(next.item.what, What::Step(_)));
+            if !started.contains(stream.node) {
+                absences.push(format!("server {server} starts later, so the invariant does not see it yet"));
+            } else if !goes_on {
+                absences.push(format!(
+                    "server {server} may have stopped: its recording ends before this line, but the invariant still \
+                     sees its last state"
+                ));
+            }
+        }
+        absences
     }
 
     /// The server whose line was taken last has performed these operations.

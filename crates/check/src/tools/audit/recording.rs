@@ -65,12 +65,18 @@ fn server<'de, D: serde::Deserializer<'de>>(from: D) -> Result<NodeId, D::Error>
     NodeId::deserialize(from)?.server().map_err(serde::de::Error::custom)
 }
 
-/// The files of each server, in the order in which they were written. Those without a start are left out.
-pub(super) fn sort(
-    files: impl IntoIterator<Item = impl AsRef<Path>>,
-) -> Result<BTreeMap<NodeId, Vec<PathBuf>>, AuditError> {
+/// The files of an audit.
+pub(super) struct Sorted {
+    /// Those of each server, in the order in which they were written.
+    pub(super) files: BTreeMap<NodeId, Vec<PathBuf>>,
+    /// How many lines the files without a start have. Only a start names its server, so these belong to none.
+    pub(super) lines_without_start: u64,
+}
+
+pub(super) fn sort(files: impl IntoIterator<Item = impl AsRef<Path>>) -> Result<Sorted, AuditError> {
     let (mut found, mut text) = (Vec::new(), Vec::new());
-    for path in files {
+    let mut lines_without_start = 0;
+    'files: for path in files {
         let path = path.as_ref();
         let (mut file, mut line) = (open(path)?, 0);
         while read_line(path, &mut file, &mut text)? {
@@ -84,16 +90,17 @@ pub(super) fn sort(
                     });
                 }
                 found.push((head.at, head.node, path.to_path_buf()));
-                break;
+                continue 'files;
             }
         }
+        lines_without_start += line;
     }
     found.sort();
     let mut sorted: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (_, node, path) in found {
         sorted.entry(node).or_default().push(path);
     }
-    Ok(sorted)
+    Ok(Sorted { files: sorted, lines_without_start })
 }
 
 /// Reads the files of a server, and passes on each line until `take` returns false.

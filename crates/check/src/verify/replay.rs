@@ -3,6 +3,7 @@
 use std::io::BufRead;
 use std::mem::discriminant;
 
+use crate::base::claim::CONTRACT;
 use crate::record;
 use crate::space::Space;
 use crate::space::state::{Action, State};
@@ -38,6 +39,9 @@ impl Space {
     /// at the first violation of an invariant, unless the header has a cycle or names a liveness goal.
     /// A cycle must lead back to the state where it began, apart from further late expiries.
     ///
+    /// If the header names a liveness goal, or `Contract` in a cluster with goals, the trace may go on after faults have ended.
+    /// So the environment, the budgets and the bounds on states and messages then hold back no timer and no message.
+    ///
     /// # Errors
     /// [`Nonconformance`] at the first step that is different in this cluster, or if the cycle does not
     /// lead back to its beginning.
@@ -45,11 +49,12 @@ impl Space {
         let mut way = vec![self.initial()];
         let mut violation = Some((0, self.violated(&way[0]))).filter(|(_, violated)| !violated.is_empty());
         let is_of_end = header.cycle.is_some() || header.property.as_deref().is_some_and(|p| self.is_goal(p));
+        let rules = Rules::of(self, header);
         for line in lines {
             if violation.is_some() && !is_of_end {
                 break;
             }
-            let (_, next) = conform(self, &way[way.len() - 1], line)?;
+            let (_, next) = conform(self, &way[way.len() - 1], line, rules)?;
             if violation.is_none() {
                 let violated = self.violated(&next);
                 violation = (!violated.is_empty()).then_some((line.step, violated));
@@ -75,7 +80,7 @@ impl Space {
         let mut state = self.initial();
         let mut actions = Vec::new();
         for line in lines {
-            let (action, next) = conform(self, &state, line)?;
+            let (action, next) = conform(self, &state, line, Rules::WithFaults)?;
             actions.push(action);
             state = next;
         }
@@ -83,11 +88,38 @@ impl Space {
     }
 }
 
+/// Which steps a trace may take.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rules {
+    /// Those that a search of the invariants takes.
+    WithFaults,
+    /// Also those that can happen once faults have ended. A file does not say when that is.
+    AlsoFair,
+}
+
+impl Rules {
+    fn of(space: &Space, header: &Header) -> Self {
+        // A fair run can also violate `Contract`.
+        let may_be_fair = |name| space.is_goal(name) || name == space.claims()[CONTRACT].name;
+        let has_goals = !space.settings.goals.is_empty();
+        if has_goals && header.property.as_deref().is_some_and(may_be_fair) {
+            Self::AlsoFair
+        } else {
+            Self::WithFaults
+        }
+    }
+}
+
 /// The action that a line describes, and the state after it. Checks the effects.
-fn conform(space: &Space, state: &State, line: &Line) -> Result<(Action, State), Nonconformance> {
+fn conform(
+    space: &Space,
+    state: &State,
+    line: &Line,
+    rules: Rules,
+) -> Result<(Action, State), Nonconformance> {
     let Line { step, node, effects, .. } = line;
     let (step, node) = (*step, *node);
-    let Some((action, next)) = follow_line(space, state, line) else {
+    let Some((action, next)) = follow_line(space, state, line, rules) else {
         return Err(Nonconformance::Impossible { step, node, what: line.happening() });
     };
     let done = record::line(space, step, state, action);
@@ -141,7 +173,7 @@ fn differing(space: &Space, a: &State, b: &State) -> String {
 }
 
 /// The action that a line describes, and the state after it. `None` if it is not possible here.
-fn follow_line(space: &Space, state: &State, line: &Line) -> Option<(Action, State)> {
+fn follow_line(space: &Space, state: &State, line: &Line, rules: Rules) -> Option<(Action, State)> {
     if !space.nodes().contains(line.node) {
         return None; // The node does not exist.
     }
@@ -160,7 +192,11 @@ fn follow_line(space: &Space, state: &State, line: &Line) -> Option<(Action, Sta
         Happening::Heal => Action::Heal,
         Happening::Tick => Action::Tick,
     };
-    space.try_apply(state, action).map(|next| (action, next))
+    let next = match space.try_apply(state, action) {
+        None if rules == Rules::AlsoFair => liveness::apply_fair(space, state, action),
+        next => next,
+    };
+    Some((action, next?))
 }
 
 /// The first possible action that has the happening, the caption and the effects of the line.

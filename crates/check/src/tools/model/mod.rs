@@ -12,7 +12,6 @@ use std::sync::Arc;
 use althing::machine::Machine;
 
 use crate::base::bounds::{BoundsError, Key, NamedBounds, names};
-use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
 use crate::faults::cell::Tamper;
 use crate::space::Space;
@@ -61,8 +60,8 @@ pub struct Model {
     /// The first mistake in the declaration, such as a mutant that expects a property which does not exist.
     #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) mistake: Option<String>,
-    /// `None` if the model has bounds, which `endless` lifts.
-    unlimited: Option<Unlimited>,
+    /// Whether it is a single cluster, without bounds.
+    is_plain: bool,
     #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) guarantee: Option<Guarantee>,
     pub(crate) omissions: Vec<omission::Omission>,
@@ -81,9 +80,6 @@ pub(crate) struct Guarantee {
 /// Builds the states within some bounds.
 type Build = Arc<dyn Fn(&str) -> Result<Space, BoundsError> + Send + Sync>;
 
-/// Builds the states of a cluster without bounds, with no limit on its timers.
-type Unlimited = Arc<dyn Fn() -> Space + Send + Sync>;
-
 /// A deliberately broken protocol, to test that the properties notice.
 #[derive(Clone)]
 pub struct Mutant {
@@ -98,8 +94,8 @@ pub struct Mutant {
     /// Whether to look for the violation at random.
     pub at_random: bool,
     space: Build,
-    /// `None` if the mutant has bounds.
-    unlimited: Option<Unlimited>,
+    /// Whether it is a single cluster, without bounds, even if its model has some.
+    is_plain: bool,
     /// Those of its model.
     sentences: Sentences,
 }
@@ -194,7 +190,7 @@ impl Model {
             endless: Arc::new(str::to_owned),
             draw: None,
             mistake: None,
-            unlimited: None,
+            is_plain: false,
             guarantee: None,
             omissions: Vec::new(),
             sentences: Sentences::default(),
@@ -246,7 +242,7 @@ impl Model {
                 bounds: bounds.text(),
                 at_random,
                 space,
-                unlimited: None,
+                is_plain: false,
                 sentences,
             }
         };
@@ -269,8 +265,8 @@ impl Model {
         Self { states: Arc::new(move |text| states(&reread(text))), smaller: Arc::new(advise), ..self }
     }
 
-    /// Says how to lift the bounds for endless runs. The trace of a run that goes on for ever can only
-    /// be replayed if nothing runs out.
+    /// Says how to lift the bounds for endless runs. The trace of a missed goal is replayed within the lifted bounds. This is
+    /// optional, because a [replay](Space::replay) lets timers expire whatever the environment and the budgets say.
     #[must_use]
     pub fn endless<B: NamedBounds>(self, endless: fn(B) -> B) -> Self {
         Self { endless: Arc::new(move |text| endless(reread(text)).text()), ..self }
@@ -293,7 +289,7 @@ impl Model {
         mutant: Option<&Mutant>,
         fixed: &str,
     ) -> Result<(String, Space), BoundsError> {
-        if let Some(mutant) = mutant.filter(|mutant| mutant.unlimited.is_some()) {
+        if let Some(mutant) = mutant.filter(|mutant| mutant.is_plain) {
             return Ok((String::new(), mutant.space_within(fixed)?));
         }
         let mut random = Draw::new(seed, Purpose::Bounds);
@@ -387,16 +383,11 @@ impl Model {
     /// [`ModelError`] if it is not a trace of this model, or the model does something else.
     pub fn replay(&self, header: &Header, file: impl BufRead) -> Result<Replay, ModelError> {
         let bounds = self.bounds(&header.bounds)?;
-        let (space, unlimited) = match header.mutant.as_deref().map(|name| self.mutant(name)).transpose()? {
-            Some(mutant @ Mutant { unlimited: Some(_), .. }) => (mutant.space()?, &mutant.unlimited),
-            Some(mutant) => (mutant.space_within(&bounds)?, &None),
-            None => (self.space(&bounds)?, &self.unlimited),
+        let space = match header.mutant.as_deref().map(|name| self.mutant(name)).transpose()? {
+            Some(mutant) if mutant.is_plain => mutant.space()?,
+            Some(mutant) => mutant.space_within(&bounds)?,
+            None => self.space(&bounds)?,
         };
-        // A fair run, in which timers have no limits, can also violate `Contract`.
-        let may_be_fair = |name| space.is_goal(name) || name == space.claims()[CONTRACT].name;
-        let is_of_goal =
-            header.property.as_deref().is_some_and(may_be_fair) && !space.settings.goals.is_empty();
-        let space = unlimited.as_ref().filter(|_| is_of_goal).map_or(space, |unlimited| unlimited());
         Ok(space.replay_file(header, file)?)
     }
 }

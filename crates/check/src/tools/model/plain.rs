@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use althing::machine::{Event, Machine};
+use althing::machine::Machine;
 use althing::observe::History;
 
-use super::{Build, Model, Mutant, Unlimited, parse};
-use crate::base::bounds::{BoundsError, Key, NamedBounds};
+use super::{Build, Model, Mutant, parse};
+use crate::base::bounds::{Key, NamedBounds};
 use crate::declare::cluster::Cluster;
-use crate::space::Space;
 use crate::verify::declaration;
 
 /// The name of the only profile.
@@ -44,12 +43,11 @@ impl Model {
         let profiles = vec![(PROFILE, String::new())];
         let has_goals = !cluster().into_space().settings.goals.is_empty();
         let liveness = if has_goals { profiles.clone() } else { Vec::new() };
-        let (space, unlimited) = builders(cluster);
         Self {
             quick: profiles,
             liveness,
-            unlimited: Some(unlimited),
-            ..Self::bare::<NoBounds>(name, "", space)
+            is_plain: true,
+            ..Self::bare::<NoBounds>(name, "", builder(cluster))
         }
     }
 
@@ -69,47 +67,24 @@ impl Model {
             let goals = space.settings.goals.iter().map(|(goal, _)| format!(", and the goal `{goal}`"));
             self.mistake.get_or_insert(format!("the mutant `{name}`: {cause}{}", String::from_iter(goals)));
         }
-        let (space, unlimited) = builders(cluster);
-        let (bounds, unlimited) = (String::new(), Some(unlimited));
         let sentences = Arc::clone(&self.sentences);
         let mutants = if is_goal { &mut self.liveness_mutants } else { &mut self.mutants };
         mutants.push(Mutant {
             name,
             rule: "",
             expected,
-            bounds,
+            bounds: String::new(),
             at_random: false,
-            space,
-            unlimited,
+            space: builder(cluster),
+            is_plain: true,
             sentences,
         });
         self
     }
 }
 
-fn builders<M: Machine, H: History<M>>(
-    cluster: impl Fn() -> Cluster<M, H> + Send + Sync + 'static,
-) -> (Build, Unlimited) {
-    let cluster = Arc::new(cluster);
-    let same = Arc::clone(&cluster);
-    let space = move |bounds: &str| -> Result<Space, BoundsError> {
-        parse::<NoBounds>(bounds).map(|NoBounds| cluster().into_space())
-    };
-    (Arc::new(space), Arc::new(move || with_free_timers(same()).into_space()))
-}
-
-/// Once faults have ended, timers expire whatever the environment and the budgets say. So a run that misses a goal can
-/// only be replayed without these limits.
-fn with_free_timers<M: Machine, H: History<M>>(mut cluster: Cluster<M, H>) -> Cluster<M, H> {
-    let is_timer = |event: &Event<M>| matches!(event, Event::Timer(_));
-    let typed = &mut cluster.typed;
-    if let Some(allows) = typed.environment.take() {
-        typed.environment = Some(Box::new(move |node, event| is_timer(event) || allows(node, event)));
-    }
-    if let Some(spends) = typed.spends.take() {
-        typed.spends = Some(Box::new(move |event| spends(event).filter(|_| !is_timer(event))));
-    }
-    cluster
+fn builder<M: Machine, H: History<M>>(cluster: impl Fn() -> Cluster<M, H> + Send + Sync + 'static) -> Build {
+    Arc::new(move |bounds| parse::<NoBounds>(bounds).map(|NoBounds| cluster().into_space()))
 }
 
 #[derive(Clone, Copy, Default)]

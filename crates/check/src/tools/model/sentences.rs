@@ -36,7 +36,9 @@ impl Model {
     /// ```
     #[must_use]
     pub fn explains(mut self, sentences: &[(&'static str, &'static str)]) -> Self {
-        if let Some(space) = self.unlimited.as_ref().map(|build| build()) {
+        if self.is_plain
+            && let Ok(space) = self.space("")
+        {
             let mut names = sentences.iter().map(|(name, _)| *name).filter(|name| !space.is_goal(name));
             let unknown = names.find_map(|name| declaration::unknown_property(&space, name));
             self.mistake = self.mistake.or(unknown.map(|cause| format!("Model::explains: {cause}")));

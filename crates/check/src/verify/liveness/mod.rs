@@ -23,6 +23,7 @@
 
 mod calm;
 mod commutes;
+mod fair_action;
 mod graph;
 mod probe;
 mod report;
@@ -66,6 +67,7 @@ use crate::verify::revival::revival;
 use crate::verify::standstill::standstill;
 use crate::verify::{assumptions, declaration, digests, unless_flawed, vacuity};
 use calm::{Calm, End, Happens, TICK};
+pub(crate) use fair_action::apply_fair;
 use graph::Reductions;
 use probe::Probe;
 pub use report::{GoalReport, LivenessReport};
@@ -93,8 +95,8 @@ impl Space {
     /// be unknown. If [`Limits::until`] or [`only`](Self::only) names a goal, no other one ends it.
     ///
     /// It uses a single thread, whatever the limits say. Once faults have ended, timers expire even if
-    /// the environment forbids it. So a run that misses a goal may only be possible in a cluster with a
-    /// more generous environment.
+    /// the environment forbids it. [`replay`](Self::replay) allows such steps in a run that misses a goal, but
+    /// [`actions_of`](Self::actions_of) does not.
     pub fn verify_liveness(&self, limits: &Limits) -> Findings<LivenessReport> {
         judge_liveness(self, limits, true)
     }

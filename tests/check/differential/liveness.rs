@@ -149,7 +149,8 @@ fn agrees_on_goals(case: &Case, count: &dyn Fn(&'static str)) -> TestCaseResult 
     Ok(())
 }
 
-/// Once faults have ended, timers expire even if the declaration forbids it. Such a run cannot be replayed.
+/// Once faults have ended, timers expire even if the declaration forbids it. `actions_of` refuses such a run, so
+/// `stories.rs` replays it.
 fn limits_timers(Case { events, .. }: &Case) -> bool {
     events.budgets.is_some()
         || events.beyond_phase.is_some()

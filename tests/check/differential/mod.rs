@@ -14,6 +14,7 @@ mod naive;
 mod random_runs;
 mod reduced;
 mod roles;
+mod stories;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

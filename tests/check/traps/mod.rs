@@ -17,6 +17,7 @@ mod random_reports;
 mod reduced;
 mod resumed;
 mod searches;
+mod stories;
 mod symmetry;
 mod timers;
 mod vacuity;

@@ -23,6 +23,8 @@ pub(crate) struct Beginning {
     pub(crate) causes: Causes,
     /// Whether messages of the prologue have arrived and are gone.
     pub(crate) has_used_messages: bool,
+    /// The messages of the prologue that have arrived, and are still in the network.
+    pub(super) repeated: Messages,
 }
 
 impl Space {
@@ -51,8 +53,14 @@ impl Space {
                 budgets: self.settings.budgets,
                 cut: 0,
             };
-            let mut beginning =
-                Beginning { state, opening: None, unjudged: Vec::new(), causes, has_used_messages: false };
+            let mut beginning = Beginning {
+                state,
+                opening: None,
+                unjudged: Vec::new(),
+                causes,
+                has_used_messages: false,
+                repeated: Messages::default(),
+            };
             self.play_prologue(&mut beginning);
             let inputs = self.behaviour.first();
             let before_inputs = beginning.state.clone();
@@ -89,6 +97,7 @@ impl Space {
         }
         if self.settings.repeats_prologue {
             delivered.iter().for_each(|message| beginning.state.network.insert(message));
+            beginning.repeated = delivered;
         } else {
             beginning.has_used_messages = delivered != Messages::default();
         }

@@ -15,11 +15,11 @@ use smallvec::SmallVec;
 use crate::space::Space;
 use crate::space::behaviour::{Outcome, Sends};
 use crate::space::link_faults::{MARK_SHIFT, unmarked};
+use crate::space::losses::Losses;
 use crate::space::messages::Messages;
 use crate::space::numbering::Question;
 use crate::space::state::{Action, Fate, State};
 use crate::space::transition::Effect;
-use crate::trace::describe_event;
 
 /// The messages and resets in flight, as copies 0. They are sorted by link, and within a link by age.
 pub(crate) type Flight = SmallVec<[u32; 6]>;
@@ -203,6 +203,22 @@ impl Space {
             .unwrap_or(0)
     }
 
+    /// The links that have no room for the messages of this action.
+    pub(crate) fn full_links(&self, state: &State, action: Action) -> Vec<Link> {
+        let Some(outcome) = self.outcome(state, action).filter(|_| self.is_ordered()) else {
+            return Vec::new();
+        };
+        let mut flight = self.flight(&state.network);
+        // While a reset waits, its receiver's messages take no room. So the step must use it up first.
+        if let Some(stimulus) = outcome.stimulus {
+            self.take(&mut flight, stimulus);
+        }
+        self.send_all(&mut flight, outcome);
+
+        let links = self.sends(outcome).before_crash.iter().filter_map(|message| self.link(*message));
+        links.filter(|link| self.is_overfull(&flight[self.queue(&flight, *link)])).collect()
+    }
+
     /// Notes whether the links had room for the messages of a deed.
     pub(super) fn note_room(&self, deed: u32, had_room: bool) {
         let noted = &self.tables.room.at(deed as usize)[usize::from(had_room)];
@@ -259,8 +275,10 @@ impl Space {
             return Vec::new();
         }
         let (mut state, mut lines) = (self.initial(), Vec::new());
+        let mut losses = Losses::after(self, &[]);
         for (step, action) in (1..).zip(actions) {
             let Some(next) = self.apply(&state, *action) else { break };
+            losses.follow(&state, *action, &next);
             if let Some(outcome) = self.outcome(&state, *action) {
                 let broken =
                     outcome.stimulus.filter(|it| self.breaks(&state, *it)).and_then(|it| self.link(it));
@@ -270,9 +288,8 @@ impl Space {
                     }),
                 );
                 let arrived = outcome.stimulus.filter(|_| action.fate() == Fate::Used);
-                lines.extend(self.lost(&state, outcome, arrived, &next).into_iter().map(|message| {
-                    let event = describe_event(&self.behaviour.event(message));
-                    format!("step {step}: lost with its connection: {event} to {}", self.node_of(message))
+                lines.extend(self.lost(&state, outcome, arrived, &next).into_iter().filter_map(|message| {
+                    Some(format!("step {step}: lost with its connection: {}", losses.lose(message)?))
                 }));
             }
             state = next;

@@ -16,6 +16,7 @@ pub(crate) mod initial;
 mod link_faults;
 pub(crate) mod links;
 pub(crate) mod live;
+pub(crate) mod losses;
 pub(crate) mod messages;
 pub(crate) mod numbering;
 pub(crate) mod opening;

@@ -8,15 +8,16 @@ use super::calm::{Breach, Calm, End, Happens, SILENT, TICK};
 use super::graph::Reductions;
 use super::runs::Runs;
 use super::verdict::may_be_tie;
-use super::{LivenessCheck, Miss};
+use super::{LivenessCheck, Miss, apply_fair};
 use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
 use crate::search::towards::run_to;
 use crate::search::watch::Watcher;
 use crate::space::Space;
+use crate::space::losses::Losses;
 use crate::space::state::{Action, State};
+use crate::trace::Trace;
 use crate::trace::annotation::{EVIDENCE, IS_DOWN, OF_GOAL};
-use crate::trace::{Trace, describe_event};
 use crate::verify::liveness::{calm, judge_goal};
 
 /// How many rounds of a cycle it may take until the state repeats. Some things grow at first, such as
@@ -37,6 +38,10 @@ const UNDECLARED_DURATIONS: &str = "the durations of the timers were guessed; if
                                     a watchdog does, declare them with Cluster::timed";
 const SMALL_COUNTER: &str = "a counter may be too small: after faults have ended, the run ignores the bounds and can take \
                              thousands of steps, so count in u32 or u64";
+
+/// Why a story has no cycle, although its run goes on for ever.
+const OPEN_CYCLE: &str = "the story ends after a few rounds of a cycle: the running nodes repeat their states, but the \
+                          history, the network or a node that is down does not, so a replay cannot confirm the miss";
 
 impl LivenessCheck<'_> {
     /// Reconstructs a run that misses a goal, or makes it panic, after faults end like this. Under symmetry the nodes
@@ -80,7 +85,7 @@ pub(super) fn tell(
     let (name, _) = space.settings.goals[goal];
     let mut cause = end_faults(space, (&mut before, &mut state), graph.state(lasso.start))?;
     let up = graph.state(lasso.start).up;
-    let mut fits = tell_from(space, &mut state, up, &lasso.before, &mut before);
+    let mut told = tell_from(space, &mut state, up, &lasso.before, &mut before);
     space.rehearse(&before).ok()?;
     cause.extend(space.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
     if let Some(panic) = panic {
@@ -90,25 +95,49 @@ pub(super) fn tell(
     if may_be_tie(space, graph, &lasso) {
         cause += &format!("\n{UNDECLARED_DURATIONS}");
     }
+
+    // The state before each round, and the number of steps until then. The clock of a node that is down is no part of the
+    // cycle, so it may take several rounds until a state repeats.
+    let mut rounds = Vec::new();
     // The budgets that timers spend must run out, too.
     for _ in 0..ROUNDS + space.settings.budgets.finite() {
-        let start = state.clone();
-        let mut cycle = Vec::new();
-        fits = fits && tell_from(space, &mut state, up, &lasso.cycle, &mut cycle);
-        if fits && state == start && !cycle.is_empty() {
-            space.rehearse(&[&before[..], &cycle.repeat(ROUNDS)].concat()).ok()?;
-            return Some(space.lasso(&before, &cycle, name).because(&cause));
+        rounds.push((state.clone(), before.len()));
+        told = told.and_then(|()| tell_from(space, &mut state, up, &lasso.cycle, &mut before));
+        let repeated = rounds.iter().find(|(earlier, steps)| *earlier == state && *steps < before.len());
+        if let Some((_, steps)) = repeated.filter(|_| told.is_ok()) {
+            let (before, cycle) = before.split_at(*steps);
+            space.rehearse(&[before, &cycle.repeat(ROUNDS)].concat()).ok()?;
+            return Some(space.lasso(before, cycle, name).because(&cause));
         }
-        before.extend(cycle);
     }
-    if !fits {
-        cause +=
-            "\nthe story ends early, because a link is full; a larger capacity in ordered_links() shows more";
+
+    if let Err(blocked) = told {
+        cause += &format!("\nthe story ends early, because {}", told_obstacle(space, &state, up, blocked));
     } else if lasso.cycle.is_empty() {
         cause += "\nat the end, no message is in flight and no timer is armed";
+    } else {
+        cause += &format!("\n{OPEN_CYCLE}");
     }
     space.rehearse(&before).ok()?;
     Some(space.trace(&before, name).because(&cause))
+}
+
+/// Why a trace cannot take this action, although the fair run does.
+fn told_obstacle(space: &Space, state: &State, up: NodeSet, blocked: Action) -> String {
+    let full_links = space.full_links(state, blocked);
+
+    // The fair run drops the messages of a node that is down. A trace cannot, so it would fill a link of any capacity.
+    for (to, from) in &full_links {
+        if let Some(down) = [to, from].into_iter().find(|node| !up.contains(**node)) {
+            return format!("the link from {from} to {to} is full; nothing empties it while {down} is down");
+        }
+    }
+    match full_links.first() {
+        Some((to, from)) => {
+            format!("the link from {from} to {to} is full; a larger capacity in ordered_links() shows more")
+        }
+        None => "a trace cannot show the next step".to_owned(),
+    }
 }
 
 /// The story of a goal that schedules of these lengths have all missed. It shows these events of the first.
@@ -179,7 +208,7 @@ fn unfold(
     (start, happens): (&Calm, &[Happens]),
 ) -> Option<(Vec<Action>, String)> {
     let end = end_faults(space, (&mut actions, &mut state), start)?;
-    tell_from(space, &mut state, start.up, happens, &mut actions);
+    _ = tell_from(space, &mut state, start.up, happens, &mut actions);
     Some((actions, end))
 }
 
@@ -190,26 +219,24 @@ fn end_faults(
     start: &Calm,
 ) -> Option<String> {
     if state.cut != 0 {
-        *state = space.apply(state, Action::Heal)?;
-        before.push(Action::Heal);
+        take(space, state, Action::Heal, before).ok()?;
     }
-    let text = told_end(space, start, state, before.len());
+    let text = told_end(space, start, state, before);
     // With ordered links, lost messages would be in the way of later ones.
     while space.is_ordered()
         && !space.settings.keeps_messages()
         && let Some(&oldest) = space.flight(&state.network).first()
     {
-        *state = space.apply(state, Action::Lose(oldest))?;
-        before.push(Action::Lose(oldest));
+        take(space, state, Action::Lose(oldest), before).ok()?;
     }
     Some(text)
 }
 
 /// When faults end, what is lost then, and who is down.
-fn told_end(space: &Space, start: &Calm, state: &State, steps: usize) -> String {
-    let mut text = match steps {
+fn told_end(space: &Space, start: &Calm, state: &State, before: &[Action]) -> String {
+    let mut text = match before.len() {
         0 => "faults end before the first step".to_owned(),
-        _ => format!("faults end after step {steps}"),
+        steps => format!("faults end after step {steps}"),
     };
     for node in space.nodes().iter().filter(|node| !start.up.contains(*node)) {
         text += &format!("\n{node}{IS_DOWN}");
@@ -217,10 +244,11 @@ fn told_end(space: &Space, start: &Calm, state: &State, steps: usize) -> String 
     let flight = &start.flight;
     let matters =
         |message: &u32| !flight.contains(&space.copy(*message, 0)) && !space.step(state, *message).is_quiet;
-    let lost: Vec<_> = state.network.iter().filter(matters).collect();
+    let mut losses = Losses::after(space, before);
+    let lost: Vec<_> =
+        state.network.iter().filter(matters).filter_map(|message| losses.lose(message)).collect();
     for message in lost.iter().take(NAMED_LOSSES) {
-        let event = describe_event(&space.behaviour.event(*message));
-        text += &format!("\nlost by then: {event} to {}", space.node_of(*message));
+        text += &format!("\nlost by then: {message}");
     }
     if lost.len() > NAMED_LOSSES {
         text += &format!("\nand {} more", lost.len() - NAMED_LOSSES);
@@ -230,45 +258,56 @@ fn told_end(space: &Space, start: &Calm, state: &State, steps: usize) -> String 
 
 /// Turns what happens into actions, and moves on to the state after them. Leaves out what changes
 /// nothing: ticks in a cluster without windows, and messages that may have been dropped because they are dead.
-/// Returns `false` if it stops at a step that does not fit into its link, or at a message for which there was no room.
+///
+/// # Errors
+/// The action at which it stops, because a trace cannot take it.
 fn tell_from(
     space: &Space,
     state: &mut State,
     up: NodeSet,
     happens: &[Happens],
     actions: &mut Vec<Action>,
-) -> bool {
+) -> Result<(), Action> {
     for stimulus in happens.iter().filter(|happens| **happens != SILENT) {
-        expire_while_down(space, state, up, actions);
+        expire_while_down(space, state, up, actions)?;
         if *stimulus == TICK {
-            if let Some(next) = space.apply(state, Action::Tick) {
-                *state = next;
-                actions.push(Action::Tick);
+            if space.settings.is_timed {
+                take(space, state, Action::Tick, actions)?;
             }
             continue;
         }
+
         let action = Action::Step(*stimulus);
-        // With ordered links, even a message that changes nothing must make way for the next.
-        if space.is_ordered() || !space.step(state, *stimulus).is_quiet {
-            let is_left_out = !space.is_ordered()
-                && space.behaviour.sender(*stimulus).is_some()
-                && !state.network.contains(*stimulus);
-            let Some(next) = space.apply(state, action).filter(|_| !is_left_out) else { return false };
-            *state = next;
-            actions.push(action);
+        // A draw is shown even if it changes nothing, because a cycle may consist of nothing else.
+        if space.behaviour.sender(*stimulus).is_none() || !space.step(state, *stimulus).is_quiet {
+            take(space, state, action, actions)?;
+        } else if space.is_ordered() {
+            // Even a message that changes nothing must make way for the next, unless its link has dropped it as dead.
+            _ = take(space, state, action, actions);
         }
     }
-    true
+    Ok(())
 }
 
 /// A trace cannot stop the clock of a node that is down. So its deadlines still come, and nobody hears from it.
-fn expire_while_down(space: &Space, state: &mut State, up: NodeSet, actions: &mut Vec<Action>) {
+fn expire_while_down(
+    space: &Space,
+    state: &mut State,
+    up: NodeSet,
+    actions: &mut Vec<Action>,
+) -> Result<(), Action> {
     for _ in 0..MAX_DEADLINES {
         let Some(timer) = space.overdue(state).find(|timer| !up.contains(space.node_of(*timer))) else {
-            return;
+            break;
         };
-        let Some(next) = space.apply(state, Action::Step(timer)) else { return };
-        *state = next;
-        actions.push(Action::Step(timer));
+        take(space, state, Action::Step(timer), actions)?;
     }
+    Ok(())
+}
+
+/// Adds an action to the story, and moves on to the state after it. Returns the action if a replay would refuse it.
+fn take(space: &Space, state: &mut State, action: Action, actions: &mut Vec<Action>) -> Result<(), Action> {
+    *state = apply_fair(space, state, action).ok_or(action)?;
+    actions.push(action);
+    Ok(())
 }

@@ -35,7 +35,7 @@ const LAST: i64 = 10_000;
 ///
 /// Time: usually at most about that of the auction, plus 32 to 112 passes if an estimate gives up.
 /// Memory besides the problem: `O(tasks + agents)`. A sparse problem also needs its arcs a second time, if
-/// it has reserves or if there are not as many agents as tasks. `benches/assignment/main.rs` prints
+/// it has reserves or if there are not as many agents as tasks. `benches/extra/assignment/main.rs` prints
 /// how much memory it takes.
 ///
 /// # Errors

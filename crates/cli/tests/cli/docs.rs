@@ -139,9 +139,10 @@ fn has_test(folder: &Path, name: &str) -> bool {
 }
 
 /// The folders of the packages that the documents name.
-const PACKAGES: [&str; 16] = [
+const PACKAGES: [&str; 17] = [
     "",
-    "benches/",
+    "benches/core/",
+    "benches/extra/",
     "crates/check/",
     "crates/cli/",
     "crates/host/",

@@ -8,7 +8,7 @@ mod chart;
 mod checker;
 #[path = "../assignment/instances.rs"]
 mod instances;
-#[path = "../ledgers.rs"]
+#[path = "../../core/ledgers.rs"]
 mod ledgers;
 #[path = "../logs.rs"]
 mod logs;
@@ -47,7 +47,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         if filters.is_empty() || filters.iter().any(|filter| filter == name) {
             let chart = measure();
             chart.print();
-            chart.draw(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file))?;
+            chart.draw(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file))?;
         }
     }
     Ok(())

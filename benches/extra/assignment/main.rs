@@ -174,7 +174,7 @@ fn write(instance: &str, header: &[usize; 4], words: impl Iterator<Item = u32>) 
 }
 
 fn folder() -> &'static str {
-    concat!(env!("CARGO_MANIFEST_DIR"), "/../target/assignment")
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/assignment")
 }
 
 struct Bench {

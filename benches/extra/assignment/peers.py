@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares Python's assignment solvers with ours. First run `cargo bench -p althing-benches --bench assignment`.
 
-    python3 benches/peers.py [INSTANCE...]
+    python3 benches/extra/assignment/peers.py [INSTANCE...]
 
 The first run creates a virtual environment in target/assignment/venv, with the versions below. Each
 measurement is a process of its own with one thread. It reads the instance, converts it to the solver's
@@ -17,7 +17,7 @@ import subprocess
 import sys
 
 PINNED = ["numpy==2.4.6", "scipy==1.17.1", "ortools==9.15.6755", "lap==0.5.13"]
-FOLDER = pathlib.Path(__file__).resolve().parent.parent / "target" / "assignment"
+FOLDER = pathlib.Path(__file__).resolve().parents[3] / "target" / "assignment"
 SOLVERS = ["scipy", "lap", "ortools"]
 LIMIT = 120  # Seconds for one process.
 

@@ -47,10 +47,10 @@ use criterion::{BenchmarkGroup, Criterion, SamplingMode, Throughput};
 use stateright::{Checker, Model};
 
 #[allow(dead_code, reason = "shared with the tests")]
-#[path = "../../models/tests/models/oracle/spin.rs"]
+#[path = "../../../models/tests/models/oracle/spin.rs"]
 mod spin;
 #[allow(dead_code, reason = "shared with the tests")]
-#[path = "../../models/tests/models/twins/mod.rs"]
+#[path = "../../../models/tests/models/twins/mod.rs"]
 mod twins;
 
 use spin::{Mutant, Verifier};

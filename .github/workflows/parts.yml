@@ -51,7 +51,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # Some parts build earlier releases.
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
       - run: |

@@ -9,7 +9,8 @@
 //! - **naive**: the same conversation without epochs, rounds, leases, capacities, disks and ledger. A bid
 //!   is just a cost, and the lowest one wins.
 //!
-//! Each measurement starts with 1,000 completed tasks and completes 1,000 more.
+//! Each measurement starts with 1,000 completed tasks and completes 1,000 more. Only `TEST_SIZE=large` adds 1,000 contractors,
+//! and ledgers of more than 10,000 tasks.
 
 mod ledgers;
 
@@ -25,6 +26,7 @@ use althing::contract_net::{
 use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
 use althing_test_support::cluster::consume;
 use althing_test_support::contract_net::{Net, manager};
+use althing_test_support::sized;
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 
 use ledgers::{award_and_release, ledger};
@@ -148,10 +150,10 @@ impl Naive {
 }
 
 fn tasks(c: &mut Criterion) {
-    let mut group = c.benchmark_group("tasks");
-    group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(3));
+    let mut group = c.benchmark_group("contract_net/tasks");
+    group.warm_up_time(Duration::from_millis(300)).measurement_time(Duration::from_secs(sized(1, 3)));
     group.sample_size(20).throughput(Throughput::Elements(TASKS));
-    for contractors in [5, 20, 100, 1_000] {
+    for contractors in sized(vec![5, 20, 100], vec![5, 20, 100, 1_000]) {
         let mut net = Net::new(contractors, NonZeroU32::MIN, |bidder, task| Some(bid(bidder, task)));
         converse(&mut net, 0);
         assert_eq!(net.settled, TASKS);
@@ -175,9 +177,12 @@ fn tasks(c: &mut Criterion) {
 
 fn questions(c: &mut Criterion) {
     const RESULTS: u64 = 1_000;
-    let mut group = c.benchmark_group("ledger");
-    group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(2)).sample_size(20);
-    for tasks in [10_000, 100_000, 1_000_000] {
+    let mut group = c.benchmark_group("contract_net/ledger");
+    group
+        .warm_up_time(Duration::from_millis(300))
+        .measurement_time(Duration::from_secs(sized(1, 2)))
+        .sample_size(20);
+    for tasks in sized(vec![10_000], vec![10_000, 100_000, 1_000_000]) {
         let mut ledger = ledger(tasks);
         let (able_to, needed) = (Capabilities::from_bits(0b011_011), Capabilities::from_bits(0b000_100));
         assert!(ledger.open_to(able_to).count() as u64 >= RESULTS);

@@ -9,6 +9,8 @@
 //! - **fit**: a fit of the universal scalability law to 1,000 measurements, with all its statistics.
 //! - **plan**: the planner's complete search among 10,000 agents, with its table and verification.
 //! - **advice**: the advisor, compared with a scan of the complete surface.
+//!
+//! Only `TEST_SIZE=large` adds the graphs of more than 10,000 tasks.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -26,6 +28,7 @@ use althing::coordination::schedule::{Agent, Placement, Priority, heft, list};
 use althing::coordination::sync_cost::{self, SyncCost};
 use althing::coordination::usl::fit;
 use althing::coordination::{Count, NonNegative, OutOfDomain, Positive};
+use althing_test_support::sized;
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -73,9 +76,12 @@ fn naive(graph: &TaskGraph, agents: usize) -> Vec<Placement> {
 }
 
 fn lists(c: &mut Criterion) {
-    let mut group = c.benchmark_group("tasks");
-    group.sample_size(10).warm_up_time(Duration::from_millis(300)).measurement_time(Duration::from_secs(2));
-    for tasks in [1_000, 10_000, 100_000, 1_000_000] {
+    let mut group = c.benchmark_group("coordination/schedule");
+    group
+        .sample_size(10)
+        .warm_up_time(Duration::from_millis(300))
+        .measurement_time(Duration::from_secs(sized(1, 2)));
+    for tasks in sized(vec![1_000, 10_000], vec![1_000, 10_000, 100_000, 1_000_000]) {
         for agents in [1, 10, 100, 1_000] {
             let (graph, team) = (graph(tasks, agents), Agent::alike(agents));
             let run = || list(&graph, &team, Priority::BottomLevel).expect("there is a schedule");
@@ -102,9 +108,12 @@ fn lists(c: &mut Criterion) {
 }
 
 fn plans(c: &mut Criterion) {
-    let mut group = c.benchmark_group("plan");
-    group.sample_size(10).warm_up_time(Duration::from_millis(300));
-    for tasks in [1_000, 100_000] {
+    let mut group = c.benchmark_group("coordination/plan");
+    group
+        .sample_size(10)
+        .warm_up_time(Duration::from_millis(300))
+        .measurement_time(Duration::from_secs(sized(1, 5)));
+    for tasks in sized(vec![1_000], vec![1_000, 100_000]) {
         for (name, price) in [("free syncs", 0.0), ("costly syncs", 1.0)] {
             let planner = Planner::new(graph(tasks, tasks / 100), Agent::alike(10_000), NonZeroU64::MIN);
             let mut planner = planner.expect("there is work");
@@ -128,7 +137,7 @@ fn fits(c: &mut Criterion) {
     let points: Vec<_> = measured.collect();
     let fitted = fit(&points).expect("the points have a fit");
     assert!((fitted.sigma.value - 0.03).abs() < 0.003);
-    let mut group = c.benchmark_group("USL");
+    let mut group = c.benchmark_group("coordination/USL");
     group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(2));
     group.bench_function("fit of 1000", |b| {
         b.iter(|| fit(black_box(&points)).expect("the points have a fit"))
@@ -150,9 +159,13 @@ fn problem() -> Result<Workload, OutOfDomain> {
 
 fn advice(c: &mut Criterion) {
     let problem = problem().expect("all numbers are valid");
-    c.bench_function("advise", |b| b.iter(|| advise(black_box(&problem))));
+    let mut group = c.benchmark_group("coordination/advice");
+    group.sample_size(10).warm_up_time(Duration::from_millis(300)).measurement_time(Duration::from_secs(1));
+
+    group.bench_function("advise", |b| b.iter(|| advise(black_box(&problem))));
     let surface = problem.surface();
-    c.bench_function("scan of the surface", |b| b.iter(|| surface.regimes(black_box(problem.k_max))));
+    group.bench_function("scan of the surface", |b| b.iter(|| surface.regimes(black_box(problem.k_max))));
+    group.finish();
 }
 
 criterion_group!(benches, lists, plans, fits, advice);

@@ -61,8 +61,8 @@ fn kinds() -> Vec<(&'static str, Server, Happens)> {
 }
 
 fn step(c: &mut Criterion) {
-    let mut group = c.benchmark_group("step");
-    group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(1));
+    let mut group = c.benchmark_group("election/step");
+    group.warm_up_time(Duration::from_millis(300)).measurement_time(Duration::from_secs(1));
     group.throughput(Throughput::Elements(1));
     for (name, server, event) in kinds() {
         let mut out = Outbox::new();
@@ -79,8 +79,8 @@ fn step(c: &mut Criterion) {
 }
 
 fn elections(c: &mut Criterion) {
-    let mut group = c.benchmark_group("elections");
-    group.warm_up_time(Duration::from_millis(500)).measurement_time(Duration::from_secs(1));
+    let mut group = c.benchmark_group("election/complete");
+    group.warm_up_time(Duration::from_millis(300)).measurement_time(Duration::from_secs(1));
     group.throughput(Throughput::Elements(1));
     for (name, pre_vote) in [("without pre-vote", false), ("with pre-vote", true)] {
         for servers in [3, 5, 7] {

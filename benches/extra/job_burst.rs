@@ -21,6 +21,8 @@ const RUNS: usize = 3;
 const MANAGER: NodeId = NodeId::outside(0);
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     println!("processor time for {JOBS} jobs, in the best and the worst of {RUNS} runs");
 
     for contractors in [100, 1_000, 10_000] {

@@ -21,6 +21,8 @@ const RUNS: usize = 5;
 const MANAGER: NodeId = NodeId::outside(0);
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     println!("processor time for each of {JOBS} jobs, in the best and the worst of {RUNS} runs");
 
     let default = ManagerConfig::new(MANAGER, Timing::default());

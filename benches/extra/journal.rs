@@ -95,6 +95,8 @@ impl Store for Disk {
 }
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     // cargo adds options for criterion.
     let folder = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
     let folder = folder.map_or_else(std::env::temp_dir, PathBuf::from).join("althing-bench-journal");

@@ -163,6 +163,8 @@ impl Replicas {
 }
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let mut replicas =
         Replicas { cluster: Cluster::new(3, config), slow: None, longest: Default::default(), answers: 0 };

@@ -97,6 +97,8 @@ async fn bare_ping_pong() -> std::io::Result<Duration> {
 
 #[tokio::main]
 async fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     let a = NodeId::new(0).expect("there are 128 nodes");
     let b = NodeId::new(1).expect("there are 128 nodes");
     let (network, mut inbox) = start(0, &[]).await;

@@ -81,6 +81,8 @@ fn turn(mut write: impl FnMut(u64) -> u64) -> (f64, f64) {
 }
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     let (mut log, mut cell) = (Log::new(), Cell::new());
     let mut results = [const { Vec::new() }; 3];
     for _ in 0..TURNS {

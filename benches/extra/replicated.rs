@@ -190,6 +190,8 @@ fn median(of: impl Iterator<Item = f64>) -> f64 {
 }
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     let by_default = raft::Options::default();
     let like_replicas = raft::Options { prompt_commit: false, ..by_default };
     for batch in [1, 64] {

@@ -37,6 +37,8 @@ struct Measurement {
 }
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     println!("processor time in the best and the worst of {RUNS} runs, with tasks of {TASK_BYTES} bytes");
 
     for jobs in [1_000, 100_000] {

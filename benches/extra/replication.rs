@@ -12,7 +12,7 @@ use std::time::Duration;
 use allocation_counter::measure;
 use althing::Durable;
 use althing::raft::{Batch, Command, Index, Log, LogWrite, Term};
-use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+use criterion::{BenchmarkId, Criterion, Throughput, criterion_group};
 
 use logs::Servers;
 
@@ -52,4 +52,9 @@ fn memory(_: &mut Criterion) {
 }
 
 criterion_group!(benches, lengths, memory);
-criterion_main!(benches);
+
+fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
+    benches();
+}

@@ -64,6 +64,8 @@ enum Scenario {
 }
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     use Scenario::{Contested, Disjoint, ExpectedCost, Plan, VagueGlobs, Windows};
     let filter = std::env::args().skip(1).find(|argument| !argument.starts_with('-')).unwrap_or_default();
     for scenario in [Disjoint, Contested, VagueGlobs, ExpectedCost, Windows, Plan] {

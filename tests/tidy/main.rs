@@ -1,5 +1,6 @@
 //! Tests of the repository itself: the style of the sources, the links and the Rust in the documents, and the layers of modules.
 
+mod benches;
 mod blocks;
 mod layers;
 mod links;

@@ -33,6 +33,8 @@ const SLOW: Duration = Duration::from_secs(2);
 const TOO_SLOW: f64 = 40.0;
 
 fn main() {
+    althing_test_support::exit_unless_benchmarking();
+
     let mut bench = Bench { criterion: Criterion::default().configure_from_args(), lines: Vec::new() };
     for class in Class::ALL {
         for side in [2_000, 5_000] {

@@ -42,6 +42,8 @@ const CHARTS: [(&str, &str, Measure); 5] = [
 const TASKS: [usize; 4] = [1_000, 10_000, 100_000, 1_000_000];
 
 fn main() -> Result<(), Box<dyn Error>> {
+    althing_test_support::exit_unless_benchmarking();
+
     let filters: Vec<_> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
     for (name, file, measure) in CHARTS {
         if filters.is_empty() || filters.iter().any(|filter| filter == name) {

@@ -31,6 +31,8 @@ const TASKS: usize = 100_000;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
+    althing_test_support::exit_unless_benchmarking();
+
     rlimit::increase_nofile_limit(2 * AGENTS as u64)?;
     if std::env::args().any(|argument| argument == "growth") {
         return growth().await;

@@ -48,6 +48,8 @@ const KINDS: [Kind; 7] = [
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
+    althing_test_support::exit_unless_benchmarking();
+
     let has = |name| std::env::args().any(|argument| argument == name);
     if has("cap") {
         return cap().await;

@@ -171,7 +171,7 @@ impl Case {
 
     fn spawn(&self, search: Search) -> Measured {
         let mut child = Command::new(env::current_exe().expect("the path of the bench"));
-        child.arg("actors").env(RUN, serde_json::json!((self, search)).to_string());
+        child.args(["actors", "--bench"]).env(RUN, serde_json::json!((self, search)).to_string());
         let output = child.output().expect("the bench starts");
         assert!(output.status.success(), "{}: {}", self.name(), String::from_utf8_lossy(&output.stderr));
         serde_json::from_slice(&output.stdout).expect("a measurement")

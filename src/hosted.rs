@@ -9,7 +9,7 @@ use crate::node::{NodeId, NodeSet};
 /// the protocol.
 ///
 /// Each request has a number, which its answer repeats. If a machine has inputs `(u64, Request)` and outputs `(u64,
-/// Answer)`, then [`Replicated`](crate::replicated::Replicated) does the rest.
+/// Answer)`, then `replicated::Replicated` does the rest.
 pub trait Hosted: Machine {
     /// What callers ask for.
     type Request: Value;

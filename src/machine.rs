@@ -25,7 +25,7 @@
 //! 4. **Honesty.** Report each message exactly as it was sent, and from the node that sent it. Messages may
 //!    be lost, duplicated, delayed and reordered.
 //!
-//! A host is a loop around one `match`. The [front page](crate) has a small one.
+//! A host is a loop around one `match`. The page of [`Outbox`] shows it.
 
 use core::fmt::Debug;
 use core::hash::Hash;
@@ -132,6 +132,47 @@ impl Durable for () {
 pub type WriteOf<M> = <<M as Machine>::Durable as Durable>::Write;
 
 /// A protocol participant, as a pure state machine.
+///
+/// Create a machine with [`restart`](Self::restart), and give it each [`Event`] with [`step`](Self::step). Both add effects to
+/// an [`Outbox`], which [your host performs](self#what-a-host-must-do). Implement this trait to host and check a protocol of
+/// your own:
+///
+/// ```
+/// use althing::{Event, Machine, NodeId, Op, Outbox};
+///
+/// /// Answers each number with the highest one that it has heard since its start.
+/// #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+/// struct Highest(u32);
+///
+/// impl Machine for Highest {
+///     type Config = ();
+///     type Durable = (); // It has no disk.
+///     type Input = ();
+///     type Message = u32;
+///     type Timer = ();
+///     type Output = ();
+///
+///     fn restart(_config: (), _disk: (), _out: &mut Outbox<Self>) -> Self {
+///         Self(0)
+///     }
+///
+///     fn durable(&self) {}
+///
+///     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
+///         if let Event::Message { from, message } = event {
+///             self.0 = self.0.max(message);
+///             out.send(from, self.0);
+///         }
+///     }
+/// }
+///
+/// let peer = NodeId::new(1)?;
+/// let mut out = Outbox::new();
+/// let mut machine = Highest::restart((), (), &mut out);
+/// machine.step(Event::Message { from: peer, message: 7 }, &mut out);
+/// assert!(out.drain().eq([Op::Send { to: peer, message: 7 }]));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 ///
 /// # What a machine guarantees
 ///

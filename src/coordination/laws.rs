@@ -7,6 +7,18 @@ use crate::coordination::numbers::{Agents, Count, Fraction, NonNegative, OutOfDo
 
 /// Amdahl's law (1967): the speed-up of `k` agents if the fraction `p` of the work can run in parallel,
 /// `1/((1-p) + p/k)`. It is at least 1, at most `min(k, 1/(1-p))`, and grows with `k` and `p`.
+///
+/// Use it to learn the most that a larger team can gain. It assumes that coordination is free.
+///
+/// ```
+/// use althing::coordination::{Agents, Fraction, laws::amdahl};
+///
+/// // If a tenth of the work is serial, even a thousand agents are less than ten times as fast as one.
+/// let parallel = Fraction::new(0.9)?;
+/// assert_eq!(format!("{:.1}", amdahl(parallel, Agents::new(8.0)?)), "4.7");
+/// assert_eq!(format!("{:.1}", amdahl(parallel, Agents::new(1_000.0)?)), "9.9");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub fn amdahl(p: Fraction, k: Agents) -> f64 {
     1.0 / ((1.0 - p.get()) + p.get() / k.get())
 }

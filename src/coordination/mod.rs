@@ -2,7 +2,7 @@
 //!
 //! `k` agents share the work `W`, but they also spend time on staying in sync: `T(k) = W/k + c g(k)`. This
 //! module calculates when that pays off. The tests check its formulas against analytic bounds and against a
-//! simulation.
+//! simulation. For Amdahl's law alone, call [`laws::amdahl`].
 //!
 //! Suppose you have twelve independent tasks of one hour each, and up to five agents. Should they work
 //! together?
@@ -54,44 +54,50 @@
 //!
 //! All times and prices share one unit of your choice, and rates are per that unit.
 //!
-//! # The article
-//!
-//! Much of this library follows the article "Multi-Agent Coordination as Distributed Optimization" (January
-//! 2026). This is where to find its ideas, in the article's order:
-//!
-//! | idea | where |
-//! |---|---|
-//! | **The fundamental tradeoff** | |
-//! | total time is work divided by `k`, plus the cost of syncing | [`sync_cost`] |
-//! | Amdahl's law, and its limit | [`laws::amdahl`], [`laws::amdahl_limit`] |
-//! | the best place on the frontier between coordination and parallelism | [`regimes::Surface::optimum`] |
-//! | **1. Consensus** | |
-//! | leader election: terms, votes, heartbeats | [`raft::election`](crate::raft::election) |
-//! | log replication | [`raft`](crate::raft) |
-//! | an orchestrator that is replaced when it fails | [`raft::leadership`](crate::raft::leadership), whose leases keep two orchestrators from acting at once |
-//! | **2. Markets** | |
-//! | the allocation problem, solved by a central scheduler | [`auction::solve`](mod@crate::auction::solve), [`schedule`] |
-//! | solving it again when something changes | [`auction::warm`](crate::auction::warm) |
-//! | reverse auctions: the lowest bid wins | [`auction::first_price`](mod@crate::auction::first_price) |
-//! | truthful bids | [`auction::second_price`](mod@crate::auction::second_price), [`auction::vcg`](crate::auction::vcg) |
-//! | why markets are efficient: prices that prove it, and the surplus | [`auction::certificate`](crate::auction::certificate), [`auction::welfare`](crate::auction::welfare) |
-//! | bids with a cost, a capability match and a time estimate | [`auction::scoring`](crate::auction::scoring) |
-//! | the contract net: announce, bid, award, execute | [`contract_net`](crate::contract_net) |
-//! | calibrated estimates, bandits, and learning from past costs | [`auction::cost_model`](crate::auction::cost_model) |
-//! | **3. Serial vs parallel** | |
-//! | the demonstration, with its numbers | [`article`] |
-//! | the three regimes: serial, parallel, hybrid | [`regimes`] |
-//! | the critical path | [`dag`], [`laws::Load`] |
-//! | what determines the cost of coordination | [`advisor`], [`advisor::Workload`] |
-//! | **4. OODA loops and Unix philosophy** | |
-//! | tight and loose loops | [`ooda`] |
-//! | agents with one clear role | [`capabilities`](crate::capabilities), [`advisor::Workload::specialists`] |
-//! | structured messages between agents | [`contract_net::message`](crate::contract_net::message) |
-//! | an orchestrator that puts single-purpose agents to work | [`contract_net::manager`](crate::contract_net::manager) |
-//! | failing fast, with a reason | [`contract_net::refusal`](crate::contract_net::refusal) |
-//! | a failed agent does not corrupt the state of others | [`contract_net::fence`](crate::contract_net::fence) |
-//! | **Practical recommendations** | |
-//! | when to use one agent, a hierarchy, a market or consensus | [`criteria`], [`advisor`] |
+// This section links to the protocols.
+#![cfg_attr(
+    all(feature = "raft", feature = "contract-net-core"),
+    doc = r#"
+# The article
+
+Much of this library follows the article "Multi-Agent Coordination as Distributed Optimization" (January
+2026). This is where to find its ideas, in the article's order:
+
+| idea | where |
+|---|---|
+| **The fundamental tradeoff** | |
+| total time is work divided by `k`, plus the cost of syncing | [`sync_cost`] |
+| Amdahl's law, and its limit | [`laws::amdahl`], [`laws::amdahl_limit`] |
+| the best place on the frontier between coordination and parallelism | [`regimes::Surface::optimum`] |
+| **1. Consensus** | |
+| leader election: terms, votes, heartbeats | [`raft::election`](crate::raft::election) |
+| log replication | [`raft`](crate::raft) |
+| an orchestrator that is replaced when it fails | [`raft::leadership`](crate::raft::leadership), whose leases keep two orchestrators from acting at once |
+| **2. Markets** | |
+| the allocation problem, solved by a central scheduler | [`auction::solve`](mod@crate::auction::solve), [`schedule`] |
+| solving it again when something changes | [`auction::warm`](crate::auction::warm) |
+| reverse auctions: the lowest bid wins | [`auction::first_price`](mod@crate::auction::first_price) |
+| truthful bids | [`auction::second_price`](mod@crate::auction::second_price), [`auction::vcg`](crate::auction::vcg) |
+| why markets are efficient: prices that prove it, and the surplus | [`auction::certificate`](crate::auction::certificate), [`auction::welfare`](crate::auction::welfare) |
+| bids with a cost, a capability match and a time estimate | [`auction::scoring`](crate::auction::scoring) |
+| the contract net: announce, bid, award, execute | [`contract_net`](crate::contract_net) |
+| calibrated estimates, bandits, and learning from past costs | [`auction::cost_model`](crate::auction::cost_model) |
+| **3. Serial vs parallel** | |
+| the demonstration, with its numbers | [`article`] |
+| the three regimes: serial, parallel, hybrid | [`regimes`] |
+| the critical path | [`dag`], [`laws::Load`] |
+| what determines the cost of coordination | [`advisor`], [`advisor::Workload`] |
+| **4. OODA loops and Unix philosophy** | |
+| tight and loose loops | [`ooda`] |
+| agents with one clear role | [`capabilities`](crate::capabilities), [`advisor::Workload::specialists`] |
+| structured messages between agents | [`contract_net::message`](crate::contract_net::message) |
+| an orchestrator that puts single-purpose agents to work | [`contract_net::manager`](crate::contract_net::manager) |
+| failing fast, with a reason | [`contract_net::refusal`](crate::contract_net::refusal) |
+| a failed agent does not corrupt the state of others | [`contract_net::fence`](crate::contract_net::fence) |
+| **Practical recommendations** | |
+| when to use one agent, a hierarchy, a market or consensus | [`criteria`], [`advisor`] |
+"#
+)]
 
 pub mod advisor;
 pub mod article;

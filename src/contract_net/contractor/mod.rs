@@ -222,7 +222,36 @@ pub enum Output {
     Refused(Refusal),
 }
 
-/// A contractor. See the [module](self).
+/// A node that bids for tasks, tells its host when to start and stop the work, and reports the results.
+///
+/// Create it with [`restart`](Machine::restart), and give it each [`Input`], message and expired [`Timer`] with
+/// [`step`](Machine::step). Both are methods of the trait [`Machine`], so import that. A safe host has
+/// [further duties](self#what-the-host-does).
+///
+/// ```
+/// use core::num::NonZeroU32;
+/// use althing::contract_net::contractor::{Config, Input, Output};
+/// use althing::contract_net::message::{Offer, Pricing};
+/// use althing::contract_net::{Bid, BidId, Contractor, Message, Money, Promises, Round, TaskId};
+/// use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+///
+/// let manager = NodeId::new(0)?;
+/// let config = Config::new(NodeId::new(1)?, manager, NonZeroU32::MIN)?; // One task at a time.
+/// let mut out = Outbox::new();
+/// let mut contractor = Contractor::restart(config, Promises::default(), &mut out); // At first, the disk is empty.
+///
+/// // The manager announces a task, so the contractor asks its host for a bid.
+/// let task = TaskId::new(7);
+/// let round = Round::new(1);
+/// let offer = Offer { needs: Capabilities::NONE, reserve: Money::new(100), pricing: Pricing::AsBid, idempotent: true };
+/// contractor.step(Event::Message { from: manager, message: Message::Announce { task, round, offer } }, &mut out);
+/// assert!(out.drain().any(|op| matches!(op, Op::Output(Output::Asked { .. }))));
+///
+/// let bid = Bid { id: BidId::new(1), cost: Money::new(30), capability_match: 0, time_estimate: 0 };
+/// contractor.step(Event::Input(Input::Bid { task, round, bid }), &mut out);
+/// assert!(out.drain().any(|op| op == Op::Send { to: manager, message: Message::Bid { task, round, bid } }));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 pub struct Contractor<R = Published> {
     config: Config<R>,

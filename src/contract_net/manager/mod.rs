@@ -165,7 +165,31 @@ pub enum Output {
     Refused(Refusal),
 }
 
-/// A manager. See the [module](self).
+/// The node that announces tasks, awards each to the best bidder, and accepts and pays for the results.
+///
+/// Create it with [`restart`](Machine::restart), and give it each [`Input`], message and expired [`Timer`] with
+/// [`step`](Machine::step). Both are methods of the trait [`Machine`], so import that. The [module](self) explains its timers,
+/// failures and payments.
+///
+/// ```
+/// use core::num::NonZeroU32;
+/// use althing::contract_net::manager::{Config, Input};
+/// use althing::contract_net::{Ledger, Manager, Message, Money, TaskId, Terms};
+/// use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
+///
+/// let mut out = Outbox::new();
+/// let mut manager = Manager::restart(Config::new(NodeId::new(0)?), Ledger::default(), &mut out); // At first, the disk is empty.
+///
+/// let node = NodeId::new(1)?;
+/// let join = Input::Join { node, capabilities: Capabilities::NONE, capacity: NonZeroU32::MIN };
+/// manager.step(Event::Input(join), &mut out);
+/// let create = Input::Create { task: TaskId::new(7), terms: Terms::new(Money::new(100)) };
+/// manager.step(Event::Input(create), &mut out);
+///
+/// // The host must write the task, sync the disk, ask the contractor for a bid, and start a timer.
+/// assert!(out.drain().any(|op| matches!(op, Op::Send { to, message: Message::Announce { .. } } if to == node)));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 pub struct Manager<A = LowestCost, R = Published> {
     config: Config<A, R>,

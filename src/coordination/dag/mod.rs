@@ -23,6 +23,8 @@
 //! | random graphs with a known best schedule | [`planted`] |
 //! | files of the Standard Task Graph Set | [`stg`] |
 //! | projects in JSON, with named tasks and agents | [`project`] |
+//!
+#![cfg_attr(not(feature = "serde"), doc = "[`project`]: crate#features")]
 
 mod analysis;
 mod links;

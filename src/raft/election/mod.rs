@@ -1,6 +1,6 @@
 //! Leader election: a cluster of servers elects at most one leader in each term.
 //!
-//! This is the election of the paper (Figure 2 and sections 5.1, 5.2, 5.4.1), with pre-vote (thesis 9.6),
+//! Each server is an [`Election`]. It follows the Raft paper (Figure 2 and sections 5.1, 5.2, 5.4.1), with pre-vote (thesis 9.6),
 //! leader stickiness (4.2.3) and check-quorum (6.2). Every [`Raft`](crate::raft::Raft) server contains it.
 //!
 //! Leaders of different terms can overlap, because one that is cut off learns late that it was replaced. To choose
@@ -91,7 +91,26 @@ pub struct LeaderChanged {
     pub leader: Option<NodeId>,
 }
 
-/// A server that takes part in an election.
+/// One server's part in Raft's leader election: it votes, stands as a candidate, and tells you who leads.
+///
+/// Create it with [`restart`](Machine::restart), and give it each message and expired timer with [`step`](Machine::step). Both
+/// are methods of the trait [`Machine`], so import that. The module has [a complete host](self#a-complete-host).
+///
+/// ```
+/// use althing::raft::election::{Ballot, Config, Election, Timer};
+/// use althing::{Event, Machine, NodeId, NodeSet, Outbox};
+///
+/// let config = Config::new(NodeId::new(0)?, NodeSet::first(1))?;
+/// let mut out = Outbox::new();
+/// let mut server = Election::restart(config, Ballot::default(), &mut out); // At first, the disk is empty.
+///
+/// // The only voter wins at once. Your host must now perform the operations in `out`.
+/// server.step(Event::Timer(Timer::Election), &mut out);
+/// assert!(server.is_leader());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// Leave out the type parameters, unless your servers have a [`Credential`] or you test other [`Rules`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 pub struct Election<C = (), R = Published> {
     config: Config<C, R>,

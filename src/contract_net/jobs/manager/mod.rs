@@ -38,7 +38,25 @@ const MAX_BYTES: u64 = 1 << 30;
 
 type Inner<R> = Manager<LowestCost, R>;
 
-/// Keeps jobs until they are removed, and awards each to the lowest bidder. See the [module](super).
+/// A job queue: it stores tasks, [auctions](super#who-wins) them to contractors, and keeps each result until you remove its job.
+///
+/// Create it with [`restart`](Machine::restart), and give it each [`ManagerInput`], message and expired [`Timer`] with
+/// [`step`](Machine::step). Both are methods of the trait [`Machine`], so import that. `examples/first_auction.rs` runs it
+/// together with its contractors.
+///
+/// ```
+/// use althing::clock::Timing;
+/// use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput};
+/// use althing::{Event, Machine, NodeId, Outbox};
+///
+/// let config = ManagerConfig::new(NodeId::outside(0), Timing::default());
+/// let mut out = Outbox::new();
+/// let mut manager = JobManager::restart(config, Default::default(), &mut out); // At first, the disk is empty.
+///
+/// // The job waits for a contractor. It survives a crash once your host has performed the operations in `out`.
+/// manager.step(Event::Input(ManagerInput::Submit("chapter-1".into(), "count the words".into())), &mut out);
+/// assert_eq!(manager.state("chapter-1"), Some(JobState::Waiting));
+/// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct JobManager<R = Published> {
     timing: Timing,

@@ -30,6 +30,7 @@ fn the_lease_holds_within_its_bound() {
 #[test]
 fn each_bug_of_the_lease_is_caught() {
     for (bug, property) in [
+        (Bug::CountsFromGrant, "OneHolder"),
         (Bug::ForgetsLease, "OneHolder"),
         (Bug::GrantsFirst, "TokenIsDurable"),
         (Bug::ReusesToken, "TokensGrow"),
@@ -39,12 +40,4 @@ fn each_bug_of_the_lease_is_caught() {
     let less_margin =
         cluster(None).timed(|node, _| if node.get() == 0 { Window::from(3) } else { Window::between(2, 4) });
     assert_eq!(violation(less_margin).property, "OneHolder");
-}
-
-#[test]
-fn the_guide_shows_the_story_of_a_lease_that_counts_from_its_grant() {
-    let story = violation(cluster(Some(Bug::CountsFromGrant))).to_string();
-    let guide = include_str!("../../docs/checking/check-your-own.md");
-    let shown = guide.split("```text\n").nth(1).and_then(|it| it.split("```").next()).expect("a story");
-    assert!(shown.split("...\n").all(|part| story.contains(part.trim_end())), "{story}");
 }

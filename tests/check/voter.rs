@@ -1,4 +1,4 @@
-//! A small machine, which stateright searches in both ways that `docs/checking/check-your-own.md` describes.
+//! The small machine with which `docs/checking/check-your-own.md` begins. Stateright searches it in both ways of that guide.
 
 use std::collections::BTreeMap;
 
@@ -102,6 +102,17 @@ fn cluster(quorum: u8) -> Cluster<Voter> {
         .crashes(1)
         .always("OneWinner", |view| winners(view.machines()) <= 1)
         .sometimes("a winner", |view| winners(view.machines()) == 1)
+}
+
+#[test]
+fn the_guide_shows_the_counterexample_and_its_cure() {
+    let story = cluster(3 / 2).try_test(&Limits::default()).unwrap_err().to_string();
+    let guide = include_str!("../../docs/checking/check-your-own.md");
+    let (_, shown) = guide.split_once("```text\n").unwrap();
+    let (shown, _) = shown.split_once("```").unwrap();
+    assert!(shown.split("...\n").all(|part| story.contains(part.trim_end())), "{story}");
+
+    cluster(3 / 2 + 1).test();
 }
 
 #[test]

@@ -298,17 +298,19 @@ fn the_guide_shows_the_template_as_it_is() {
     let (guide, files) =
         (read("docs/checking/check-your-own.md"), files.map(|it| read(format!("examples/abd/{it}"))));
     let shown = blocks(&guide, "rust");
-    assert_eq!(shown.len(), files.len() + 4);
-    let (of_voter, of_lease) = shown[files.len()..].split_at(2);
+    assert_eq!(shown.len(), files.len() + 5);
+    let (of_voter, rest) = shown.split_at(2);
+    let (of_template, rest) = rest.split_at(files.len());
+    let (of_stateright, of_lease) = rest.split_at(1);
     let voter = read("tests/check/voter.rs");
-    for block in of_voter {
+    for block in of_voter.iter().chain(of_stateright) {
         assert!(voter.contains(block), "the example of the voter differs from\n{block}");
     }
     let lease = read("crates/check/examples/lease.rs");
     for block in of_lease {
         assert!(lease.contains(block), "the example of the lease differs from\n{block}");
     }
-    for (block, file) in shown.iter().zip(&files) {
+    for (block, file) in of_template.iter().zip(&files) {
         assert!(file.ends_with(block), "the template differs from\n{block}");
     }
     let lines = files.iter().flat_map(|file| file.lines()).filter(|line| !line.is_empty()).count();

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use althing::contract_net::jobs::JobState;
 
 use super::run::{Event, Record};
-use super::workload::{BYTES_PER_MILLI, Contractor, Departure, LARGE_BYTES, Pricing, Workload};
+use super::workload::{
+    BYTES_PER_MILLI, Contractor, DEFAULT_BROADCAST_LIMIT, Departure, LARGE_BYTES, Pricing, Workload,
+};
 use crate::net::Seen;
 
 /// The "few round trips" of the laws.
@@ -209,7 +211,17 @@ impl Judge<'_> {
     }
 
     fn few_round_trips(&self) -> u64 {
-        ROUND_TRIPS * self.round_trip + if self.workload.prefetches { PREFETCH_MILLIS } else { 0 }
+        let round_trips = if self.is_crowd_that_bids_by_load() { 2 * ROUND_TRIPS } else { ROUND_TRIPS };
+        round_trips * self.round_trip + if self.workload.prefetches { PREFETCH_MILLIS } else { 0 }
+    }
+
+    /// Whether only a raised broadcast limit lets the whole team bid, and some bids depend on the load. Each award then
+    /// outdates many bids, so the laws allow twice the round trips, and three bids from each contractor.
+    fn is_crowd_that_bids_by_load(&self) -> bool {
+        let contractors = &self.workload.contractors;
+        let raised_sizes = DEFAULT_BROADCAST_LIMIT + 1..=self.workload.largest_small_team();
+        let bids_by_load = contractors.iter().any(|contractor| contractor.pricing != Pricing::Fixed);
+        bids_by_load && raised_sizes.contains(&contractors.len())
     }
 
     /// Such a job may be kept away from another of its kind, to protect a last attempt.
@@ -218,6 +230,7 @@ impl Judge<'_> {
     }
 
     fn nobody_idles(&mut self) {
+        let round_trips_per_rebid = if self.is_crowd_that_bids_by_load() { 2 } else { 1 };
         let idler = self.members.iter().find_map(|(node, member)| {
             let &(changed_at, load) = member.loads.last().filter(|(_, load)| *load < member.contractor.capacity as usize)?;
             // It can pass on a window of at least 16 small jobs in each round trip, or on one large job.
@@ -229,7 +242,7 @@ impl Judge<'_> {
                 let since = since + if is_awaited { SILENCE_MILLIS } else { 0 };
                 // Cheaper contractors may win first: at least eight jobs in a round trip, or one if they bid by load.
                 let count = |times: &[u64]| (times.len() - times.partition_point(|time| *time < since)) as u64;
-                let rivals = (count(&self.starts) / 8 + count(&self.rebids)) * self.round_trip;
+                let rivals = (count(&self.starts) / 8 + round_trips_per_rebid * count(&self.rebids)) * self.round_trip;
                 self.now > since + self.few_round_trips() + passing + rivals
             };
             let wants = |job: usize| {
@@ -327,7 +340,8 @@ impl Judge<'_> {
             self.workload.contractors.iter().map(|contractor| contractor.capacity as usize).sum();
         let (bids, starts) = (count(Seen::Bid), count(Seen::Start));
         // Each contractor bids once, and some of them again. In each wave, the first window may be in vain.
-        if bids > starts * (team + REBIDS_PER_JOB) + 3 * 32 * slots {
+        let rebids = if self.is_crowd_that_bids_by_load() { 2 * team } else { REBIDS_PER_JOB };
+        if bids > starts * (team + rebids) + 3 * 32 * slots {
             self.breach(Law::CostIsBounded, format!("{starts} starts have taken {bids} bids"));
         }
     }

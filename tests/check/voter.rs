@@ -106,7 +106,7 @@ fn cluster(quorum: u8) -> Cluster<Voter> {
 
 #[test]
 fn the_guide_shows_the_counterexample_and_its_cure() {
-    let story = cluster(3 / 2).try_test(&Limits::default()).unwrap_err().to_string();
+    let story = cluster(3 / 2).try_test(&crate::quiet()).unwrap_err().to_string();
     let guide = include_str!("../../docs/checking/check-your-own.md");
     let (_, shown) = guide.split_once("```text\n").unwrap();
     let (shown, _) = shown.split_once("```").unwrap();

@@ -105,7 +105,7 @@ impl<T: Command, R: Rules> Raft<T, R> {
         };
         let best = others.max_by_key(|(node, progress)| {
             // A follower that was reported as unreachable is probed until it answers again. It may have the longest log,
-            // and may have answered just before it died, so this comes first.
+            // and may have answered just before it died, so this test comes first.
             let keeps_up = progress.mode == Mode::Replicate;
             (keeps_up, progress.matched, leading.transfer == Some(*node), is_active(*node))
         });

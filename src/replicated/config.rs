@@ -46,7 +46,7 @@ pub struct Limits {
     /// state. Better refuse the request that leads to it. 0 means 1.
     pub write_bytes: u64,
     /// If a follower doesn't acknowledge a part of the state for this many heartbeats, the leader sends that part again. If
-    /// the follower hasn't answered those heartbeats either, or has no part yet, the leader no longer keeps its log long for
+    /// the follower hasn't answered those heartbeats either, or has no part yet, the leader no longer delays compaction for
     /// it. Choose enough for a part to arrive. 0 means 1.
     pub patience: u32,
 }

@@ -40,7 +40,7 @@ pub(super) struct Sending<D> {
     /// Heartbeats since the follower last got further, or since the part was last sent.
     heartbeats: u32,
     /// Heartbeats since the follower's last sign of life, up to the leader's patience. At that limit, the follower seems to
-    /// be down, and the log doesn't stay long for it.
+    /// be down, and compaction doesn't wait for it.
     silence: u32,
 }
 

@@ -99,7 +99,7 @@ fn serial_doubt(fit: &Fit, data: &Measurements) -> Option<String> {
     let slowdown = |serial: f64| 1.0 + serial * (EXTRAPOLATION * data.most() - 1.0);
     let is_decisive = slowdown(chosen) > DECISIVE_FACTOR * slowdown(other);
 
-    // With few rows, kappa follows even slight noise, and can take much of the serial fraction with it.
+    // With few rows, kappa follows even slight noise, and can then explain much of what is really serial work.
     let is_close = |&(k, measured): &(f64, f64)| {
         k.try_into().is_ok_and(|k| (law.throughput(k) - measured).abs() <= GOOD_FIT * measured)
     };

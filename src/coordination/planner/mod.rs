@@ -203,7 +203,7 @@ impl Planner {
     ///
     /// A schedule takes O(n log n + e), or O(k (n^2 + e)) if results take time to travel. A large graph
     /// takes fewer than 100 schedules for up to 10,000 agents. If syncs have a cost and identical agents are
-    /// too few for the critical path, up to 66 schedules of larger teams find the [`Bottleneck`].
+    /// too few for the critical path, finding the [`Bottleneck`] takes up to 66 more schedules.
     pub fn plan(&self) -> Plan {
         let mut workload = self.workload.clone();
         workload.k_max = workload.k_max.min(Count::nearest(self.agents.len() as u32));
@@ -283,7 +283,7 @@ impl Planner {
             makespan(team.agents).is_some_and(|ticks| self.time(ticks) + team.overhead < time_to_beat)
         };
 
-        // The formula's time is a lower bound, so it rules out most teams without a schedule.
+        // The formula's time is a lower bound, so it rules out most teams before they are scheduled.
         let teams =
             (available.get()..=most.get()).skip(1).map(|size| surface.best_batch(Count::nearest(size)));
         let open: Vec<_> = teams.filter(|team| team.time < time_to_beat).collect();

@@ -25,7 +25,7 @@ pub(super) const ORDERS: usize = 4_096;
 const MAX_SAMPLED_BYTES: u64 = 256 << 10;
 /// While the journal is this small, a sample is so quick that even a vote may wait for it.
 const MAX_CHEAP_SAMPLE_BYTES: u64 = 8 << 10;
-/// Any other sample covers at most this many bytes of the journal for each byte that is new since the previous sample.
+/// A larger journal is sampled only if at least one in this many of its bytes is new since the previous sample.
 const SAMPLED_PER_NEW_BYTE: u64 = 32;
 
 pub(super) struct Driver<M: Serializable, L: Layer<M>, S: Storage> {

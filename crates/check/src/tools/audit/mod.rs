@@ -136,7 +136,8 @@ pub struct Violation {
 impl<M: Recorded, H: History<M>> Cluster<M, H> {
     /// Runs recorded machines again, and checks that they do the same and that the invariants of [`always`](Self::always),
     /// [`each_node`](Self::each_node) and [`each_step`](Self::each_step) hold. It skips liveness goals, witnesses,
-    /// recoverability and deadlocks. It refuses a cluster with [`linearizable`](Self::linearizable): that violates `Declaration`.
+    /// recoverability and deadlocks. It refuses a cluster with [`linearizable`](Self::linearizable), by a violation of
+    /// `Declaration`.
     ///
     /// Unlike in a search, `always` [can see a server that has stopped](crate::audit#what-invariants-see), and does not see one
     /// that starts later.

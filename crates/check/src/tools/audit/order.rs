@@ -84,7 +84,7 @@ impl<M: Recorded> Streams<M> {
             }
     }
 
-    /// One sentence for each other server that may not run at the line that was taken last. Only those in `started` have
+    /// One sentence for each other server that may be down at the line that was taken last. Only those in `started` have
     /// had a start so far.
     pub(super) fn absences(&self, started: NodeSet) -> Vec<String> {
         let current = self.streams[self.latest].node;

@@ -328,7 +328,7 @@ impl<R: Rules> Storm<R> {
         self.judge.work_starts(worker, token, job);
 
         // Short jobs end while a leader is cut off, and long ones outlast a lease.
-        let longest = if job % 2 == 0 { 100 } else { 3_000 };
+        let longest = if job.is_multiple_of(2) { 100 } else { 3_000 };
         let ends_at = self.now + self.random.random_range(1..longest);
         Work { ends_at, is_stopping: false, incarnation: self.incarnations }
     }

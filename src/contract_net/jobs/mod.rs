@@ -34,8 +34,9 @@
 //! 2. **Of those that were asked and have room, the lowest bidder wins.** A tie goes to the fewest jobs, and then to the longest
 //!    time without an award. For a retry, only the bidders with room that have asked least often to retry this job are compared.
 //!    A contractor's first request does not count.
-//! 3. **A bid counts only while it is true.** If a contractor has won other jobs since it bid, it is asked again before the job
-//!    starts. If it has passed while it was loaded, it is asked again when its load falls.
+//! 3. **A bid counts only while it is not too low.** If a contractor has won other jobs since it bid, it is asked again before the job
+//!    starts. If it has passed while it was loaded, it is asked again when its load falls. A bid is not renewed when the load
+//!    falls, so in a backlog it may be too high.
 //! 4. **The oldest job comes first,** unless a contractor without room has bid less for it. The winner then takes a later job for
 //!    which it is the cheapest, if there is one.
 //!

@@ -211,12 +211,11 @@ impl Judge<'_> {
     }
 
     fn few_round_trips(&self) -> u64 {
-        let round_trips = if self.is_crowd_that_bids_by_load() { 2 * ROUND_TRIPS } else { ROUND_TRIPS };
-        round_trips * self.round_trip + if self.workload.prefetches { PREFETCH_MILLIS } else { 0 }
+        ROUND_TRIPS * self.round_trip + if self.workload.prefetches { PREFETCH_MILLIS } else { 0 }
     }
 
     /// Whether only a raised broadcast limit lets the whole team bid, and some bids depend on the load. Each award then
-    /// outdates many bids, so the laws allow twice the round trips, and three bids from each contractor.
+    /// outdates many bids, so the laws allow two round trips for each award, and three bids from each contractor.
     fn is_crowd_that_bids_by_load(&self) -> bool {
         let contractors = &self.workload.contractors;
         let raised_sizes = DEFAULT_BROADCAST_LIMIT + 1..=self.workload.largest_small_team();
@@ -264,8 +263,10 @@ impl Judge<'_> {
         {
             return;
         }
-        let since = start.saturating_sub(self.few_round_trips());
         let plan = &self.workload.jobs[job];
+        // A bid is not renewed when the load falls. In a crowd, it can stand for as long as its job waits.
+        let asked_at = if self.is_crowd_that_bids_by_load() { plan.submitted_at } else { start };
+        let since = asked_at.saturating_sub(self.few_round_trips());
         let loads = |member: &'_ Member| {
             let first = member.loads.partition_point(|(time, _)| *time < since).checked_sub(1)?;
             let loads = &member.loads[first..];

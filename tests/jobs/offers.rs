@@ -1,8 +1,10 @@
 //! Which jobs a contractor is asked about, and when it is asked again.
 
+use std::collections::BTreeSet;
+
 use althing::contract_net::jobs::session::Input;
 
-use super::net::{HOUR, Net, Node, size};
+use super::net::{HOUR, Net, Node, Seen, size};
 
 /// A net whose contractors never answer an offer.
 fn silent() -> Net {
@@ -62,6 +64,24 @@ fn a_large_team_gets_four_offers_of_a_job_or_two_if_it_prefetches() {
         net.submit(1);
         assert_eq!(net.offers, offers, "a prefetch of {prefetch}");
     }
+}
+
+#[test]
+fn in_a_large_team_a_busy_contractor_with_room_gets_no_turn_while_others_are_idle() {
+    let mut net = Net::with_sessions(20, 2, |_, task| Some(if task == "long" { HOUR } else { 1 }));
+    net.submit_one("long", "long");
+    net.run(100);
+    let (_, busy, _) = net.starts[0];
+    net.seen.clear();
+
+    for key in 0..10 {
+        net.submit_one(&key.to_string(), "short");
+        net.run(100);
+    }
+
+    let bids = net.seen.iter().filter(|(_, _, seen, _)| *seen == Seen::Bid);
+    let bidders: BTreeSet<_> = bids.map(|(_, node, ..)| *node).collect();
+    assert_eq!(bidders, (1..=20).filter(|node| *node != busy).collect());
 }
 
 #[test]

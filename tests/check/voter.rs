@@ -1,4 +1,4 @@
-//! The small machine with which `docs/checking/check-your-own.md` begins. Stateright searches it in both ways of that guide.
+//! The first example in `docs/checking/check-your-own.md`. Stateright searches it as a `Cluster` and as a plain model.
 
 use std::collections::BTreeMap;
 

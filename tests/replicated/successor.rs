@@ -68,7 +68,7 @@ fn a_leader_that_removes_itself_hands_over_to_a_living_server() {
         let mut servers = Servers::generate(seed);
         servers.change_voters(servers.voters.without(node(0)));
 
-        // The followers die a little later here, when only they have acknowledged the last entry of the change.
+        // The leader appends the final configuration, and only the followers that are about to die acknowledge it.
         while servers.cluster[0].raft().membership().is_joint() {
             let (to, event) = servers.cluster.next_message().expect("the change goes on");
             servers.cluster.step(to, event, drop);

@@ -1,4 +1,4 @@
-//! The proportional fit takes its weights from the previous round. It never reports a round that has not converged.
+//! The proportional fit uses iteratively reweighted least squares. It must never report a fit that has not converged.
 
 use althing::coordination::usl::{Fit, fit, fit_proportional};
 use althing_test_support::sized;

@@ -264,7 +264,7 @@ impl Judge<'_> {
             return;
         }
         let plan = &self.workload.jobs[job];
-        // A bid is not renewed when the load falls. In a crowd, it can stand for as long as its job waits.
+        // A bid is not renewed when the load falls. With a raised broadcast limit, it can stay stale while its job waits.
         let asked_at = if self.is_crowd_that_bids_by_load() { plan.submitted_at } else { start };
         let since = asked_at.saturating_sub(self.few_round_trips());
         let loads = |member: &'_ Member| {

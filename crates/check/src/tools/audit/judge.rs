@@ -19,7 +19,7 @@ use crate::trace::shortened;
 /// The disk is cloned after this many writes, which takes less time than applying each of them twice.
 const MANY: usize = 1_000;
 
-/// Added to the text of a violation in a restart whose disk the recorded writes don't explain.
+/// Appended to a violation if the disk that a server read at its restart does not match its recorded writes.
 const UNEXPLAINED_DISK: &str = "the recorded writes do not lead to the disk that it has read: either it has lost synced writes, \
                                 or a part of the recording is missing";
 

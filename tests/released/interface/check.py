@@ -50,6 +50,12 @@ RELEASES: dict[str, dict[str, Callable[[Path], Facts]]] = {
         "althing-market": probes_0_8.market,
         "kv": probes_0_7.nothing_new,
     },
+    "d24ccd14": {
+        "althing": probes_0_7.nothing_new,
+        "althing-lead": probes_0_7.nothing_new,
+        "althing-market": probes_0_7.nothing_new,
+        "kv": probes_0_7.nothing_new,
+    },
 }
 
 

@@ -27,7 +27,7 @@ MAX_ELECTIONS = 50
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    releases = ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]
+    releases = ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"]
     parser.add_argument("release", choices=releases, help="the release to upgrade from")
     parser.add_argument("old", type=Path, help="the example `orchestrator` of that release")
     parser.add_argument("new", type=Path, help="the same example of this commit")

@@ -129,6 +129,18 @@ fn the_command_line_replays_a_lasso() {
 }
 
 #[test]
+fn a_missed_goal_without_its_cycle_is_not_blamed_on_a_step() {
+    let mut trace = lasso();
+    trace.cycle = None;
+    trace.lines.truncate(3);
+
+    let (code, printed) = replay("no-cycle.jsonl", &trace.to_file(&header()));
+    let expected = "LeaderEmerges is missed, but the trace does not show the cycle that misses it\n";
+    assert!(printed.ends_with(expected), "{printed}");
+    assert_eq!(code, Some(1));
+}
+
+#[test]
 fn a_lasso_that_does_not_close_is_refused() {
     let file = lasso().to_file(&header());
     // Before step 4, n1 did not know its leader.

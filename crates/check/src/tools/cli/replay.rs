@@ -7,11 +7,11 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::json;
 
+use crate::space::Space;
 use crate::tools::cli::Program;
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::output::{ignore_closed_pipe, stdout};
 use crate::tools::cli::verdict::Conclusion;
-use crate::tools::model::ModelError;
 use crate::trace::{Header, Replay, ReplayError, read_header};
 
 pub(crate) const HELP: &str = "\
@@ -37,14 +37,14 @@ pub(crate) fn run(program: &Program, args: &ReplayArgs) -> Result<Conclusion, Co
     let refused = |reason: String| CommandError::File { path: path.clone(), reason };
     let mut file = BufReader::new(File::open(&args.trace).map_err(|error| refused(error.to_string()))?);
     let header = read_header(&mut file).map_err(|error| refused(error.to_string()))?;
-    let (done, wrong) = match program.model(&header.model)?.replay(&header, &mut file) {
+    let model = program.model(&header.model)?;
+    let space = model.space_of_trace(&header).map_err(|error| refused(error.to_string()))?;
+    let (done, wrong) = match space.replay_file(&header, &mut file) {
         Ok(replay) => {
-            let wrong = violation(&header, &replay);
+            let wrong = violation(&space, &header, &replay);
             (Some(replay), wrong)
         }
-        Err(ModelError::Replay(ReplayError::Nonconformance(reason))) => {
-            (None, Some(format!("does not conform: {reason}")))
-        }
+        Err(ReplayError::Nonconformance(reason)) => (None, Some(format!("does not conform: {reason}"))),
         Err(error) => return Err(refused(error.to_string())),
     };
     let ok = wrong.is_none();
@@ -82,12 +82,15 @@ fn why_another(header: &Header, replay: &Replay) -> Option<String> {
 }
 
 /// What the trace violates, or why its header is wrong.
-fn violation(header: &Header, replay: &Replay) -> Option<String> {
+fn violation(space: &Space, header: &Header, replay: &Replay) -> Option<String> {
     match (&replay.violation, &header.property) {
         (_, Some(property)) if replay.misses_goal => Some(format!("{property} is violated")),
         (Some((step, names)), _) => Some(format!("{} violated after step {step}", names.join(", "))),
         (None, Some(property)) if ["Declaration", "Symmetry"].contains(&property.as_str()) => Some(format!(
             "its header says that {property} is violated, which only the command `check` can confirm"
+        )),
+        (None, Some(goal)) if space.is_goal(goal) => Some(format!(
+            "its header says that {goal} is missed, but the trace does not show the cycle that misses it"
         )),
         // A trace that claims a violation must have one.
         (None, Some(property)) => {

@@ -382,13 +382,17 @@ impl Model {
     /// # Errors
     /// [`ModelError`] if it is not a trace of this model, or the model does something else.
     pub fn replay(&self, header: &Header, file: impl BufRead) -> Result<Replay, ModelError> {
+        Ok(self.space_of_trace(header)?.replay_file(header, file)?)
+    }
+
+    /// The states of the model or mutant that a trace's header names, within the header's bounds.
+    pub(crate) fn space_of_trace(&self, header: &Header) -> Result<Space, ModelError> {
         let bounds = self.bounds(&header.bounds)?;
-        let space = match header.mutant.as_deref().map(|name| self.mutant(name)).transpose()? {
+        Ok(match header.mutant.as_deref().map(|name| self.mutant(name)).transpose()? {
             Some(mutant) if mutant.is_plain => mutant.space()?,
             Some(mutant) => mutant.space_within(&bounds)?,
             None => self.space(&bounds)?,
-        };
-        Ok(space.replay_file(header, file)?)
+        })
     }
 }
 

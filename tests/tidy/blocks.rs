@@ -7,10 +7,11 @@ use std::fs;
 use crate::links::root;
 
 /// `cargo test` builds these files, except for `abd` and `bug-hunt`, which `.ci/run` compiles.
-const COMPILED: [&str; 11] = [
+const COMPILED: [&str; 12] = [
     "examples/election.rs",
     "crates/host/tests/runner/manual.rs",
     "crates/check/examples/lease.rs",
+    "crates/check/examples/voter.rs",
     "tests/check/voter.rs",
     "examples/abd/src/lib.rs",
     "examples/abd/src/main.rs",

@@ -302,7 +302,7 @@ fn the_guide_shows_the_template_as_it_is() {
     let (of_voter, rest) = shown.split_at(2);
     let (of_template, rest) = rest.split_at(files.len());
     let (of_stateright, of_lease) = rest.split_at(1);
-    let voter = read("tests/check/voter.rs");
+    let voter = read("crates/check/examples/voter.rs") + &read("tests/check/voter.rs");
     for block in of_voter.iter().chain(of_stateright) {
         assert!(voter.contains(block), "the example of the voter differs from\n{block}");
     }

@@ -1,4 +1,4 @@
-# Runs each part of `.ci/run` as a job: the tests, the lints, the searches, the proofs, the plain fuzz targets and the rest.
+# Runs each part of `.ci/run` as a job, and the core on macOS and Windows.
 name: CI
 
 on:
@@ -15,3 +15,18 @@ jobs:
     with:
       script: .ci/run
       timeout-minutes: 60
+
+  # The parts need Debian. These two commands of the README need only Rust.
+  core:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install 1.95 --profile minimal --no-self-update
+      - run: rustup default 1.95
+      - run: cargo run -p althing-stateright
+      - run: cargo test -p althing-tests

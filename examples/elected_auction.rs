@@ -17,7 +17,7 @@ use std::time::Duration;
 use althing::clock::Timing;
 use althing::contract_net::jobs::session::{Input, SessionContractor};
 use althing::contract_net::jobs::{ContractorInput, ContractorOutput, Timer};
-use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerInput, ManagerOutput};
+use althing::contract_net::jobs::{JobManager, ManagerConfig, ManagerDisk, ManagerInput, ManagerOutput};
 use althing::contract_net::{Money, TaskId, contractor};
 use althing::raft::{self, Membership};
 use althing::replicated::{self, Output, Outsider, Replicated, outsider};
@@ -31,6 +31,7 @@ fn bid(agent: &str, task: &str) -> Option<u64> {
     Some((agent.len() * task.len()) as u64)
 }
 
+/// If your work can fail, report that with `Input::Retry`. After `Ended(attempt, None)`, the same agent would win again.
 fn work(_agent: &str, task: &str) -> String {
     format!("{} words", task.split_whitespace().count())
 }
@@ -93,8 +94,8 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 type Server = Replicated<JobManager>;
 /// `Outsider` sends an agent's messages to all servers, so the agent need not know who leads.
 type Worker = Outsider<SessionContractor, JobManager>;
-/// What a server stores. The type of the manager's part, `ManagerDisk`, is not exported, so name it through `Durable`.
-type Disk = replicated::Disk<<JobManager as Machine>::Durable>;
+/// What a server stores.
+type Disk = replicated::Disk<ManagerDisk>;
 /// The messages in transit, each with its sender and its receiver.
 type Network = Vec<(NodeId, NodeId, replicated::Message<JobManager>)>;
 type TimerDuration<M> = fn(NodeId, <M as Machine>::Timer) -> Duration;

@@ -84,7 +84,8 @@ pub trait Durable: Value + Default {
     ///     fn part_after(&self, before: Option<&Self>) -> Option<Self> {
     ///         let last_key = before.and_then(|part| part.0.keys().next_back());
     ///         let rest = self.0.range((last_key.map_or(Unbounded, Excluded), Unbounded));
-    ///         let rows: BTreeMap<_, _> = rest.take(ROWS_PER_PART).map(|(key, value)| (*key, *value)).collect();
+    ///         let rows: BTreeMap<_, _> =
+    ///             rest.take(ROWS_PER_PART).map(|(key, value)| (*key, *value)).collect();
     ///         if rows.is_empty() { None } else { Some(Self(rows)) }
     ///     }
     ///

@@ -18,7 +18,8 @@
 //! let [a, b] = [NodeId::new(0)?, NodeId::new(1)?];
 //! let swap = Renaming::new(vec![b, a]).expect("a permutation");
 //! let ballot = Ballot { candidate: a, voters: NodeSet::only(b), text: "yes" };
-//! assert_eq!(ballot.relabel(&swap), Ballot { candidate: b, voters: NodeSet::only(a), text: "yes" });
+//! let swapped = Ballot { candidate: b, voters: NodeSet::only(a), text: "yes" };
+//! assert_eq!(ballot.relabel(&swap), swapped);
 //! # Ok::<(), althing::node::NodeOutOfRange>(())
 //! ```
 

@@ -7,10 +7,11 @@
 //!
 //! // One task: the lowest bid wins and is paid the second lowest.
 //! let reserve = 20;
-//! let sale = second_price([("ann", 7), ("bob", 5), ("eve", 9)], reserve).expect("a bid within the reserve");
+//! let bids = [("ann", 7), ("bob", 5), ("eve", 9)];
+//! let sale = second_price(bids, reserve).expect("a bid within the reserve");
 //! assert_eq!((sale.seller, sale.price), ("bob", 7));
 //!
-//! // Two tasks and three agents, each of which can do one task. Each row holds the costs of a task.
+//! // Two tasks and three agents, each of which can do one task. Each row has a task's costs.
 //! let problem = AssignmentProblem::dense(2, 3, vec![4, 2, 8, 3, 7, 6])?;
 //! let outcome = vcg::solve(&problem)?;
 //! assert_eq!(outcome.assignment.agent_of, [Some(1), Some(0)]);

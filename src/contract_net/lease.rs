@@ -11,8 +11,8 @@
 //! however long the messages take:
 //!
 //! ```text
-//! contractor   claim sent ------------------ L_c ------------------| stops, at most `slack` later
-//! manager            ...... grant ---------------------- L_m -----------------------| awards again
+//! contractor   claim sent ---------------- L_c ----------------| stops, at most `slack` later
+//! manager            ...... grant -------------------- L_m ---------------------| awards again
 //! ```
 //!
 //! The clocks may run at rates within `1 - rho ..= 1 + rho`. The contractor has stopped in time if

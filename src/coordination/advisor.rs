@@ -19,7 +19,7 @@
 //! | yes | yes | no | [`Pattern::Consensus`] | a hierarchy |
 //! | yes | yes | yes | [`Pattern::Consensus`] | a market |
 //!
-//! The article lists four factors under "What determines coordination cost?", and distinguishes tight from
+//! [The article](super) lists four factors under "What determines coordination cost?", and distinguishes tight from
 //! loose OODA loops. Each of these corresponds to a field of [`Workload`]:
 //!
 //! | factor | field | what it changes |

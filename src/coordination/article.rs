@@ -1,4 +1,4 @@
-//! The calculation behind the article's demonstration ("Serial vs Parallel: The Coordination Tax"), exactly
+//! The calculation behind [the article](super)'s demonstration ("Serial vs Parallel: The Coordination Tax"), exactly
 //! as its page runs it. Use it to compare the article's numbers with those of
 //! [`Surface`](super::regimes::Surface).
 //!

@@ -1,4 +1,4 @@
-//! The article's recommendations on when to use which pattern, as comparisons of two numbers.
+//! [The article](super)'s recommendations on when to use which pattern, as comparisons of two numbers.
 //!
 //! "Practical recommendations" in the article has four lists of four points each. Every point becomes a
 //! [`Criterion`] that compares two numbers of a [`Workload`]:

@@ -13,7 +13,7 @@ use crate::coordination::numbers::{Agents, Count, Fraction, NonNegative, OutOfDo
 /// ```
 /// use althing::coordination::{Agents, Fraction, laws::amdahl};
 ///
-/// // If a tenth of the work is serial, even a thousand agents are less than ten times as fast as one.
+/// // If a tenth of the work is serial, even 1,000 agents are less than 10 times as fast as one.
 /// let parallel = Fraction::new(0.9)?;
 /// assert_eq!(format!("{:.1}", amdahl(parallel, Agents::new(8.0)?)), "4.7");
 /// assert_eq!(format!("{:.1}", amdahl(parallel, Agents::new(1_000.0)?)), "9.9");

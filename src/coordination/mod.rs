@@ -24,7 +24,8 @@
 //!
 //! let advice = advise(&workload)?;
 //! assert_eq!(advice.decide, Pattern::Hierarchical);
-//! // Yes: use four agents, and let them sync after every four tasks. They need at least 5.4 hours, not 12.
+//! // Yes: use four agents, and let them sync after every four tasks.
+//! // They need at least 5.4 hours, not 12.
 //! assert_eq!((advice.point.agents.get(), advice.point.batch.get()), (4, 4));
 //! assert!(advice.point.time < 5.5);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
@@ -54,14 +55,15 @@
 //!
 //! All times and prices share one unit of your choice, and rates are per that unit.
 //!
+//! On these pages, *the article* is "Multi-Agent Coordination as Distributed Optimization" (January 2026).
+//!
 // This section links to the protocols.
 #![cfg_attr(
     all(feature = "raft", feature = "contract-net-core"),
     doc = r#"
 # The article
 
-Much of this library follows the article "Multi-Agent Coordination as Distributed Optimization" (January
-2026). This is where to find its ideas, in the article's order:
+Much of this library follows the article. This is where to find its ideas, in the article's order:
 
 | idea | where |
 |---|---|

@@ -7,7 +7,7 @@
 //! based on outdated information. An agent's knowledge of a resource therefore goes stale at the rate
 //! `lambda = (k-1) mu/R`. Tight loops waste fewer actions, and loose loops spend less time on syncs.
 //!
-//! The loop comes from Boyd and from section 4 of the article. The formulas are our own. The other agents
+//! The loop comes from Boyd and from section 4 of [the article](super). The formulas are our own. The other agents
 //! touch a resource as a Poisson process of rate `lambda`, so an action at time `t` after a sync is useful
 //! with probability `e^(-lambda t)`. The average over an interval gives the fraction of useful actions.
 //! Setting the derivative of the goodput to 0 gives the best interval, by Lambert's W (Corless et al.

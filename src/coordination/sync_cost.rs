@@ -10,7 +10,7 @@
 //! | `ln k` | broadcast along a tree: Karp, Sahay, Santos and Schauser, "Optimal broadcast and summation in the LogP model", 1993 |
 //! | `k ln k` | gossip by pushing: Karp, Schindelhauer, Shenker and Vocking, "Randomized rumor spreading", 2000 |
 //! | `k(k-1)/2` | everyone talks to everyone: Brooks, "The Mythical Man-Month", 1975 |
-//! | `k ln(k+1)` | the article, section 3 |
+//! | `k ln(k+1)` | [the article](super), section 3 |
 //! | `1`, `k^a - 1`, a table | our own |
 //!
 //! The formulas for the best number of agents, `k*`, are our own. Each is the root of the derivative of

@@ -19,12 +19,16 @@
 //! use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 //!
 //! let (everyone, mut out) = (NodeSet::first(3), Outbox::new());
-//! let start = |id| Register::restart(Config::new(id, everyone).expect("a member"), Default::default(), &mut out);
+//! let start = |id| {
+//!     let config = Config::new(id, everyone).expect("a member");
+//!     Register::restart(config, Default::default(), &mut out)
+//! };
 //! let mut agents: Vec<Register<(&str, u64)>> = everyone.iter().map(start).collect();
 //!
 //! // Asks an agent to change the register. Only those that are awake hear each other.
 //! let mut ask = |asked: usize, awake: NodeSet, expected, new| {
-//!     let (mut answer, mut event) = (None, Event::Input((0, Change::CompareAndSet { expected, new })));
+//!     let mut event = Event::Input((0, Change::CompareAndSet { expected, new }));
+//!     let mut answer = None;
 //!     while answer.is_none() {
 //!         let mut events = vec![(asked, event)];
 //!         while let Some((agent, event)) = events.pop() {
@@ -51,12 +55,14 @@
 //! // Ada goes on.
 //! assert_eq!(ask(0, everyone, Some(("Ada", 1)), ("Ada", 2)), Some(Outcome::Set));
 //!
-//! // Then she falls asleep. Bob and Cleo see the same beat for too long, and both try to replace her.
+//! // Then she falls asleep. Bob and Cleo see the same beat for too long, and both try to
+//! // replace her.
 //! let awake = everyone.without(NodeId::new(0)?);
 //! assert_eq!(ask(2, awake, Some(("Ada", 2)), ("Cleo", 3)), Some(Outcome::Set));
 //! assert_eq!(ask(1, awake, Some(("Ada", 2)), ("Bob", 3)), Some(Outcome::Is(Some(("Cleo", 3)))));
 //!
-//! // Ada wakes up, and still believes that she is the orchestrator. So the store refuses beats below the highest.
+//! // Ada wakes up, and still believes that she is the orchestrator. So the store refuses beats
+//! // below the highest.
 //! let mut highest = 0;
 //! let mut admits = |beat| {
 //!     highest = u64::max(highest, beat);
@@ -67,7 +73,8 @@
 //! assert!(!admits(2), "Ada's late write");
 //!
 //! // Ada's next beat fails. So she knows that she has been replaced.
-//! assert_eq!(ask(0, everyone, Some(("Ada", 2)), ("Ada", 3)), Some(Outcome::Is(Some(("Cleo", 3)))));
+//! let outcome = ask(0, everyone, Some(("Ada", 2)), ("Ada", 3));
+//! assert_eq!(outcome, Some(Outcome::Is(Some(("Cleo", 3)))));
 //! # Ok::<(), althing::node::NodeOutOfRange>(())
 //! ```
 //!

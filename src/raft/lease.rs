@@ -29,9 +29,11 @@
 //! server.step(Event::Input(question), &mut out);
 //! // ... perform the operations, and let the followers answer ...
 //! now += 149_000; // Read the clock after the client's request has arrived.
-//! assert_eq!(lease.read(&server, now), Ok(Index::new(1))); // Apply the log up to here, then answer.
+//! // Apply the log up to here, then answer.
+//! assert_eq!(lease.read(&server, now), Ok(Index::new(1)));
 //! now += 1_000;
-//! assert!(matches!(lease.read(&server, now), Err(NoLease::Expired { .. }))); // Ask a majority instead.
+//! // Ask a majority instead.
+//! assert!(matches!(lease.read(&server, now), Err(NoLease::Expired { .. })));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!

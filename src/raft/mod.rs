@@ -17,7 +17,8 @@
 //!
 //! server.step(Event::Timer(Timer::Election), &mut out);
 //! assert!(server.is_leader());
-//! server.step(Event::Input(Input::Propose(["hello".to_string()].into_iter().collect())), &mut out);
+//! let commands = ["hello".to_string()].into_iter().collect();
+//! server.step(Event::Input(Input::Propose(commands)), &mut out);
 //! assert_eq!(server.commit().get(), 2); // The first entry is empty and begins the term.
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```

@@ -45,7 +45,8 @@ use core::num::NonZeroUsize;
 /// let mut sessions = Sessions::new(1_000.try_into()?);
 /// let mut applied = Vec::new();
 ///
-/// // One program uses the client numbers 70 and 71. Its second command overtakes the first, and both are sent again.
+/// // One program uses the client numbers 70 and 71. Its second command overtakes the first,
+/// // and both are sent again.
 /// let first = (70, 1, "add a row");
 /// let second = (71, 1, "add a column");
 /// for (client, sequence, command) in [second, first, first, second] {

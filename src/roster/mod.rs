@@ -9,7 +9,8 @@
 //! Without the second rule, a retired folder could help a new one to recover (Michael et al., DISC 2017):
 //!
 //! ```text
-//! w1 replaces w0.   v0 is lost.   w0 returns, and v1 takes it for w.   {u, w1} and {v1, w0} both elect a leader.
+//! w1 replaces w0.   v0 is lost.   w0 returns, and v1 takes it for w.
+//! {u, w1} and {v1, w0} both elect a leader.
 //! ```
 //!
 //! Only a third voter can expose `w0`, so a replacement needs at least three. The model `voter-replacement` checks this type.

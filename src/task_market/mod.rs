@@ -32,11 +32,14 @@
 //!
 //! // A list uses the newest format once all its servers have announced that they can read it.
 //! let post = Request::post([Posting::new("Write the tests", "for src/lib.rs")]);
-//! assert_eq!(send(post.announcing(Announcement::new(&options, NodeSet::only(node)))).version(), VERSION);
+//! let announcement = Announcement::new(&options, NodeSet::only(node));
+//! assert_eq!(send(post.announcing(announcement)).version(), VERSION);
 //!
-//! let Answer::Work(work) = send(Request::ask(Ask::new("ada", 1))).answer else { panic!("there is work") };
+//! let answer = send(Request::ask(Ask::new("ada", 1))).answer;
+//! let Answer::Work(work) = answer else { panic!("there is work") };
 //! let holding = Holding { agent: "ada".into(), task: work.task, epoch: work.epoch };
-//! assert_eq!(send(Request::deliver(holding, "done")).answer, Answer::Accepted { paid: Money::new(0) });
+//! let answer = send(Request::deliver(holding, "done")).answer;
+//! assert_eq!(answer, Answer::Accepted { paid: Money::new(0) });
 //! ```
 //!
 //! # What agents can rely on

@@ -7,14 +7,16 @@
 //! };
 //!
 //! let mut records = Records::new(Settings {
-//!     prior: Normal::new(50.into(), 900.into())?, // A task costs about 50, with a standard deviation of 30.
+//!     // A task costs about 50, with a standard deviation of 30.
+//!     prior: Normal::new(50.into(), 900.into())?,
 //!     dynamics: Dynamics::new(Finite::ZERO, 100.into())?,
 //!     calibration: Calibration::new(Finite::ONE, 100.into())?,
 //!     window: 20.try_into()?,
 //! });
 //! // Agent 1 needs twice the time that it estimates.
 //! for n in 10..30 {
-//!     records.learn(&Report { agent: 1, capability: 0, bid: n, cost: n, estimate: n, time: 2 * n })?;
+//!     let report = Report { agent: 1, capability: 0, bid: n, cost: n, estimate: n, time: 2 * n };
+//!     records.learn(&report)?;
 //! }
 //! // So a task that it estimates at 15 will be done within 30, in at least 9 of 10 cases.
 //! assert_eq!(records.done_within(1, 0, 15, Coverage::new(9, 10)?), Some(30));

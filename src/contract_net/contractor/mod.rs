@@ -238,18 +238,27 @@ pub enum Output {
 /// let manager = NodeId::new(0)?;
 /// let config = Config::new(NodeId::new(1)?, manager, NonZeroU32::MIN)?; // One task at a time.
 /// let mut out = Outbox::new();
-/// let mut contractor = Contractor::restart(config, Promises::default(), &mut out); // At first, the disk is empty.
+/// // At first, the disk is empty.
+/// let mut contractor = Contractor::restart(config, Promises::default(), &mut out);
 ///
 /// // The manager announces a task, so the contractor asks its host for a bid.
 /// let task = TaskId::new(7);
 /// let round = Round::new(1);
-/// let offer = Offer { needs: Capabilities::NONE, reserve: Money::new(100), pricing: Pricing::AsBid, idempotent: true };
-/// contractor.step(Event::Message { from: manager, message: Message::Announce { task, round, offer } }, &mut out);
+/// let offer = Offer {
+///     needs: Capabilities::NONE,
+///     reserve: Money::new(100),
+///     pricing: Pricing::AsBid,
+///     idempotent: true,
+/// };
+/// let message = Message::Announce { task, round, offer };
+/// contractor.step(Event::Message { from: manager, message }, &mut out);
 /// assert!(out.drain().any(|op| matches!(op, Op::Output(Output::Asked { .. }))));
 ///
-/// let bid = Bid { id: BidId::new(1), cost: Money::new(30), capability_match: 0, time_estimate: 0 };
+/// let cost = Money::new(30);
+/// let bid = Bid { id: BidId::new(1), cost, capability_match: 0, time_estimate: 0 };
 /// contractor.step(Event::Input(Input::Bid { task, round, bid }), &mut out);
-/// assert!(out.drain().any(|op| op == Op::Send { to: manager, message: Message::Bid { task, round, bid } }));
+/// let send_bid = Op::Send { to: manager, message: Message::Bid { task, round, bid } };
+/// assert!(out.drain().any(|op| op == send_bid));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]

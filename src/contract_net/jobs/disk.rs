@@ -1,5 +1,5 @@
-//! What both sides store: the disk of the inner machine, and what jobs add to it. These types are `pub` only because they
-//! are a machine's `Durable`. The host stores variants by their position, so add new ones at the end.
+//! What both sides store: the disk of the inner machine, and what jobs add to it. The writes are `pub` only because they
+//! belong to a machine's `Durable`. The host stores variants by their position, so add new ones at the end.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -25,6 +25,7 @@ pub struct Job {
     pub(super) number: u64,
 }
 
+/// What a [`JobManager`](super::JobManager) stores: its ledger and its jobs. The default is an empty disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub struct ManagerDisk {
@@ -208,6 +209,7 @@ impl Durable for Jobs {
     }
 }
 
+/// What a [`JobContractor`](super::JobContractor) stores: its awards and their results. The default is an empty disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub struct ContractorDisk {

@@ -84,7 +84,7 @@ pub mod session;
 pub(crate) mod workers;
 
 pub use contractor::{ContractorInput, ContractorOutput, JobContractor};
-pub use disk::Job;
+pub use disk::{ContractorDisk, Job, ManagerDisk};
 pub use manager::JobManager;
 pub use manager_interface::{JobCounts, JobState, ManagerConfig, ManagerInput, ManagerOutput};
 pub use message::{Message, Timer};

@@ -178,7 +178,8 @@ pub enum Output {
 /// use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
 ///
 /// let mut out = Outbox::new();
-/// let mut manager = Manager::restart(Config::new(NodeId::new(0)?), Ledger::default(), &mut out); // At first, the disk is empty.
+/// // At first, the disk is empty.
+/// let mut manager = Manager::restart(Config::new(NodeId::new(0)?), Ledger::default(), &mut out);
 ///
 /// let node = NodeId::new(1)?;
 /// let join = Input::Join { node, capabilities: Capabilities::NONE, capacity: NonZeroU32::MIN };
@@ -186,8 +187,10 @@ pub enum Output {
 /// let create = Input::Create { task: TaskId::new(7), terms: Terms::new(Money::new(100)) };
 /// manager.step(Event::Input(create), &mut out);
 ///
-/// // The host must write the task, sync the disk, ask the contractor for a bid, and start a timer.
-/// assert!(out.drain().any(|op| matches!(op, Op::Send { to, message: Message::Announce { .. } } if to == node)));
+/// // The host must write the task, sync the disk, ask for a bid, and start a timer.
+/// assert!(out.drain().any(|op| {
+///     matches!(op, Op::Send { to, message: Message::Announce { .. } } if to == node)
+/// }));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]

@@ -5,7 +5,8 @@
 //!
 //! let task = |time| Task { time, ..Task::default() };
 //! // Task 2 depends on task 0.
-//! let graph = TaskGraph::new(vec![task(3), task(2), task(2)], &[Edge { from: 0, to: 2, delay: 0 }])?;
+//! let edges = [Edge { from: 0, to: 2, delay: 0 }];
+//! let graph = TaskGraph::new(vec![task(3), task(2), task(2)], &edges)?;
 //! assert_eq!(graph.work(), 7);
 //! assert_eq!(graph.critical_path(), [0, 2]);
 //! assert_eq!(graph.span(), 5); // No number of agents is faster.

@@ -10,7 +10,8 @@
 //!   "tasks": [
 //!     {"name": "parser", "time": 2.5, "needs": ["code"]},
 //!     {"name": "tests", "time": 1, "needs": ["test"], "after": ["parser"]},
-//!     {"name": "report", "time": 0.5, "by": "Bob", "after": [{"task": "parser", "delay": 0.2}, "tests"]}
+//!     {"name": "report", "time": 0.5, "by": "Bob",
+//!      "after": [{"task": "parser", "delay": 0.2}, "tests"]}
 //!   ]
 //! }
 //! ```

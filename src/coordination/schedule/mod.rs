@@ -6,7 +6,8 @@
 //!
 //! let task = |time| Task { time, ..Task::default() };
 //! // Task 2 depends on task 0.
-//! let graph = TaskGraph::new(vec![task(3), task(2), task(2)], &[Edge { from: 0, to: 2, delay: 0 }])?;
+//! let edges = [Edge { from: 0, to: 2, delay: 0 }];
+//! let graph = TaskGraph::new(vec![task(3), task(2), task(2)], &edges)?;
 //! let agents = Agent::alike(2);
 //! let schedule = list(&graph, &agents, Priority::default())?;
 //! assert_eq!(schedule.makespan, 5);

@@ -39,7 +39,8 @@
 //! let mut verdicts = Vec::new();
 //! for node in NodeSet::first(2) {
 //!     let disk = Ballot::default();
-//!     let before = Election::restart(Config::new(node, NodeSet::EMPTY.with(node))?, disk, &mut Outbox::new());
+//!     let config = Config::new(node, NodeSet::EMPTY.with(node))?;
+//!     let before = Election::restart(config, disk, &mut Outbox::new());
 //!     let event = Event::Timer(Timer::Election);
 //!     let mut after = before;
 //!     let mut out = Outbox::new();
@@ -47,7 +48,15 @@
 //!
 //!     let performed = &out.drain().collect::<Vec<_>>();
 //!     let cause = Cause::Event(&event);
-//!     let step = Step { node, cause, before: &before, disk: &disk, performed, after: &after, crashed: false };
+//!     let step = Step {
+//!         node,
+//!         cause,
+//!         before: &before,
+//!         disk: &disk,
+//!         performed,
+//!         after: &after,
+//!         crashed: false,
+//!     };
 //!     assert!(vote_once(&step));
 //!     history.observe(&step);
 //!     verdicts.push(election_safety(&history));
@@ -77,7 +86,9 @@
 //!         match op {
 //!             Op::Write(_) => self.unsynced.push(op),
 //!             Op::Sync => self.performed.append(&mut self.unsynced),
-//!             Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => self.performed.push(op),
+//!             Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {
+//!                 self.performed.push(op);
+//!             }
 //!         }
 //!     }
 //! }
@@ -103,7 +114,15 @@
 //!
 //!     let cause = Cause::Event(&event);
 //!     let performed = &recorder.performed;
-//!     persist_before_send(&Step { node, cause, before: &before, disk: &disk, performed, after: &after, crashed: false })
+//!     persist_before_send(&Step {
+//!         node,
+//!         cause,
+//!         before: &before,
+//!         disk: &disk,
+//!         performed,
+//!         after: &after,
+//!         crashed: false,
+//!     })
 //! };
 //! assert!(passes(false));
 //! assert!(!passes(true), "the vote requests left before the sync");

@@ -102,7 +102,8 @@ pub struct LeaderChanged {
 ///
 /// let config = Config::new(NodeId::new(0)?, NodeSet::first(1))?;
 /// let mut out = Outbox::new();
-/// let mut server = Election::restart(config, Ballot::default(), &mut out); // At first, the disk is empty.
+/// // At first, the disk is empty.
+/// let mut server = Election::restart(config, Ballot::default(), &mut out);
 ///
 /// // The only voter wins at once. Your host must now perform the operations in `out`.
 /// server.step(Event::Timer(Timer::Election), &mut out);

@@ -46,15 +46,19 @@ type Inner<R> = Manager<LowestCost, R>;
 ///
 /// ```
 /// use althing::clock::Timing;
-/// use althing::contract_net::jobs::{JobManager, JobState, ManagerConfig, ManagerInput};
+/// use althing::contract_net::jobs::{JobManager, JobState};
+/// use althing::contract_net::jobs::{ManagerConfig, ManagerDisk, ManagerInput};
 /// use althing::{Event, Machine, NodeId, Outbox};
 ///
 /// let config = ManagerConfig::new(NodeId::outside(0), Timing::default());
 /// let mut out = Outbox::new();
-/// let mut manager = JobManager::restart(config, Default::default(), &mut out); // At first, the disk is empty.
+/// // At first, the disk is empty.
+/// let mut manager = JobManager::restart(config, ManagerDisk::default(), &mut out);
 ///
-/// // The job waits for a contractor. It survives a crash once your host has performed the operations in `out`.
-/// manager.step(Event::Input(ManagerInput::Submit("chapter-1".into(), "count the words".into())), &mut out);
+/// // The job waits for a contractor. It survives a crash once your host has performed the
+/// // operations in `out`.
+/// let submit = ManagerInput::Submit("chapter-1".into(), "count the words".into());
+/// manager.step(Event::Input(submit), &mut out);
 /// assert_eq!(manager.state("chapter-1"), Some(JobState::Waiting));
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -12,7 +12,7 @@
 //!   Bid, Bid, ...     ------------>
 //!                     <------------   Award, Offer, ...
 //!   Bid, ..., Report  ------------>
-//!                     <------------   Ack, Award, Offer, ...      one round trip and one sync for each job
+//!                     <------------   Ack, Award, Offer, ...      a round trip and a sync per job
 //! ```
 //!
 //! 1. **Each start has a new identity,** from [`ManagerInput::Enrol`](super::ManagerInput::Enrol). So no message is meant for

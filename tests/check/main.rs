@@ -19,6 +19,7 @@ mod prologue;
 mod published;
 mod testing;
 mod time;
+mod tiny_search;
 mod traps;
 mod two_phase_commit;
 mod voter;

@@ -33,10 +33,8 @@ This page lists what each model checks. [Verification](verification.md) explains
 A *search* is one exhaustive run of the checker, and a *profile* is a named set of bounds for a model.
 Some properties apply only in some profiles.
 
-```sh
-althing check paxos --list  # its bounds and profiles, and what each mutant breaks
-althing check paxos --json  # checks its quick profiles, and names their witnesses (\"kind\":\"sometimes\")
-```
+`althing check paxos --list` shows a model's bounds and profiles, and what each mutant breaks. `althing check paxos --json` checks its quick
+profiles, and names their witnesses (`\"kind\":\"sometimes\"`).
 ";
 
 /// The models with their properties. Building all spaces takes most of the time, so the tests share the result.
@@ -215,7 +213,25 @@ fn section(model: &Model, properties: &[Property]) -> String {
         assert!(has_row, "{name}: {} expects {}, which does not exist", mutant.name, mutant.expected);
     }
     let (initial, rest) = about.split_at(1);
-    let rows: String = properties.iter().map(|property| row(model, *property)).collect();
+
+    let mut rows = String::new();
+    let mut repeated = Vec::new();
+    for property in properties {
+        let has_mutant = all_mutants(model).any(|mutant| mutant.expected == property.name);
+        let first = first_model_with(property.name, sentence(model, property.name));
+
+        // Such a row would only repeat an earlier one.
+        if !has_mutant && first != *name {
+            let kind = if property.is_goal { " (goal)" } else { "" };
+            repeated.push(format!("[`{}`](#{first}){kind}", property.name));
+        } else {
+            rows.push_str(&row(model, *property));
+        }
+    }
+    if !repeated.is_empty() {
+        rows.push_str(&format!("\nThe model also checks, without a mutant: {}.\n", repeated.join(", ")));
+    }
+
     format!(
         "\n## `{name}`\n\n\
          {}{rest}. [Its source](../../{}) says what it covers and leaves out.\n\n\
@@ -224,6 +240,14 @@ fn section(model: &Model, properties: &[Property]) -> String {
         initial.to_uppercase(),
         source(name)
     )
+}
+
+/// The name of the first model that has this property with this sentence.
+fn first_model_with(name: &str, text: &str) -> &'static str {
+    let found = MODELS.iter().find(|(model, properties)| {
+        properties.iter().any(|property| property.name == name) && sentence(model, name) == text
+    });
+    found.expect("the caller's own model has it").0.name
 }
 
 fn row(model: &Model, Property { name, is_goal }: Property) -> String {

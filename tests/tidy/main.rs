@@ -1,7 +1,8 @@
-//! Tests of the repository itself: the style of the sources, the links and the Rust in the documents, and the layers of modules.
+//! Tests of the repository itself: the style of the sources, the links, commands and Rust in the documents, and the layers of modules.
 
 mod benches;
 mod blocks;
+mod commands;
 mod layers;
 mod links;
 #[cfg(target_os = "linux")]

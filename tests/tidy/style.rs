@@ -45,7 +45,7 @@ const FLOATS: [&str; 6] = [
 const FLOAT_RULES: [&str; 2] = ["fn score(", "fn is_much_better("];
 
 /// The folders with the sources of all packages. The first one is the library.
-const PACKAGES: [&str; 7] = ["src", "tests", "crates", "models", "benches", "fuzz", "examples"];
+pub(crate) const PACKAGES: [&str; 7] = ["src", "tests", "crates", "models", "benches", "fuzz", "examples"];
 
 /// The maximum lines of code per file, without comments, blank lines and tests.
 const FILE_LIMIT: usize = 400;

@@ -13,10 +13,11 @@
 //! holds, and one unit below, where it fails. [`clocks`] explains why whole ticks are enough.
 //!
 //! ```sh
-//! althing check contract-net-timed --bounds contractor_lease=2,drift=1,drift_of=5,claims=1          # holds
-//! althing check contract-net-timed --bounds contractor_lease=2,drift=1,drift_of=5,claims=1,short=1  # two agents work
-//! .ci/large --test models contract_net_timed                                                        # rho from 0 to 1/2
+//! althing check contract-net-timed --bounds contractor_lease=2,drift=1,drift_of=5,claims=1
+//! althing check contract-net-timed --bounds contractor_lease=2,drift=1,drift_of=5,claims=1,short=1
 //! ```
+//!
+//! The first check passes, and in the second two agents work. `.ci/large --test models contract_net_timed` tries `rho` from 0 to 1/2.
 //!
 //! # What it leaves out
 //!

@@ -16,6 +16,13 @@ const TIMES: [(&str, &str, Option<f64>); 8] = [
     ("weeks", "wk wks week weeks wochen", None),
 ];
 
+/// Units of work. Before an `s`, as in `read_mb_s`, they are counted per second.
+const WORK_UNITS: &str = "kb mb gb tb kib mib gib tib kbit mbit gbit bits bytes kbytes mbytes gbytes tok toks tokens \
+    req reqs requests msg msgs ops kops mops flop gflop tflop tx txn txns img imgs iters it";
+/// Things that are counted per second in `rows_s`. In `load_rows_s`, they may name a step whose time was measured.
+const ITEMS: &str = "rows items records images frames events messages queries samples pages lines packets files docs \
+    transactions iterations";
+
 /// How [`convert`] counts work.
 pub(crate) const WORKING_TIME: &str = "a day was read as 8 hours, and a week as 5 days";
 
@@ -30,7 +37,28 @@ pub(crate) fn time_unit_of(name: &str) -> Option<&'static str> {
     let words = words(name);
     // In `ops per s` the time is the denominator. A lone `min` is a minimum, and `worker(s)` is a plural.
     let is_other = words.iter().any(|word| word == "per") || words == ["min"];
-    words.last().filter(|_| !is_other).and_then(|word| time_unit(word))
+    words.last().filter(|_| !is_other && !is_rate_without_slash(name)).and_then(|word| time_unit(word))
+}
+
+/// Whether a name such as `mb_s` or `tok_sec` stands for a rate. An identifier cannot contain the slash.
+pub(crate) fn is_rate_without_slash(name: &str) -> bool {
+    let is_rate = |words: Vec<String>| {
+        // In `sec_per_tok_s`, the tokens are the denominator.
+        let numerator = words.split(|word| word == "per").next().unwrap_or_default();
+        let Some(place) = numerator.iter().position(|word| time_unit(word) == Some("s")) else {
+            return false;
+        };
+        let Some((item, before)) = numerator[..place].split_last() else { return false };
+
+        let is_statistic = |word: &String| is_among(word, "mean avg average median max min");
+        let is_time = |word: &String| is_among(word, "time elapsed duration latency first");
+        (is_among(item, WORK_UNITS) && !before.iter().any(is_time))
+            || (is_among(item, ITEMS) && before.iter().all(is_statistic))
+    };
+
+    // Brackets set a unit apart, as in `tokens (s)`. Capitals start a word in `readMbS`, but not in `MiB_s`.
+    let is_bracketed = ["(s", "[s"].iter().any(|unit| name.contains(unit));
+    !is_bracketed && (is_rate(words(name)) || is_rate(words(&name.to_lowercase())))
 }
 
 /// Converts a value between two units, if they are the same or are both times of a known length.

@@ -1,12 +1,12 @@
 //! Chooses the column with the number of agents and the column with the measured value.
 
 use super::names::{Kind, counts_repeats, rank_of_statistic};
+use super::results::{is_result, may_be_utilisation};
 use super::series::REPETITIONS;
 use super::{AGENTS, Meaning, Options, VALUE, WORK, hyperfine};
 use crate::informal::{self, Quantity};
-use crate::number::{Reading, is_quantity};
+use crate::number::is_quantity;
 use crate::text::{is_among, quoted, words};
-use crate::unit::time_unit;
 use crate::{Choice, Error, Note, Table};
 
 /// How many rows are looked at to see whether a column has numbers.
@@ -40,9 +40,8 @@ impl Columns {
             }
         }
         all.retain(|column| Some(*column) != work);
-        let varies = |column| varies(table, column);
         if agents.is_none() {
-            let rank = |it: usize| kinds[it].rank_as_agents().map(|rank| (has_numbers(it), varies(it), rank));
+            let rank = |column: usize| rank_as_agents(table, column, kinds[column]);
             agents = match table.best(AGENTS, |it| rank(it).filter(|_| Some(it) != value && Some(it) != work))
             {
                 // As in a table without a header, the first of two columns has the agents.
@@ -53,10 +52,10 @@ impl Columns {
         let unknown = |role| Error::NoColumn { role, columns: table.labels(&all) };
         if is_hyperfine && agents.is_none() {
             // Nobody needs to measure again if a column such as the names of the commands can serve.
-            let may_serve = |column: &usize| kinds[*column] == Kind::Unknown && has_counts(table, *column);
+            let may_serve = |column: &usize| may_replace_parameter(table, *column, kinds[*column]);
             return Err(if all.iter().any(may_serve) { unknown(AGENTS) } else { Error::NoParameter });
         }
-        // A first column with a name like `rate` is the offered load if the second one is the throughput.
+        // A first column with a name like `t` may have the threads if the second one is the measured value.
         let is_pair = |it: usize| all.len() == 2 && agents.is_none() && it == all[0];
         let is_load = |it: usize| is_pair(it) && kinds[all[1]].rank_as_value(None).is_some();
         if value.is_none() {
@@ -87,7 +86,7 @@ impl Columns {
             (Some(_), None, _) => return Err(unknown(VALUE)),
         };
         // A benchmark repeats fast runs more often, so its iterations would pass for agents that scale perfectly.
-        if options.agents.is_none() && (counts_repeats(table.name(agents)) || has_usage(table, agents)) {
+        if options.agents.is_none() && (counts_repeats(table.name(agents)) || is_result(table, agents)) {
             return Err(unknown(AGENTS));
         }
         // Work must be divided by a run time.
@@ -146,24 +145,31 @@ pub(super) fn varies(table: &Table, column: usize) -> bool {
     table.rows().windows(2).any(|pair| pair[0].cell(column) != pair[1].cell(column))
 }
 
+/// How likely a column has the number of agents. `None` if its name does not suggest that.
+fn rank_as_agents(table: &Table, column: usize, kind: Kind) -> Option<(bool, bool, u8)> {
+    let by_name = kind.rank_as_agents()?;
+    let rank = if may_be_utilisation(table, column) { 0 } else { by_name };
+    Some((has_numbers(table, column), varies(table, column), rank))
+}
+
+/// Whether the user could choose a column of hyperfine's export for the agents, although the reader has found none.
+fn may_replace_parameter(table: &Table, column: usize, kind: Kind) -> bool {
+    (kind == Kind::Unknown || table.name(column).starts_with("parameter_")) && has_counts(table, column)
+}
+
+/// The first cells of a column.
+pub(super) fn sample(table: &Table, column: usize) -> impl Iterator<Item = &str> {
+    table.rows().iter().take(SAMPLE_ROWS).map(move |row| row.cell(column))
+}
+
 fn has_numbers(table: &Table, column: usize) -> bool {
-    let mut sample = table.rows().iter().take(SAMPLE_ROWS).map(|row| row.cell(column));
-    sample.any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
+    sample(table, column)
+        .any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
 }
 
 /// Whether each cell could be a number of agents, such as `4` or `threads=4`.
 fn has_counts(table: &Table, column: usize) -> bool {
-    let mut sample = table.rows().iter().take(SAMPLE_ROWS).map(|row| row.cell(column));
-    sample.all(|cell| informal::read(cell, Quantity::Count).is_some())
-}
-
-/// Whether the cells have times, or percentages under a name such as `CPU`. Those say how busy the agents were.
-fn has_usage(table: &Table, column: usize) -> bool {
-    let names_workers = Kind::of(table.name(column)) == Kind::Workers;
-    let is_usage = |unit: &str| time_unit(unit).is_some() || (names_workers && unit == "%");
-
-    let sample = table.rows().iter().take(SAMPLE_ROWS).map(|row| row.cell(column));
-    sample.filter_map(Reading::new).any(|reading| is_usage(&reading.unit))
+    sample(table, column).all(|cell| informal::read(cell, Quantity::Count).is_some())
 }
 
 fn kind(table: &Table, column: usize, is_hyperfine: bool) -> Kind {
@@ -172,7 +178,7 @@ fn kind(table: &Table, column: usize, is_hyperfine: bool) -> Kind {
     match is_hyperfine {
         true if hyperfine::TIMES.contains(&name.as_str()) => Kind::Value(Meaning::Time),
         true if is_among(&name, "user system") => Kind::SideNote,
-        _ if by_name.rank_as_agents().is_some() && has_usage(table, column) => Kind::SideNote,
+        _ if by_name.rank_as_agents().is_some() && is_result(table, column) => Kind::SideNote,
         _ => by_name,
     }
 }

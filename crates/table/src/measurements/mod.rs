@@ -6,6 +6,7 @@
 mod columns;
 mod hyperfine;
 mod names;
+mod results;
 mod series;
 mod work;
 

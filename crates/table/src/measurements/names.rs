@@ -2,7 +2,7 @@
 
 use super::Meaning;
 use crate::text::{is_among, words};
-use crate::unit::time_unit;
+use crate::unit::{is_rate_without_slash, time_unit};
 
 /// Agents that share one job. A time next to them is the time of the whole job.
 const WORKERS: &str = "agent worker thread nthread processor core cpu proc nproc process node gpu server machine \
@@ -65,6 +65,9 @@ impl Kind {
             () if words.first().is_some_and(|word| word == "parameter") => Self::Workers,
             () if has(SIDE_NOTES) || has("rate") && has("success pass hit miss") => Self::SideNote,
             () if has(LATENCIES) => Self::Value(Meaning::Latency),
+            () if is_rate_without_slash(name) && !has(TIMES) && !has(RUN_TIMES) => {
+                Self::Value(Meaning::Throughput)
+            }
             () if after.iter().any(is_time) && !is_timed => Self::Value(Meaning::Throughput),
             () if per.is_some() && is_timed && has_plural("request req query") => {
                 Self::Value(Meaning::Latency)
@@ -108,6 +111,11 @@ impl Kind {
         };
         Some(if wanted.is_some_and(|it| meanings.contains(&it)) { rank + 4 } else { rank })
     }
+}
+
+/// Whether a word such as `elapsed` or `qps` names a time or a rate.
+pub(super) fn is_time_or_rate(word: &str) -> bool {
+    [THROUGHPUTS, LATENCIES, RUN_TIMES, TIMES].iter().any(|list| is_among(word, list))
 }
 
 /// Ranks the statistics of one quantity: the mean, then the plain name, then the median, then extremes.

@@ -68,9 +68,7 @@ fn a_multiplier_applies_to_a_count_in_every_column() {
 
 #[test]
 fn a_suffix_that_is_dropped_gets_a_note() {
-    for (suffix, is_dropped) in
-        [("m", true), (" GB", true), ("%", true), ("", false), ("x", false), (" threads", false)]
-    {
+    for (suffix, is_dropped) in [("m", true), (" GB", true), ("", false), ("x", false), (" threads", false)] {
         let found = read(format!("size,ops\n2{suffix},70\n5{suffix},90\n")).expect("it is read");
         assert_eq!(found.points, [(2.0, 70.0), (5.0, 90.0)]);
         let expected = format!("`2{suffix}` in row 2 was read as k = 2, without its suffix");

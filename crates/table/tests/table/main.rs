@@ -1,5 +1,6 @@
 //! Tests of the table reader.
 
+mod agents;
 mod examples;
 mod informal;
 mod layouts;

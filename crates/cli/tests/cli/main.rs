@@ -17,6 +17,7 @@ mod overview;
 mod plan;
 mod plan_advice;
 mod plan_informal;
+mod plan_lags;
 mod plan_outlines;
 mod plan_predecessors;
 mod plan_rows;

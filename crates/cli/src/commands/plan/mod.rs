@@ -49,6 +49,7 @@ The simplest problem is a table, in CSV or Markdown:
   predecessors may be listed by ID, and otherwise by row number, with 1 for the first task.
   Separate them with semicolons, commas or spaces. Totals and subtotals are left out.
   Predecessors may also fill several columns, such as `Predecessor 1` and `Predecessor 2`.
+  Lags and link types other than finish-to-start are refused, even in columns of their own.
   `T1` finds the task `T1: Dig`, and `Phases 1-3` three tasks. A duration of `3-5h` counts as 4 hours.
   With outline levels or numbers such as 1.2, summary rows are not work: they stand for their tasks.
 

@@ -3,6 +3,7 @@
 mod codes;
 mod columns;
 mod hierarchy;
+mod lags;
 mod numbering;
 mod outline;
 mod predecessors;
@@ -92,6 +93,11 @@ pub enum SpreadsheetError {
     UnclearNumber { row: usize, number: usize, why: String },
     #[error("{}", with_flag(format!("column {} refers to tasks, but is not named as predecessors", quoted(.0)), Some(Choice::Column(AFTER)), FLAGS) + ", or `none`")]
     UnreadReferences(String),
+    #[error(
+        "row {row}: column {} has {}, but lags and link types other than finish-to-start are not supported; remove the column to plan without them",
+        quoted(.name), quoted(.text)
+    )]
+    UnsupportedLink { row: usize, name: String, text: String },
     #[error("row {row}: the dependencies form a cycle: {}", listed(.names))]
     Cycle { row: usize, names: Vec<String> },
     #[error("row {row}: the outline level must be a whole number, not {}; --outline-column none ignores it", quoted(.text))]
@@ -160,6 +166,8 @@ impl Tasks {
         let candidates = Candidates { table: &table, references: &references, codes: &codes };
         candidates.add_unnamed(&mut columns);
         let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
+        let unused: Vec<_> = table.columns().into_iter().filter(|column| !used.contains(column)).collect();
+        let lag_caveat = if columns.after.is_some() { lags::check(&table, &unused)? } else { None };
 
         let mut notes = vec![columns.reading(&table)];
         notes.extend(predecessors::note(&table, &columns));
@@ -169,11 +177,11 @@ impl Tasks {
             notes.extend(numbering::check(&table, &columns, outline.column, first_total, &links)?);
         }
         let edges = outline.edges(&links)?;
-        if columns.after.is_none() && args.after_column.is_none() {
-            let mut unused = table.columns().into_iter().filter(|it| !used.contains(it));
-            if let Some(column) = unused.find(|it| references.occur_in(*it)) {
-                return Err(SpreadsheetError::UnreadReferences(table.label(column)));
-            }
+        if columns.after.is_none()
+            && args.after_column.is_none()
+            && let Some(column) = unused.iter().find(|column| references.occur_in(**column))
+        {
+            return Err(SpreadsheetError::UnreadReferences(table.label(*column)));
         }
         let name = |row: &Row| {
             let name = Some(row.cell(columns.name)).filter(|it| !it.is_empty());
@@ -193,7 +201,8 @@ impl Tasks {
         notes.extend(with_flags(durations.note.as_slice(), FLAGS));
         notes.extend(totals.notes);
 
-        let caveats = [columns.caveat(&work, &used, args), candidates.caveat(&columns, &used, &links)];
+        let caveats =
+            [columns.caveat(&work, &used, args), candidates.caveat(&columns, &used, &links), lag_caveat];
         let caveat = caveats.into_iter().flatten().reduce(|one, other| format!("{one} {other}"));
         Ok(Self { graph, names, ticks, unit: durations.unit, notes, caveat })
     }

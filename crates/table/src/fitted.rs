@@ -172,14 +172,16 @@ fn peak_warnings(fit: &Fit, interval: Option<PeakInterval>, data: &Measurements)
         return warnings;
     };
     let most = data.most();
-    if fit.choice.model == Model::Amdahl {
+    let is_amdahl = fit.choice.model == Model::Amdahl;
+    if is_amdahl {
         warnings.push(format!(
             "the data do not prove that there is a peak: without kappa the law fits about as well (p = {:.3})",
             fit.choice.p
         ));
     }
     match interval {
-        Some(PeakInterval { high: None, .. }) => {
+        // With Amdahl's law, this would only repeat the warning above.
+        Some(PeakInterval { high: None, .. }) if !is_amdahl => {
             warnings.push("the 95% interval of the peak has no upper end, so there may be no peak".into());
         }
         None => warnings.push(

@@ -139,11 +139,13 @@ fn conclusions_that_the_data_do_not_support_have_warnings() {
     let beyond = warnings("1 1.00\n2 1.88\n3 2.67\n4 3.31\n5 3.92\n6 4.42\n7 4.83\n8 5.22\n");
     assert!(beyond.contains("is beyond the largest measured k, 8"), "{beyond}");
     let noise = warnings("1 1.02\n2 1.85\n4 3.55\n8 5.4\n16 9.9\n32 12.7\n64 15.0\n");
-    for expected in
-        ["the data do not prove that there is a peak", "the 95% interval of the peak has no upper end"]
-    {
-        assert!(noise.contains(expected), "{expected}: {noise}");
-    }
+    assert!(noise.contains("the data do not prove that there is a peak"), "{noise}");
+    assert!(!noise.contains("no upper end"), "{noise}");
+
+    // Here kappa improves the fit, so only the interval casts doubt on the peak.
+    let open = warnings("1 10.1\n2 19.3\n4 33.6\n8 55.3\n16 82.0\n32 90.0\n");
+    assert!(open.contains("the 95% interval of the peak has no upper end"), "{open}");
+    assert!(!open.contains("do not prove"), "{open}");
 }
 
 /// With equal errors of 1 / time, one agent would need 153 s.
@@ -295,7 +297,7 @@ fn run_times_give_the_work_the_serial_fraction_and_the_cost_of_coordination() {
     let text = printed(&fit(table.as_bytes(), &[]));
     for expected in [
         "read column `workers` as the number of agents k, and column `elapsed (min)` as run time in min",
-        "work: 200.0 min for one agent\nserial fraction: 10.000%\ncost of coordination: 0.5000 min for each further agent",
+        "work: 200.0 min for one agent\nserial fraction: 10.0% (95% interval: 10.0% to 10.0%)\ncost of coordination: 0.5000 min for each further agent",
     ] {
         assert!(text.contains(expected), "{text}");
     }

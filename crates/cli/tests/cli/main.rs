@@ -11,6 +11,7 @@ mod data;
 mod docs;
 mod fit;
 mod fit_agents;
+mod fit_answer;
 mod limits;
 mod liveness;
 mod overview;

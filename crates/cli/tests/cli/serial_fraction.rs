@@ -16,7 +16,7 @@ fn run_times_that_level_off_are_a_third_serial() {
     let table = b"threads,seconds\n1,125\n2,51\n4,48\n8,47.5\n";
     let text = printed(&althing(&["fit", "-"], table));
     assert!(text.contains("law: Amdahl's law"), "{text}");
-    assert!((serial_fraction(&text) - 0.326).abs() < 0.001, "{text}");
+    assert_eq!(serial_fraction(&text), 0.33, "{text}");
 
     // The released fields `times` and `sigma` still describe the law with kappa.
     let json = &lines(&althing(&["fit", "-", "--json"], table), "fit")[0];
@@ -33,7 +33,10 @@ fn a_cost_that_four_rows_cannot_prove_is_named_below_the_fraction() {
         a cost of coordination gives 6.4%. Measurements of larger teams would tell";
 
     let text = printed(&althing(&["fit", "-"], table));
-    assert!(text.contains(&format!("serial fraction: 42.402%\nwarning: {doubt}\n")), "{text}");
+    assert!(
+        text.contains(&format!("serial fraction: 42% (95% interval: 0% to 85%)\nwarning: {doubt}\n")),
+        "{text}"
+    );
     assert_eq!(text.matches(DOUBT).count(), 1, "{text}");
 
     let json = &lines(&althing(&["fit", "-", "--json"], table), "fit")[0];
@@ -53,7 +56,7 @@ fn the_doubt_follows_the_fraction_whatever_was_measured() {
         ("ranks,cells,elapsed\n1,1,101\n2,2,112\n4,4,180\n8,8,408\n", &["--work-column", "cells"]),
     ] {
         let text = printed(&althing(&[&["fit", "-"], flags].concat(), table.as_bytes()));
-        assert!(text.contains(&format!("%\nwarning: {DOUBT}")), "{text}");
+        assert!(text.contains(&format!("%)\nwarning: {DOUBT}")), "{text}");
     }
 }
 
@@ -126,25 +129,29 @@ proptest! {
         let throughputs: Vec<f64> = SIZES.iter().zip(noise).map(|(k, noise)| speedup(*k, sigma, kappa) * noise).collect();
         let rows: String = SIZES.iter().zip(&throughputs).map(|(k, value)| format!("{k},{value}\n")).collect();
         let text = printed(&althing(&["fit", "-"], rows.as_bytes()));
+        let json = &lines(&althing(&["fit", "-", "--json"], rows.as_bytes()), "fit")[0];
 
-        let named_kappa = if text.contains("law: Amdahl's law") {
-            0.0
-        } else {
-            number(&lines(&althing(&["fit", "-", "--json"], rows.as_bytes()), "fit")[0]["kappa"], "value")
-        };
+        let named_kappa = if text.contains("law: Amdahl's law") { 0.0 } else { number(&json["kappa"], "value") };
         let expected = grid_search(&throughputs, named_kappa);
-        prop_assert!((serial_fraction(&text) - expected).abs() < 0.002, "expected {expected}:\n{text}");
+        let exact = number(&json["choice"], "serial_fraction");
+        prop_assert!((exact - expected).abs() < 0.002, "expected {expected}:\n{text}");
+
+        let decimals = percentage(&text).split_once('.').map_or(0, |(_, decimals)| decimals.len());
+        prop_assert_eq!(percentage(&text), format!("{:.decimals$}", 100.0 * exact));
     }
 }
 
-/// The only serial fraction in the output. It must come before the table with sigma.
 fn serial_fraction(text: &str) -> f64 {
+    percentage(text).parse::<f64>().expect("it is a number") / 100.0
+}
+
+/// The only serial fraction in the output. It must come before the table with sigma.
+fn percentage(text: &str) -> &str {
     assert_eq!(text.matches("serial fraction").count(), 1, "{text}");
     let (before, rest) = text.split_once("serial fraction: ").expect("it is there");
     assert!(!before.contains("sigma"), "{text}");
 
-    let (percent, _) = rest.split_once('%').expect("it is a percentage");
-    percent.parse::<f64>().expect("it is a number") / 100.0
+    rest.split_once('%').expect("it is a percentage").0
 }
 
 /// The sigma with the least squared error for this kappa.

@@ -211,11 +211,34 @@ test('a peak that the data do not prove comes with the warnings of the command',
 test('the serial share is that of the law that fits', async () => {
   await open('tax');
   await page.fill('#data', 'threads,seconds\n1,125\n2,51\n4,48\n8,47.5\n');
-  await sees('#coefficients', /Serial share\s*0\.326\d*\s*by Amdahl’s law/);
+  await sees('#coefficients', /Serial share\s*33%\s*by Amdahl’s law; these rows give no interval/);
 
   await page.fill('#data', readFileSync(join(ROOT, 'examples/data/build-times.csv'), 'utf8'));
-  await sees('#coefficients', /Serial share\s*0\.038/);
+  await sees('#coefficients', /Serial share\s*3\.8%/);
   assert.doesNotMatch(await text('#coefficients'), /Amdahl/);
+});
+
+test('the best team and the serial share have the digits and the intervals of the command', async () => {
+  await open('tax');
+  for (const rows of [
+    '1,100 2,53 4,29 8,18 16,15 32,17',
+    '1,100 2,55 3,40 4,32 5,31 6,30 7,30 8,30',
+    '1,101 2,56 4,45 8,51',
+    '1,125 2,51 4,48 8,47.5',
+    '1,100 2,55 5,28 10,19',
+    '1,100 2,55.2 4,32.4 8,21.3',
+    '1,1050 64,15.0 256,4.7 1024,2.0',
+    '1,100 2,66.4 3,66.1 5,85.6 8,127.2',
+  ]) {
+    const table = `threads,seconds\n${rows.replaceAll(' ', '\n')}\n`;
+    const output = execFileSync(built('althing'), ['fit', '-'], { input: table, encoding: 'utf8' });
+    const [, share, interval] = output.match(/serial fraction: (\S+) \((?:95% interval: )?(.*)\)/);
+    const [, team, teams] = output.match(/^.* (\d+) agents? \(95% interval: (?:only )?(.*)\)/) ?? [];
+
+    await page.fill('#data', table);
+    await sees('#coefficients', new RegExp(`Serial share\\s*${share}\\s*(by Amdahl’s law; )?${interval}`));
+    await sees('#peak', team ? new RegExp(`about ${team} agent.* is ${teams}\\.`) : 'show no peak');
+  }
 });
 
 test('a serial share that the rows do not decide has its warning directly below', async () => {

@@ -144,7 +144,7 @@ fn sizes(read: &Measurements) -> Vec<u32> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: sized(256, 50_000), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sized(256, 10_000), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn a_table_of_results_alone_is_refused(

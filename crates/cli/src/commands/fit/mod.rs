@@ -2,11 +2,13 @@
 //!
 //! | file | content |
 //! |---|---|
+//! | `answer.rs` | words the best team and the serial fraction, with their intervals |
 //! | `print.rs`, `plot.rs` | show the result as tables, JSON or a picture |
 //!
 //! [`althing_table::measurements`] reads the file. `althing_table::fitted` fits the law, and warns about conclusions
 //! that the data do not support.
 
+mod answer;
 mod plot;
 mod print;
 #[cfg(test)]
@@ -66,9 +68,9 @@ Statistics:
   If a coefficient is at its bound, the others are fitted again with it fixed there. Intervals are two-sided,
   at 95%, by Student's t; the interval of the peak is by profile likelihood. Each interval is widened for
   other kinds of errors, unless the rows rule those out. With repetitions, it also contains the interval for
-  the mean of each k. An F test at 5% decides whether kappa is needed. If it is not, the output begins with
-  Amdahl's law and its serial fraction, from a fit without kappa. That law counts any cost of coordination as
-  serial work, so a warning follows if the law with kappa gives a much smaller fraction.
+  the mean of each k. An F test at 5% decides whether kappa is needed. If it is not, the serial fraction
+  is that of Amdahl's law, from a fit without kappa. That law counts any cost of coordination as serial work,
+  so the interval is that of sigma, and a warning follows if the law with kappa gives a much smaller fraction.
 
   Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
   by more than a quarter, or fits exactly: the table may have been misread.

@@ -1,13 +1,14 @@
 //! Prints a fit as tables or as JSON.
 
-use std::io::{Write, stdout};
+use std::io::{self, Write, stdout};
 
 use althing::coordination::usl::{Coefficient, Fit, Model};
+use althing_table::Note;
 use althing_table::fitted::{Fitted, is_weighted};
 use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
-use super::{FLAGS, FitArgs};
+use super::{FLAGS, FitArgs, answer};
 use crate::choices::with_flags;
 use crate::error::CommandError;
 use crate::table::{align_right, table};
@@ -53,7 +54,8 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     let (fit, mut out) = (&fitted.fit, stdout());
     let least = data.points.iter().map(|(k, _)| *k).fold(f64::INFINITY, f64::min);
     let path = one_line(&args.data.display().to_string());
-    writeln!(out, "{path}: {} measurements, k from {least} to {}", data.points.len(), data.most())?;
+    write_answer(&mut out, data, fitted)?;
+    writeln!(out, "\n{path}: {} measurements, k from {least} to {}", data.points.len(), data.most())?;
     writeln!(out, "read {}", data.reading())?;
     with_flags(&data.notes, FLAGS).iter().try_for_each(|note| writeln!(out, "{note}"))?;
 
@@ -102,13 +104,22 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
         writeln!(out, "{}", without_kappa(fit))?;
     }
 
-    // The doubt about the serial fraction is already below that number.
+    // The doubts about the table and about the serial fraction are already below the results that they affect.
     let mut warnings = fitted.warnings.clone();
-    warnings.retain(|warning| Some(warning) != fitted.serial_doubt.as_ref());
-    for warning in with_flags(&warnings, FLAGS) {
-        writeln!(out, "warning: {warning}")?;
-    }
+    warnings
+        .retain(|warning| !data.warnings.contains(warning) && Some(warning) != fitted.serial_doubt.as_ref());
+    write_warnings(&mut out, &warnings)?;
     Ok(())
+}
+
+/// If the table was misread, the answer is wrong however narrow its interval is. So those warnings follow at once.
+fn write_answer(out: &mut impl Write, data: &Measurements, fitted: &Fitted) -> io::Result<()> {
+    writeln!(out, "{}", answer::best_team(fitted, data.most()))?;
+    write_warnings(out, &data.warnings)
+}
+
+fn write_warnings(out: &mut impl Write, warnings: &[Note]) -> io::Result<()> {
+    with_flags(warnings, FLAGS).iter().try_for_each(|warning| writeln!(out, "warning: {warning}"))
 }
 
 fn peak(fitted: &Fitted) -> String {
@@ -133,7 +144,7 @@ fn peak(fitted: &Fitted) -> String {
 fn by_chosen_law(data: &Measurements, fitted: &Fitted) -> Vec<String> {
     let fit = &fitted.fit;
     let law = fit.chosen_law().run_time();
-    let mut serial = format!("serial fraction: {:.3}%", 100.0 * law.serial_fraction);
+    let mut serial = format!("serial fraction: {}", answer::serial_fraction(fit));
     if let Some(doubt) = &fitted.serial_doubt {
         serial += &format!("\nwarning: {}", doubt.text);
     }

@@ -1,0 +1,134 @@
+//! `althing fit` begins with the best team, and says how certain that team and the serial fraction are.
+
+use althing_test_support::sized;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+use serde_json::Value;
+
+use crate::command::{althing, lines, number, printed, refused};
+
+/// The rows are separated by spaces.
+fn table(header: &str, rows: &str) -> Vec<u8> {
+    format!("{header}\n{}\n", rows.replace(' ', "\n")).into()
+}
+
+fn text(table: &[u8]) -> String {
+    printed(&althing(&["fit", "-"], table))
+}
+
+fn json(table: &[u8]) -> Value {
+    lines(&althing(&["fit", "-", "--json"], table), "fit").remove(0)
+}
+
+fn serial_fraction(text: &str) -> &str {
+    text.lines().find_map(|line| line.strip_prefix("serial fraction: ")).expect("it is printed")
+}
+
+#[test]
+fn the_first_line_has_the_best_team_or_says_that_there_is_no_peak() {
+    for (rows, expected) in [
+        ("1,100 2,53 4,29 8,18 16,15 32,17", "The best team has 17 agents (95% interval: 16 to 19)."),
+        (
+            "1,101 2,56 4,45 8,51",
+            "These rows do not prove a peak. The best team may have 4 agents (95% interval: 3 or more).",
+        ),
+        ("1,100 2,54 4,32 8,20 16,14", "These rows show no peak."),
+        ("1,100 2,55.2 4,32.4 8,21.3", "These rows show no peak."),
+    ] {
+        let text = text(&table("threads,seconds", rows));
+        assert_eq!(text.lines().next(), Some(expected), "{text}");
+    }
+}
+
+#[test]
+fn a_doubt_about_the_table_directly_follows_the_answer() {
+    let text = text(&table("ranks,cells,elapsed", "1,500,20 2,1000,20.5 4,2000,21.2 8,4000,22.8"));
+    let second = text.lines().nth(1).expect("a second line");
+    assert!(second.starts_with("warning: column `cells` grows with k"), "{text}");
+    assert_eq!(text.matches("grows with k").count(), 1, "{text}");
+}
+
+/// Peaks just below a half are the hard case: at 2.47, three agents beat two.
+#[test]
+fn no_whole_team_beats_the_best_one() {
+    for peak in [1.2, 1.43, 2.4, 2.47, 3.48, 6.6] {
+        let time = |k: u32| 100.0 / f64::from(k) + 100.0 / (peak * peak) * f64::from(k - 1);
+        let rows = [1, 2, 3, 5, 8].map(|k| format!("{k},{}", time(k))).join(" ");
+        let best = (1..10).min_by(|one, other| time(*one).total_cmp(&time(*other))).expect("a team");
+
+        let text = text(&table("threads,elapsed", &rows));
+        assert!(text.starts_with(&format!("The best team has {best} agent")), "peak {peak}: {text}");
+    }
+}
+
+#[test]
+fn the_serial_fraction_has_only_the_digits_that_its_interval_supports() {
+    for (rows, expected) in [
+        ("1,100 2,53 4,29 8,18 16,15 32,17", "3.8% (95% interval: 2.4% to 5.8%)"),
+        ("1,100 2,55 3,40 4,32 5,31 6,30 7,30 8,30", "1% (95% interval: 0% to 8%)"),
+        ("1,100 2,55 5,28 10,19", "10.0% (95% interval: 10.0% to 10.0%)"),
+        ("1,125 2,51 4,48 8,47.5", "33% (these rows give no interval, so it may be far off)"),
+    ] {
+        assert_eq!(serial_fraction(&text(&table("threads,seconds", rows))), expected, "{rows}");
+    }
+}
+
+#[test]
+fn the_printed_interval_contains_the_calculated_one_and_usually_the_truth() {
+    let mut random = ChaCha8Rng::seed_from_u64(1);
+    let mut intervals = 0;
+    let mut misses = 0;
+
+    for _ in 0..sized(40, 1_000) {
+        let sigma = random.random_range(0.01..0.4);
+        let kappa = random.random_range(0.0..0.02);
+        let rows = [1.0, 2.0, 4.0, 8.0, 16.0].map(|k: f64| {
+            let time = 100.0 * (sigma + (1.0 - sigma) / k + kappa * (k - 1.0));
+            format!("{k},{:.3}", time * random.random_range(0.95..1.05))
+        });
+        let table = table("threads,seconds", &rows.join(" "));
+        let text = text(&table);
+        let json = json(&table);
+
+        let line = serial_fraction(&text);
+        let Some(calculated) = json["sigma"]["interval"].as_array() else {
+            assert!(line.contains("no interval"), "{text}");
+            continue;
+        };
+        let percentages =
+            line.split(' ').filter_map(|word| word.trim_end_matches(')').strip_suffix('%')?.parse().ok());
+        let [value, low, high]: [f64; 3] = percentages.collect::<Vec<_>>().try_into().expect("three numbers");
+
+        let interval = low / 100.0 - 1e-9..=high / 100.0 + 1e-9;
+        assert!(interval.contains(&(value / 100.0)), "{text}");
+        assert!(calculated.iter().all(|end| interval.contains(&end.as_f64().expect("a number"))), "{text}");
+        intervals += 1;
+        misses += usize::from(!interval.contains(&sigma));
+    }
+
+    assert!(intervals >= 30, "only {intervals} fits had an interval");
+    assert!(misses * 10 <= intervals, "{misses} of {intervals} intervals miss the truth");
+}
+
+#[test]
+fn the_load_of_the_processor_is_not_the_team() {
+    let json = json(&table("n_jobs,seconds,cpu_percent", "1,50,98 2,32.5,190 4,23.8,360 8,19.4,650"));
+    assert_eq!(json["columns"]["k"], "n_jobs");
+    assert!((number(&json["choice"], "serial_fraction") - 0.3).abs() < 0.005, "{json}");
+}
+
+#[test]
+fn times_are_not_the_team() {
+    let table = table("setup,time (s),ops/s", "n=1,90,11 n=2,50,20 n=4,30,33 n=8,20,50");
+    let said = refused(&althing(&["fit", "-"], &table));
+    assert!(said.contains("--k-column"), "{said}");
+}
+
+#[test]
+fn one_thread_is_best_if_a_rate_falls() {
+    for rate in ["mb_s", "tok_s", "req_s"] {
+        let text = text(&table(&format!("threads,{rate}"), "1,800 2,730 4,610 8,470 16,320"));
+        assert!(text.starts_with("The best team has 1 agent ("), "{text}");
+        assert!(text.contains(&format!("column `{rate}` as throughput\n")), "{text}");
+    }
+}

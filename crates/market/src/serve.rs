@@ -9,7 +9,7 @@ use althing_host::journal::storage::Storage;
 use althing_host::monitoring::Measured;
 use althing_host::operator::{ClusterFlags, tls};
 use althing_host::told_to_stop;
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Result, anyhow, bail, ensure};
 use clap::Args;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -122,10 +122,11 @@ impl Options {
         let clients = files.saturating_sub(FILES).clamp(1, CLIENTS) as usize;
         // They outlive the connections, because they may still have to tell the list who has hung up.
         let threads = Threads::start()?;
-        let serving =
+        let mut serving =
             tokio::spawn(connections::serve(listener, acceptor, site, clients, threads.in_turn(), stopping));
         tokio::select! {
             ended = replica.operator().ended() => return Ok(ended?),
+            Err(panic) = &mut serving => bail!("cannot accept clients any more: {panic}"),
             signal = told_to_stop() => signal?,
         }
         stop.send_replace(true);

@@ -26,7 +26,8 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let log = tracing_subscriber::fmt().with_writer(std::io::stderr);
+    // By default, the logger panics if standard error is closed or its disk is full.
+    let log = tracing_subscriber::fmt().with_writer(std::io::stderr).log_internal_errors(false);
     log.with_ansi(std::io::stderr().is_terminal()).init();
     match run(&Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,

@@ -29,7 +29,8 @@ pub struct Agent {
 
 impl Agent {
     pub fn from_arguments() -> Self {
-        tracing_subscriber::fmt().with_writer(io::stderr).init();
+        // By default, the logger panics if standard error is closed or its disk is full.
+        tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false).init();
         Self::parse()
     }
 
@@ -40,11 +41,9 @@ impl Agent {
     pub async fn orchestrate(&self, token: u64) -> Result<()> {
         loop {
             let is_accepted = self.write_plan(token).context("cannot write the plan")?;
-            println!(
-                "agent {} with token {token}: {}",
-                self.id,
-                if is_accepted { "wrote the plan" } else { "fenced off" }
-            );
+            let outcome = if is_accepted { "wrote the plan" } else { "fenced off" };
+            // `println!` would panic if nobody reads the output any more.
+            let _ = writeln!(io::stdout(), "agent {} with token {token}: {outcome}", self.id);
             tokio::time::sleep(self.lease / 10).await;
         }
     }

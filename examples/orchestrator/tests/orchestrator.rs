@@ -1,8 +1,12 @@
 //! Stops, kills, pauses and cuts off the example's processes.
 #![cfg(unix)]
 
+use std::path::Path;
+use std::process::Command;
 use std::time::{Duration, Instant};
+use std::{io, thread};
 
+use althing_test_support::process::{Folder, Port, Process};
 use althing_test_support::sized;
 use althing_torture::example::{Action, Example, actions, lines_of_code, longest_overlap};
 use anyhow::{Result, bail};
@@ -81,6 +85,25 @@ async fn a_leader_hands_over_on_sigterm_and_exits_with_0() -> Result<()> {
         }
     }
     bail!("every successor has waited for a timer")
+}
+
+/// Nobody reads the pipe, as after the end of `tee` in `2>&1 | tee log`.
+#[test]
+fn a_leader_goes_on_without_its_log() -> Result<()> {
+    let folder = Folder::create();
+    let port = Port::reserve();
+    let (_, pipe) = io::pipe()?;
+    let mut command = Command::new(env!("CARGO_BIN_EXE_orchestrator"));
+    command.args(["0", "--lease", "250ms", "--peers", &port.address.to_string(), "--data", &folder.path("")]);
+    let mut agent = Process(command.stdout(pipe.try_clone()?).stderr(pipe).spawn()?);
+
+    while !Path::new(&folder.path("plan")).exists() {
+        assert_eq!(agent.0.try_wait()?, None);
+        thread::sleep(Duration::from_millis(20));
+    }
+    agent.signal("-TERM");
+    assert_eq!(agent.0.wait()?.code(), Some(0));
+    Ok(())
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The application: its arguments, its tasks and results, and its work.
 
+use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{fmt, io};
@@ -41,7 +42,8 @@ pub struct Count {
 
 impl Arguments {
     pub fn read() -> Self {
-        tracing_subscriber::fmt().with_writer(io::stderr).init();
+        // By default, the logger panics if standard error is closed or its disk is full.
+        tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false).init();
         Self::parse()
     }
 
@@ -62,9 +64,14 @@ pub async fn count(text: Text, contractor: u8, token: u64) -> Count {
     for _ in text.body.split_whitespace() {
         tokio::time::sleep(Duration::from_millis(40)).await;
         words += 1;
-        println!("contractor {contractor} with token {token}: {} word {words}", text.title);
+        print_line(&format!("contractor {contractor} with token {token}: {} word {words}", text.title));
     }
     Count { words, contractor }
+}
+
+/// `println!` would panic if nobody reads the output any more, and a panic fails a job for good.
+pub fn print_line(line: &str) {
+    let _ = writeln!(io::stdout(), "{line}");
 }
 
 impl fmt::Display for Count {

@@ -21,7 +21,7 @@ async fn manage(arguments: Arguments) -> anyhow::Result<()> {
         manager.submit(&text.title, text).await?; // After a restart, this changes nothing.
     }
     for text in &texts {
-        println!("{}: {}", text.title, manager.result(&text.title).await?);
+        counting::print_line(&format!("{}: {}", text.title, manager.result(&text.title).await?));
     }
     Ok(manager.shutdown().await?)
 }

@@ -2,8 +2,11 @@
 #![cfg(unix)]
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::process::Command;
+use std::time::{Duration, Instant};
+use std::{io, thread};
 
+use althing_test_support::process::{Folder, Port, Process};
 use althing_test_support::sized;
 use althing_torture::example::{Example, actions, lines_of_code, longest_overlap};
 use anyhow::Result;
@@ -51,6 +54,38 @@ async fn no_task_has_two_workers_or_two_results() -> Result<()> {
     }
     let attempts: BTreeSet<_> = actions(&printed).map(|action| action.token).collect();
     assert!(attempts.len() > rounds, "no work was interrupted");
+    Ok(())
+}
+
+/// Nobody reads the pipe, as after the end of `tee` in `2>&1 | tee log`. The manager succeeds only if it gets the result.
+#[test]
+fn the_manager_and_a_contractor_go_on_without_their_logs() -> Result<()> {
+    let folder = Folder::create();
+    let port = Port::reserve();
+    let start = |id: &str| -> Result<Process> {
+        let (_, pipe) = io::pipe()?;
+        let mut command = Command::new(env!("CARGO_BIN_EXE_word-count"));
+        command.args([
+            id,
+            "--texts",
+            "1",
+            "--manager",
+            &port.address.to_string(),
+            "--data",
+            &folder.path(""),
+        ]);
+        Ok(Process(command.stdout(pipe.try_clone()?).stderr(pipe).spawn()?))
+    };
+    let mut manager = start("0")?;
+    let mut contractor = start("1")?;
+
+    let began = Instant::now();
+    while manager.0.try_wait()?.is_none() {
+        assert_eq!(contractor.0.try_wait()?, None);
+        assert!(began.elapsed() < Duration::from_secs(300), "the manager gets no result");
+        thread::sleep(Duration::from_millis(20));
+    }
+    assert_eq!(manager.0.wait()?.code(), Some(0));
     Ok(())
 }
 

@@ -87,14 +87,18 @@ impl Publisher {
         let Some((term, grant)) = self.grant.take() else { return };
         // The lease ends before the log, which may block.
         if grant.revoke() || grant.is_revoked() {
-            tracing::info!(group = self.group, node = %self.id, token = term.get(), "stepped down, so any work under the lease is cancelled");
+            crate::try_log(|| {
+                tracing::info!(group = self.group, node = %self.id, token = term.get(), "stepped down, so any work under the lease is cancelled");
+            });
         } else {
-            tracing::warn!(
-                group = self.group,
-                node = %self.id,
-                token = term.get(),
-                "no majority has renewed the lease in time, so any work under it is cancelled"
-            );
+            crate::try_log(|| {
+                tracing::warn!(
+                    group = self.group,
+                    node = %self.id,
+                    token = term.get(),
+                    "no majority has renewed the lease in time, so any work under it is cancelled"
+                )
+            });
         }
         gauge!("althing_election_is_leader", "group" => self.group.clone()).decrement(1);
     }
@@ -211,7 +215,9 @@ impl Drop for Publisher {
     fn drop(&mut self) {
         self.end_lease();
         if self.channels.activity.send_replace(None).is_some() {
-            tracing::info!(group = self.group, node = %self.id, "this voter has stopped, and the highest token that it knows is {}", self.term.get());
+            crate::try_log(|| {
+                tracing::info!(group = self.group, node = %self.id, "this voter has stopped, and the highest token that it knows is {}", self.term.get());
+            });
         }
         self.channels.leader.send_if_modified(|told| told.take().is_some());
     }

@@ -165,15 +165,19 @@ impl<'a, L: Future> Departure<'a, L> {
         match self {
             Self::Staying(leave, drain_timeout) => {
                 leave.await;
-                tracing::info!(
-                    group,
-                    running,
-                    "leaving: this contractor finishes its jobs, and takes no more"
-                );
+                crate::try_log(|| {
+                    tracing::info!(
+                        group,
+                        running,
+                        "leaving: this contractor finishes its jobs, and takes no more"
+                    )
+                });
 
                 let group = group.to_owned();
                 let interrupt = another_interrupt(move || {
-                    tracing::info!(group, "leaving: waiting for jobs. Press Ctrl-C to give them back now");
+                    crate::try_log(|| {
+                        tracing::info!(group, "leaving: waiting for jobs. Press Ctrl-C to give them back now")
+                    });
                 });
                 let deadline = sleep(*drain_timeout);
                 *self = Self::Draining(Box::pin(async {
@@ -188,7 +192,9 @@ impl<'a, L: Future> Departure<'a, L> {
             }
             Self::Draining(deadline) => {
                 deadline.await;
-                tracing::info!(group, running, "leaving: this contractor gives its jobs back");
+                crate::try_log(|| {
+                    tracing::info!(group, running, "leaving: this contractor gives its jobs back")
+                });
                 *self = Self::GivingBack;
                 Input::GiveBack
             }

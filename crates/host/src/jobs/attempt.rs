@@ -71,13 +71,15 @@ impl Attempt {
         self.cancellation = None;
         let json = match outcome {
             Err(Retry { delay, reason }) => {
-                tracing::warn!(
-                    group = &*self.group,
-                    token,
-                    ?delay,
-                    reason,
-                    "the work asks for another attempt"
-                );
+                crate::try_log(|| {
+                    tracing::warn!(
+                        group = &*self.group,
+                        token,
+                        ?delay,
+                        reason,
+                        "the work asks for another attempt"
+                    )
+                });
                 return Input::Retry(attempt, delay);
             }
             Ok(Ok(json)) => {
@@ -86,7 +88,7 @@ impl Attempt {
             }
             Ok(Err(why)) => {
                 let why = format!("{why:.4096}"); // The message of a panic can have any length.
-                tracing::error!(group = &*self.group, token, why, "a job has failed");
+                crate::try_log(|| tracing::error!(group = &*self.group, token, why, "a job has failed"));
                 counter!("althing_jobs_failed_total", "group" => self.group.clone()).increment(1);
                 serde_json::json!({ "Err": why }).to_string()
             }
@@ -103,7 +105,9 @@ impl Drop for Attempt {
     fn drop(&mut self) {
         let Some(why) = self.cancellation else { return };
         self.lease.revoke();
-        tracing::warn!(group = &*self.group, token = self.lease.token(), "work was cancelled: {why}");
+        crate::try_log(|| {
+            tracing::warn!(group = &*self.group, token = self.lease.token(), "work was cancelled: {why}")
+        });
         counter!("althing_jobs_cancelled_total", "group" => self.group.clone()).increment(1);
     }
 }

@@ -210,11 +210,13 @@ impl Contractor {
             match application.serve(machine, &mut departure, conclude).await? {
                 Ending::Left { unreported: 0 } => return Ok(()),
                 Ending::Left { unreported } => return Err(Error::Unreported(unreported)),
-                Ending::OtherManager { unreported } => tracing::warn!(
-                    group = setup.name,
-                    dropped_results = unreported,
-                    "the manager has another folder than before, so this contractor cancels its work and starts anew"
-                ),
+                Ending::OtherManager { unreported } => crate::try_log(|| {
+                    tracing::warn!(
+                        group = setup.name,
+                        dropped_results = unreported,
+                        "the manager has another folder than before, so this contractor cancels its work and starts anew"
+                    )
+                }),
             }
         }
     }

@@ -71,16 +71,21 @@ async fn run(
         visit = visits.recv() => match visit {
             Some(Visit::Connected(node, lanes)) => (node, lanes),
             Some(Visit::Refused(reason)) => return Err(Error::Refused(reason)),
-            _ => return Err(Arc::new(runner::Error::Panicked).into()),
+            _ => return Err(connection_panicked()),
         },
     };
     let config = Config::new(node, MANAGER, capacity).map_err(|error| Error::Refused(error.to_string()))?;
     let mut out = Outbox::new();
     let machine = SessionContractor::restart(config, (), &mut out);
     let timers = Timers::new(Box::new(duration), fastrand::Rng::with_seed(0), clock);
-    Ok(Session { machine, out, lanes, timers, publisher, published: None, prefetch: Prefetch::default() }
+    Session { machine, out, lanes, timers, publisher, published: None, prefetch: Prefetch::default() }
         .run(inputs, visits)
-        .await)
+        .await
+}
+
+/// The task that connects to the manager says why it ends, unless it panics.
+fn connection_panicked() -> Error {
+    Arc::new(runner::Error::Panicked).into()
 }
 
 struct Session {
@@ -96,13 +101,17 @@ struct Session {
 }
 
 impl Session {
-    async fn run(mut self, mut inputs: Inputs, mut visits: mpsc::Receiver<Visit<Message>>) -> Ending {
+    async fn run(
+        mut self,
+        mut inputs: Inputs,
+        mut visits: mpsc::Receiver<Visit<Message>>,
+    ) -> Result<Ending, Error> {
         let mut alarm = pin!(sleep_until(Instant::now()));
         loop {
             self.perform();
             let unreported = || self.machine.unreported().count();
             if self.machine.has_left() {
-                return Ending::Left { unreported: unreported() };
+                return Ok(Ending::Left { unreported: unreported() });
             }
             if let Some(wake) =
                 self.timers.next().filter(|wake| alarm.is_elapsed() || *wake < alarm.deadline())
@@ -123,11 +132,14 @@ impl Session {
                         self.lanes = lanes;
                         self.machine.step(Event::Input(Input::Reconnected), &mut self.out);
                     }
-                    _ => return Ending::OtherManager { unreported: unreported() },
+                    Some(Visit::OtherHost | Visit::Refused(_)) => {
+                        return Ok(Ending::OtherManager { unreported: unreported() });
+                    }
+                    None => return Err(connection_panicked()),
                 },
                 answers = inputs.recv() => match answers {
                     Some(answers) => answers.into_iter().for_each(|input| self.obey(input)),
-                    None => return Ending::Left { unreported: unreported() },
+                    None => return Ok(Ending::Left { unreported: unreported() }),
                 },
                 () = ready(()), if is_due => {}
                 () = &mut alarm => {}

@@ -14,7 +14,7 @@ impl Warnings {
     pub(super) fn add(&mut self, problem: impl std::fmt::Display) {
         self.count += 1;
         if self.count.is_power_of_two() {
-            tracing::warn!(group = self.group, problems = self.count, "{problem}");
+            crate::try_log(|| tracing::warn!(group = self.group, problems = self.count, "{problem}"));
         }
     }
 }

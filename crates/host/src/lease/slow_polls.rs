@@ -21,10 +21,12 @@ impl SlowPolls {
         }
         *next_warning = now + WARNING_INTERVAL;
         drop(next_warning); // Logging may block.
-        tracing::warn!(
-            token,
-            "work ran for {poll_time:.2?} without yielding, which is over a quarter of its lease, so it could overlap with the \
-             next holder's work: check `lease.is_valid()` before each slow step, or choose a longer lease"
-        );
+        crate::try_log(|| {
+            tracing::warn!(
+                token,
+                "work ran for {poll_time:.2?} without yielding, which is over a quarter of its lease, so it could overlap with the \
+                 next holder's work: check `lease.is_valid()` before each slow step, or choose a longer lease"
+            )
+        });
     }
 }

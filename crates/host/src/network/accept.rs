@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use althing::NodeId;
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::{AbortHandle, JoinError, JoinSet};
 use tokio::time::{sleep, timeout};
 
 use super::expiry::warn_of_expiry;
@@ -76,7 +76,7 @@ impl<T: Portable + Send + 'static> Door<T> {
         }
     }
 
-    /// Accepts connections until it is told to stop. Then it ends all of them.
+    /// Accepts connections until it is told to stop, or a dialler panics. Then it ends all of them.
     pub(super) async fn keep_open<S: Stream + 'static>(
         mut self,
         mut listener: impl Listener<Stream = S>,
@@ -85,18 +85,22 @@ impl<T: Portable + Send + 'static> Door<T> {
         let identity = self.shared.identity.clone();
         let mut expiry =
             pin!(warn_of_expiry(identity.as_ref().and_then(|identity| identity.validity.as_ref())));
+        let sender_panicked = self.shared.sender_panicked.clone();
         loop {
             tokio::select! {
                 biased;
                 () = &mut expiry => {}
                 _ = &mut stop => break,
-                Some(greeted) = self.handshakes.join_next() => {
-                    // One that was aborted had to make room.
-                    if let Ok(greeted) = greeted {
-                        self.admit(greeted);
+                () = sender_panicked.notified() => break,
+                Some(greeted) = self.handshakes.join_next() => match greeted {
+                    Ok(greeted) => self.admit(greeted),
+                    Err(error) => self.report_panic(&error),
+                },
+                Some(ended) = self.connections.join_next() => {
+                    if let Err(error) = ended {
+                        self.report_panic(&error);
                     }
                 }
-                Some(_) = self.connections.join_next() => {}
                 accepted = listener.accept() => match accepted {
                     Ok((stream, address)) => self.greet(stream, address),
                     Err(error) => {
@@ -167,12 +171,19 @@ impl<T: Portable + Send + 'static> Door<T> {
         self.newest.insert(from, (number, connection));
     }
 
+    /// A task that was aborted only had to make room.
+    fn report_panic(&mut self, error: &JoinError) {
+        if error.is_panic() {
+            self.report("closed a connection, because its task has panicked");
+        }
+    }
+
     fn report(&mut self, failure: &str) {
         if self.reported.len() >= REPORTED {
             self.reported.clear();
         }
         if self.reported.insert(failure.to_string()) {
-            tracing::warn!(node = %self.shared.id, "{failure}");
+            crate::try_log(|| tracing::warn!(node = %self.shared.id, "{failure}"));
         }
     }
 }

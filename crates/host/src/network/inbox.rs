@@ -41,7 +41,8 @@ impl<T> Inbox<T> {
         Self { batches, from: NodeId::default(), pass: None, messages: Vec::new().into_iter(), losses }
     }
 
-    /// Waits for something to arrive. Returns `None` once the network has shut down.
+    /// Waits for something to arrive. Returns `None` once the network has shut down, or a task that it
+    /// [needs](super#connections) has panicked.
     ///
     /// Nothing is lost if you stop waiting.
     pub async fn next(&mut self) -> Option<Incoming<T>> {

@@ -49,6 +49,9 @@
 //! in the format of `postcard`. The length `0xffff_ffff` is a beat: nothing follows it, and it shows that the sender is
 //! alive. The receiver sends single bytes for the same purpose. A side that hears nothing for three seconds closes the connection.
 //!
+//! If the task that accepts connections or one that dials a peer panics, the network stops listening, and its [`Inbox`] ends. A
+//! panic in a task that serves an accepted connection closes only that connection.
+//!
 //! # Upgrades
 //!
 //! If a new version of your program changes a message, raise [`Config::version`]. Nodes work together with those of the next
@@ -101,7 +104,7 @@ use althing::{NodeId, NodeSet};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::runtime::Handle;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 
@@ -204,6 +207,19 @@ struct Shared {
     /// Makes the task that keeps a peer connected.
     dial: Box<dyn Fn(Arc<Peer>) -> Sender + Send + Sync>,
     senders: Mutex<JoinSet<()>>,
+    /// Closes the door, and with it the inbox.
+    sender_panicked: Arc<Notify>,
+}
+
+/// Notifies if a panic drops it.
+struct PanicAlarm(Arc<Notify>);
+
+impl Drop for PanicAlarm {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            self.0.notify_one();
+        }
+    }
 }
 
 impl Shared {
@@ -234,9 +250,18 @@ impl Shared {
         if let Some(older) = peers.insert(node, peer.clone()) {
             older.close();
         }
+
+        // Nothing would start this task again, so the peer would stay unreachable for good.
+        let sender = (self.dial)(peer);
+        let alarm = PanicAlarm(self.sender_panicked.clone());
+        let watched = async move {
+            let _alarm = alarm;
+            sender.await;
+        };
+
         let mut senders = crate::lock(&self.senders);
         while senders.try_join_next().is_some() {}
-        senders.spawn_on((self.dial)(peer), &self.runtime);
+        senders.spawn_on(watched, &self.runtime);
     }
 }
 
@@ -310,6 +335,7 @@ impl<T: Value + Serialize + DeserializeOwned> Network<T> {
             runtime: Handle::current(),
             dial: Box::new(dial),
             senders: Mutex::default(),
+            sender_panicked: Arc::default(),
         });
         let (batches, received) = mpsc::channel(if guests.is_some() { BATCHES_WITH_GUESTS } else { BATCHES });
         let (stop, stopped) = oneshot::channel();

@@ -204,7 +204,9 @@ impl Voters {
             self.changed.notify_waiters();
             if let (Some(_), Some(Folder { generation, .. })) = (roster.known().get(&peer), theirs.get(&peer))
             {
-                tracing::warn!(node = %self.node, generation, "voter {} was replaced, and its old folder is refused from now on", peer.get());
+                crate::try_log(|| {
+                    tracing::warn!(node = %self.node, generation, "voter {} was replaced, and its old folder is refused from now on", peer.get());
+                });
             }
         }
         *roster = next;

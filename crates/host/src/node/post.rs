@@ -21,9 +21,7 @@ impl<M: Hosted<Answer: Send> + 'static> Post<M> {
         let (postman, mut batches) = mpsc::unbounded_channel::<Vec<(Reply<M>, _)>>();
         tokio::spawn(async move {
             while let Some(batch) = batches.recv().await {
-                for (reply, answer) in batch {
-                    let _ = reply.send(answer); // The caller may have stopped waiting.
-                }
+                hand_out::<M>(batch);
             }
         });
         Self { collected: Vec::new(), postman }
@@ -36,9 +34,19 @@ impl<M: Hosted> Post<M> {
     }
 
     pub(super) fn deliver(&mut self) {
-        if !self.collected.is_empty() {
-            // If the runtime has ended, nobody waits any more.
-            let _ = self.postman.send(std::mem::take(&mut self.collected));
+        if self.collected.is_empty() {
+            return;
         }
+
+        // The task may have ended with its runtime, while callers on other runtimes still wait.
+        if let Err(undelivered) = self.postman.send(std::mem::take(&mut self.collected)) {
+            hand_out::<M>(undelivered.0);
+        }
+    }
+}
+
+fn hand_out<M: Hosted>(batch: Vec<(Reply<M>, AnswerOf<M>)>) {
+    for (reply, answer) in batch {
+        let _ = reply.send(answer); // The caller may have stopped waiting.
     }
 }

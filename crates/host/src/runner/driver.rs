@@ -69,7 +69,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         }
     }
 
-    /// Runs the machine until somebody stops it, the journal fails, or a peer knew the node with another disk.
+    /// Runs the machine until somebody stops it, the journal or the network fails, or a peer knew the node with another disk.
     pub(super) async fn run(
         mut self,
         mut inbox: Inbox<L::Packet>,
@@ -130,7 +130,8 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             // Whatever comes first, the others have their turn below.
             tokio::select! {
                 biased;
-                Some(incoming) = inbox.next() => self.layer.receive(incoming, &mut self.core),
+                // The network was not shut down yet, so only a panic can have ended it.
+                incoming = inbox.next() => self.layer.receive(incoming.ok_or(Error::Panicked)?, &mut self.core),
                 order = orders.recv(), if stop_by.is_none() => self.layer.obey(order, &mut self.core),
                 result = end_of(&mut self.checkpoint) => result?,
                 () = &mut alarm, if wake.is_some() => {}

@@ -23,8 +23,8 @@ pub enum Error {
     /// The system has no thread for the machine.
     #[error("cannot start a thread: {0}")]
     Thread(io::Error),
-    /// There is a bug in the machine, or in its host.
-    #[error("the machine has panicked")]
+    /// The machine, or a task that the node needs, has [panicked](crate#panics).
+    #[error("the machine has panicked, or a task of its host has")]
     Panicked,
     /// The node has [lost its disk](crate::node#lost-disks). Replace it by one with a new number.
     #[error(

@@ -113,9 +113,11 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             match &result {
                 // The error's advice is for a replicated service. An election or a contract net has its own.
                 Err(Error::LostDisk { peer, .. }) if trust != Trust::ANYBODY => {
-                    tracing::error!(node = %id, "stopped: process {} knows this id with another folder", peer.get());
+                    crate::try_log(|| {
+                        tracing::error!(node = %id, "stopped: process {} knows this id with another folder", peer.get());
+                    });
                 }
-                Err(error) => tracing::error!(node = %id, "stopped: {error}"),
+                Err(error) => crate::try_log(|| tracing::error!(node = %id, "stopped: {error}")),
                 Ok(()) => {}
             }
             end.send_replace(Some(result.map_err(Arc::new)));

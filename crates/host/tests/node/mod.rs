@@ -7,6 +7,7 @@ mod disk;
 mod migration;
 #[cfg(feature = "operator")]
 mod operator;
+mod panics;
 #[cfg(feature = "operator")]
 mod parts;
 #[cfg(feature = "operator")]

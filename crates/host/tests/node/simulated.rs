@@ -22,7 +22,7 @@ type Replica = Node<Replicated<Counter>>;
 
 pub(super) const ELECTION_TIMEOUT: Duration = Duration::from_millis(100);
 
-fn address(id: u8) -> SocketAddr {
+pub(super) fn address(id: u8) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1 + id], 7400))
 }
 

@@ -13,7 +13,8 @@ async fn elect(id: u8, orchestrate: impl AsyncFn(u64)) -> Fallible<()> {
     use althing_host::election::Election;
     use althing_host::{Setup, Timing, told_to_stop};
 
-    tracing_subscriber::fmt::init(); // Shows who leads, and which peers cannot be reached.
+    // The log shows who leads, and which peers cannot be reached.
+    tracing_subscriber::fmt().log_internal_errors(false).init();
     let peers = ["127.0.0.1:7300", "127.0.0.1:7301", "127.0.0.1:7302"];
     let setup = Setup::new("orchestrator", id, format!("data/{id}"));
     let mut election = Election::join(setup, peers, Timing::default()).await?;
@@ -59,7 +60,8 @@ async fn manage_large_team(setup: althing_host::Setup) -> Fallible<althing_host:
 }
 
 async fn contract() -> Fallible<()> {
-    tracing_subscriber::fmt::init(); // Shows why the manager cannot be reached, and tasks of another type.
+    // The log shows why the manager cannot be reached, and tasks of another type.
+    tracing_subscriber::fmt().log_internal_errors(false).init();
     let bid = |text: &Text| Some(text.body.len() as u64); // Return `None` to decline a task.
     let work = |text: Text, _lease| async move { count(text).await };
     let contractor = Contractor::join("word-count", "127.0.0.1:7500").capacity(4);

@@ -20,6 +20,8 @@ mod jobs;
 mod manual;
 #[cfg(feature = "election")]
 mod new_groups;
+#[cfg(all(feature = "election", feature = "jobs"))]
+mod panics;
 #[cfg(all(unix, feature = "jobs"))]
 mod process;
 #[cfg(feature = "election")]

@@ -5,8 +5,17 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::time::sleep;
-use tracing::Dispatch;
 use tracing::subscriber::{DefaultGuard, NoSubscriber};
+use tracing::{Dispatch, Subscriber};
+
+/// Gives the lines of this thread to the subscriber.
+pub(super) fn subscribe(subscriber: impl Subscriber + Send + Sync) -> DefaultGuard {
+    // While there is only one subscriber, `tracing` lets the first thread that reaches an event decide for all threads
+    // whether it is logged. That may be the thread of another test, which has none.
+    static SECOND: OnceLock<Dispatch> = OnceLock::new();
+    SECOND.get_or_init(|| Dispatch::new(NoSubscriber::default()));
+    tracing::subscriber::set_default(subscriber)
+}
 
 /// What all nodes of this test have logged.
 #[derive(Clone, Default)]
@@ -14,15 +23,11 @@ pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
     pub(crate) fn start() -> (Self, DefaultGuard) {
-        // While there is only one subscriber, `tracing` lets the first thread that reaches an event decide for all threads
-        // whether it is logged. That may be the thread of another test, which has none.
-        static SECOND: OnceLock<Dispatch> = OnceLock::new();
-        SECOND.get_or_init(|| Dispatch::new(NoSubscriber::default()));
         let log = Self::default();
         let writer = log.clone();
         let subscriber =
             tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
-        (log, tracing::subscriber::set_default(subscriber))
+        (log, subscribe(subscriber))
     }
 
     pub(crate) fn text(&self) -> String {

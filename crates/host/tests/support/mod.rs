@@ -1,5 +1,6 @@
 //! Makes tests on real sockets independent of the machine's speed, and of each other.
 
+pub(crate) mod broken_log;
 mod log;
 #[cfg(any(feature = "operator", all(unix, feature = "jobs")))]
 pub(crate) mod process;

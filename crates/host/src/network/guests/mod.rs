@@ -84,7 +84,7 @@ impl<T: Portable> Guests<T> {
         if let Some(older) = lock(&self.connected).insert(node, lanes.clone()) {
             older.close();
         }
-        tracing::info!(contractor = node.get(), "a contractor has connected");
+        crate::try_log(|| tracing::info!(contractor = node.get(), "a contractor has connected"));
         let cause = lanes.carry(stream, &inbox, |messages| (node, None, messages)).await;
         {
             let mut connected = lock(&self.connected);
@@ -93,7 +93,7 @@ impl<T: Portable> Guests<T> {
             }
             connected.remove(&node);
         }
-        tracing::info!(contractor = node.get(), "a contractor has disconnected: {cause}");
+        crate::try_log(|| tracing::info!(contractor = node.get(), "a contractor has disconnected: {cause}"));
         let _ = inbox.send((node, None, Vec::new())).await; // The node may have stopped.
     }
 

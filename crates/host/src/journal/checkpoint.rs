@@ -1,3 +1,4 @@
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -67,15 +68,27 @@ impl<D: Serialize, S: Storage> Checkpoint<D, S> {
     /// # Errors
     /// What went wrong. The journal has stopped, too.
     pub fn write(self) -> Result<(), Error> {
-        let Self { state, identity, segment, first, reads_back, running } = self;
-        let shared = &*running.0;
-        shared.attempt(|| {
-            let storage = &shared.storage;
-            let head = Head::new(&identity, &files::checkpoint(segment), first);
-            let bytes = write_file(storage, &head, &state, reads_back)?;
-            shared.checkpoint_bytes.store(bytes, Ordering::Release);
-            Files::list(storage)?.remove_before(storage, segment)
+        self.running.0.attempt(|| self.replace_older_files())
+    }
+
+    /// Like [`Checkpoint::write`], but the journal goes on if the folder is deleted meanwhile, as it does at any other time.
+    pub(crate) fn write_unless_deleted(self) -> Result<(), Error> {
+        self.running.0.attempt(|| match self.replace_older_files() {
+            Err(Error::Io { file, source }) if source.kind() == ErrorKind::NotFound => {
+                crate::try_log(|| tracing::warn!("gave up a checkpoint: {file}: {source}"));
+                Ok(())
+            }
+            written => written,
         })
+    }
+
+    fn replace_older_files(&self) -> Result<(), Error> {
+        let shared = &*self.running.0;
+        let storage = &shared.storage;
+        let head = Head::new(&self.identity, &files::checkpoint(self.segment), self.first);
+        let bytes = write_file(storage, &head, &self.state, &self.reads_back)?;
+        shared.checkpoint_bytes.store(bytes, Ordering::Release);
+        Files::list(storage)?.remove_before(storage, self.segment)
     }
 }
 
@@ -84,7 +97,7 @@ pub(super) fn write_file<D: Serialize>(
     storage: &impl Storage,
     head: &Head,
     state: &D,
-    reads_back: ReadsBack<D>,
+    reads_back: &ReadsBack<D>,
 ) -> Result<u64, Error> {
     let mut parts = Parts { output: Output::create(storage, head, 0)?, frame: Frame::new(), error: None };
     let start = parts.output.next().offset as usize;
@@ -151,5 +164,34 @@ impl<F: StoredFile> Flavor for &mut Parts<F> {
 
     fn finalize(self) -> postcard::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+    use crate::journal::{Group, Journal};
+
+    #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, serde::Deserialize)]
+    struct Nothing;
+
+    impl Durable for Nothing {
+        type Write = u8;
+
+        fn apply(&mut self, _: &u8) {}
+    }
+
+    #[test]
+    fn a_nodes_journal_goes_on_if_its_folder_is_deleted_during_a_checkpoint() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut journal = Journal::<Nothing>::open(&folder, "test").unwrap().journal;
+        let checkpoint = journal.checkpoint(Nothing).unwrap();
+        folder.close().unwrap();
+        checkpoint.write_unless_deleted().unwrap();
+
+        let mut group = Group::default();
+        group.push(&1).unwrap();
+        journal.commit(&mut group).unwrap();
+        assert!(journal.check_folder().is_some());
     }
 }

@@ -64,6 +64,10 @@
 //! older files are removed. Files get their names only when they are complete. A segment of 64 MiB is continued by another one.
 //! A node also keeps its [`disk-ids`](crate::node#lost-disks) in the folder.
 //!
+//! Every five seconds, a node checks that its segment is still in the folder. If the folder was deleted, moved or replaced, the
+//! node logs one error and goes on without checkpoints, because it may have the only copy of the state. It still stops if
+//! it must create a file to go on: for a new peer, or for a new version of its data.
+//!
 //! # Types that it can store
 //!
 //! `postcard` stores no field names. So it does not support serde's `skip`, `skip_serializing_if`, `flatten`, `untagged` and
@@ -103,6 +107,7 @@ mod shared;
 pub mod simulated;
 pub mod storage;
 
+use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -147,6 +152,9 @@ pub struct Journal<D: Durable, S: Storage = Folder> {
     warning: Option<(&'static str, IsNew<D>)>,
     /// Whether files of an earlier version wait for a checkpoint to replace them.
     has_old_files: bool,
+    /// At the latest check, the open segment was no longer in the folder. The journal then stays in that segment, because the
+    /// failure to create another one would stop the node that has the only copy of the state.
+    is_detached: bool,
     reads_back: ReadsBack<D>,
 }
 
@@ -253,6 +261,7 @@ impl<D: Durable<Write: DeserializeOwned> + DeserializeOwned, S: Storage> Journal
             deferred,
             warning,
             has_old_files: first < version,
+            is_detached: false,
             reads_back: ReadsBack::new(),
         };
         Ok((Opened { state: found.state, journal, dropped: found.dropped }, found.is_converted))
@@ -292,7 +301,7 @@ impl<D: Durable, S: Storage> Journal<D, S> {
         if group.is_empty() {
             return self.shared.attempt(|| Ok(()));
         }
-        if self.segment.next().offset > SEGMENT {
+        if self.segment.next().offset > SEGMENT && !self.is_detached {
             self.begin_segment()?;
         }
         let segment = &mut self.segment;
@@ -309,7 +318,7 @@ impl<D: Durable, S: Storage> Journal<D, S> {
         let bytes = self.earlier_bytes + self.segment.next().offset;
         let is_running = self.shared.is_checkpointing.load(Ordering::Acquire);
         let is_long = bytes > SEGMENT.max(self.shared.checkpoint_bytes.load(Ordering::Acquire));
-        !is_running && (is_long || self.has_old_files)
+        !is_running && !self.is_detached && (is_long || self.has_old_files)
     }
 
     /// Begins a checkpoint. `state` must be the result of all groups so far. Later groups go to a new segment, so you
@@ -341,6 +350,22 @@ impl<D: Durable, S: Storage> Journal<D, S> {
         let is_known = !self.shared.is_checkpointing.load(Ordering::Acquire);
         let checkpoint = self.shared.checkpoint_bytes.load(Ordering::Acquire);
         is_known.then(|| checkpoint + self.earlier_bytes + self.segment.next().offset)
+    }
+
+    /// Checks that a restart would find the open segment. Returns the folder's name if that has just ceased to be so.
+    ///
+    /// Writes and syncs do not tell, because they still succeed on a file that was deleted.
+    pub(crate) fn check_folder(&mut self) -> Option<String> {
+        let storage = &self.shared.storage;
+        let is_detached = match storage::holds(storage, &files::segment(self.number), self.segment.file()) {
+            Ok(is_held) => !is_held,
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => true,
+            // Another error, such as a lack of file descriptors, says nothing about the folder.
+            Err(_) => return None,
+        };
+
+        let was_detached = std::mem::replace(&mut self.is_detached, is_detached);
+        (is_detached && !was_detached).then(|| storage.describe(""))
     }
 
     pub(crate) fn disk_id_file(&self) -> DiskIdFile<S> {

@@ -67,6 +67,10 @@ impl<F: StoredFile> Output<F> {
         self.file.read().map_err(|source| Error::Io { file: self.name.clone(), source })
     }
 
+    pub(super) const fn file(&self) -> &F {
+        &self.file
+    }
+
     /// Where the next frame goes.
     pub(super) const fn next(&self) -> Place {
         self.next

@@ -43,7 +43,7 @@ pub(crate) fn restore<D: Durable + Portable>(
 
     let identity = Owner { name, version: Some(version), oldest: None }.identity(version);
     new_segment(storage, &identity, SEGMENT, 0)?;
-    write_file(storage, &Head::new(&identity, &files::checkpoint(SEGMENT), 0), state, ReadsBack::new())?;
+    write_file(storage, &Head::new(&identity, &files::checkpoint(SEGMENT), 0), state, &ReadsBack::new())?;
     storage.remove(RESTORING).and_then(|()| storage.sync()).map_err(io)?;
     Ok(true)
 }

@@ -97,6 +97,23 @@ fn sync_folder(path: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(path)?.sync_all() } else { Ok(()) }
 }
 
+/// Whether this name still leads to the open file. Only a real folder on Unix can tell the file from a copy with its name.
+#[cfg_attr(not(unix), expect(unused_variables))]
+pub(super) fn holds<S: Storage>(storage: &S, name: &str, file: &S::File) -> io::Result<bool> {
+    #[cfg(unix)]
+    if let Some(folder) = <dyn std::any::Any>::downcast_ref::<Folder>(storage)
+        && let Some(file) = <dyn std::any::Any>::downcast_ref::<File>(file)
+    {
+        use std::os::unix::fs::MetadataExt;
+
+        let named = fs::metadata(folder.path.join(name))?;
+        let open = file.metadata()?;
+        return Ok(named.dev() == open.dev() && named.ino() == open.ino());
+    }
+
+    Ok(storage.list()?.iter().any(|listed| listed == name))
+}
+
 impl Storage for Folder {
     type File = File;
     type Lock = File;

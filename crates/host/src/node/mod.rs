@@ -189,8 +189,20 @@ impl<M: Runnable> Node<M> {
         config: Config<M>,
         machine: M::Config,
     ) -> Result<Self, Error> {
+        Self::start_with_backup_command(open, migrations, config, machine, None).await
+    }
+
+    /// Like [`Node::start_migrating`]. If the node's folder disappears, its log recommends the command.
+    pub(crate) async fn start_with_backup_command<S: Storage>(
+        open: impl FnOnce() -> Result<S, journal::Error> + Send + 'static,
+        migrations: Migrations<M::Durable>,
+        config: Config<M>,
+        machine: M::Config,
+        backup_command: Option<String>,
+    ) -> Result<Self, Error> {
         let id = config.network.id;
-        let (launch, leaders) = Self::prepare(migrations, config, machine);
+        let (mut launch, leaders) = Self::prepare(migrations, config, machine);
+        launch.layer.backup_command = backup_command;
         Ok(Self { id, handle: launch.spawn(open).await?, leaders })
     }
 

@@ -39,6 +39,7 @@ pub(super) struct Service<M: Runnable> {
     /// Whether the latest batch has overrun the time slice.
     was_slow: bool,
     has_backlog: bool,
+    pub(super) backup_command: Option<String>,
 }
 
 impl<M: Runnable> Layer<M> for Service<M> {
@@ -50,6 +51,10 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn packet(message: M::Message) -> PacketOf<M> {
         Packet::Message(message)
+    }
+
+    fn backup_command(&self) -> Option<&str> {
+        self.backup_command.as_deref()
     }
 
     fn is_journalled(message: &M::Message) -> bool {
@@ -212,6 +217,7 @@ impl<M: Runnable> Service<M> {
             estimate: |_| Duration::ZERO,
             was_slow: false,
             has_backlog: false,
+            backup_command: None,
         }
     }
 

@@ -167,7 +167,8 @@ impl<P: Program> ClusterFlags<P> {
             let file = folder.display().to_string();
             open(folder).map_err(|source| journal::Error::Io { file, source })
         };
-        let started = Node::start_migrating(open, migrations, config, machine).await;
+        let backup = Some(format!("{} backup", P::NAME));
+        let started = Node::start_with_backup_command(open, migrations, config, machine, backup).await;
         started.map_err(|error| explain(&error, &owner).unwrap_or_else(|| error.into()))
     }
 }

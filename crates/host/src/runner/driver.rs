@@ -3,12 +3,13 @@
 use std::future::{pending, ready};
 use std::mem;
 use std::pin::pin;
+use std::time::Duration;
 
 use althing::machine::WriteOf;
 use althing::{Event, Op};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::yield_now;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::background::Background;
 use super::error::Error;
@@ -27,6 +28,8 @@ const MAX_SAMPLED_BYTES: u64 = 256 << 10;
 const MAX_CHEAP_SAMPLE_BYTES: u64 = 8 << 10;
 /// A larger journal is sampled only if at least one in this many of its bytes is new since the previous sample.
 const SAMPLED_PER_NEW_BYTE: u64 = 32;
+/// How often the loop checks that its journal is still in the folder.
+const FOLDER_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) struct Driver<M: Serializable, L: Layer<M>, S: Storage> {
     core: Core<M, L::Packet>,
@@ -118,6 +121,7 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         self.save_if_due()?;
         let has_guests = self.layer.guests().is_some();
         let mut alarm = pin!(sleep_until(Instant::now()));
+        let mut folder_check = pin!(sleep(FOLDER_CHECK_INTERVAL));
         while self.layer.stop_by().is_none_or(|end| Instant::now() < end) {
             let stop_by = self.layer.stop_by();
             let wake = [self.core.timers.next(), self.layer.wake_at(), stop_by].into_iter().flatten().min();
@@ -130,6 +134,11 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
             // Whatever comes first, the others have their turn below.
             tokio::select! {
                 biased;
+                () = &mut folder_check => {
+                    self.check_folder();
+                    folder_check.set(sleep(FOLDER_CHECK_INTERVAL));
+                    continue;
+                }
                 // The network was not shut down yet, so only a panic can have ended it.
                 incoming = inbox.next() => self.layer.receive(incoming.ok_or(Error::Panicked)?, &mut self.core),
                 order = orders.recv(), if stop_by.is_none() => self.layer.obey(order, &mut self.core),
@@ -264,11 +273,33 @@ impl<M: Serializable, L: Layer<M>, S: Storage> Driver<M, L, S> {
         Ok(())
     }
 
+    /// The node goes on without its folder, because a restart would discard what may be the only copy of the state.
+    fn check_folder(&mut self) {
+        let Some(folder) = self.journal.check_folder() else { return };
+        let advice = match self.layer.backup_command() {
+            Some(command) => format!(". Until then, `{command}` can still save the data"),
+            None => String::new(),
+        };
+
+        crate::try_log(|| {
+            tracing::error!(
+                node = %self.core.network.id(),
+                "the journal in {folder} was deleted, moved or replaced, so this process loses its data when it ends{advice}"
+            );
+        });
+    }
+
     /// Begins a checkpoint if the journal has become long.
     fn save_if_due(&mut self) -> Result<(), journal::Error> {
+        if !self.journal.is_checkpoint_due() {
+            return Ok(());
+        }
+
+        // The folder may have gone since the latest check. Then no checkpoint is due after all.
+        self.check_folder();
         if self.journal.is_checkpoint_due() {
             let checkpoint = self.journal.checkpoint(self.core.machine.durable())?;
-            self.checkpoint = Some(self.background.run(|| checkpoint.write()));
+            self.checkpoint = Some(self.background.run(|| checkpoint.write_unless_deleted()));
         }
         Ok(())
     }

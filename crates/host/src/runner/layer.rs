@@ -62,6 +62,11 @@ pub(crate) trait Layer<M: Machine>: Send + 'static {
         None
     }
 
+    /// The command with which an operator can save the state of the running process.
+    fn backup_command(&self) -> Option<&str> {
+        None
+    }
+
     /// Completes the machine's configuration, once the generation of its folder is known.
     fn configure(&self, machine: M::Config, _generation: u32) -> M::Config {
         machine

@@ -1,16 +1,19 @@
 //! Backups, and new clusters that begin with them.
 
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::TcpStream;
 use std::path::Path;
+use std::process::Stdio;
 
+use althing_test_support::process::{Folder, Port, Process};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::cluster::{Cluster, Printed};
 use super::team::Team;
 use super::{await_voters, with_small_disk};
-use crate::common::{Server, assert_refused, program};
+use crate::common::{Server, assert_refused, program, until};
 
 const FIXTURE: &str = "tests/data/backup-1";
 
@@ -41,6 +44,52 @@ fn a_backup_has_everything_that_was_acknowledged_before() {
     cluster.kill(0);
     team.progresses(&cluster);
     team.finish(&cluster, |task| saved.contains_key(&task) || task > 1_000_000);
+}
+
+/// `git clean -x` does this to a folder in a checkout.
+#[test]
+fn a_server_whose_folder_is_deleted_says_so_and_a_backup_saves_the_list() {
+    let folder = Folder::create();
+    let data = folder.path("data");
+    let port = Port::reserve();
+    let mut serve = program();
+    serve.args(["serve", "--data", &data, "--listen", &port.address.to_string()]).stdout(Stdio::piped());
+    let mut server = Process::start(&mut serve, &folder.log(0));
+    server.first_line().expect("it says where it listens");
+
+    let run = |arguments: &[&str]| {
+        let output =
+            program().args(arguments).env("ALTHING_URL", format!("http://{}", port.address)).output();
+        let output = output.expect("it runs");
+        assert!(output.status.success(), "{output:?}");
+    };
+    run(&["post", "--title", "before"]);
+    // The first checkpoint of a new server ends by removing older files, which would race with `remove_dir_all`.
+    until("the first checkpoint is complete", || {
+        let names = fs::read_dir(&data).expect("it exists").flatten().map(|file| file.file_name());
+        let names: Vec<_> = names.flat_map(|name| name.into_string()).collect();
+        let count = |ending| names.iter().filter(|name| name.ends_with(ending)).count();
+        count(".checkpoint") == 1 && count(".journal") == 1
+    });
+    fs::remove_dir_all(&data).expect("it exists");
+    run(&["post", "--title", "after"]);
+
+    let log = || fs::read_to_string(folder.log(0)).expect("it is text");
+    let is_advice =
+        |line: &str| line.contains(&data) && line.contains("`althing-market backup` can still save");
+    until("the log names the folder", || log().lines().any(|line| line.contains("ERROR") && is_advice(line)));
+    until("the server is healthy", || {
+        let mut connection = TcpStream::connect(port.address).expect("the server listens");
+        connection.write_all(b"GET /health HTTP/1.0\r\nHost: localhost\r\n\r\n").expect("the server reads");
+        io::read_to_string(connection).expect("there is an answer").contains(" 200 OK")
+    });
+
+    let restored = TempDir::new().expect("there is room");
+    run(&["backup", &folder.path("saved")]);
+    run(&["restore", &folder.path("saved"), "--data", &restored.path().join("data").display().to_string()]);
+    let restored = Server::start_in(restored, &[]);
+    assert_eq!(restored.get("/v1/tasks/1").1["title"], "before");
+    assert_eq!(restored.get("/v1/tasks/2").1["title"], "after");
 }
 
 #[test]

@@ -321,7 +321,7 @@ impl<M: Runnable> Node<M> {
     }
 
     /// Stops the machine, and waits until its port and its folder are free again. A leader hands over first, for which it
-    /// has a second. Requests that are still waiting then fail.
+    /// has a second, and chooses again if its successor stops too. Requests that are still waiting then fail.
     ///
     /// # Errors
     /// If the node has stopped before, because of this error.

@@ -23,6 +23,9 @@ const FAREWELL: Duration = Duration::from_secs(1);
 /// that these have changed nothing.
 const ECHO: Duration = Duration::from_millis(100);
 
+/// How long a node that stops during an election waits for the winner, counted from the election's start.
+const ELECTION_GRACE: Duration = Duration::from_millis(100);
+
 type Core<M> = runner::Core<M, PacketOf<M>>;
 
 pub(super) struct Service<M: Runnable> {
@@ -34,6 +37,12 @@ pub(super) struct Service<M: Runnable> {
     /// Somebody wants the node to stop, at this time at the latest.
     stop_by: Option<Instant>,
     has_handed_over: bool,
+    /// The latest input that has asked the machine to hand over, since the leader has last changed.
+    hand_over: Option<M::Input>,
+    /// This node has handed over, and another one leads.
+    is_replaced: bool,
+    /// The node has just lost its leader, so it does not stop before this time unless it learns of a new one.
+    awaits_winner_until: Option<Instant>,
     /// How long a request may take.
     estimate: fn(&M::Request) -> Duration,
     /// Whether the latest batch has overrun the time slice.
@@ -67,6 +76,8 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn receive(&mut self, incoming: Incoming<PacketOf<M>>, core: &mut Core<M>) {
         match incoming {
+            // The successor may stop, too. If it could hand back to this node, which is about to end, nobody would lead.
+            Incoming::Message { message: Packet::Message(_), .. } if self.is_replaced => {}
             Incoming::Message { from, message: Packet::Message(message) } => {
                 core.step(Event::Message { from, message });
             }
@@ -154,7 +165,10 @@ impl<M: Runnable> Layer<M> for Service<M> {
                 self.operators.leader_changed = Instant::now();
                 self.callers.follow(leader);
                 self.reported = Some(leader);
+                self.hand_over = None;
+                self.awaits_winner_until = leader.is_none().then(|| Instant::now() + ELECTION_GRACE);
                 if self.has_handed_over && leader.is_some_and(|leader| leader != core.network.id()) {
+                    self.is_replaced = true;
                     self.stop_by = self.stop_by.min(Some(Instant::now() + ECHO));
                 }
             }
@@ -172,19 +186,36 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     /// If the node is to stop, lets another one take over. But first, whoever has asked something gets an answer.
     fn end_turn(&mut self, core: &mut Core<M>) {
-        if self.stop_by.is_none() || self.has_handed_over || self.callers.awaits_answers() {
+        self.awaits_winner_until.take_if(|end| *end <= Instant::now());
+        if self.stop_by.is_none() || self.callers.awaits_answers() {
+            return;
+        }
+
+        // A stopping leader may just have chosen this node. If it left with the votes of the others, they would all wait for an
+        // election timeout. So it first wins, and then hands over.
+        if self.awaits_winner_until.is_some() {
+            return;
+        }
+
+        // For as long as it leads, the node chooses again: its successor may have stopped or fallen silent meanwhile.
+        if self.has_handed_over && core.machine.status().leader != Some(core.network.id()) {
             return;
         }
         self.has_handed_over = true;
+
         report_disconnected_voters(core);
         match core.machine.hand_over() {
-            Some(input) => core.step(Event::Input(input)),
+            Some(input) if self.hand_over.as_ref() == Some(&input) => {}
+            Some(input) => {
+                self.hand_over = Some(input.clone());
+                core.step(Event::Input(input));
+            }
             None => self.stop_by = Some(Instant::now()),
         }
     }
 
     fn wake_at(&self) -> Option<Instant> {
-        self.callers.next()
+        self.callers.next().into_iter().chain(self.stop_by.and(self.awaits_winner_until)).min()
     }
 
     fn stop_by(&self) -> Option<Instant> {
@@ -214,6 +245,9 @@ impl<M: Runnable> Service<M> {
             reported: None,
             stop_by: None,
             has_handed_over: false,
+            hand_over: None,
+            is_replaced: false,
+            awaits_winner_until: None,
             estimate: |_| Duration::ZERO,
             was_slow: false,
             has_backlog: false,

@@ -4,6 +4,7 @@ mod cluster;
 #[cfg(feature = "operator")]
 mod data_versions;
 mod disk;
+mod double_stop;
 mod lost_folder;
 mod migration;
 #[cfg(feature = "operator")]

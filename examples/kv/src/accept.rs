@@ -1,11 +1,13 @@
 //! Accepts clients, and refuses those for which there is no room.
 
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use althing::replicated::Rules;
 use althing_host::clients::ClientStream;
+use althing_host::network::Listener;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
@@ -16,23 +18,54 @@ use crate::connection::{self, Server};
 use crate::security::Welcome;
 use crate::socket::Socket;
 
-/// How many clients are served at once. Most systems allow a process 1,024 files, and the server needs some.
-const MAX_CLIENTS: usize = 900;
+/// How many clients are served at once, if the system allows enough open files.
+const MAX_CLIENTS: u64 = 900;
+/// How many files the server needs besides those clients: for its journal, its peers, and the clients that it refuses.
+const OTHER_FILES: u64 = 124;
 /// How many more may be connected while they are told so.
 const MAX_REFUSALS: usize = 50;
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Raises the limit on open files, which is 256 on macOS. Returns how many clients can be served at once.
+pub(crate) fn make_room() -> io::Result<usize> {
+    let needed = MAX_CLIENTS + OTHER_FILES;
+    // The rest is for monitoring, and for large clusters.
+    let files = rlimit::increase_nofile_limit(2 * needed)?;
+    let clients = files.saturating_sub(OTHER_FILES).clamp(1, MAX_CLIENTS);
+
+    if files < needed {
+        tracing::warn!(
+            "this process may open only {files} files, so it serves at most {clients} clients. For {MAX_CLIENTS}, raise the hard \
+             limit to {needed}"
+        );
+    }
+    Ok(clients as usize)
+}
+
+/// Waits for a connection. The host's way to accept closes those that would take the last files from the journal.
+pub(crate) async fn next_connection(listener: &mut TcpListener) -> (TcpStream, SocketAddr) {
+    loop {
+        match Listener::accept(listener).await {
+            Ok(accepted) => return accepted,
+            Err(_) => sleep(Duration::from_millis(10)).await,
+        }
+    }
+}
+
 /// Serves clients for ever.
-pub(crate) async fn accept<R: Rules>(listener: TcpListener, server: &Server<R>, welcome: &Welcome) {
-    let (places, refusals) = (Arc::new(Semaphore::new(MAX_CLIENTS)), Arc::new(Semaphore::new(MAX_REFUSALS)));
+pub(crate) async fn accept<R: Rules>(
+    mut listener: TcpListener,
+    max_clients: usize,
+    server: &Server<R>,
+    welcome: &Welcome,
+) {
+    let places = Arc::new(Semaphore::new(max_clients));
+    let refusals = Arc::new(Semaphore::new(MAX_REFUSALS));
     loop {
         let refusal = refusals.clone().acquire_owned().await;
-        let Ok((stream, _)) = listener.accept().await else {
-            sleep(Duration::from_millis(10)).await; // There may be too many open files.
-            continue;
-        };
+        let (stream, _) = next_connection(&mut listener).await;
         let (server, welcome) = (server.clone(), welcome.clone());
         // An error only means that the client has gone.
         match places.clone().try_acquire_owned() {

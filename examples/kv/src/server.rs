@@ -11,11 +11,11 @@ use althing_host::journal::storage::Storage;
 use althing_host::monitoring::Measured;
 use althing_host::operator::{self, ClusterFlags};
 use althing_host::told_to_stop;
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use tokio::net::TcpListener;
 
-use crate::accept::accept;
+use crate::accept::{accept, make_room};
 use crate::http;
 use crate::program::{Kv, operator};
 use crate::security::Security;
@@ -57,6 +57,7 @@ pub async fn run<R: Rules, S: Storage>(
         "other machines can reach {}: set --certificates and --password-file, or --insecure",
         options.listen
     );
+    let max_clients = make_room().context("cannot raise the limit on open files")?;
     let cluster = &options.cluster;
     let welcome = options.security.welcome(cluster.id())?;
     let listener = listen(options.listen).await?;
@@ -74,7 +75,7 @@ pub async fn run<R: Rules, S: Storage>(
         tokio::spawn(http::serve(listener, server.clone(), measured));
     }
     tokio::select! {
-        () = accept(listener, &server, &welcome) => {}
+        () = accept(listener, max_clients, &server, &welcome) => {}
         ended = operator.ended() => return Ok(ended?),
         signal = told_to_stop() => signal?,
     }

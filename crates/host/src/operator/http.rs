@@ -9,7 +9,8 @@
 //! | `GET /v1/backup`, perhaps with `?rescue=true` | [`operations`] | a backup file |
 
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
 
 use althing::hosted::Change;
 use althing::replicated::{Replicable, Replicated, Rules};
@@ -24,13 +25,15 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::sleep;
 
 use super::error::Error;
 use super::flags::read_number;
 use super::members::{Member, Progress};
 use super::server::Operator;
 use crate::monitoring::Measured;
+use crate::network;
 use crate::node::{Portable, Runnable};
 
 /// The path for the members.
@@ -57,7 +60,28 @@ where
     if listener.local_addr()?.ip().is_loopback() {
         router = router.merge(operations(operator).route_layer(from_fn(refuse_web_pages)));
     }
-    axum::serve(listener, router).await
+    axum::serve(ReservingListener(listener), router).await
+}
+
+/// Leaves the last open files to the journal, however many clients connect.
+struct ReservingListener(TcpListener);
+
+impl axum::serve::Listener for ReservingListener {
+    type Io = TcpStream;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (TcpStream, SocketAddr) {
+        loop {
+            match network::Listener::accept(&mut self.0).await {
+                Ok(accepted) => return accepted,
+                Err(_) => sleep(Duration::from_millis(10)).await,
+            }
+        }
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
 }
 
 /// A page's requests have an `Origin`, or after DNS rebinding the page's own name as `Host`.

@@ -8,6 +8,8 @@ mod counting;
 mod crashes;
 mod data;
 mod farewell;
+#[cfg(unix)]
+mod files;
 mod members;
 mod operating;
 mod process;

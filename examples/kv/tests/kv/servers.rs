@@ -67,6 +67,16 @@ impl Cluster {
         self.servers[id] = Some(Process::start(self.command(id).args(arguments), &self.folder.log(id)));
     }
 
+    /// Starts a server after a command of the shell, such as `ulimit -n 256`, and does not wait for it.
+    #[cfg(unix)]
+    pub fn spawn_after(&mut self, id: usize, prelude: &str) {
+        let server = self.command(id);
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!(r#"{prelude} && exec "$0" "$@""#)]);
+        shell.arg(server.get_program()).args(server.get_args());
+        self.servers[id] = Some(Process::start(&mut shell, &self.folder.log(id)));
+    }
+
     /// Starts a server that must end with an error. Returns its last line.
     pub fn fail_to_start(&mut self, id: usize) -> String {
         self.spawn(id, &[]);

@@ -102,6 +102,8 @@ async fn bad_greetings_are_refused() {
 /// Whoever only connects makes room for others.
 #[tokio::test]
 async fn silent_connections_lock_nobody_out() {
+    // macOS allows 256 open files by default, and both ends of each connection are in this process.
+    rlimit::increase_nofile_limit(1_024).expect("the limit can be raised");
     ignore_stalls();
     let started = Instant::now();
     let (b, mut inbox_b) = start(1, loopback(), &[]).await;

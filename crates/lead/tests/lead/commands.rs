@@ -82,6 +82,8 @@ async fn with_certificates_a_lost_folder_is_refused_and_replaced() {
 
 #[tokio::test]
 async fn connections_leave_some_open_files_to_the_rest_of_the_process() {
+    // This process holds the other end of each connection.
+    rlimit::increase_nofile_limit(1_024).expect("the limit can be raised");
     let mut group = Group::new(1, LEASE).await;
     let mut limited = Command::new("sh");
     limited.args(["-c", r#"ulimit -n 64 && exec "$0" "$@""#, env!("CARGO_BIN_EXE_althing-lead")]);

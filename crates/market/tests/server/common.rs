@@ -60,6 +60,9 @@ impl Server {
     }
 
     fn launch(command: Command, folder: TempDir, arguments: &[&str]) -> Self {
+        // Tests that run at the same time can hold more than 256 connections, which is the default limit of macOS.
+        rlimit::increase_nofile_limit(1_024).expect("the limit can be raised");
+
         let arguments: Vec<_> = arguments.iter().map(ToString::to_string).collect();
         let port = Port::reserve();
         let process = spawn(command, &folder, port.address, &arguments).into();

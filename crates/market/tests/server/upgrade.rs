@@ -49,6 +49,7 @@ fn holders_keep_their_tasks_under_a_shorter_lease() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn holders_keep_a_longer_lease_from_the_first_start() {
     let mut first = Server::start_in(copy(Path::new(RELEASED)), &["--lease", "1h"]);
     assert_holders_renew(&first, 3_600);
@@ -67,6 +68,7 @@ fn tasks_without_a_limit_are_paid_as_bid() {
 }
 
 #[test]
+#[cfg_attr(not(unix), ignore = "sends Unix signals")]
 fn tasks_with_a_limit_keep_the_pricing_of_the_first_start() {
     // The only bidder gets the price limit as its second price.
     for (pricing, later, price) in [("second-price", "lowest-cost", 12), ("lowest-cost", "second-price", 7)] {

@@ -243,9 +243,9 @@ fn a_program_cannot_deliver_its_own_task() {
     let repository = Repository::start(&[]);
     let bench = &repository.bench;
     bench.post(&json!({ "title": "a" }));
-    let program = env!("CARGO_BIN_EXE_althing-market");
-    let script = format!("{WRITE}; mark written; await refused; ! '{program}' merge 1 1 --name ada 2>&1");
-    let work = spawn(&mut repository.command(&["--until-idle", "--name", "ada"], &script));
+    let script = format!(r#"{WRITE}; mark written; await refused; ! "$MARKET" merge 1 1 --name ada 2>&1"#);
+    let mut work = repository.command(&["--until-idle", "--name", "ada"], &script);
+    let work = spawn(work.env("MARKET", env!("CARGO_BIN_EXE_althing-market")));
     bench.await_mark("written");
     bench.server.restart();
     let delivery = json!({ "agent": "ada", "token": 1, "result": "early" });

@@ -132,9 +132,9 @@ fn next_names_the_recipe_and_merge_takes_a_cost() {
     assert_contains(&ada.task["next"], "`althing-market merge 1 1`");
     assert!(!ada.task["next"].to_string().contains("--"), "Gemini CLI would refuse these flags");
     ada.write("a.txt", "ada");
-    let refusal = repository.sh("! $MARKET merge 1 1 --name ada --cost 12.5 2>&1");
+    let refusal = repository.sh(r#"! "$MARKET" merge 1 1 --name ada --cost 12.5 2>&1"#);
     assert_contains(&refusal.into(), "`12.5` is not a whole number");
-    repository.sh("$MARKET merge 1 1 --name ada --cost 12.0");
+    repository.sh(r#""$MARKET" merge 1 1 --name ada --cost 12.0"#);
     assert_eq!(repository.bench.task(1)["history"][0]["cost"], 12);
 }
 
@@ -161,7 +161,7 @@ fn a_reviewer_is_sent_to_a_worktree_and_sees_the_work_since_a_tag() {
 
     let reviewer = Agent::new(&repository, "bob");
     assert_contains(&reviewer.task["next"], "If it reads or changes files");
-    let review = r#"cd "$($MARKET worktree 2 1 --name bob)"; git diff --name-only base...HEAD"#;
+    let review = r#"cd "$("$MARKET" worktree 2 1 --name bob)"; git diff --name-only base...HEAD"#;
     assert_eq!(repository.sh(review), "a.txt");
     assert_eq!(reviewer.merge(&repository.path), Some(0), "a task without changes is done, too");
 }

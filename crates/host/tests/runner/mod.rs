@@ -1,6 +1,8 @@
 //! The runner, and the election and the contract net on top of it.
 
 #[cfg(feature = "election")]
+mod application;
+#[cfg(feature = "election")]
 mod computers;
 mod conformance;
 #[cfg(feature = "election")]

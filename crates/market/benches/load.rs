@@ -1,10 +1,12 @@
 //! How long calls take when 1,000 agents work through 100,000 tasks, and how much memory and time for a restart that costs.
 //!
 //! ```sh
-//! cargo bench --profile release -p althing-market --bench load             # the times of calls
-//! cargo bench --profile release -p althing-market --bench load -- growth   # memory and restarts
+//! cargo bench --profile release -p althing-market --bench load
+//! cargo bench --profile release -p althing-market --bench load -- growth
 //! cargo bench --profile release -p althing-market --bench load -- against /path/to/another/althing-market
 //! ```
+//!
+//! The first command measures the times of calls, and `growth` measures memory and restarts.
 //!
 //! The server is the real program, with a disk that it syncs. Each agent has its own connection, and all begin at the same
 //! moment. They share the processors with the server, so they speak only as much HTTP as they have to.

@@ -1,10 +1,13 @@
 //! A server's peak memory and restart time, and whether `--max-bytes` keeps it below a cap on its memory.
 //!
 //! ```sh
-//! cargo bench --profile release -p althing-market --bench memory          # 100,000 and a million tasks
-//! cargo bench --profile release -p althing-market --bench memory -- kinds # what is counted, and what is used
-//! cargo bench --profile release -p althing-market --bench memory -- cap   # needs `prlimit`
+//! cargo bench --profile release -p althing-market --bench memory
+//! cargo bench --profile release -p althing-market --bench memory -- kinds
+//! cargo bench --profile release -p althing-market --bench memory -- cap
 //! ```
+//!
+//! The first command uses 100,000 and a million tasks. `kinds` compares the memory that is counted with the memory that is used,
+//! and `cap` needs `prlimit`.
 //!
 //! The server is the real program, with a disk that it syncs. Peak memory is `VmHWM`, so this needs Linux, and 4 GiB. A
 //! restart is the time from the start after a `kill -9` until the first answer, with the files in the page cache.

@@ -16,9 +16,11 @@ impl Retry {
     /// margin. There it waits for its turn, so in a long backlog its next attempt can come much later. The contractor takes other
     /// jobs in the meantime, and logs the reason. A delay of over a year counts as a year.
     ///
-    /// A restart of the manager never shortens the delay. Apart from the downtime, it adds at most an eighth plus 2 s. The job
-    /// is offered sooner only if this request never reaches the manager: the contractor dies or is cut off first, or its
-    /// connection also breaks while it repeats the request.
+    /// A restart of the manager never shortens the delay. Apart from the downtime, it adds at most an eighth plus 2 s. To make
+    /// progress, the manager must stay up for 2 s, or for a thousandth of the delay if that is more.
+    ///
+    /// The job is offered sooner only if this request never reaches the manager: the contractor dies or is cut off first,
+    /// or its connection also breaks while it repeats the request.
     pub fn after(delay: Duration, reason: impl Display) -> Self {
         Self { delay, reason: reason.to_string() }
     }

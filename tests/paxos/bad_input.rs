@@ -86,6 +86,8 @@ fn damaged_acceptors_and_messages_are_refused() {
     let whole = json!({"promised": high, "accepted": [low, "a"]});
     assert_eq!(to_value(&acceptor).expect("it can be written"), whole);
     assert_eq!(from_value::<Acceptor<char>>(whole).expect("it can be read"), acceptor);
+    let usual = json!({"promised": low, "accepted": [low, "a"]});
+    assert!(from_value::<Acceptor<char>>(usual).is_ok(), "accepting a number also promises it");
     for damaged in [
         json!({"accepted": null}),
         json!({"promised": high}),
@@ -94,6 +96,9 @@ fn damaged_acceptors_and_messages_are_refused() {
     ] {
         assert!(from_value::<Acceptor<char>>(damaged.clone()).is_err(), "{damaged}");
     }
+    let too_low = from_value::<Acceptor<char>>(json!({"promised": low, "accepted": [high, "a"]}));
+    let why = too_low.expect_err("it is damaged").to_string();
+    assert_eq!(why, "proposal 1.1 was accepted, but the promise is only Some(1.0)");
     assert!(from_value::<Message<char>>(json!({"promise": {"ballot": low}})).is_err());
     assert!(from_value::<State<char>>(json!({"changes": []})).is_err());
 }

@@ -2,8 +2,9 @@
 //! Rystsov's paper of 2018.
 
 use althing::paxos::Message::{Accept, Accepted, Prepare, Promise, Refused};
-use althing::paxos::{Acceptor, Change, Outcome, State, Timer, Wish};
-use althing::{Event, Machine};
+use althing::paxos::{Acceptor, Change, Message, Outcome, Proposal, State, Timer, Wish};
+use althing::{Event, Machine, NodeSet};
+use althing_test_support::cluster::node;
 
 use crate::group::{Group, ballot};
 
@@ -101,6 +102,9 @@ fn a_refused_proposer_exceeds_the_promised_number() {
     let mut group = Synod::new(3);
     group.ask(0, 7, Wish('a'));
     group.hear(0, 1, Refused(ballot(8, 2)));
+    // It does not forget that number for lower ones.
+    group.hear(0, 2, Refused(ballot(3, 1)));
+    group.hear(0, 1, Prepare(ballot(4, 1)));
     group.sent();
     group.step(0, Event::Timer(Timer));
     assert_eq!(group.sent(), [1, 2].map(|to| (to, Prepare(ballot(9, 0)))));
@@ -193,4 +197,39 @@ fn a_single_participant_decides_at_once() {
     group.ask(0, 7, Wish('a'));
     group.ask(0, 8, Wish('b'));
     assert_eq!((group.answers.as_slice(), group.armed.is_empty()), (&[(0, 7, 'a'), (0, 8, 'a')][..], true));
+}
+
+/// The checker would otherwise explore equal states twice.
+#[test]
+fn a_refusal_leaves_no_trace_once_its_number_is_promised() {
+    let number = ballot(8, 1);
+    let after = |messages: &[Message<char>]| {
+        let mut group = Synod::new(3);
+        messages.iter().for_each(|message| group.hear(0, 1, message.clone()));
+        group.nodes[0].clone()
+    };
+    assert_eq!(after(&[Prepare(number), Refused(number)]), after(&[Prepare(number)]));
+    assert_eq!(after(&[Refused(number), Prepare(number)]), after(&[Prepare(number)]));
+}
+
+#[test]
+fn a_proposer_shows_its_attempt_and_the_latest_proposal_that_it_has_heard_of() {
+    let mut group = Synod::new(5);
+    group.ask(4, 7, Wish('e'));
+    let accepted = (ballot(1, 1), 'b');
+    group.hear(4, 0, Promise { ballot: ballot(1, 4), accepted: Some(accepted) });
+
+    let proposer = &group.nodes[4];
+    assert_eq!((proposer.id(), proposer.members()), (node(4), NodeSet::first(5)));
+    let attempt = proposer.attempt().expect("it still collects promises");
+    assert_eq!((attempt.proposal(), attempt.ballot()), (&Wish('e'), ballot(1, 4)));
+    assert_eq!(attempt.latest(), Some(&accepted));
+}
+
+#[test]
+fn only_a_read_of_a_register_counts_as_a_read() {
+    assert!(Change::<char>::Read.is_read());
+    assert!(!Change::Write('a').is_read());
+    assert!(!Change::CompareAndSet { expected: None, new: 'a' }.is_read());
+    assert!(!Wish('a').is_read());
 }

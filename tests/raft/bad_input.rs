@@ -1,11 +1,12 @@
 //! Bad input: a server refuses it with a reason or ignores it. Its state does not change, and it never
 //! panics.
 
+use althing::raft::invariants::ordering;
 use althing::raft::{
-    Batch, Config, Disk, Index, Input, Limits, Membership, MembershipError, Message, Options, Output,
-    Position, Refusal, Request, Term, Timer,
+    Batch, Config, Disk, Index, Input, Limits, Log, LogError, LogWrite, Membership, MembershipError, Message,
+    Options, Output, Position, Refusal, Request, Term, Timer,
 };
-use althing::{Event, Machine, NodeId, NodeSet, Outbox};
+use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox};
 
 use crate::server::subject::*;
 
@@ -297,4 +298,43 @@ fn a_read_is_answered_once_the_leader_is_the_only_server() {
     leader.ask(Input::Persisted(at(1, 2)));
     assert_eq!(leader.machine.membership(), members(&[0], &[]));
     assert!(leader.told().contains(&Output::Read { token: 5, index: index(1) }), "{:?}", leader.ops);
+}
+
+/// `Log::apply` checks no limit, so a host that bypasses `Disk::replay` can make the indexes overflow.
+#[test]
+fn the_invariants_notice_a_log_whose_indexes_overflow() {
+    let mut log = Log::default();
+    log.apply(&LogWrite::Install(snapshot(at(1, u64::MAX - 1), members(&[0], &[]))));
+    log.apply(&adds(u64::MAX - 1, 1, &[7]));
+    let disk = Disk::new(ballot(1, None), log).expect("the terms fit");
+    assert!(!ordering(&Server::restart(plain(3), disk, &mut Outbox::new())));
+}
+
+#[test]
+fn a_log_can_be_filled_up_to_its_limit_and_no_further() {
+    let limit = Index::LIMIT.get();
+    let mut subject = Subject::new(plain(3));
+    subject.hear(1, offer(1, snapshot(at(1, limit - 3), members(&[0], &[]))));
+    subject.expire(Timer::Election);
+
+    subject.ask(propose(&[7, 8, 9]));
+    subject.refused(Request::Proposal, Refusal::LogFull);
+    subject.ask(propose(&[7, 8]));
+    assert_eq!(subject.commit(), limit);
+
+    let stored = serde_json::to_string(&subject.disk).expect("a disk can be written");
+    assert_eq!(serde_json::from_str::<Disk<u8>>(&stored).expect("a full log can be read"), subject.disk);
+
+    let beyond = subject.disk.replay(&adds(limit, 2, &[9]).into());
+    assert_eq!(beyond, Err(LogError::TooLong(Index::LIMIT.next())));
+}
+
+#[test]
+fn a_follower_commits_the_last_entry_of_a_full_log() {
+    let limit = Index::LIMIT.get();
+    let mut follower = Subject::new(plain(3));
+    follower.hear(1, offer(1, snapshot(at(1, limit - 1), members(&[0, 1, 2], &[]))));
+    follower.hear(1, append(1, at(1, limit - 1), 1, &[7], limit - 1));
+    follower.hear(1, committed(1, at(1, limit)));
+    assert_eq!(follower.commit(), limit);
 }

@@ -305,6 +305,8 @@ fn a_journal_whose_ballots_go_back_is_refused() {
     for to in [earlier, ballot(5, Some(2)), ballot(5, None)] {
         assert_eq!(refused(to), LogError::BallotGoesBack { from, to });
     }
+    let why = refused(earlier).to_string();
+    assert!(why.contains('5') && why.contains('4'), "it names both terms: {why}");
     for to in [ballot(5, Some(1)), ballot(6, None), ballot(6, Some(2))] {
         disk().replay(&to.into()).expect("the ballot may follow the old one");
     }

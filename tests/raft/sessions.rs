@@ -44,6 +44,8 @@ proptest! {
         limit in 1..5_usize, commands in prop::collection::vec((0..7_u64, 0..4_u64), 0..80), restart in 0..80_usize
     ) {
         let mut ours = Sessions::new(NonZeroUsize::new(limit).unwrap());
+        prop_assert!(ours.is_empty());
+        prop_assert_eq!(ours.limit().get(), limit);
         let (mut twin, mut other) = (Twin::default(), ours.clone());
         for (turn, (client, sequence)) in commands.into_iter().enumerate() {
             let fresh = u32::try_from(turn).unwrap();
@@ -55,6 +57,7 @@ proptest! {
             prop_assert_eq!(reply, expected);
             prop_assert_eq!(applied, expected == Ok(fresh), "a command is applied exactly once");
             prop_assert_eq!(ours.len(), twin.0.len());
+            prop_assert!(!ours.is_empty());
             for client in 0..7 {
                 let known = twin.0.iter().find(|(other, ..)| *other == client);
                 prop_assert_eq!(ours.latest(client), known.map(|(_, sequence, reply)| (*sequence, reply)));

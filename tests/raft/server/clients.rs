@@ -214,3 +214,12 @@ fn an_answer_from_an_earlier_term_confirms_no_read() {
     leader.hear(2, reply_in(3, matches(2), 1));
     assert_eq!(reads(&leader), [read(5, 2)]);
 }
+
+/// Thesis 6.4: any answer of the current term shows that the follower still follows this leader.
+#[test]
+fn a_follower_that_has_lost_its_log_still_confirms_a_read() {
+    let mut leader = Subject::leader(plain(3));
+    leader.ask(Input::Read(5));
+    leader.hear(1, reply_in(1, Answer::Lost, 1));
+    assert_eq!(leader.told(), [read(5, 1)]);
+}

@@ -1,7 +1,7 @@
 //! Paper 5.3, 5.4 and 5.5: commitment, and what crashes do to it.
 
 use althing::Op;
-use althing::raft::{Batch, Config, Message, Output, Term, Timer, Write, election};
+use althing::raft::{Batch, Config, Message, Mode, Output, Term, Timer, Write, election};
 
 use super::cluster::Cluster;
 use super::subject::*;
@@ -265,4 +265,15 @@ fn a_single_server_commits_by_itself() {
     let committed = subject.place(|op| *op == Op::Output(Output::Committed(index(2))));
     assert!(subject.ops[write..committed].contains(&Op::Sync));
     assert_eq!(subject.sent(), []);
+}
+
+/// Paper 5.3: the leader sends one message at a time until it knows where the logs match. An answer about an
+/// earlier entry does not tell it that.
+#[test]
+fn a_late_answer_does_not_end_a_probe() {
+    let mut leader = Subject::elected(plain(3), disk(3, &[1, 2, 3]));
+    leader.hear(1, reply(4, matches(2)));
+    assert_eq!((leader.progress(1).mode, leader.sent()), (Mode::Probe { sent: true }, vec![]));
+    leader.hear(1, reply(4, matches(3)));
+    assert_eq!(leader.progress(1).mode, Mode::Replicate);
 }

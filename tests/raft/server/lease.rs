@@ -261,3 +261,14 @@ fn a_leader_that_handed_over_has_no_lease() {
     leader.hear(1, reply_in(3, matches(3), 1));
     assert_eq!(lease.read(&leader.machine, 401), Ok(index(3)), "in a later term it can have a lease again");
 }
+
+/// Thesis 6.4.1: a host asks with each heartbeat, so a lease that kept its questions would grow for ever.
+#[test]
+fn a_lease_forgets_the_questions_that_have_expired() {
+    for (now, is_forgotten) in [(899, false), (900, true), (901, true)] {
+        let (leader, mut used) = leaseholder();
+        let mut new = lease();
+        assert_eq!(used.ask(&leader.machine, 5, now), new.ask(&leader.machine, 5, now));
+        assert_eq!(used == new, is_forgotten, "at {now}");
+    }
+}

@@ -446,3 +446,20 @@ fn members_change_again_and_again() {
     let refused = |(_, output): &(u8, Output)| matches!(output, Output::Refused(..));
     assert!(!cluster.told.iter().any(refused));
 }
+
+/// Thesis 6.2: new voters get a full timeout to answer, and only a leader that checks its quorum has that timer.
+#[test]
+fn a_change_restarts_only_a_quorum_timer_that_runs() {
+    for check_quorum in [false, true] {
+        let config = plain(3).with_options(Options { check_quorum, ..PLAIN });
+        let target = members(&[0, 1, 2], &[3]);
+
+        let mut leader = Subject::leader(config);
+        leader.ask(Input::Change(target));
+        assert_eq!(leader.armed(Timer::Quorum), check_quorum);
+
+        let mut follower = Subject::new(config);
+        follower.hear(1, append_batch(1, at(0, 0), Batch::Change(target), 0));
+        assert!(!follower.armed(Timer::Quorum));
+    }
+}

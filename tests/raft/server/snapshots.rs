@@ -263,3 +263,14 @@ fn a_cluster_goes_on_after_a_compaction() {
     assert!(cluster.told.contains(&(2, Output::Restore(snapshot(at(1, 4), three())))));
     cluster.lead(3);
 }
+
+/// Thesis 4.1: only an entry with a membership changes the one in use.
+#[test]
+fn a_running_server_remembers_which_compacted_entry_set_its_membership() {
+    let mut subject = Subject::new(plain(3));
+    subject.hear(1, append_batch(1, at(0, 0), Batch::Change(members(&[0, 1, 2], &[3])), 0));
+    subject.hear(1, append(1, at(1, 1), 1, &[7], 2));
+    subject.ask(Input::Compact(index(2)));
+    subject.hear(1, append(1, at(1, 2), 1, &[8], 2));
+    assert_eq!(subject.machine.membership_index(), index(1));
+}

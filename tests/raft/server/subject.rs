@@ -1,5 +1,6 @@
 //! The server under test, and shorthand for messages, inputs and disks.
 
+use althing::raft::invariants::ordering;
 use althing::raft::{
     Answer, Ballot, Batch, Commands, Config, Disk, Entries, Index, Input, Log, LogWrite, Membership, Message,
     Options, Output, Position, Progress, Raft, Refusal, Request, Snapshot, Term, Timer, Write, election,
@@ -13,7 +14,7 @@ pub(crate) type Server = Raft<u8>;
 
 pub(crate) type Subject = subject::Subject<Server, LogChecks>;
 
-/// Checks that each write fits the disk, and that the commit index is within the log.
+/// Checks that each write fits the disk, and that the server's log, commit index and election agree.
 pub(crate) struct LogChecks;
 
 impl subject::Checks<Server> for LogChecks {
@@ -22,8 +23,7 @@ impl subject::Checks<Server> for LogChecks {
     }
 
     fn check(server: &Server) {
-        assert!(server.log().snapshot().last.index <= server.commit());
-        assert!(server.commit() <= server.log().last().index);
+        assert!(ordering(server), "{server:?}");
     }
 }
 

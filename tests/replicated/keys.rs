@@ -5,7 +5,13 @@ use std::collections::BTreeSet;
 use althing::{Durable, Event, Machine, Outbox, Persistent};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(crate) struct Keys(BTreeSet<u64>);
+pub(crate) struct Keys(pub(crate) BTreeSet<u64>);
+
+impl Keys {
+    pub(crate) fn of(keys: impl IntoIterator<Item = u64>) -> Self {
+        Self(keys.into_iter().collect())
+    }
+}
 
 impl Durable for Keys {
     type Write = u64;

@@ -1,9 +1,15 @@
 //! Tests of `Replicated` with a small store inside: what a host and its clients see.
 
+mod disks;
+mod echo;
+mod hosting;
+mod incarnations;
 mod keys;
 mod leader_removal;
 mod lossy_link;
 mod members;
+mod outsiders;
+mod parts;
 mod replicas;
 mod snapshots;
 mod steady;
@@ -12,7 +18,7 @@ mod successor;
 
 use althing::raft::{self, Membership};
 use althing::replicated::{Input, Limits, Message, Output, Refusal, Timer};
-use althing::{Event, NodeSet};
+use althing::{Event, NodeSet, Op};
 use althing_test_support::cluster::node;
 
 use replicas::Cluster;
@@ -72,6 +78,7 @@ fn busy(change: impl Fn(Limits) -> Limits) -> Cluster {
         let limits = change(config.limits());
         config.with_limits(limits)
     });
+    assert_eq!(cluster.replicas[0].config().limits(), change(Limits::default()));
     cluster.lead(0);
     cluster.down = NodeSet::first(3).without(node(0));
     cluster.ask(0, [Ask::Put(1, 5)]);
@@ -148,4 +155,33 @@ fn a_timer_that_expires_at_a_bad_time_runs_again() {
     cluster.armed.clear();
     cluster.step(0, Event::Timer(Timer::Machine(incarnation, ())));
     assert_eq!(cluster.armed, [Timer::Machine(incarnation, ())]);
+}
+
+#[test]
+fn a_single_replica_reports_that_it_leads_and_answers_only_after_its_sync() {
+    let mut replicas = Cluster::new(1, |config| config).replicas;
+    let mut ops = Vec::new();
+    replicas.step(0, Event::Timer(Timer::Raft(raft::Timer::Election)), |op| ops.push(op));
+    let leads = |op: &Op<_>| matches!(op, Op::Output(Output::Leader(now)) if now.leader == Some(node(0)));
+    assert!(ops.iter().any(leads), "{ops:?}");
+
+    ops.clear();
+    let put = Input::one(Ask::Put(1, 5));
+    replicas.step(0, Event::Input(put), |op| ops.push(op));
+    assert!(matches!(ops[..], [Op::Write(_), Op::Sync, Op::Output(Output::Machine(_))]), "{ops:?}");
+}
+
+#[test]
+fn writes_and_reads_are_all_answered_once_a_majority_is_back() {
+    let mut cluster = busy(|limits| limits);
+    assert_eq!(told(&cluster.outputs), [], "only the leader has the write");
+    for ask in [Ask::Get(1), Ask::Get(2), Ask::Get(3)] {
+        cluster.ask(0, [ask]);
+    }
+    assert_eq!(cluster.replicas[0].waiting(), 4);
+
+    cluster.down = NodeSet::EMPTY;
+    cluster.expire(0, raft::Timer::Heartbeat);
+    assert_eq!(told(&cluster.outputs), [(1, Some(5)), (1, Some(5)), (2, None), (3, None)]);
+    assert_eq!(cluster.replicas[0].waiting(), 0);
 }

@@ -56,3 +56,35 @@ fn a_voter_is_removed_only_if_a_majority_of_the_others_can_be_reached() {
     assert_eq!(servers[0].change(remove, all.without(node(1))), Err(no_majority));
     assert_eq!(servers[0].change(remove, all), Ok(Some(members(NodeSet::first(2), NodeSet::EMPTY))));
 }
+
+/// If it counted as complete earlier, an operator would stop a server that the cluster may still need.
+#[test]
+fn a_change_is_under_way_until_its_last_entry_is_committed() {
+    let (mut servers, all) = (servers(), NodeSet::first(3));
+    let remove = Change { add: None, remove: Some(node(2)) };
+    servers.step(0, Event::Input(members(NodeSet::first(2), NodeSet::EMPTY)), drop);
+    while servers[0].raft().membership_index() > servers[0].raft().commit() {
+        assert_eq!(servers[0].change(remove, all), Err(Obstacle::UnderWay));
+        let (to, event) = servers.next_message().expect("the change goes on");
+        servers.step(to, event, drop);
+    }
+    assert_eq!(servers[0].change(remove, all), Ok(None));
+}
+
+#[test]
+fn only_the_leader_replaces_a_server_and_only_a_member() {
+    let (servers, all) = (servers(), NodeSet::first(4));
+    let replace = Change { add: Some(node(3)), remove: Some(node(9)) };
+    assert_eq!(servers[1].change(replace, all), Err(Obstacle::NoLeader));
+    assert_eq!(servers[0].change(replace, all), Err(Obstacle::NotAMember(node(9))));
+    assert!(!Obstacle::NotAMember(node(9)).may_pass());
+}
+
+#[test]
+fn a_leader_that_hands_over_begins_no_change() {
+    let mut servers = servers();
+    servers.step(0, Event::Input(Input::Transfer(node(1))), drop);
+
+    let remove = Change { add: None, remove: Some(node(2)) };
+    assert_eq!(servers[0].change(remove, NodeSet::first(3)), Err(Obstacle::NoLeader));
+}

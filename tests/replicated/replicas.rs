@@ -113,6 +113,12 @@ impl Cluster {
         self.disks.push(Disk::default());
     }
 
+    /// Restarts a replica with an empty disk.
+    pub(crate) fn wipe(&mut self, id: u8) {
+        self.disks[usize::from(id)] = Disk::default();
+        self.restart(id);
+    }
+
     pub(crate) fn restart(&mut self, id: u8) {
         self.replicas.restart(id.into(), self.disks[usize::from(id)].clone());
     }

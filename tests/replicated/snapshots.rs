@@ -235,3 +235,17 @@ fn a_server_that_joins_late_shortens_its_log_too() {
     let begin = cluster.replicas[2].raft().log().snapshot().last.index;
     assert!(begin.get() > 6_000, "{begin}");
 }
+
+#[test]
+fn a_follower_that_has_lost_its_parts_gets_them_again() {
+    let mut cluster = with_follower_behind(3);
+    cluster.down = NodeSet::EMPTY;
+    cluster.most = 3;
+    cluster.expire(0, raft::Timer::Heartbeat);
+    cluster.wipe(2);
+    cluster.most = usize::MAX;
+    for _ in 0..10 {
+        cluster.expire(0, raft::Timer::Heartbeat);
+    }
+    assert_eq!(cluster.replicas[2].committed(), cluster.replicas[0].committed());
+}

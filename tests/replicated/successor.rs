@@ -94,6 +94,16 @@ fn a_graceful_stop_during_a_change_hands_over_to_a_server_that_stays() {
     }
 }
 
+/// A second candidate could make the first one lose its election.
+#[test]
+fn a_graceful_stop_during_a_transfer_keeps_its_target() {
+    for target in (1..5).map(node) {
+        let mut servers = Servers::new(5);
+        servers.input(Input::Transfer(target));
+        assert_eq!(servers.cluster[0].hand_over(), Some(Input::Transfer(target)));
+    }
+}
+
 fn remove_leader() -> Change {
     Change { add: None, remove: Some(node(0)) }
 }

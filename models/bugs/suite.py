@@ -1,8 +1,8 @@
 """Runs tests of the pure library with one mutant at a time, for `run.py --generated`.
 
-Each mutant has a switch that turns it on at run time. Each test first runs without a mutant, to record its duration and
-the switches that it reads. The tests are deterministic, so a mutant can fail only the tests that read its switch. Only
-those run for it, the fastest first.
+Each mutant has a switch that turns it on at run time. Each test first runs without a mutant, to record its processor
+time and the switches that it reads. The tests are deterministic, so a mutant can fail only the tests that read its
+switch. Only those run for it, the fastest first.
 """
 
 import json
@@ -10,6 +10,7 @@ import os
 import re
 import resource
 import subprocess
+import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -105,14 +106,18 @@ def trace_all(program: str, executable: str, folder: Path) -> list[Test]:
     def trace(name: str) -> Test:
         command = [executable, "--exact", name, "--nocapture"]
         env = {**os.environ, **SETTINGS, "BUG": "0", "BUG_TRACE": "1"}
-        start = time.monotonic()
-        result = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
-        seconds = time.monotonic() - start
-        if result.returncode:
-            raise Failure(f"{result.stdout}{result.stderr}{program}::{name} fails even without a mutant")
+        with tempfile.TemporaryFile("w+") as log:
+            process = subprocess.Popen(command, cwd=folder, env=env, stdout=log, stderr=log)
+            # Unlike the time on the clock, processor time doesn't depend on the computer's load.
+            _, status, usage = os.wait4(process.pid, 0)
+            process.returncode = os.waitstatus_to_exitcode(status)
+            log.seek(0)
+            output = log.read()
+        if process.returncode:
+            raise Failure(f"{output}{program}::{name} fails even without a mutant")
 
-        switches = frozenset(map(int, re.findall(rf"{READ_MARKER}(\d+)", result.stderr)))
-        return Test(f"{program}::{name}", command, seconds, switches)
+        switches = frozenset(map(int, re.findall(rf"{READ_MARKER}(\d+)", output)))
+        return Test(f"{program}::{name}", command, usage.ru_utime + usage.ru_stime, switches)
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         return list(pool.map(trace, names))

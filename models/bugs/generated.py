@@ -33,9 +33,9 @@ fn bug_is_on(number: usize, traced: &BugOnce) -> bool {{
 """
 IS_ON = "crate::bug_is_on({}, {{ static TRACED: crate::BugOnce = crate::BugOnce::new(); &TRACED }})"
 # A `const fn` cannot read a switch, so the copy drops its `const`, and that of its callers in these files.
-CONST_CALLERS = ("src/raft/message.rs",)
-# All branches of a function that returns `impl Iterator` need the same type.
-COMMON_ITERATOR = ".collect::<alloc::vec::Vec<_>>().into_iter()"
+CONST_CALLERS = ("src/raft/message.rs", "src/raft/progress.rs", "src/raft/membership.rs")
+# All branches of a function that returns `impl Iterator` or `impl IntoIterator` need the same type.
+COMMON_ITERATOR = ".into_iter().collect::<alloc::vec::Vec<_>>().into_iter()"
 
 
 class Failure(Exception):
@@ -73,6 +73,9 @@ SCOPES = [
     Scope("src/raft/election", without=("invariants",), tests=("election", "lib", "raft")),
     Scope("src/contract_net", without=("invariants", "jobs"), tests=("lib", "contract_net", "task_server", "jobs")),
     Scope("src/coordination", only=FORMULAS, tests=("coordination",)),
+    Scope("src/raft", without=("election", "leadership", "invariants"), tests=("raft", "replicated", "machine")),
+    Scope("src/replicated", without=("invariants",), tests=("replicated",)),
+    Scope("src/paxos", tests=("paxos",)),
     Scope("src/raft/leadership", models=("leadership", "voter-replacement")),
     Scope("src/roster", models=("voter-replacement",)),
     # Tests come first, because the model is too slow to run for each mutant, and too small for much of the scheduler.
@@ -130,7 +133,7 @@ def generate(root: Path, scopes: list[Scope]) -> list[Mutant]:
             signature_lines=range(position(entry["function"]["span"]["start"])[0], body_lines.start),
             body_lines=body_lines,
             mutated_body=mutated_body,
-            returns_iterator=entry["function"]["return_type"].startswith("-> impl Iterator"),
+            returns_iterator=entry["function"]["return_type"].startswith(("-> impl Iterator", "-> impl IntoIterator")),
         )
         mutants.append(mutant)
     return mutants
@@ -162,7 +165,7 @@ def with_mutants(root: Path, mutants: list[Mutant]) -> dict[str, str]:
     for file in {mutant.file for mutant in mutants}:
         of_file = [mutant for mutant in mutants if mutant.file == file]
         added = insertions(of_file)
-        lines = (root / file).read_text().splitlines(keepends=True)
+        lines = (texts.get(file) or (root / file).read_text()).splitlines(keepends=True)
 
         for at in {at for mutant in of_file for at in mutant.signature_lines}:
             lines[at] = lines[at].replace("const fn ", "fn ")

@@ -7,8 +7,8 @@ repository to target/bugs, adds all bugs to the copy, each behind a switch, and 
 those in the table "Bugs that the checker misses" of docs/checking/verification.md, and with 2 if something else went wrong.
 With `--tests` it runs the quick tests of the library on the bugs in that table, and exits with 1 unless they catch each.
 With `--generated` it checks the mutants that cargo-mutants lists, and exits with 1 unless the survivors are exactly those in
-survivors.toml. The library's tests judge the mutants of `--model election contract_net coordination`. The checker judges
-those of `--model leadership voter-replacement`, and those of `--model jobs` that pass `tests/jobs`.
+survivors.toml. The library's tests judge the mutants of `--model election contract_net coordination raft replicated paxos`.
+The checker judges those of `--model leadership voter-replacement`, and those of `--model jobs` that pass `tests/jobs`.
 
 The bugs are in the text files in this folder, separated by blank lines:
 

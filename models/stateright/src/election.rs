@@ -5,7 +5,7 @@
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use althing::raft::election::{Ballot, Config, Election, Message, Rules, Term, Timer};
+use althing::raft::election::{Ballot, Config, Election, Input, Message, Rules, Term, Timer};
 use althing::{NodeId, NodeSet, Op};
 use stateright::Property;
 
@@ -15,6 +15,8 @@ use crate::system::{Scenario, System};
 pub const ONE_LEADER_PER_TERM: &str = "one leader per term";
 /// The guarantee rests on this: a server that forgets its vote in a crash could vote again.
 pub const VOTES_ARE_SYNCED: &str = "a vote is synced before it is sent";
+
+const TIMERS: [Timer; 4] = [Timer::Election, Timer::Lease, Timer::Heartbeat, Timer::Quorum];
 
 /// Servers that elect a leader.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -32,9 +34,17 @@ pub struct Servers<R> {
 /// What the hosts have seen.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct History {
-    /// Every server that anybody has reported as the leader of each term.
-    leaders: BTreeMap<Term, NodeSet>,
+    terms: BTreeMap<Term, Reports>,
     sent_unsynced_vote: bool,
+}
+
+/// What the servers have reported about one term.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Reports {
+    /// Every server that anybody has reported as the leader.
+    leaders: NodeSet,
+    /// Whether a server has reported itself. A follower's report does not show that its leader really leads.
+    has_leader: bool,
 }
 
 /// The properties of [`Servers`], and of a scenario that wraps them.
@@ -44,12 +54,13 @@ where
 {
     vec![
         Property::<System<S>>::always(ONE_LEADER_PER_TERM, |_, state| {
-            state.history.leaders.values().all(|leaders| leaders.len() == 1)
+            state.history.terms.values().all(|reports| reports.leaders.len() == 1)
         }),
         Property::<System<S>>::always(VOTES_ARE_SYNCED, |_, state| !state.history.sent_unsynced_vote),
         // Without this, servers that never elect anybody would pass.
         Property::<System<S>>::sometimes("every term has a leader", |system, state| {
-            state.history.leaders.len() as u64 == system.scenario.borrow().last_term.get()
+            let led_terms = state.history.terms.values().filter(|reports| reports.has_leader);
+            led_terms.count() as u64 == system.scenario.borrow().last_term.get()
         }),
     ]
 }
@@ -66,8 +77,9 @@ impl<R: Rules> Scenario for Servers<R> {
         match *op {
             Op::Output(report) => {
                 if let Some(leader) = report.leader {
-                    let leaders = history.leaders.entry(report.term).or_default();
-                    *leaders = leaders.with(leader);
+                    let reports = history.terms.entry(report.term).or_default();
+                    reports.leaders = reports.leaders.with(leader);
+                    reports.has_leader |= leader == id;
                 }
             }
             // A candidate votes for itself.
@@ -82,7 +94,8 @@ impl<R: Rules> Scenario for Servers<R> {
     }
 
     fn describe(history: &History) -> String {
-        format!("leaders by term: {:?}", history.leaders)
+        let leaders = history.terms.iter().map(|(term, reports)| (term, reports.leaders));
+        format!("leaders by term: {:?}", BTreeMap::from_iter(leaders))
     }
 
     fn configs(&self) -> BTreeMap<NodeId, Config<(), R>> {
@@ -99,14 +112,21 @@ impl<R: Rules> Scenario for Servers<R> {
         configs
     }
 
+    /// All candidates are equally up to date, so `Input::Advance` would change nothing.
+    fn inputs(&self, _server: &Self::Node) -> Vec<Input<()>> {
+        Vec::new()
+    }
+
     /// Even a timer that is not armed may expire, because a host can deliver an expiry late.
-    fn timeouts(&self, server: &Self::Node, _armed: &BTreeSet<Timer>) -> Vec<Timer> {
-        let mut timers = Vec::new();
-        if server.term() < self.last_term {
-            timers.push(Timer::Election);
+    fn timeouts(&self, server: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
+        let mut timers = Vec::from(TIMERS);
+        timers.extend(armed.iter().filter(|timer| !TIMERS.contains(timer)));
+
+        if server.term() >= self.last_term {
+            timers.retain(|timer| *timer != Timer::Election);
         }
-        if !self.is_basic {
-            timers.extend([Timer::Lease, Timer::Heartbeat, Timer::Quorum]);
+        if self.is_basic {
+            timers.retain(|timer| !matches!(timer, Timer::Lease | Timer::Heartbeat | Timer::Quorum));
         }
         timers
     }

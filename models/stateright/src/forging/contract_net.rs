@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
-use althing::contract_net::{LowestCost, Message, Round, Rules, TaskId, contractor};
+use althing::contract_net::{LowestCost, Message, Round, Rules, TaskId, contractor, manager};
 use althing::{Event, NodeId, Op};
 use stateright::Property;
 
@@ -65,12 +65,11 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
         properties
     }
 
-    /// The manager gets no inputs, so no contractor leaves.
+    /// No contractor leaves.
     fn inputs(&self, node: &Self::Node) -> Vec<Input> {
-        match node {
-            Participant::Manager(_) => Vec::new(),
-            Participant::Contractor(_) => self.market.inputs(node),
-        }
+        let mut inputs = self.market.inputs(node);
+        inputs.retain(|input| !matches!(input, Input::Manager(manager::Input::Leave(_))));
+        inputs
     }
 
     // The rest is the same as in `Market`.

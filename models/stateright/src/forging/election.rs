@@ -3,14 +3,14 @@
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use althing::raft::election::{Ballot, Config, Election, Message, Rules, Term, Timer};
+use althing::raft::election::{Ballot, Config, Election, Input, Message, Rules, Term, Timer};
 use althing::{NodeId, NodeSet, Op};
 use stateright::Property;
 
 use crate::election::{self, History, Servers};
 use crate::system::{Envelope, Scenario, System};
 
-/// [`Servers`] on a network that forges every message except requests for votes, granted votes and heartbeats.
+/// [`Servers`] on a network that forges pre-votes and their replies, refused votes, and replies to heartbeats.
 #[derive(Clone, Debug)]
 pub struct ForgingServers<R> {
     servers: Servers<R>,
@@ -87,6 +87,10 @@ impl<R: Rules> Scenario for ForgingServers<R> {
 
     fn configs(&self) -> BTreeMap<NodeId, Config<(), R>> {
         self.servers.configs()
+    }
+
+    fn inputs(&self, server: &Self::Node) -> Vec<Input<()>> {
+        self.servers.inputs(server)
     }
 
     fn timeouts(&self, server: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {

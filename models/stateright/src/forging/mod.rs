@@ -3,7 +3,7 @@
 //! Most states of a search differ only in which messages are in flight. A forged message can always arrive, so a state
 //! need not record whether it was sent, and those states become one. Every run without forging is still possible, so
 //! forging hides no violation. It could cause a false alarm, so the network forges only messages on which safety does
-//! not depend.
+//! not depend. Every other message, such as one that a fork adds, arrives only after a node has sent it.
 //!
 //! These systems have any number of crashes and timeouts, and lost, reordered and repeated messages.
 

@@ -1,0 +1,37 @@
+//! If you add an input to a protocol, or a timer to the election, this file stops compiling.
+//!
+//! The models deliver every message that a node sends, and expire every timer that it arms. But only you know when a host
+//! may give a new input. The election's model also expires timers that are not armed, so it needs a list of them.
+//!
+//! Do what the comment on the failing line says, and then add your variant to that line's pattern.
+#![expect(dead_code, reason = "only the compiler reads these functions")]
+
+use althing::contract_net::{contractor, manager};
+use althing::raft::election;
+
+fn election_timers(timer: election::Timer) {
+    use election::Timer::*;
+
+    let (Election | Lease | Heartbeat | Quorum) = timer; // Add it to `TIMERS` in election.rs.
+}
+
+/// The model leaves out `Advance`.
+fn election_inputs(input: election::Input<()>) {
+    use election::Input::*;
+
+    let Advance(()) = input; // Offer it in `Servers::inputs`.
+}
+
+/// The model leaves out `Cancel` and `Clear`.
+fn manager_inputs(input: manager::Input) {
+    use manager::Input::*;
+
+    let (Create { .. } | Cancel(_) | Clear(_) | Join { .. } | Leave(_)) = input; // Offer it in `Market::manager_inputs`.
+}
+
+/// The model leaves out `Pass`, but forges the refusal that it causes.
+fn contractor_inputs(input: contractor::Input) {
+    use contractor::Input::*;
+
+    let (Bid { .. } | Pass { .. } | Finished { .. } | Failed { .. }) = input; // Offer it in `Market::contractor_inputs`.
+}

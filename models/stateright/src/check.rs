@@ -56,7 +56,7 @@ pub enum Failure {
     Violated {
         /// The name of the invariant.
         property: &'static str,
-        /// The steps of the counterexample, as text. It is shrunk until no single step can be removed.
+        /// The steps of the counterexample, each with its writes and outputs. It is shrunk until no single step can be removed.
         steps: Vec<String>,
     },
     /// No run reaches a `sometimes` property, so the invariants may hold only because too little happens.

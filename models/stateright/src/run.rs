@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use althing::Op;
 use stateright::{Expectation, Model};
 
 use crate::system::{Action, Scenario, System};
@@ -90,7 +91,8 @@ impl<'a, S: Scenario> Run<'a, S> {
         }
     }
 
-    /// Describes each event and crash, and how it changes the history. A sync counts as part of its step.
+    /// Describes each event and crash, with its writes, its outputs and its change of the history. A sync counts as part of
+    /// its step. A sent message appears only in the step that receives it.
     pub(crate) fn steps_in_words(&self) -> Vec<String> {
         let mut steps: Vec<String> = Vec::new();
         let mut state = self.system.initial_state();
@@ -104,14 +106,22 @@ impl<'a, S: Scenario> Run<'a, S> {
                 steps.push(step);
             }
 
+            let mut details = Vec::new();
             let before = S::describe(&state.history);
-            self.system.apply(&mut state, action);
-            let after = S::describe(&state.history);
+            self.system.apply_and_observe(&mut state, action, &mut |op| match op {
+                Op::Write(write) => details.push(format!("writes {write:?}")),
+                Op::Output(output) => details.push(format!("outputs {output:?}")),
+                Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => {}
+            });
 
-            if let Some(step) = steps.last_mut()
-                && after != before
-            {
-                step.push_str(&format!("\n      => {after}"));
+            let after = S::describe(&state.history);
+            if after != before {
+                details.push(format!("=> {after}"));
+            }
+
+            let step = steps.last_mut().expect("a sync follows a step or a crash");
+            for detail in details {
+                step.push_str(&format!("\n      {detail}"));
             }
         }
         steps

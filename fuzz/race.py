@@ -43,9 +43,9 @@ EARLIER_STEPS = 400
 STEPS = 1024
 
 
-def build(root: Path, target: str, options: Sequence[str]) -> Path:
+def build(root: Path, target: str, options: Sequence[str], folder: Path | None = None) -> Path:
     """Builds a fuzz target, and returns its program."""
-    folder = root / "fuzz" / "target"
+    folder = folder or root / "fuzz" / "target"
     subprocess.run(["cargo", "fuzz", "build", "--target-dir", folder, *options, target], cwd=root, check=True)
     host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
     return folder / host / "release" / target
@@ -166,7 +166,7 @@ def compare(commit: str) -> None:
 
 def main() -> None:
     """Runs the measurement that the arguments name."""
-    parser = argparse.ArgumentParser(prog=".ci/fuzz-race", description=__doc__)
+    parser = argparse.ArgumentParser(prog=".ci/fuzz-race --walks", description=__doc__)
     parser.add_argument("--against", metavar="COMMIT", help="compare the speed with this commit instead")
     parser.add_argument("--models", nargs="*", choices=TARGETS, default=list(TARGETS), help="whose mutants to look for")
     parser.add_argument("--seed", type=int, default=1, help="libFuzzer's seed for those mutants")

@@ -1,11 +1,11 @@
-//! The fuzzer chooses a contract net, and its bids, results, deliveries, timeouts and crashes.
+//! Takes random runs of bids, results, deliveries, timeouts and crashes through contract nets.
 //! It looks for a double assignment, work without a lease, and a double payment.
 #![no_main]
 
 use std::sync::LazyLock;
 
 use althing::contract_net::{Published, Rules};
-use althing_stateright::check::walk;
+use althing_stateright::check;
 use althing_stateright::contract_net::{Market, VariedMarket};
 use althing_stateright::mutants::{self, ContractNetMutant};
 use althing_stateright::system::System;
@@ -18,21 +18,31 @@ libfuzzer_sys::fuzz_target!(init: LazyLock::force(&MUTANT), |bytes: &[u8]| match
     Some(mutant) => fuzz(mutant, bytes),
 });
 
+/// Each input runs on every cluster. If its bytes chose one, the corpus would favour the largest, and rare bugs would take longer.
 fn fuzz(rules: impl Rules, bytes: &[u8]) {
-    let [contractors, tasks, network, choices @ ..] = bytes else { return };
+    for (number, system) in (0_u8..).zip(clusters(rules)) {
+        // With equal bytes, similar clusters would repeat each other's runs.
+        let input = [&[number], bytes].concat();
 
-    let market = Market {
-        contractors: 2 + contractors % 2,
-        tasks: 1 + tasks % 3,
-        rounds: u32::MAX,
-        awards_only: false,
-        rules,
-    };
-    let scenario = VariedMarket::new(market);
-    let system = System { scenario, max_crashes: 3, max_timeouts: None, duplicates: network % 2 == 0 };
-
-    // The walk checks the scenario's invariants, such as no double assignment, after every action.
-    if let Err(failure) = walk(&system, choices) {
-        panic!("{failure}\nThe cluster: {system:?}");
+        // This checks the scenario's invariants, such as no double assignment, after every action.
+        if let Err(failure) = check::fuzz(&system, &input) {
+            panic!("{failure}\nThe cluster: {system:?}");
+        }
     }
+}
+
+fn clusters<R: Rules>(rules: R) -> Vec<System<VariedMarket<R>>> {
+    let mut clusters = Vec::new();
+
+    for contractors in 2..=3 {
+        for tasks in 1..=3 {
+            let market = Market { contractors, tasks, rounds: u32::MAX, awards_only: false, rules };
+            let scenario = VariedMarket::new(market);
+
+            for duplicates in [false, true] {
+                clusters.push(System { scenario, max_crashes: 3, max_timeouts: None, duplicates });
+            }
+        }
+    }
+    clusters
 }

@@ -1,4 +1,4 @@
-//! Two ways to check a [`System`]: [`search`] visits every state, and [`walk`] follows one run.
+//! Two ways to check a [`System`]: [`search`] visits every state, and [`fuzz`] follows one random run.
 
 use std::num::NonZeroUsize;
 use std::thread::{self, JoinHandle};
@@ -33,15 +33,19 @@ pub fn search_on_all_cores<S: Scenario + Clone + Send + Sync + 'static>(
     }
 }
 
-/// Follows one run, and checks the invariants in each of its states. Each pair of bytes chooses the next action.
+/// Follows one long random run, and checks the invariants in each of its states. Call it from a fuzz target or a property test.
+///
+/// The bytes choose the first actions and seed the rest of the run, so a few bytes are enough. The same bytes give the same
+/// run on every platform and with every Rust release.
 ///
 /// One run need not reach the `sometimes` properties, so only [`search`] checks those.
+pub fn fuzz<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
+    verdict(Run::follow_states(system, odds::sampler(system, bytes)))
+}
+
+/// Like [`fuzz`], but each pair of bytes chooses the next action, and the run ends with the bytes. It finds fewer bugs per second.
 pub fn walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
-    let run = random_run(system, bytes);
-    match run.violated {
-        Some(_) => Err(violation(run)),
-        None => Ok(()),
-    }
+    verdict(random_run(system, bytes))
 }
 
 /// Like [`walk`], but returns only the name of the violated invariant. That is faster, because nothing is shrunk.
@@ -124,6 +128,13 @@ fn join(threads: Vec<JoinHandle<()>>, each_second: &mut dyn FnMut()) {
 
     if let Err(payload) = threads.into_iter().try_for_each(JoinHandle::join) {
         panic::resume_unwind(payload);
+    }
+}
+
+fn verdict<S: Scenario>(run: Run<'_, S>) -> Result<(), Failure> {
+    match run.violated {
+        Some(_) => Err(violation(run)),
+        None => Ok(()),
     }
 }
 

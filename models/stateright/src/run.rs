@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use althing::Op;
 use stateright::{Expectation, Model};
 
-use crate::system::{Action, Scenario, System};
+use crate::system::{Action, Scenario, StateOf, System};
 
 /// A sequence of actions from the initial state. It ends at the first violation, if there is one.
 pub(crate) struct Run<'a, S: Scenario> {
@@ -21,6 +21,18 @@ impl<'a, S: Scenario> Run<'a, S> {
         system: &'a System<S>,
         mut choose: impl FnMut(Vec<Action<S::Node>>) -> Option<Action<S::Node>>,
     ) -> Self {
+        Self::follow_states(system, |state| {
+            let mut possible = Vec::new();
+            system.actions(state, &mut possible);
+            choose(possible)
+        })
+    }
+
+    /// Like `follow`, but `choose` sees the state, and must find a possible action itself.
+    pub(crate) fn follow_states(
+        system: &'a System<S>,
+        mut choose: impl FnMut(&StateOf<S>) -> Option<Action<S::Node>>,
+    ) -> Self {
         let mut invariants = system.properties();
         invariants.retain(|property| property.expectation == Expectation::Always);
 
@@ -33,9 +45,7 @@ impl<'a, S: Scenario> Run<'a, S> {
                 return Self { system, actions, violated: Some(invariant.name) };
             }
 
-            let mut possible = Vec::new();
-            system.actions(&state, &mut possible);
-            let Some(action) = choose(possible) else {
+            let Some(action) = choose(&state) else {
                 return Self { system, actions, violated: None };
             };
 

@@ -5,7 +5,7 @@ use std::iter;
 
 use althing::contract_net;
 use althing::raft::election::{self, Term};
-use althing_stateright::check::{Failure, search, search_on_all_cores, walk};
+use althing_stateright::check::{Failure, fuzz, search, search_on_all_cores};
 use althing_stateright::contract_net::{
     AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, NO_EARLY_RELEASE, ONLY_HOLDERS_WORK,
 };
@@ -13,13 +13,10 @@ use althing_stateright::election::{ONE_LEADER_PER_TERM, Servers, VOTES_ARE_SYNCE
 use althing_stateright::forging::{ForgingMarket, ForgingServers};
 use althing_stateright::mutants::ContractNetMutant;
 use althing_stateright::system::{Action, Scenario, StateOf, System};
-use proptest::strategy::{Strategy, ValueTree};
-use proptest::test_runner::TestRunner;
 use stateright::{Expectation, Model};
 
 use crate::bugs;
 use crate::mutated::{NAMED_INVARIANT, with_bug};
-use crate::properties::choices;
 use crate::searches::steps_to_violate;
 use crate::size::sized;
 
@@ -114,12 +111,10 @@ fn a_counterexample_marks_exactly_the_messages_that_nobody_has_sent() {
     // A contractor must really bid before this bug strikes, but the manager can get that bid before it is sent.
     let system = ForgingMarket::system(2, 2, contract_net::Published);
     let system = with_bug(system, bugs::starts_without_go, ONLY_HOLDERS_WORK);
-    let mut runner = TestRunner::deterministic();
     let mut marks_of_bids = HashSet::new();
 
-    for _ in 0..50 {
-        let bytes = choices().new_tree(&mut runner).unwrap().current().0;
-        let Err(Failure::Violated { steps, .. }) = walk(&system, &bytes) else { continue };
+    for seed in 0..50 {
+        let Err(Failure::Violated { steps, .. }) = fuzz(&system, &[seed]) else { continue };
 
         for (index, step) in steps.iter().enumerate() {
             let is_marked = step.contains("(forged)");

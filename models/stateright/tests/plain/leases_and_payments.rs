@@ -2,7 +2,7 @@
 
 use althing::contract_net::rules::Moment;
 use althing::contract_net::{Claim, Phase, Published, Rules};
-use althing_stateright::check::{search, violated_by_walk};
+use althing_stateright::check::search;
 use althing_stateright::contract_net::{Market, ONE_HOLDER_PER_EPOCH, PAID_ONCE, WORK_HAS_A_LEASE};
 use althing_stateright::forging::ForgingMarket;
 use althing_stateright::system::System;
@@ -80,9 +80,7 @@ fn random_runs_catch_a_bug_that_needs_two_slots() {
 
 #[test]
 fn random_runs_catch_a_bug_that_needs_resumed_work() {
-    assert_caught(markets(Mutant::GoSurvivesCrash), |system, bytes| {
-        violated_by_walk(&system, bytes) == Some(WORK_HAS_A_LEASE)
-    });
+    assert_caught(WORK_HAS_A_LEASE, markets(Mutant::GoSurvivesCrash));
 }
 
 #[test]

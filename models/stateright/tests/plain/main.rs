@@ -8,8 +8,10 @@
 //! | [`majorities`] | can a candidate win without a majority of its own term? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
+//! | [`saved_inputs`] | do the same bytes still give the same run? |
+//! | [`stories`] | does a counterexample show what the nodes did? |
 //! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
-//! | [`votes`] | does the election's history record each kind of unsynced vote? |
+//! | [`votes`] | does the election's history record each kind of unsynced vote, and only real leaders? |
 //! | [`wrapped`] | does a scenario that wraps a `Market` get a false alarm? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
@@ -24,10 +26,12 @@ mod mutated;
 mod program;
 mod properties;
 mod random_mutants;
+mod saved_inputs;
 mod searches;
 // Included by path, because a dependency on `althing-test-support` would pull in tokio and more of the library.
 #[expect(unreachable_pub)]
 #[path = "../../../../tests/support/size.rs"]
 mod size;
+mod stories;
 mod votes;
 mod wrapped;

@@ -1,31 +1,28 @@
-//! Random runs, also of clusters that are too large to search. proptest draws a cluster, and the bytes that choose its
-//! actions. A failure prints the shrunk run.
-
-use std::fmt;
+//! Random runs, also of clusters that are too large to search. proptest draws a cluster, and the seed of its run.
+//! A failure prints the shrunk run.
 
 use althing::contract_net;
 use althing::raft::election::{self, Term};
-use althing_stateright::check::walk;
+use althing_stateright::check::fuzz;
 use althing_stateright::contract_net::{Market, VariedMarket};
 use althing_stateright::election::Servers;
 use althing_stateright::system::System;
 use proptest::prelude::*;
 
 /// `random_mutants` checks that this many runs catch its mutants, with each of 20 seeds.
-pub(crate) const CASES: u32 = 2_500;
-const ACTIONS_PER_RUN: usize = 200;
+pub(crate) const CASES: u32 = 5_000;
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(CASES))]
 
     #[test]
-    fn one_leader_per_term(system in elections(election::Published), choices in choices()) {
-        walk(&system, &choices.0)?;
+    fn one_leader_per_term(system in elections(election::Published), seed in seeds()) {
+        fuzz(&system, &seed)?;
     }
 
     #[test]
-    fn no_double_assignment(system in markets(contract_net::Published), choices in choices()) {
-        walk(&system, &choices.0)?;
+    fn no_double_assignment(system in markets(contract_net::Published), seed in seeds()) {
+        fuzz(&system, &seed)?;
     }
 }
 
@@ -46,16 +43,7 @@ pub(crate) fn markets<R: contract_net::Rules>(rules: R) -> impl Strategy<Value =
     })
 }
 
-/// `walk` shrinks the run itself, so proptest need not shrink the bytes.
-pub(crate) fn choices() -> impl Strategy<Value = Choices> {
-    prop::collection::vec(any::<u8>(), 2 * ACTIONS_PER_RUN).prop_map(Choices).no_shrink()
-}
-
-pub(crate) struct Choices(pub(crate) Vec<u8>);
-
-/// proptest prints a failing input with a line for each byte, which would push the run off the screen.
-impl fmt::Debug for Choices {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} random bytes", self.0.len())
-    }
+/// `fuzz` shrinks the run itself, so proptest need not shrink the bytes.
+pub(crate) fn seeds() -> impl Strategy<Value = [u8; 8]> {
+    any::<[u8; 8]>().no_shrink()
 }

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
 use althing::contract_net::{Claim, Digest, Published, TaskId, contractor, manager};
 use althing::{Event, NodeId, Op};
-use althing_stateright::check::walk;
+use althing_stateright::check::fuzz;
 use althing_stateright::contract_net::{History, Market};
 use althing_stateright::system::{Scenario, StateOf, System};
 use proptest::prelude::*;
 use stateright::{Expectation, Model, Property};
 
-use crate::properties::choices;
+use crate::properties::seeds;
 use crate::size::sized;
 
 proptest! {
@@ -22,11 +22,11 @@ proptest! {
         contractors in 1..=3_u8,
         tasks in 1..=3_u8,
         duplicates: bool,
-        choices in choices(),
+        seed in seeds(),
     ) {
         let market = Market { contractors, tasks, rounds: 4, awards_only: false, rules: Published };
         let system = System { scenario: UnrulyHosts::new(market), max_crashes: 3, max_timeouts: None, duplicates };
-        walk(&system, &choices.0)?;
+        fuzz(&system, &seed)?;
     }
 }
 

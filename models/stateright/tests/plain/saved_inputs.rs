@@ -1,0 +1,48 @@
+//! Users save the inputs that have found a bug, so the same bytes must keep giving the same run.
+//!
+//! Each test pins which of many inputs catch a mutant. Almost any change to the choice of actions changes that list.
+
+use std::array;
+
+use althing_stateright::check::{fuzz, violated_by_walk, walk};
+use althing_stateright::contract_net::{Market, VariedMarket};
+use althing_stateright::election::three_servers;
+use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
+use althing_stateright::system::System;
+
+#[test]
+fn fuzz_keeps_its_runs() {
+    let servers = three_servers(ElectionMutant::SecondVote);
+    assert_eq!(catching(|number| fuzz(&servers, &[number]).is_err()), [14, 20, 29, 33, 38, 41, 42, 45]);
+
+    let market = market();
+    assert_eq!(catching(|number| fuzz(&market, &bytes(number)).is_err()), [9, 14, 16, 25, 26, 28, 54, 65]);
+}
+
+#[test]
+fn walk_keeps_the_runs_of_release_0_9() {
+    let servers = three_servers(ElectionMutant::SecondVote);
+    assert_eq!(catching(|number| walk(&servers, &bytes(number)).is_err()), [4, 9, 15, 16, 32, 35, 45, 46]);
+
+    let market = market();
+    assert_eq!(
+        catching(|number| violated_by_walk(&market, &bytes(number)).is_some()),
+        [1, 12, 18, 29, 41, 132, 212, 213]
+    );
+}
+
+fn market() -> System<VariedMarket<ContractNetMutant>> {
+    let rules = ContractNetMutant::LateFailure;
+    let market = Market { contractors: 3, tasks: 2, rounds: 9, awards_only: false, rules };
+    System { scenario: VariedMarket::new(market), max_crashes: 3, max_timeouts: None, duplicates: true }
+}
+
+/// The first eight inputs that catch the mutant.
+fn catching(catches: impl Fn(u8) -> bool) -> Vec<u8> {
+    (0..=u8::MAX).filter(|&number| catches(number)).take(8).collect()
+}
+
+/// An arbitrary input for each number.
+fn bytes(number: u8) -> [u8; 400] {
+    array::from_fn(|index| ((index + 1).pow(2) * (usize::from(number) + 1) % 257) as u8)
+}

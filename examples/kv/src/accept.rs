@@ -44,7 +44,7 @@ pub(crate) fn make_room() -> io::Result<usize> {
     Ok(clients as usize)
 }
 
-/// Waits for a connection. The host's way to accept closes those that would take the last files from the journal.
+/// Waits for a connection. The host's `accept` closes those that would use the journal's reserve of file descriptors.
 pub(crate) async fn next_connection(listener: &mut TcpListener) -> (TcpStream, SocketAddr) {
     loop {
         match Listener::accept(listener).await {

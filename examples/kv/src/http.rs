@@ -17,7 +17,7 @@ pub async fn serve<R: Rules>(listener: TcpListener, server: Server<R>, measured:
     axum::serve(ReservingListener(listener), monitoring(operator(&server), measured)).await
 }
 
-/// Leaves the last open files to the journal, however many clients connect.
+/// Reserves file descriptors for the journal, however many clients connect.
 struct ReservingListener(TcpListener);
 
 impl axum::serve::Listener for ReservingListener {

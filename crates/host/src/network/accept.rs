@@ -171,7 +171,7 @@ impl<T: Portable + Send + 'static> Door<T> {
         self.newest.insert(from, (number, connection));
     }
 
-    /// A task that was aborted only had to make room.
+    /// An aborted task has not failed: its connection made room for a new one.
     fn report_panic(&mut self, error: &JoinError) {
         if error.is_panic() {
             self.report("closed a connection, because its task has panicked");

@@ -207,7 +207,7 @@ struct Shared {
     /// Makes the task that keeps a peer connected.
     dial: Box<dyn Fn(Arc<Peer>) -> Sender + Send + Sync>,
     senders: Mutex<JoinSet<()>>,
-    /// Closes the door, and with it the inbox.
+    /// Notified when a task that dials a peer panics. The listener and the inbox then close.
     sender_panicked: Arc<Notify>,
 }
 

@@ -191,8 +191,8 @@ impl<M: Runnable> Layer<M> for Service<M> {
             return;
         }
 
-        // A stopping leader may just have chosen this node. If it left with the votes of the others, they would all wait for an
-        // election timeout. So it first wins, and then hands over.
+        // This node may be a stopping leader's successor. If it stopped after the others had voted for it, they would all wait
+        // for an election timeout. So this node finishes the election, and then hands over.
         if self.awaits_winner_until.is_some() {
             return;
         }

@@ -63,7 +63,7 @@ where
     axum::serve(ReservingListener(listener), router).await
 }
 
-/// Leaves the last open files to the journal, however many clients connect.
+/// Reserves file descriptors for the journal, however many clients connect.
 struct ReservingListener(TcpListener);
 
 impl axum::serve::Listener for ReservingListener {

@@ -95,7 +95,7 @@ fn is_result_word(word: &str) -> bool {
         || RESULT_SUFFIXES.iter().any(|suffix| word.ends_with(suffix))
 }
 
-/// Whether the cells are whole numbers that rise, or that reach down to a tiny team. Run times fall, and seldom so far.
+/// Whether the cells look like team sizes: integers that rise, or that include one up to 2. Run times fall, and are seldom so small.
 fn has_team_sizes(table: &Table, column: usize) -> bool {
     let values: Vec<_> = values(table, column).collect();
     let are_whole = values.iter().all(|value| value.fract() == 0.0);

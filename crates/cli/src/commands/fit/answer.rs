@@ -9,7 +9,7 @@ use althing_table::fitted::Fitted;
 const MAX_DIGITS: i32 = 3;
 /// The most decimals of a percentage. They are enough for a team of millions.
 const MAX_DECIMALS: i32 = 6;
-/// An end of an interval is not rounded outwards for less than this part of the last digit, which is a rounding error.
+/// The floating-point error that is ignored when a bound is rounded outwards, in units of the last digit.
 const TOLERANCE: f64 = 1e-6;
 
 /// The first line of the output. `largest` is the largest measured team.
@@ -58,7 +58,7 @@ pub fn serial_fraction(fit: &Fit) -> String {
     let low = value.min(100.0 * low);
     let high = value.max(100.0 * high);
 
-    // The last digit is the first one that the margin of error changes by at least 2.
+    // Print just enough decimals that the margin of error is at least 2 units of the last digit.
     let margin = (high - low) / 2.0;
     let finest = decimals_of_first_digit(high).saturating_add(MAX_DIGITS - 1);
     let decimals = decimals_of_first_digit(margin / 2.0).min(finest).clamp(0, MAX_DECIMALS);

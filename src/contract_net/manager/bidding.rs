@@ -102,10 +102,10 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         if self.award_best_bid(task, out) {
             return;
         }
+        let Some(auction) = self.auctions.get(&task) else { return }; // The timer expired late.
         if self.ledger.task(task).is_some_and(|known| self.must_wait(known)) {
             return out.arm(Timer::Bids(task)); // The bids stay, and the task has to wait for the other one.
         }
-        let Some(auction) = self.auctions.get(&task) else { return }; // The timer expired late.
         let (round, (why, lowest)) = (auction.round(), self.why_no_award(task, auction));
         let reannounce = Command::Reannounce { task, round, why };
         if self.ledger.decide(self.rules(), &reannounce).is_ok() {

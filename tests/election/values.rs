@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use althing::NodeSet;
-use althing::raft::election::{Config, Role, Timer};
+use althing::raft::election::{Config, Published, Role, Timer};
 use althing_test_support::cluster::node;
 
 #[test]
@@ -13,6 +13,27 @@ fn a_configuration_names_its_server_and_the_voters() {
     for id in voters.iter() {
         let config = Config::new(id, voters).expect("the server is a voter");
         assert_eq!((config.id(), config.voters()), (id, voters));
+    }
+}
+
+#[test]
+fn each_setting_of_a_configuration_keeps_the_others() {
+    let id = node(1);
+    let voters = NodeSet::first(3);
+    let settings = |config: Config<u8>| {
+        assert_eq!((config.id(), config.voters()), (id, voters));
+        (config.credential(), config.pre_vote(), config.check_quorum())
+    };
+
+    for (pre_vote, check_quorum) in [(false, false), (false, true), (true, false), (true, true)] {
+        let config = Config::new(id, voters).expect("the server is a voter");
+        let config = config.with_credential(7).with_pre_vote(pre_vote).with_check_quorum(check_quorum);
+
+        assert_eq!(settings(config), (7, pre_vote, check_quorum));
+        assert_eq!(settings(config.with_credential(8)), (8, pre_vote, check_quorum));
+        assert_eq!(settings(config.with_pre_vote(!pre_vote)), (7, !pre_vote, check_quorum));
+        assert_eq!(settings(config.with_check_quorum(!check_quorum)), (7, pre_vote, !check_quorum));
+        assert_eq!(settings(config.with_rules(Published)), (7, pre_vote, check_quorum));
     }
 }
 

@@ -4,6 +4,7 @@
 use althing::auction::cost_model::{Finite, InvalidInput, LinUcb};
 use althing_test_support::sized;
 use proptest::prelude::*;
+use serde_json::json;
 
 use crate::random::{Mean, Random};
 
@@ -205,4 +206,21 @@ fn invalid_input_is_refused_and_changes_nothing() {
     assert_eq!(LinUcb::new(2, Finite::ZERO), Err(InvalidInput::NotPositive(Finite::ZERO)));
     let zero = known.radius(Finite::ONE, Finite::ONE, Finite::ZERO);
     assert_eq!(zero, Err(InvalidInput::NotPositive(Finite::ZERO)));
+}
+
+#[test]
+fn a_stored_model_is_read_only_if_its_matrix_fits_its_dimension() {
+    for dimension in 0..4 {
+        for cells in 0..12 {
+            let factor = vec![Finite::ONE; cells];
+            let moment = vec![Finite::ZERO; dimension];
+            let stored = json!({ "ridge": Finite::ONE, "factor": factor, "moment": moment });
+            let refusal = serde_json::from_value::<LinUcb>(stored).err().map(|error| error.to_string());
+
+            let expected = dimension * dimension;
+            let fits = dimension > 0 && cells == expected;
+            let wrong_size = InvalidInput::Dimension { expected, given: cells }.to_string();
+            assert_eq!(refusal, (!fits).then_some(wrong_size), "{cells} cells in dimension {dimension}");
+        }
+    }
 }

@@ -17,6 +17,7 @@ proptest! {
         prop_assert_eq!(all.surplus(), all.buyer_surplus() + all.profit());
         let surplus: i128 = deals.iter().map(|it| i128::from(it.value) - i128::from(it.cost)).sum();
         prop_assert_eq!((all.surplus(), all.deals()), (surplus, deals.len() as u64));
+        prop_assert_eq!(all.paid(), deals.iter().map(|deal| i128::from(deal.payment)).sum::<i128>());
         prop_assert_eq!(all.left_of(7), 7 - all.paid());
         let (mut parts, (some, rest)) = (Welfare::default(), deals.split_at(deals.len() / 2));
         parts.extend(some.iter().copied());

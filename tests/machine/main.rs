@@ -2,3 +2,4 @@
 
 mod outbox;
 mod serde;
+mod timing;

@@ -114,6 +114,34 @@ proptest! {
         }
     }
 
+    /// With any prices, the verifier names an arc exactly if one is cheaper than its task's price, however many are.
+    #[test]
+    fn an_undercut_price_is_always_found(
+        mut plain in plain(),
+        prices in prop::collection::vec(0..8_i64, 6),
+        rents in prop::collection::vec(0..3_i64, 6),
+    ) {
+        plain.reserves.fill(Some(8));
+        let undercuts = |task: usize, agent: usize| {
+            plain.rows[task][agent].is_some_and(|cost| i64::from(cost) + rents[agent] < prices[task])
+        };
+        let tasks = plain.rows.len();
+        let first_undercut = (0..tasks).find(|&task| (0..plain.agents).any(|agent| undercuts(task, agent)));
+
+        for problem in [plain.dense(), plain.sparse()] {
+            let mut assignment = solve::solve(&problem).expect("every task may stay unplaced");
+            assignment.certificate.prices = prices[..tasks].to_vec();
+            assignment.certificate.rents = rents[..plain.agents].to_vec();
+
+            if let Err(Unproven::Undercut { task, agent, .. }) = assignment.verify(&problem) {
+                prop_assert_eq!(Some(task), first_undercut);
+                prop_assert!(undercuts(task, agent));
+            } else {
+                prop_assert_eq!(first_undercut, None);
+            }
+        }
+    }
+
     #[test]
     fn prices_do_not_prove_a_dearer_assignment(plain in plain(), a in 0..6_usize, b in 0..6_usize) {
         let problem = plain.dense();

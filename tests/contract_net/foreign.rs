@@ -8,7 +8,7 @@ use althing::contract_net::invariants::sound;
 use althing::contract_net::message::{Bid, Message, Offer, Outcome};
 use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
 use althing::contract_net::{
-    Ack, BidId, Claim, Digest, Epoch, Money, Ratio, Round, TaskId, Terms, contractor, manager,
+    Ack, BidId, Claim, Digest, Epoch, Money, Ratio, Refusal, Round, TaskId, Terms, contractor, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, Op, Outbox};
 use althing_test_support::sized;
@@ -162,7 +162,20 @@ fn step(machine: &mut Node, disk: &mut Disk, event: Event<Node>) {
     machine.step(event.clone(), &mut out);
     twin.step(event.clone(), &mut again);
     assert!(twin == *machine && again == out, "the same event must have the same effects");
-    for op in out.drain() {
+
+    let ops = Vec::from_iter(out.drain());
+    let wrong_role = match machine {
+        Participant::Manager(_) => manager::Output::Refused(Refusal::WrongRole).into(),
+        Participant::Contractor(_) => contractor::Output::Refused(Refusal::WrongRole).into(),
+    };
+    let is_for_other_role = matches!(
+        (&*machine, &event),
+        (Participant::Manager(_), Event::Input(Input::Contractor(_)))
+            | (Participant::Contractor(_), Event::Input(Input::Manager(_)))
+    );
+    assert_eq!(ops == [Op::Output(wrong_role)], is_for_other_role, "{event:?}");
+
+    for op in ops {
         match op {
             Op::Write(write) => disk.apply(&write),
             Op::Send { to, .. } => assert_ne!(to, machine.id(), "{event:?}"),

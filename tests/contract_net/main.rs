@@ -3,7 +3,8 @@
 //! | module | the question it answers |
 //! |---|---|
 //! | [`manager`], [`contractor`] | does each side follow its state table? One test for each row |
-//! | [`ledger`] | does the manager's disk keep its laws in random histories? |
+//! | [`laws`] | does every step of a generated run agree with the docs, and with a naive twin? |
+//! | [`ledger`] | can the history of the manager's disk be replayed, reordered and stored? |
 //! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
 //! | [`timed`] | do two contractors ever work at once, while clocks drift? |
 //! | [`hosted`] | does the example with real threads, timers and files keep the promises? |
@@ -23,6 +24,7 @@ mod encoding;
 mod foreign;
 mod hosted;
 mod invariants;
+mod laws;
 mod ledger;
 mod manager;
 mod many;

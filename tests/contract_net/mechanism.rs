@@ -3,8 +3,8 @@
 use althing::Capabilities;
 use althing::contract_net::award::{AwardRule, Choice, Pricing};
 use althing::contract_net::ledger::UnallocatedReason;
-use althing::contract_net::manager::{self, Input, Timer};
-use althing::contract_net::{AgentId, Bid, BidId, Ledger, Manager, Money, Phase};
+use althing::contract_net::manager::{self, Input, Output, Timer};
+use althing::contract_net::{AgentId, Bid, BidId, Ledger, Manager, Money, Phase, Refusal};
 
 use crate::subject::*;
 
@@ -45,6 +45,9 @@ fn a_choice_that_matches_no_bid_is_not_awarded() {
         for round in 1..=ROUNDS {
             boss.hear(1, bids(round, bid(1, 40)));
             boss.expire(Timer::Bids(TASK));
+
+            let refusal = Refusal::Mechanism { task: TASK, agent: AgentId::new(agent) };
+            assert_eq!(boss.told().contains(&Output::Refused(refusal)), price != RESERVE);
         }
         let phase = boss.machine.ledger().task(TASK).map(|task| task.phase);
         let ended = Some(Phase::Unallocated(UnallocatedReason::NoRoom));

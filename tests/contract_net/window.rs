@@ -10,6 +10,7 @@ use althing::contract_net::{
 };
 use proptest::prelude::*;
 
+use crate::random::Random;
 use crate::subject::*;
 
 fn task(number: u64) -> TaskId {
@@ -214,6 +215,25 @@ proptest! {
                 prop_assert_eq!(profit, if pricing == Pricing::AsBid { 0 } else { due });
             }
             prop_assert_eq!(gain, best);
+        }
+    }
+
+    /// A caller may list the bids in any order, and several of one agent.
+    #[test]
+    fn only_the_lowest_bid_of_each_agent_counts((lots, rooms) in lots(), seed: u64) {
+        let mut random = Random::new(seed);
+        let mut cluttered = lots.clone();
+        for lot in &mut cluttered {
+            for (agent, bid) in lot.bids.clone() {
+                let cost = Money::new(bid.cost.get() + 1 + random.below(3));
+                lot.bids.push((agent, Bid { id: BidId::new(random.below(14)), cost, ..bid }));
+            }
+            lot.bids.sort_by_cached_key(|_| random.below(100));
+        }
+
+        let room = |agent: AgentId| rooms[agent.get() as usize];
+        for pricing in [Pricing::AsBid, Pricing::SecondPrice] {
+            prop_assert_eq!(clear(&cluttered, room, pricing), clear(&lots, room, pricing));
         }
     }
 }

@@ -2,10 +2,14 @@
 
 use std::sync::Arc;
 
+use althing::Capabilities;
+use althing::clock::Drift;
 use althing::contract_net::award::digest;
+use althing::contract_net::bidder::{self, CostModel};
+use althing::contract_net::lease::{LeaseTooLong, manager_minimum};
 use althing::contract_net::ledger::{Command, ReleaseReason, UnallocatedReason};
 use althing::contract_net::participant::Write;
-use althing::contract_net::{AgentId, Bid, BidId, Digest, Money, Phase, TaskId, contractor, manager};
+use althing::contract_net::{AgentId, Bid, BidId, Digest, Money, Offer, Phase, TaskId, contractor, manager};
 use althing::raft::Command as _;
 use althing::relabel::{Relabel, Renaming};
 use althing_test_support::sized;
@@ -69,6 +73,29 @@ fn a_configuration_names_its_nodes() {
 
     let config = contractor::Config::new(node(2), node(4), count(3)).expect("two different nodes");
     assert_eq!((config.id(), config.manager(), config.capacity()), (node(2), node(4), count(3)));
+
+    let own_manager = contractor::Config::new(node(2), node(2), count(3));
+    assert_eq!(own_manager, Err(contractor::ConfigError::OwnManager(node(2))));
+}
+
+#[test]
+fn a_match_is_the_share_of_the_capabilities_that_a_task_needs() {
+    for (has, needs, thousandths) in [(0b1111, 0b0001, 250), (0b11, 0b11, 1_000), (0b1, 0, 0), (0, 0, 1_000)]
+    {
+        let capabilities = Capabilities::from_bits(has);
+        let model =
+            CostModel { capabilities, fixed: Money::new(1), per_unit: Money::new(1), speed: count(1) };
+        let offer = Offer { needs: Capabilities::from_bits(needs), ..offer(RESERVE) };
+
+        let bid = bidder::bid(&model, &offer, 1, BidId::new(1)).expect("the agent can do the task");
+        assert_eq!(bid.capability_match, thousandths);
+    }
+}
+
+#[test]
+fn a_lease_that_is_too_long_names_its_parts() {
+    let refused = LeaseTooLong { contractor: u64::MAX, slack: 1 };
+    assert_eq!(manager_minimum(u64::MAX, 1, Drift::NONE), Err(refused));
 }
 
 /// A checker's symmetry reduction would otherwise merge states that differ.

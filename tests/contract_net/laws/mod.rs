@@ -17,10 +17,13 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use althing::contract_net::{Ack, Message, Round};
-use althing::{Event, Machine, Op};
+use althing::{Event, Machine, NodeId, Op};
 
 use crate::random::Random;
 use crate::subject::*;
+
+/// Other nodes have both lower and higher numbers.
+const MANAGER: NodeId = NodeId::outside(5);
 
 /// The causes of a run's steps. If a law fails, they are printed with the seed.
 struct Story<T: Debug> {
@@ -104,12 +107,15 @@ impl<T: Copy + Ord> Timers<T> {
     }
 }
 
-fn any_message(random: &mut Random) -> Message {
+/// A message of any kind, from the manager, an agent or a stranger.
+fn any_message<M: Machine<Message = Message>>(random: &mut Random) -> Event<M> {
     let bid = bid(1, 1);
     let refuse = Message::Refuse { task: TASK, round: Round::new(1), busy: false };
     let to_manager = [bids(1, bid), refuse, claim(1, 1), decline(1), done(1)];
     let to_contractor = [announce(1), award(1, 1, bid), reject(1), go(1, 1), ack(1, Ack::Stale), cancel(1)];
-    if random.percent(50) { random.one_of(to_manager) } else { random.one_of(to_contractor) }
+
+    let message = if random.percent(50) { random.one_of(to_manager) } else { random.one_of(to_contractor) };
+    Event::Message { from: random.one_of([MANAGER, node(2), node(9)]), message }
 }
 
 fn sorted<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {

@@ -5,12 +5,11 @@ mod runs;
 use std::collections::BTreeSet;
 
 use althing::Op;
-use althing::contract_net::contractor::{Input, Output, Timer};
+use althing::contract_net::contractor::{Input, Output, Timer, Write};
 use althing::contract_net::{Ack, Contractor, Epoch, Message, Outcome, Refusal, TaskId};
 use althing_test_support::sized;
 
-use super::Witnesses;
-use crate::subject::{BOSS, node};
+use super::{MANAGER, Witnesses};
 use runs::{Event, Run, TASKS};
 
 #[test]
@@ -27,6 +26,8 @@ fn a_contractor_keeps_its_laws() {
             a_refused_or_stale_event_changes_nothing(&run);
             the_host_hears_of_each_change_once(&run);
             nothing_is_sent_or_reported_before_it_is_durable(&run);
+            the_work_fits_the_capacity(&run);
+            no_bid_outlives_a_refusal_or_a_decline(&run);
             exactly_the_awaited_timers_are_running(&run);
             no_timer_is_postponed(&run);
         }
@@ -122,6 +123,21 @@ fn nothing_is_sent_or_reported_before_it_is_durable(run: &Run) {
     }
 }
 
+fn the_work_fits_the_capacity(run: &Run) {
+    assert!(run.worker.machine.works().count() <= run.worker.config.capacity().get() as usize);
+}
+
+/// Otherwise, the contractor could take an award although it has just said no.
+fn no_bid_outlives_a_refusal_or_a_decline(run: &Run) {
+    for op in &run.worker.ops {
+        if let Op::Send { message: Message::Refuse { task, .. }, .. }
+        | Op::Write(Write::Decline { task, .. }) = op
+        {
+            assert_eq!(run.worker.machine.call(*task), None);
+        }
+    }
+}
+
 fn exactly_the_awaited_timers_are_running(run: &Run) {
     assert_eq!(run.timers.running, awaited_timers(&run.worker.machine));
 }
@@ -157,7 +173,7 @@ fn awaited_timers(contractor: &Contractor) -> BTreeSet<Timer> {
 /// Why the contractor must refuse the event, according to the docs of `Refusal`.
 fn refusal(contractor: &Contractor, event: &Event) -> Option<Refusal> {
     match *event {
-        Event::Message { from, .. } if from != node(BOSS) => Some(Refusal::Stranger(from)),
+        Event::Message { from, .. } if from != MANAGER => Some(Refusal::Stranger(from)),
         Event::Message { message, .. } => refusal_of_message(contractor, message),
         Event::Input(Input::Bid { task, round, .. } | Input::Pass { task, round }) => {
             let is_asked =
@@ -211,7 +227,7 @@ fn refusal_of_message(contractor: &Contractor, message: Message) -> Option<Refus
         | Message::Refuse { .. }
         | Message::Claim { .. }
         | Message::Decline { .. }
-        | Message::Report { .. } => Some(Refusal::Misdirected(node(BOSS))),
+        | Message::Report { .. } => Some(Refusal::Misdirected(MANAGER)),
     }
 }
 

@@ -1,13 +1,13 @@
 //! Generates the runs of a contractor.
 
-use althing::contract_net::contractor::{Call, Input, Timer};
+use althing::contract_net::contractor::{Call, Config, Input, Promises, Timer};
 use althing::contract_net::{
     Ack, Bid, BidId, Claim, Contractor, Digest, Epoch, Message, Money, Offer, Round, TaskId,
 };
 
-use crate::laws::{Story, Timers, any_message};
+use crate::laws::{MANAGER, Story, Timers, any_message};
 use crate::random::Random;
-use crate::subject::{BOSS, RESERVE, TASK, Worker, WorkerExt, bid, node, offer};
+use crate::subject::{RESERVE, TASK, Worker, bid, count, node, offer};
 
 pub(super) type Event = althing::Event<Contractor>;
 
@@ -27,7 +27,7 @@ pub(super) struct Run {
 impl Run {
     pub(super) fn new(seed: u64) -> Self {
         let mut random = Random::new(seed);
-        let worker = Worker::new(random.one_of([1, 2]));
+        let worker = start(&mut random, Promises::default());
         let before = worker.machine.clone();
         Self { event: None, before, worker, timers: Timers::new(), random, story: Story::new(seed) }
     }
@@ -39,15 +39,21 @@ impl Run {
 
         match self.event.clone() {
             Some(event) => self.worker.step(event),
-            None => self.worker = Worker::restart(self.worker.config, self.worker.disk.clone()),
+            None => self.worker = start(&mut self.random, self.worker.disk.clone()),
         }
         self.timers.follow(self.event.as_ref(), &self.worker.ops);
     }
 }
 
+/// The capacity may be lower than before the restart.
+fn start(random: &mut Random, disk: Promises) -> Worker {
+    let config = Config::new(node(1), MANAGER, count(random.one_of([1, 2, 3])));
+    Worker::restart(config.expect("two different nodes"), disk)
+}
+
 fn event(random: &mut Random, contractor: &Contractor) -> Event {
     if random.percent(5) {
-        return Event::Message { from: node(random.one_of([BOSS, 9])), message: any_message(random) };
+        return any_message(random);
     }
 
     let task = random.one_of(TASKS);
@@ -70,8 +76,9 @@ fn event_of_bidding(random: &mut Random, contractor: &Contractor, task: TaskId) 
         Some(Call { bid: None, .. }) => 1,
         Some(Call { bid: Some(_), .. }) => 2,
     };
+    let step = if random.percent(50) { next_step } else { random.below(6) };
 
-    match if random.percent(50) { next_step } else { random.below(6) } {
+    match step {
         0 => {
             let offer = Offer { idempotent: random.percent(50), ..offer(RESERVE) };
             from_manager(Message::Announce { task, round, offer })
@@ -111,5 +118,5 @@ fn event_of_work(random: &mut Random, contractor: &Contractor, task: TaskId) -> 
 }
 
 fn from_manager(message: Message) -> Event {
-    Event::Message { from: node(BOSS), message }
+    Event::Message { from: MANAGER, message }
 }

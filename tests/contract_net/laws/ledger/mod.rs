@@ -1,6 +1,7 @@
 //! After any commands, edits and revivals, a ledger equals its naive twin.
 
 pub(super) mod runs;
+mod stored;
 pub(super) mod twin;
 mod verdict;
 

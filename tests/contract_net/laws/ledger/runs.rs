@@ -87,7 +87,7 @@ pub(super) fn act(random: &mut Random, twin: &LedgerTwin) -> Act {
     change.unwrap_or_else(|| Act::Command(command(random, twin)))
 }
 
-fn command(random: &mut Random, twin: &LedgerTwin) -> Command {
+pub(super) fn command(random: &mut Random, twin: &LedgerTwin) -> Command {
     let (open, round) = open_round(random, twin);
     let (awarded, tenure) = tenure(random, twin);
     let why = random.one_of([NoAward::NoBid, NoAward::NoRoom, NoAward::Restart]);

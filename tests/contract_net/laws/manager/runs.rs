@@ -9,9 +9,9 @@ use althing::contract_net::{Bid, BidId, Claim, Digest, Ledger, Manager, Message,
 use super::twin::{Event, ManagerTwin};
 use crate::laws::ledger::runs::{agent, amount, capabilities, new_task, open_round, task, tenure};
 use crate::laws::ledger::twin::{LedgerTwin, has_ended};
-use crate::laws::{Story, Timers, any_message};
+use crate::laws::{MANAGER, Story, Timers, any_message};
 use crate::random::Random;
-use crate::subject::{BOSS, Subject, count, node};
+use crate::subject::{Subject, count};
 
 /// A run, right after its latest step.
 pub(super) struct Run {
@@ -36,7 +36,7 @@ impl Run {
         let by_score = Pricing::SecondScore(Scale { per_match: 0, per_time: 0 });
         let pricing = random.one_of([Pricing::AsBid, Pricing::AsBid, Pricing::SecondPrice, by_score]);
 
-        let config = Config::new(node(BOSS));
+        let config = Config::new(MANAGER);
         let config = if has_windows { config.with_windows() } else { config };
         let boss: Subject<Manager<Pricing>> = Subject::restart(config.with_award(pricing), Ledger::default());
         let twin = ManagerTwin::new(pricing, has_windows, LedgerTwin::default());
@@ -99,12 +99,12 @@ fn event(random: &mut Random, twin: &ManagerTwin) -> Event {
         5..=6 => Event::Timer(timer(random, twin)),
         7..=15 => answer(random, twin),
         16..=18 => message_about_an_award(random, &twin.ledger),
-        _ => foreign_message(random),
+        _ => any_message(random),
     }
 }
 
 fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
-    let node = if random.percent(95) { agent(random).node() } else { node(BOSS) };
+    let node = if random.percent(95) { agent(random).node() } else { MANAGER };
     match random.below(12) {
         0..=5 => {
             let (task, terms) = new_task(random, ledger);
@@ -158,9 +158,4 @@ fn message_about_an_award(random: &mut Random, ledger: &LedgerTwin) -> Event {
 
 fn claim(random: &mut Random) -> Claim {
     Claim { start: random.one_of([0, 0, 1]), number: random.one_of([1, 2]) }
-}
-
-/// A message of any kind, from the manager itself, an agent or a stranger.
-fn foreign_message(random: &mut Random) -> Event {
-    Event::Message { from: node(random.one_of([BOSS, 1, 9])), message: any_message(random) }
 }

@@ -12,8 +12,8 @@ use althing::contract_net::{
     AgentId, Bid, Claim, Epoch, Manager, Message, Money, Outcome, Phase, Refusal, Round, TaskId, Tenure,
 };
 
+use crate::laws::MANAGER;
 use crate::laws::ledger::twin::{LedgerTwin, is_in_last_round};
-use crate::subject::{BOSS, node};
 
 pub(super) type Event = althing::Event<Manager<Pricing>>;
 
@@ -113,9 +113,7 @@ impl ManagerTwin {
     pub(super) fn refusal(&self, event: &Event) -> Option<Refusal> {
         match *event {
             Event::Message { from, message } => self.check_message(from, message).err(),
-            Event::Input(Input::Join { node: joiner, .. }) if joiner == node(BOSS) => {
-                Some(Refusal::ManagerItself(joiner))
-            }
+            Event::Input(Input::Join { node, .. }) if node == MANAGER => Some(Refusal::ManagerItself(node)),
             Event::Input(Input::Clear(_)) if matches!(self.pricing, Pricing::SecondScore(_)) => {
                 Some(Refusal::Window(ClearError::Scored))
             }
@@ -127,7 +125,7 @@ impl ManagerTwin {
     fn check_message(&self, from: NodeId, message: Message) -> Result<(), Refusal> {
         let agent = AgentId::from(from);
         match message {
-            _ if from == node(BOSS) => Err(Refusal::ManagerItself(from)),
+            _ if from == MANAGER => Err(Refusal::ManagerItself(from)),
             Message::Bid { task, round, .. } | Message::Refuse { task, round, .. } => {
                 self.check_answer(from, task, round)
             }

@@ -396,6 +396,26 @@ fn a_command_about_an_earlier_award_changes_nothing() {
     assert!(ledger.apply(accept(current)).is_ok());
 }
 
+#[test]
+fn an_agent_may_come_back_with_less_capacity_than_load() {
+    let agent = AgentId::new(0);
+    let leave = Command::Leave { agent };
+    let join = |capacity| Command::Join {
+        agent,
+        capabilities: Capabilities::from_bits(0b11),
+        capacity: count(capacity),
+    };
+    let third = Command::Create { task: TaskId::new(3), terms: Terms::new(Money::new(9)) };
+
+    let mut ledger = small();
+    for command in [leave.clone(), join(2), award(0, 1, 1, 0, 5), award(2, 1, 1, 0, 5), leave, join(1), third]
+    {
+        ledger.apply(command).expect("the command is valid");
+    }
+
+    assert_eq!(ledger.apply(award(3, 1, 1, 0, 5)), Err(CommandError::NoRoom { agent, load: 2, capacity: 1 }));
+}
+
 /// After the highest epoch, the task cannot be awarded again.
 #[test]
 fn epochs_do_not_overflow() {

@@ -31,7 +31,7 @@ impl AwardRule for Pays {
 /// the mechanism says. Otherwise the task is not awarded, but it still ends.
 #[test]
 fn a_choice_that_matches_no_bid_is_not_awarded() {
-    let refused = [(39, 1, 1), (RESERVE + 1, 1, 1), (40, 2, 1), (40, 1, 2)];
+    let refused = [(39, 1, 1), (RESERVE + 1, 1, 1), (40, 2, 1), (40, 1, 0), (40, 1, 2)];
     for (price, agent, bid_id) in refused.into_iter().chain([(RESERVE, 1, 1)]) {
         let award = Pays { price, agent, bid: bid_id };
         let mut boss: Subject<Manager<Pays>> =

@@ -68,6 +68,16 @@ proptest! {
 }
 
 #[test]
+fn other_writes_have_a_fixed_size() {
+    let task = TASK;
+    for command in
+        [Command::Leave { agent: AgentId::new(1) }, Command::Cancel { task }, Command::Forget { task }]
+    {
+        assert_eq!(command.bytes(), size_of::<Command>() as u64);
+    }
+}
+
+#[test]
 fn a_configuration_names_its_nodes() {
     assert_eq!(manager::Config::new(node(4)).id(), node(4));
 
@@ -107,6 +117,17 @@ fn an_agent_is_renamed_with_its_node() {
         let renamed = AgentId::from(node(number)).relabel(&renaming);
         assert_eq!(renamed.node(), renaming.apply(node(number)));
     }
+}
+
+#[test]
+fn a_renamed_auction_lists_its_contractors_in_ascending_order() {
+    let renaming = Renaming::new([0, 2, 1].map(node).to_vec()).expect("a permutation");
+    let mut boss = Boss::bidding();
+    boss.hear(1, bids(1, bid(1, 40)));
+
+    let renamed = boss.machine.auction(TASK).expect("the task is open").relabel(&renaming);
+    assert_eq!(Vec::from_iter(renamed.invited()), [node(1), node(2)]);
+    assert_eq!(Vec::from_iter(renamed.answered()), [node(2)]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Windows: several tasks are awarded together.
 
-use althing::auction::Scale;
+use althing::auction::{AssignmentProblem, Scale};
 use althing::contract_net::award::{AwardRule, Choice, LowestCost, Pricing, SecondPrice, SecondScore};
 use althing::contract_net::ledger::Event as Entry;
 use althing::contract_net::manager::{self, Input, Timer};
@@ -145,6 +145,22 @@ fn a_window_that_is_refused_changes_nothing() {
     let happened =
         boss.told().iter().any(|told| matches!(told, manager::Output::Happened(Entry::Awarded { .. })));
     assert!(happened, "the task can still be awarded on its own");
+}
+
+#[test]
+fn a_reserve_may_exceed_the_lowest_bid_by_the_greatest_cost() {
+    let greatest = u64::from(AssignmentProblem::MAX_COST);
+    let refusal = |spread| {
+        let lot =
+            Lot { task: TASK, reserve: Money::new(5 + spread), bids: vec![(AgentId::new(1), bid(1, 5))] };
+        clear(&[lot], |_| 1, Pricing::AsBid).err()
+    };
+
+    assert_eq!(refusal(greatest), None);
+    assert_eq!(
+        refusal(greatest + 1),
+        Some(ClearError::TooFarApart { task: TASK, spread: Money::new(greatest + 1) })
+    );
 }
 
 fn lots() -> impl Strategy<Value = (Vec<Lot>, Vec<u32>)> {

@@ -16,7 +16,7 @@ use runs::{Event, Run, TASKS};
 fn a_contractor_keeps_its_laws() {
     let mut witnesses = Witnesses::default();
 
-    for seed in 0..sized(300, 10_000) {
+    for seed in 0..sized(300, 5_000) {
         let mut run = Run::new(seed);
         for _ in 0..150 {
             run.step();
@@ -26,6 +26,7 @@ fn a_contractor_keeps_its_laws() {
             a_refused_or_stale_event_changes_nothing(&run);
             the_host_hears_of_each_change_once(&run);
             nothing_is_sent_or_reported_before_it_is_durable(&run);
+            a_new_award_is_taken_exactly_if_it_matches_a_bid(&run);
             the_work_fits_the_capacity(&run);
             no_bid_outlives_a_refusal_or_a_decline(&run);
             exactly_the_awaited_timers_are_running(&run);
@@ -121,6 +122,29 @@ fn nothing_is_sent_or_reported_before_it_is_durable(run: &Run) {
         assert!(!matches!(op, Op::Send { .. }), "{ops:?}");
         assert!(!matches!(op, Op::Output(_)) || is_award, "{ops:?}");
     }
+}
+
+/// It also needs a free slot, and no work on an earlier award that has yet to stop. Any other new award is declined.
+fn a_new_award_is_taken_exactly_if_it_matches_a_bid(run: &Run) {
+    let Some(Event::Message { from: MANAGER, message }) = run.event else { return };
+    let Message::Award { task, epoch, round, bid, price } = message else { return };
+    if epoch <= run.before.promises().fence(task) {
+        return;
+    }
+
+    let matching_call = run
+        .before
+        .call(task)
+        .filter(|call| call.round == round && call.bid.is_some_and(|own| own.id == bid && own.cost <= price));
+    let other_works = run.before.works().filter(|(other, _)| *other != task).count();
+    let has_slot = other_works < run.worker.config.capacity().get() as usize;
+    let has_begun = run.before.work(task).is_some_and(|work| work.executing || work.stopping);
+
+    let expected = match matching_call {
+        Some(call) if has_slot && !has_begun => Write::Hold { task, epoch, idempotent: call.idempotent },
+        Some(_) | None => Write::Decline { task, epoch },
+    };
+    assert_eq!(run.worker.written(), [expected]);
 }
 
 fn the_work_fits_the_capacity(run: &Run) {

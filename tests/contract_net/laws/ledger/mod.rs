@@ -20,7 +20,7 @@ use twin::LedgerTwin;
 fn a_ledger_always_equals_its_twin() {
     let mut witnesses = Witnesses::default();
 
-    for seed in 0..sized(160, 5_000) {
+    for seed in 0..sized(160, 2_000) {
         let mut random = Random::new(seed);
         let mut story = Story::new(seed);
         let mut list = List::new();

@@ -17,9 +17,6 @@ use crate::subject::count;
 
 pub(super) const THINGS: [&str; 2] = ["a.txt", "b.txt"];
 
-/// Agents have the numbers from 1 to this.
-const AGENTS: u64 = 4;
-
 #[derive(Clone, Debug)]
 pub(super) enum Act {
     Command(Command),
@@ -100,25 +97,19 @@ pub(super) fn command(random: &mut Random, twin: &LedgerTwin) -> Command {
         }
         4..=6 => {
             let capacity = count(random.one_of([1, 2]));
-            Command::Join { agent: agent(random), capabilities: capabilities(random), capacity }
+            let agent = agent(random, |agent| !twin.is_member(agent));
+            Command::Join { agent, capabilities: capabilities(random), capacity }
         }
-        7 => Command::Leave { agent: agent(random) },
+        7 => Command::Leave { agent: tenure.agent },
         8 => Command::Reannounce { task: open, round, why },
         9 => Command::GiveUp { task: open, round, why, lowest: random.percent(50).then(|| amount(random)) },
         10..=16 => {
             let latest = twin.tasks.get(&open).map_or(0, |task| task.epoch.get());
             let epoch = Epoch::new(random.near(latest + 1));
+            let agent = agent(random, |agent| twin.is_member(agent));
             let bid = BidId::new(random.below(9));
             let bids = Digest::new(random.below(9));
-            Command::Award {
-                task: open,
-                round,
-                epoch,
-                agent: agent(random),
-                bid,
-                price: amount(random),
-                bids,
-            }
+            Command::Award { task: open, round, epoch, agent, bid, price: amount(random), bids }
         }
         17..=18 => Command::Release { task: awarded, tenure, cause },
         19..=20 => Command::Accept { task: awarded, tenure, result: Digest::new(random.below(9)) },
@@ -207,15 +198,18 @@ pub(crate) fn tenure(random: &mut Random, twin: &LedgerTwin) -> (TaskId, Tenure)
     let task = task(random, twin, |task| task.phase == Phase::Awarded);
     let record = twin.tasks.get(&task);
     let epoch = Epoch::new(random.near(record.map_or(1, |task| task.epoch.get())));
-    let agent = match record.and_then(|task| task.award) {
-        Some(award) if random.percent(90) => award.agent,
-        Some(_) | None => agent(random),
-    };
+    let holder = record.and_then(|task| task.award).map(|award| award.agent);
+    let agent = agent(random, |agent| Some(agent) == holder);
     (task, Tenure { epoch, agent })
 }
 
-pub(crate) fn agent(random: &mut Random) -> AgentId {
-    AgentId::new(1 + random.below(AGENTS) as u32)
+/// Usually an agent that fits, and otherwise any.
+pub(crate) fn agent(random: &mut Random, fits: impl Fn(AgentId) -> bool) -> AgentId {
+    let all = [1, 2, 3, 4].map(AgentId::new);
+    match random.pick(all.into_iter().filter(|agent| fits(*agent))) {
+        Some(agent) if random.percent(85) => agent,
+        Some(_) | None => random.one_of(all),
+    }
 }
 
 pub(crate) fn capabilities(random: &mut Random) -> Capabilities {

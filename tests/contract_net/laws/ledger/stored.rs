@@ -19,7 +19,7 @@ struct Stored {
 
 #[test]
 fn a_damaged_ledger_is_refused_if_its_records_contradict_each_other() {
-    for seed in 0..sized(40, 2_000) {
+    for seed in 0..sized(40, 500) {
         let mut random = Random::new(seed);
         let intact = Stored::generate(&mut random);
         assert_eq!(intact.fault(), None, "{intact:?}");

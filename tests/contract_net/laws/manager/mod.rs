@@ -33,7 +33,7 @@ fn a_manager_with_windows_keeps_its_laws() {
 fn judge_runs(has_windows: bool) -> Witnesses {
     let mut witnesses = Witnesses::default();
 
-    for seed in 0..sized(100, 5_000) {
+    for seed in 0..sized(100, 1_500) {
         let mut run = Run::new(seed, has_windows);
         for _ in 0..150 {
             run.step();

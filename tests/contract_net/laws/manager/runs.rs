@@ -34,7 +34,8 @@ impl Run {
         let mut random = Random::new(seed);
         // A score that counts only the cost leads to second prices, but a window must refuse it.
         let by_score = Pricing::SecondScore(Scale { per_match: 0, per_time: 0 });
-        let pricing = random.one_of([Pricing::AsBid, Pricing::AsBid, Pricing::SecondPrice, by_score]);
+        let pricing = random.one_of([Pricing::AsBid, Pricing::SecondPrice]);
+        let pricing = if random.percent(10) { by_score } else { pricing };
 
         let config = Config::new(MANAGER);
         let config = if has_windows { config.with_windows() } else { config };
@@ -90,30 +91,41 @@ impl Run {
 }
 
 fn event(random: &mut Random, twin: &ManagerTwin) -> Event {
+    // A window is a hard case only if its tasks compete for the same agents, so it usually waits for bids for several.
+    let bids: usize = twin.ledger.tasks.keys().map(|task| twin.bids(*task).len().min(2)).sum();
+    if twin.has_windows && random.percent(if bids >= 4 { 20 } else { 1 }) {
+        let tasks = twin.ledger.tasks.keys().copied().filter(|_| random.percent(90));
+        return Event::Input(Input::Clear(tasks.collect()));
+    }
+
     match random.below(20) {
-        0..=4 => Event::Input(input(random, &twin.ledger)),
-        5 if twin.has_windows => {
-            let tasks = twin.ledger.tasks.keys().copied().filter(|_| random.percent(80));
-            Event::Input(Input::Clear(tasks.collect()))
+        0..=3 => Event::Input(input(random, &twin.ledger)),
+        4..=5 => Event::Timer(timer(random, twin)),
+        6..=15 if twin.ledger.in_phase(Phase::Bidding).count() < 2 && random.percent(50) => {
+            Event::Input(input(random, &twin.ledger))
         }
-        5..=6 => Event::Timer(timer(random, twin)),
-        7..=15 => answer(random, twin),
+        6..=15 => answer(random, twin),
         16..=18 => message_about_an_award(random, &twin.ledger),
         _ => any_message(random),
     }
 }
 
 fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
-    let node = if random.percent(95) { agent(random).node() } else { MANAGER };
     match random.below(12) {
-        0..=5 => {
+        0..=6 => {
             let (task, terms) = new_task(random, ledger);
             Input::Create { task, terms }
         }
-        6..=9 => {
-            Input::Join { node, capabilities: capabilities(random), capacity: count(random.one_of([1, 2])) }
+        7..=9 => {
+            let newcomer = agent(random, |agent| !ledger.is_member(agent)).node();
+            let node = if random.percent(95) { newcomer } else { MANAGER };
+            Input::Join {
+                node,
+                capabilities: capabilities(random),
+                capacity: count(random.one_of([1, 2, 2, 3])),
+            }
         }
-        10 => Input::Leave(node),
+        10 => Input::Leave(agent(random, |agent| ledger.is_member(agent)).node()),
         _ => Input::Cancel(task(random, ledger, |task| !has_ended(task))),
     }
 }
@@ -121,17 +133,19 @@ fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
 /// A timer that is running, or one that expires late.
 fn timer(random: &mut Random, twin: &ManagerTwin) -> Timer {
     let (awarded, Tenure { epoch, .. }) = tenure(random, &twin.ledger);
-    match random.below(4) {
+    match random.below(5) {
         0 => Timer::Resend(awarded),
         1 if random.percent(70) => Timer::Lease(awarded, epoch, twin.highest_claim(awarded)),
         1 => Timer::Lease(awarded, epoch, claim(random)),
+        2 => Timer::Bids(awarded),
         _ => Timer::Bids(task(random, &twin.ledger, |task| task.phase == Phase::Bidding)),
     }
 }
 
 fn answer(random: &mut Random, twin: &ManagerTwin) -> Event {
     let (task, round) = open_round(random, &twin.ledger);
-    let from = agent(random).node();
+    let invited = if twin.ledger.open(task).is_ok() { twin.invited(task) } else { Vec::new() };
+    let from = agent(random, |agent| invited.contains(&agent)).node();
     if random.percent(15) {
         return Event::Message { from, message: Message::Refuse { task, round, busy: random.percent(50) } };
     }

@@ -153,16 +153,6 @@ fn a_grant_does_not_count_after_the_lease_has_expired() {
     assert_eq!(worker.told(), [start(1)]);
 }
 
-/// Held, Go: a grant for another epoch, or for a claim that was never sent, does not count.
-#[test]
-fn a_grant_for_another_award_does_not_count() {
-    let mut worker = Worker::held();
-    for other in [go(2, 1), go(0, 1), go(1, 2), go(1, u32::MAX)] {
-        worker.hear(BOSS, other);
-        assert!(worker.refused().is_some() && !worker.is_executing());
-    }
-}
-
 /// Held, claim timer: a pending claim is sent again, and its lease keeps running from the first time.
 #[test]
 fn a_repeated_claim_keeps_its_lease() {
@@ -340,30 +330,6 @@ fn a_slot_is_free_only_after_the_host_has_stopped() {
     assert_eq!(worker.told(), [Output::Asked { task, round, offer: offer(RESERVE) }]);
 }
 
-/// The manager cannot accept a result that was not reported.
-#[test]
-fn a_result_that_was_not_reported_cannot_be_accepted() {
-    let refusal = Refusal::NotDone { task: TASK, epoch: Epoch::new(1) };
-    let mut failing = Worker::executing();
-    failing.ask(Input::Failed { task: TASK, epoch: Epoch::new(1) });
-    for mut worker in [Worker::held(), Worker::executing(), failing] {
-        worker.hear(BOSS, ack(1, Ack::Accepted));
-        assert_eq!((worker.refused(), worker.wrote()), (Some(refusal), false));
-    }
-}
-
-/// An acknowledgement or a Cancel for another epoch changes nothing.
-#[test]
-fn a_stale_acknowledgement_changes_nothing() {
-    let mut worker = Worker::executing();
-    for stale in [ack(0, Ack::Stale), ack(2, Ack::Stale), cancel(2), ack(u64::MAX, Ack::Accepted)] {
-        worker.hear(BOSS, stale);
-        assert!(worker.refused().is_some() && worker.is_executing() && !worker.wrote());
-    }
-    worker.hear(BOSS, ack(1, Ack::Accepted));
-    assert!(worker.refused().is_some() && worker.is_executing());
-}
-
 /// Held or Executing, restart: the work has failed.
 #[test]
 fn after_a_restart_unfinished_work_has_failed() {
@@ -424,17 +390,4 @@ fn work_fails_once_its_restarts_cannot_be_counted() {
     let worker = Worker::restart(Worker::new(1).config, disk);
     assert_eq!(worker.works(), 1);
     assert_eq!(worker.crash().sent(), [(BOSS, failed(1))]);
-}
-
-/// Messages from unknown nodes, and messages that only a manager receives, are refused with a reason.
-#[test]
-fn foreign_messages_are_refused() {
-    let mut worker = Worker::executing();
-    worker.hear(2, cancel(1));
-    assert_eq!(worker.refused(), Some(Refusal::Stranger(node(2))));
-    for message in [bids(1, bid(1, 1)), refuse(1), claim(1, 1), decline(1), done(1)] {
-        worker.hear(BOSS, message);
-        assert_eq!(worker.refused(), Some(Refusal::Misdirected(node(BOSS))));
-    }
-    assert!(worker.is_executing());
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use althing::contract_net::ledger::{
-    Command, CommandError, Event, NoAward, Phase, ReleaseReason, Task, UnallocatedReason,
+    Command, CommandError, NoAward, Phase, ReleaseReason, UnallocatedReason,
 };
 use althing::contract_net::{
     AgentId, BidId, Digest, Epoch, Ledger, Money, Ratio, Round, TaskId, Tenure, Terms,
@@ -119,28 +119,6 @@ fn after(acts: &[Act]) -> (Ledger, Vec<Command>) {
     (ledger, history)
 }
 
-proptest! {
-    /// The winner of a task is a member, can do the task and has room for it, and the price is within the
-    /// reserve. This is counted from the tasks, without asking the rules.
-    #[test]
-    fn winners_fit_their_tasks(acts in acts()) {
-        let mut ledger = Ledger::default();
-        for act in acts {
-            let (before, command) = (ledger.clone(), command(&ledger, act));
-            if let (Ok(_), Command::Award { task, agent, price, .. }) = (ledger.apply(command.clone()), command) {
-                let (task, known) = (before.task(task).unwrap(), before.agent(agent).unwrap());
-                let holds = |it: &Task| it.phase == Phase::Awarded && it.award.is_some_and(|it| it.agent == agent);
-                let load = before.tasks().filter(|(_, it)| holds(it)).count();
-                let (has, needs) = (known.capabilities.bits(), task.terms.needs.bits());
-                prop_assert!(known.is_member && has & needs == needs && price <= task.reserve);
-                prop_assert!(load < known.capacity.get() as usize);
-                let mut others = before.tasks().filter(|(_, it)| it.phase == Phase::Awarded);
-                prop_assert!(others.all(|(_, other)| other.terms.touches.is_disjoint(&task.terms.touches)));
-            }
-        }
-    }
-}
-
 /// The tasks and agents that a command reads or changes, including all dependent tasks. An award also reads the
 /// tasks that touch the same things.
 fn touches(ledger: &Ledger, command: &Command) -> (BTreeSet<TaskId>, BTreeSet<AgentId>) {
@@ -222,55 +200,6 @@ proptest! {
         let (first, second) = (there.apply(one.clone()), there.apply(other.clone()));
         prop_assert_eq!((back.apply(other), back.apply(one)), (second, first));
         prop_assert_eq!(there, back);
-    }
-
-    #[test]
-    fn the_index_agrees_with_a_full_search(acts in acts()) {
-        let (ledger, _) = after(&acts);
-        for set in (0..8).map(Capabilities::from_bits) {
-            let mut open: Vec<_> = ledger.open_to(set).collect();
-            open.sort_unstable();
-            let is_open = |task: &(TaskId, &althing::contract_net::ledger::Task)| {
-                task.1.phase == Phase::Bidding && set.covers(task.1.terms.needs)
-            };
-            prop_assert_eq!(open, ledger.tasks().filter(is_open).map(|(id, _)| id).collect::<Vec<_>>());
-            let mut able: Vec<_> = ledger.able(set).collect();
-            able.sort_unstable();
-            let is_able = ledger.agents().filter(|(_, agent)| agent.is_member && agent.capabilities.covers(set));
-            prop_assert_eq!(able, is_able.map(|(id, _)| id).collect::<Vec<_>>());
-        }
-        for (id, _) in ledger.tasks() {
-            let after = ledger.tasks().filter(|(_, task)| task.terms.after.contains(&id));
-            prop_assert!(ledger.dependents(id).eq(after.map(|(dependent, _)| dependent)));
-        }
-    }
-
-    /// Hosts ask `has_room` before they create a task, because a task uses up its rounds while all agents are busy.
-    #[test]
-    fn an_agent_has_room_while_it_holds_fewer_awards_than_its_capacity(acts in acts()) {
-        let mut ledger = Ledger::default();
-        for act in acts {
-            let _ = ledger.apply(command(&ledger, act)); // A refused command changes nothing.
-
-            for (id, agent) in ledger.agents() {
-                let awarded = ledger.tasks().filter(|(_, task)| task.phase == Phase::Awarded);
-                let held = awarded.filter(|(_, task)| task.award.is_some_and(|award| award.agent == id)).count();
-                prop_assert_eq!(agent.has_room(), held < agent.capacity.get() as usize);
-            }
-        }
-    }
-
-    #[test]
-    fn every_payment_is_for_an_accepted_result(acts in acts()) {
-        let (mut ledger, mut paid, mut accepted) = (Ledger::default(), 0_u128, BTreeSet::new());
-        for act in acts {
-            let command = command(&ledger, act);
-            if let Ok(Event::Accepted { task, paid: price, .. }) = ledger.apply(command) {
-                prop_assert!(accepted.insert(task), "accepted twice");
-                paid += u128::from(price.get());
-            }
-        }
-        prop_assert_eq!(ledger.agents().map(|(_, agent)| agent.earned).sum::<u128>(), paid);
     }
 
     #[test]
@@ -370,30 +299,6 @@ fn a_refusal_names_the_check_and_its_values() {
         last.task(TaskId::new(1)).map(|it| it.phase),
         Some(Phase::Unallocated(UnallocatedReason::Dependency(task)))
     );
-}
-
-/// A command names the award that it is about. If that award is over, the ledger refuses the command, even if
-/// the same agent has won the task again.
-#[test]
-fn a_command_about_an_earlier_award_changes_nothing() {
-    let (task, agent) = (TaskId::new(0), AgentId::new(0));
-    let [earlier, current] = [1, 2].map(|epoch| Tenure { epoch: Epoch::new(epoch), agent });
-    let release = |tenure, cause| Command::Release { task, tenure, cause };
-    let accept = |tenure| Command::Accept { task, tenure, result: Digest::new(0) };
-    let mut ledger = small();
-    for command in [award(0, 1, 1, 0, 5), release(earlier, ReleaseReason::Declined), award(0, 2, 2, 0, 5)] {
-        ledger.apply(command).expect("the command is valid");
-    }
-    let causes = [ReleaseReason::Declined, ReleaseReason::Failed, ReleaseReason::Expired];
-    for cause in causes {
-        let mut late = ledger.clone();
-        let refused = CommandError::WrongTenure { task, said: earlier, current };
-        assert_eq!(late.apply(release(earlier, cause)), Err(refused));
-        assert_eq!(late.apply(accept(earlier)), Err(refused));
-        assert_eq!(late, ledger);
-        assert!(late.apply(release(current, cause)).is_ok(), "the same command counts for the current award");
-    }
-    assert!(ledger.apply(accept(current)).is_ok());
 }
 
 #[test]

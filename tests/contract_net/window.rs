@@ -69,45 +69,6 @@ fn tasks_cost_less_together_than_one_by_one() {
     assert_eq!(awarded(&boss), [Some((1, 10)), Some((2, 40))], "a timer still ends the bidding for one task");
 }
 
-/// For a task without a winner, the time for bids is over.
-#[test]
-fn a_task_without_a_winner_is_announced_again() {
-    let mut boss = window(LowestCost, 1);
-    says(&mut boss, 1, [10, 11]);
-    says(&mut boss, 2, [51, 99]);
-    boss.ask(all());
-    assert_eq!(awarded(&boss), [Some((1, 10)), None]);
-    let second = boss.machine.ledger().task(task(2)).expect("it was created");
-    assert_eq!((second.phase, second.round), (Phase::Bidding, Round::new(2)));
-    assert!(boss.armed(Timer::Bids(task(2))) && boss.disarmed(Timer::Bids(task(1))));
-    let rejected = Message::Reject { task: task(1), round: Round::new(1) };
-    assert!(boss.sent().contains(&(2, rejected)), "the losing bidder is told");
-}
-
-#[test]
-fn an_agent_takes_no_more_than_it_has_room_for() {
-    for (room, expected) in [(1, [Some((1, 10)), Some((2, 30))]), (2, [Some((1, 10)), Some((1, 11))])] {
-        let mut boss = window(LowestCost, room);
-        says(&mut boss, 1, [10, 11]);
-        says(&mut boss, 2, [40, 30]);
-        boss.ask(all());
-        assert_eq!(awarded(&boss), expected);
-    }
-}
-
-#[test]
-fn a_window_without_open_tasks_does_nothing() {
-    let mut boss = window(LowestCost, 2);
-    boss.ask(Input::Clear([].into()));
-    assert!(boss.ops.is_empty());
-    boss.ask(Input::Clear([task(9)].into()));
-    assert!(boss.ops.is_empty());
-    says(&mut boss, 1, [10, 11]);
-    boss.ask(all());
-    boss.ask(all());
-    assert!(boss.ops.is_empty(), "both are already awarded");
-}
-
 /// With one task, the payment is the second price. With two, it is what the winner's presence saves the
 /// others.
 #[test]

@@ -1,7 +1,7 @@
 //! Why a participant refuses a message or an input.
 //!
 //! Some outdated messages are normal and harmless. They are ignored or simply answered, and not refused: late
-//! reports and claims, rejections of another round, and repeated grants.
+//! reports and claims, rejections of another round, and repeated grants. A late bid, refusal or decline is refused.
 
 use crate::contract_net::ids::{AgentId, Claim, Epoch, Round, TaskId};
 use crate::contract_net::ledger::CommandError;
@@ -9,6 +9,8 @@ use crate::contract_net::window::ClearError;
 use crate::node::NodeId;
 
 /// Why a participant refused a message or an input. Its state has not changed.
+///
+/// The manager also reports an award that it could not make. The rest of that round or window then goes on.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Refusal {
@@ -16,6 +18,7 @@ pub enum Refusal {
     #[error(transparent)]
     Ledger(#[from] CommandError),
     /// The sender is neither the contractor's manager nor one of the manager's agents.
+    /// A stranger's bid or refusal instead gets [`NotInvited`](Self::NotInvited), or an error about its task or round.
     #[error("{0} sent a message, but does not work with this participant")]
     Stranger(NodeId),
     /// Only a manager, or only a contractor, receives this kind of message.

@@ -16,7 +16,7 @@
 //! | timer | duration | armed while |
 //! |---|---|---|
 //! | [`Timer::Bids`] | how long agents may take to bid; longer in later rounds, to back off | a task is open for bids |
-//! | [`Timer::Resend`] | a few round trips | an award is not claimed yet |
+//! | [`Timer::Resend`] | a few round trips | an award is not claimed yet. After a late expiry, it runs until the next claim |
 //! | [`Timer::Lease`] | `L_m`, at least [`manager_minimum`](crate::contract_net::lease::manager_minimum) | a task is awarded; starts again with each new claim |
 //!
 //! [These durations](crate::contract_net#durations) work. Only the guarantee that at most one agent *executes* a
@@ -140,7 +140,9 @@ pub enum Input {
     Cancel(TaskId),
     /// Ends a window of bids and awards these tasks together, at the lowest total cost: see
     /// [`window`](crate::contract_net::window). For a task without a winner, the time for bids is over. Tasks
-    /// that are not open for bids are skipped.
+    /// that are not open for bids are skipped, and so are those that [touch](Terms::touches) the same thing as an
+    /// awarded task. If the window chooses two tasks that touch the same thing, the second award is refused, and
+    /// that task stays open.
     Clear(BTreeSet<TaskId>),
     /// Adds a contractor. It is asked to bid for the open tasks that it can do.
     Join {

@@ -202,7 +202,10 @@ fn every_command_of_cargo_names_what_exists() {
             let exists =
                 |path: String| assert!(Path::new(ROOT).join(&path).exists(), "{name}: {command}: no {path}");
             after("--manifest-path").into_iter().for_each(|manifest| exists(manifest.to_owned()));
-            after("--path").into_iter().for_each(|path| exists(format!("{path}/Cargo.toml")));
+            if let Some(path) = after("--path") {
+                // A user's crate lies next to the checkout.
+                exists(format!("{}/Cargo.toml", path.replacen("../althing", ".", 1)));
+            }
             if words[1] == "fuzz" {
                 exists(format!("fuzz/fuzz_targets/{}.rs", words[3]));
             }

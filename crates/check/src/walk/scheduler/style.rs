@@ -1,7 +1,7 @@
 //! The habits of one phase of a random run.
 //!
 //! This is swarm testing (Groce et al. 2012): many bugs need a lot of one event and nothing of another, so each phase leaves
-//! out some kinds of faults, timers and inputs, and overdoes others. `.ci/fuzz-race` shows what a change of the odds does.
+//! out some kinds of faults, timers and inputs, and overdoes others. `.ci/fuzz-race --walks` shows what a change of the odds does.
 
 use althing::node::{NodeId, NodeSet};
 

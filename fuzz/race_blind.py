@@ -1,8 +1,9 @@
 """Races the fuzz targets `election` and `contract_net` against blind runs, on the bugs in rare_bugs.txt.
 
 A blind run gives 400 random bytes to `walk`, in the same clusters, in a program without the fuzzer's instrumentation.
-Each racer starts one campaign after another. A campaign begins with an empty corpus, and ends when it has printed a shrunk
-counterexample. The file of bugs has the format of models/bugs/run.py. Tune the fuzzer only on the bugs marked `tuning`.
+Each racer starts one campaign after another. A campaign begins with an empty corpus, and ends when it has printed a
+shrunk counterexample. The file of bugs has the format that models/bugs/run.py describes. Tune the fuzzer only on the
+bugs marked `tuning`.
 """
 
 import argparse
@@ -133,7 +134,7 @@ def race(bug: dict[str, Any], blind_program: Path, fuzzer: Path, budget: float) 
 
 
 def score(campaign: Callable[[int], tuple[float, str]], budget: float) -> Score:
-    """Runs campaigns with the seeds 1, 2 and so on, until they have used the budget or have found the bug often enough."""
+    """Runs campaigns with the seeds 1, 2 and so on, until the budget is spent or there are enough finds."""
     total = Score(finds=0, seconds=0, runs=0)
     seed = 1
     while total.seconds < budget and total.finds < ENOUGH_FINDS:

@@ -1,7 +1,7 @@
 //! If you add an input to a protocol, or a timer to the election, this file stops compiling.
 //!
-//! The models deliver every message that a node sends, and expire every timer that it arms. But only you know when a host
-//! may give a new input. The election's model also expires timers that are not armed, so it needs a list of them.
+//! The models deliver a new message once a node sends it, and expire a new timer once a node arms it. But only you know
+//! when a host may give a new input. The election's model also expires unarmed timers, so it needs a list of them.
 //!
 //! Do what the comment on the failing line says, and then add your variant to that line's pattern.
 #![expect(dead_code, reason = "only the compiler reads these functions")]

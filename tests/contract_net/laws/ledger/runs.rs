@@ -132,7 +132,7 @@ fn edit(random: &mut Random, twin: &LedgerTwin) -> Option<Act> {
     Some(Act::Edit(task, new))
 }
 
-/// A failed task that could run again, with those that have failed because of a dependency.
+/// Draws a revival of a failed task whose own dependencies have not failed.
 fn revival(random: &mut Random, twin: &LedgerTwin) -> Option<Act> {
     let failed = twin.tasks.iter().filter(|(_, task)| has_failed(task)).map(|(id, _)| *id);
     let task = random.pick(failed.filter(|task| twin.failed_dependency(*task).is_none()))?;

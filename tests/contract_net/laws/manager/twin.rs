@@ -246,7 +246,7 @@ impl ManagerTwin {
         Some(self.award(task, bids[0].0, price))
     }
 
-    /// The award of the agent's bid. Only the choice of bids in the digest is judged here, and not the hash.
+    /// The command that awards the task to this agent. The twin checks which bids enter the digest, but not the hash function.
     pub(super) fn award(&self, task: TaskId, agent: AgentId, price: Money) -> Command {
         let Task { round, epoch, .. } = self.ledger.tasks[&task];
         let bid = self.bid(task, agent).id;

@@ -129,7 +129,7 @@ pub struct Ask {
 
 impl Ask {
     /// A request with one of these [identifiers](Self::id) promises a [merge](super::server#merges). The award stores its
-    /// identifier, so the promise survives restarts in a format that every release can read.
+    /// identifier, so the promise survives restarts.
     pub const MERGE_IDS: core::ops::Range<u64> = 0xA17E_63E6_0000_0000..0xA17E_63E7_0000_0000;
 
     /// An agent that works on one task at a time, for nothing, and doesn't wait.

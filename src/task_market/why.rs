@@ -5,8 +5,8 @@ use core::fmt;
 
 use crate::contract_net::ids::{Money, TaskId};
 use crate::contract_net::ledger::Phase;
-use crate::contract_net::rules::Rules;
 use crate::task_market::awards::queue::Sort;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::Pause;
 use crate::task_market::touches::Effort;
 use crate::task_market::{TaskServer, Text};

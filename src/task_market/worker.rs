@@ -17,9 +17,10 @@
 use core::time::Duration;
 
 use crate::contract_net::ids::Claim;
-use crate::contract_net::rules::{Moment, Published, Rules};
+use crate::contract_net::rules::{Moment, Published};
 use crate::machine::{Durable, Event, Machine};
 use crate::outbox::Outbox;
+use crate::task_market::rules::Rules;
 
 /// The longest time between two renewals. Only then does a worker hear that its task was cancelled.
 const RENEWAL: Duration = Duration::from_secs(2);

@@ -18,7 +18,7 @@ fn contested(options: Options, free: &[u64]) -> Server {
         let shared = (!free.contains(&task)).then(|| "version.txt".into());
         Posting { touches: globs.chain(shared).map(Into::into).collect(), ..Posting::new("", "") }
     };
-    let mut server = Server::upgraded(options);
+    let mut server = Server::new(options);
     server.request(Request::Post(vec![posting(1)]));
     assert_eq!(ask(&mut server, "ada"), (Some(1), 0));
     server.request(Request::Post((2..=TASKS).map(posting).collect()));
@@ -45,10 +45,10 @@ fn ask(server: &mut Server, agent: &str) -> (Option<u64>, u64) {
 
 #[test]
 fn a_long_search_is_resumed_and_finds_the_first_free_task() {
-    let plain = options(0, 2, Pricing::AsBid, 0);
+    let plain = options(2, Pricing::AsBid, 0);
     let lease = plain.policy().lease;
     let list = althing::task_market::Config { windows: true, ..Default::default() };
-    let all_options = [plain, plain.with_learnt_awards(lease), Options::new(Default::default(), list, lease)];
+    let all_options = [plain, plain.with_learnt_awards(lease), Options::new(list, lease)];
     let free_tasks = [None, Some(70), Some(TASKS)];
 
     for (index, options) in all_options.into_iter().enumerate() {
@@ -66,7 +66,7 @@ fn a_long_search_is_resumed_and_finds_the_first_free_task() {
 
 #[test]
 fn costly_pages_are_shorter_and_leave_nothing_out() {
-    let mut server = contested(options(0, 2, Pricing::AsBid, 0), &[]);
+    let mut server = contested(options(2, Pricing::AsBid, 0), &[]);
     let mut seen = 1;
     while seen < TASKS {
         let answer = server.request(Request::List { after: Some(TaskId::new(seen)), most: 1_000 });
@@ -87,7 +87,7 @@ fn a_thousand_ordinary_tasks_fit_into_one_step() {
         let files = (0..20).map(|file| format!("{root}src/part{task}/file{file}.rs").into());
         Posting { touches: files.collect(), ..Posting::new("", "") }
     };
-    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    let mut server = Server::new(options(2, Pricing::AsBid, 0));
     server.request(Request::Post((0..1_000).map(posting).collect()));
     (1..=8).for_each(|agent| assert_eq!(ask(&mut server, &agent.to_string()), (Some(agent), 0)));
     let answer = server.request(Request::List { after: None, most: 1_000 });
@@ -96,8 +96,8 @@ fn a_thousand_ordinary_tasks_fit_into_one_step() {
 
 #[test]
 fn the_highest_priority_wins_although_not_all_kinds_are_compared() {
-    let plain = options(0, 2, Pricing::AsBid, 0);
-    let mut server = Server::upgraded(plain.with_learnt_awards(plain.policy().lease));
+    let plain = options(2, Pricing::AsBid, 0);
+    let mut server = Server::new(plain.with_learnt_awards(plain.policy().lease));
     let files = |task| (0..1_100).map(|file| format!("{task}/{file}.rs").into()).collect();
     let mut post =
         server::Request::post((0..3).map(|task| Posting { touches: files(task), ..Posting::new("", "") }));
@@ -110,7 +110,7 @@ fn the_highest_priority_wins_although_not_all_kinds_are_compared() {
 #[test]
 fn a_hundred_thousand_comparisons_of_globs_cause_no_false_overlap() {
     let globs = |task| (0..320).map(|glob| format!("**/part{task}_{glob}/*/*.rs").into()).collect();
-    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    let mut server = Server::new(options(2, Pricing::AsBid, 0));
     server.request(server::Request::post(
         (0..2).map(|task| Posting { touches: globs(task), ..Posting::new("", "") }),
     ));
@@ -119,7 +119,7 @@ fn a_hundred_thousand_comparisons_of_globs_cause_no_false_overlap() {
 
 #[test]
 fn watchers_share_the_effort_of_one_page_and_each_advances() {
-    let mut server = contested(options(0, 2, Pricing::AsBid, 0), &[]);
+    let mut server = contested(options(2, Pricing::AsBid, 0), &[]);
     let since = server.machine.state().list().version();
     for watcher in 10..13 {
         assert!(server.step(Event::Input((watcher, server::Request::watch(since, 60)))).is_none());

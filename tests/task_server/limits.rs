@@ -3,10 +3,10 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
+use althing::Event;
 use althing::contract_net::TaskId;
 use althing::task_market::server::{Exceeded, Limits, Options, Purpose, State};
 use althing::task_market::{Answer, Ask, Config, Posting, Refusal, Request, Text, Timer};
-use althing::{Event, NodeId};
 
 use super::encoding::{assert_reversible, bytes};
 use super::server::{Server, holding};
@@ -16,7 +16,7 @@ const LONGEST: usize = 30_000;
 
 fn limited(bytes: u64, keep: u32, windows: bool) -> Options {
     let list = Config { bytes: LONGEST, keep, windows, ..Config::default() };
-    Options::new(NodeId::default(), list, Duration::from_secs(2)).with_limits(Limits::new(bytes))
+    Options::new(list, Duration::from_secs(2)).with_limits(Limits::new(bytes))
 }
 
 fn long() -> Text {
@@ -50,10 +50,9 @@ fn patience_timers(server: &Server) -> usize {
 
 #[test]
 fn a_full_list_refuses_only_new_tasks() {
-    for mut server in [
-        Server::start(limited(LIMIT, 0, false), State::default()),
-        Server::upgraded(limited(LIMIT, 0, false)),
-    ] {
+    for mut server in
+        [Server::start(limited(LIMIT, 0, false), State::default()), Server::new(limited(LIMIT, 0, false))]
+    {
         (1..=4).for_each(|key| assert_eq!(exceeded(&mut server, large(key)), None));
         let several = Request::Post(vec![Posting::new("", ""); 6]);
         assert_eq!([large(5), several].map(|post| exceeded(&mut server, post)), [Some(Exceeded::Bytes); 2]);
@@ -74,7 +73,7 @@ fn a_full_list_refuses_only_new_tasks() {
 
 #[test]
 fn a_list_above_a_lowered_limit_opens_and_drains() {
-    let mut server = Server::upgraded(limited(100 * LIMIT, 9, false));
+    let mut server = Server::new(limited(100 * LIMIT, 9, false));
     (1..=50).for_each(|key| assert_eq!(exceeded(&mut server, large(key)), None));
     (1..=9).for_each(|id| drop(server.request(ask("ada", id, 0))));
     let stored: State = postcard::from_bytes(&bytes(server.machine.state())).expect("it was just encoded");
@@ -97,7 +96,7 @@ fn a_list_above_a_lowered_limit_opens_and_drains() {
 
 #[test]
 fn a_shorter_keep_makes_room_once_a_post_was_refused() {
-    let mut server = Server::upgraded(limited(LIMIT, 9, false));
+    let mut server = Server::new(limited(LIMIT, 9, false));
     (1..=4).for_each(|key| drop(server.request(large(key))));
     server.request(Request::Cancel(TaskId::new(1)));
     let mut server = server.restart(limited(LIMIT, 0, false));
@@ -111,7 +110,7 @@ fn a_shorter_keep_makes_room_once_a_post_was_refused() {
 #[test]
 fn awards_wait_for_room_and_resume_when_results_expire() {
     for windows in [false, true] {
-        let mut server = Server::upgraded(limited(LIMIT, 0, windows));
+        let mut server = Server::new(limited(LIMIT, 0, windows));
         let close_window = |server: &mut Server| {
             if windows {
                 server.expire(server.timer(|purpose| purpose == Purpose::List(Timer::Window)));
@@ -136,7 +135,7 @@ fn awards_wait_for_room_and_resume_when_results_expire() {
 
 #[test]
 fn without_an_open_task_there_is_no_work_even_while_awards_wait() {
-    let mut server = Server::upgraded(limited(LONGEST as u64, 0, false));
+    let mut server = Server::new(limited(LONGEST as u64, 0, false));
     server.post(None);
     server.request(ask("ada", 1, 0));
     assert!(server.machine.usage().is_paused);
@@ -145,7 +144,7 @@ fn without_an_open_task_there_is_no_work_even_while_awards_wait() {
 
 #[test]
 fn a_full_list_keeps_the_beginning_of_a_long_note() {
-    let mut server = Server::upgraded(limited(50_000, 0, false));
+    let mut server = Server::new(limited(50_000, 0, false));
     server.request(Request::Post(vec![Posting::new("", ""); 2]));
     (1..=2).for_each(|id| drop(server.request(ask("ada", id, 0))));
     let notes = [1, 2].map(|task| {
@@ -157,7 +156,7 @@ fn a_full_list_keeps_the_beginning_of_a_long_note() {
 
 #[test]
 fn agents_beyond_their_limit_are_refused_until_others_have_left() {
-    let mut server = Server::upgraded(limited(LIMIT, 0, false));
+    let mut server = Server::new(limited(LIMIT, 0, false));
     let joined = (10..99).take_while(|name| exceeded(&mut server, ask(&name.to_string(), 1, 0)).is_none());
     assert_eq!(joined.count(), 16);
     let more = Request::Ask(Ask { can: ["rust".into()].into(), ..Ask::new("10", 1) });
@@ -176,7 +175,7 @@ fn agents_beyond_their_limit_are_refused_until_others_have_left() {
 fn requests_wait_only_within_the_limit_and_leave_no_timers() {
     let watch = |_| Request::Watch { since: 0, seconds: 9 };
     for request in [|id| ask("ada", id, 9), watch] {
-        let mut server = Server::upgraded(limited(LIMIT, 0, false));
+        let mut server = Server::new(limited(LIMIT, 0, false));
         (1..=24).for_each(|id| assert_eq!(server.step(Event::Input((id, request(id).into()))), None));
         assert_eq!(exceeded(&mut server, request(25)), Some(Exceeded::Waiting));
         assert_eq!(patience_timers(&server), 24);
@@ -187,7 +186,7 @@ fn requests_wait_only_within_the_limit_and_leave_no_timers() {
 
 #[test]
 fn repeated_and_abandoned_requests_leave_nothing() {
-    let mut server = Server::upgraded(limited(LIMIT, 0, false));
+    let mut server = Server::new(limited(LIMIT, 0, false));
     for call in 1..100 {
         let ask = Request::Ask(Ask { seconds: 9, call: Some(call), ..Ask::new("ada", 1) });
         assert_eq!(server.step(Event::Input((call, ask.into()))).and_then(|answer| answer.exceeded()), None);

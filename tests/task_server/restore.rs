@@ -16,7 +16,7 @@ use super::server::{Server, options};
 const NOW: u64 = 1_800_000_000_000_000;
 
 fn flags() -> Options {
-    options(0, 2, Pricing::AsBid, 9)
+    options(2, Pricing::AsBid, 9)
 }
 
 /// The restored state reaches the server in parts, as it does a follower.
@@ -71,7 +71,7 @@ fn assert_refused(server: &mut Server, holding: &Holding) {
 
 #[test]
 fn no_token_of_the_lost_list_counts() {
-    for mut lost in [Server::start(flags(), State::default()), Server::upgraded(flags())] {
+    for mut lost in [Server::start(flags(), State::default()), Server::new(flags())] {
         (0..2).for_each(|_| _ = post(&mut lost, Posting::new("", "")));
         let before = take(&mut lost, "ada");
         let backup = lost.machine.state().clone();
@@ -93,7 +93,7 @@ fn no_token_of_the_lost_list_counts() {
 
 #[test]
 fn leases_end_without_using_up_an_attempt() {
-    let mut lost = Server::upgraded(flags());
+    let mut lost = Server::new(flags());
     for thing in ["one", "two", "one"] {
         let touches = [thing.into()].into();
         post(&mut lost, Posting { attempts: NonZeroU32::MIN, touches, ..Posting::new("", "") });
@@ -115,7 +115,7 @@ fn leases_end_without_using_up_an_attempt() {
 
 #[test]
 fn keys_results_payments_and_dependencies_are_kept() {
-    let mut lost = Server::upgraded(flags());
+    let mut lost = Server::new(flags());
     let first = Posting { key: Some("first".into()), ..Posting::new("", "") };
     post(&mut lost, first.clone());
     post(&mut lost, Posting { after: vec![TaskRef::Key("first".into())], ..Posting::new("", "") });
@@ -132,7 +132,7 @@ fn keys_results_payments_and_dependencies_are_kept() {
 
 #[test]
 fn restores_get_different_tokens_even_if_the_clock_is_behind() {
-    let mut lost = Server::upgraded(flags());
+    let mut lost = Server::new(flags());
     post(&mut lost, Posting::new("", ""));
     let lost = restore(lost.machine.state(), NOW);
     let backup = lost.machine.state().clone();
@@ -150,7 +150,7 @@ fn restores_get_different_tokens_even_if_the_clock_is_behind() {
 
 #[test]
 fn a_watcher_of_any_lost_list_hears_of_every_task() {
-    let mut lost = Server::upgraded(flags());
+    let mut lost = Server::new(flags());
     (0..3).for_each(|_| _ = post(&mut lost, Posting::new("", "")));
     // The clock of the third restore is behind.
     for time in [NOW, NOW + 60_000_000, 0] {

@@ -15,7 +15,7 @@ const SECOND: TaskId = TaskId::new(2);
 const THIRD: TaskId = TaskId::new(3);
 
 fn server_with(postings: Vec<Posting>) -> Server {
-    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    let mut server = Server::new(options(2, Pricing::AsBid, 0));
     server.request(Request::Post(postings));
     server
 }

@@ -107,7 +107,7 @@ fn pattern() -> impl Strategy<Value = Vec<&'static str>> {
 
 /// The agent gets both tasks unless they exclude each other.
 fn are_kept_apart(one: &BTreeSet<String>, other: &BTreeSet<String>) -> bool {
-    let mut server = Server::upgraded(options(0, 2, Pricing::AsBid, 0));
+    let mut server = Server::new(options(2, Pricing::AsBid, 0));
     let task = |names: &BTreeSet<String>| Posting {
         touches: names.iter().map(|it| (&**it).into()).collect(),
         ..Posting::new("", "")

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use althing::NodeId;
 use althing::contract_net::message::Pricing;
 use althing::task_market::Config;
 use althing::task_market::server::Options;
@@ -43,12 +42,12 @@ fn read_lease(text: &str) -> Result<Duration> {
 
 impl PolicyFlags {
     /// The options of this server. `list` has what these flags don't decide.
-    pub(crate) fn options(&self, server: NodeId, list: Config) -> Options {
+    pub(crate) fn options(&self, list: Config) -> Options {
         let pricing = match self.pricing {
             Price::LowestCost => Pricing::AsBid,
             Price::SecondPrice => Pricing::SecondPrice,
         };
-        Options::new(server, Config { pricing, keep: tidyings(self.keep), ..list }, self.lease)
+        Options::new(Config { pricing, keep: tidyings(self.keep), ..list }, self.lease)
             .with_retry_delay(self.retry_delay)
     }
 }

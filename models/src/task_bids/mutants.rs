@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use althing::Op;
-use althing::contract_net::{Money, Published, Rules};
-use althing::task_market::TaskServer;
+use althing::contract_net::{self, Money, Published};
 use althing::task_market::server::Purpose;
+use althing::task_market::{Rules, TaskServer};
 
 use althing_check::{Missing, Mutation, Tamper};
 
@@ -26,6 +26,8 @@ pub(super) enum Broken {
 impl Missing for Broken {
     const NOTHING: Self = Self::Nothing;
 }
+
+impl contract_net::Rules for Broken {}
 
 impl Rules for Broken {
     fn wait_left(&self, waited: Duration, most: Duration) -> Duration {

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 
 use althing::contract_net::ledger::{Command, Phase};
-use althing::contract_net::{AgentId, Rules, TaskId};
+use althing::contract_net::{AgentId, TaskId};
 use althing::observe::{Cause, Step};
 use althing::task_market::server::{Attempt, Details, Outcome, Purpose, Reason, State, Write};
-use althing::task_market::{self, TaskServer};
+use althing::task_market::{self, Rules, TaskServer};
 use althing::{Durable, Event, Op};
 
 use althing_check::{Cell, Cluster};

@@ -1,10 +1,9 @@
 //! The transitions of `task-bids`: their names, and which of them an exploration must take.
 
-use althing::contract_net::Rules;
 use althing::contract_net::ledger::Command;
 use althing::observe::{Cause, Step};
 use althing::task_market::server::{self, Change, Purpose};
-use althing::task_market::{Answer, Request, TaskServer, Timer, Write};
+use althing::task_market::{Answer, Request, Rules, TaskServer, Timer, Write};
 use althing::{Event, Op};
 
 use super::Bounds;

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use althing::contract_net::ledger::{self, Command, Phase, UnallocatedReason};
-use althing::contract_net::{AgentId, Rules, TaskId};
+use althing::contract_net::{AgentId, TaskId};
 use althing::observe::{Cause, Step};
 use althing::task_market::server::{
     self, Action, Details, Outcome, Pause, Purpose, Rejection, Report, State, Status, Usage,
 };
-use althing::task_market::{Answer, Ask, Entry, Holding, Request, TaskServer, Timer, Write};
+use althing::task_market::{Answer, Ask, Entry, Holding, Request, Rules, TaskServer, Timer, Write};
 use althing::{Durable, Event, Op};
 
 use althing_check::Cell;

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use althing::Durable;
 use althing::contract_net::ledger::Phase;
-use althing::contract_net::{AgentId, Rules, TaskId};
+use althing::contract_net::{AgentId, TaskId};
 use althing::observe::{History, Step};
 use althing::task_market::server::{Change, Purpose, Status, Until, Write};
-use althing::task_market::{Answer, Request, TaskServer, Timer};
+use althing::task_market::{Answer, Request, Rules, TaskServer, Timer};
 
 use super::facts::{self, Asker, Moment, Task, Tasks, Turn};
 

@@ -1,8 +1,7 @@
 //! Situations and steps that must occur, or the invariants would say little.
 
-use althing::contract_net::Rules;
 use althing::task_market::server::{Action, Pause, Purpose, Rejection, Status};
-use althing::task_market::{Answer, Refusal};
+use althing::task_market::{Answer, Refusal, Rules};
 
 use super::facts::{Task, Tasks, Turn};
 use super::order::FIRST_LAPSE;

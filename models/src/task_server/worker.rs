@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use althing::contract_net::Rules;
 use althing::contract_net::ids::Claim;
 use althing::observe::{Cause, History, Step};
+use althing::task_market::Rules;
 use althing::task_market::worker::{Ending, Input, Output, Stateless, Timer, Worker};
 use althing::{Event, Machine, Op, Outbox};
 

@@ -1,4 +1,4 @@
-//! Changes that no [`Command`](super::Command) makes. Only the [task list](crate::task_market) needs them.
+//! Changes that no [`Command`](super::Command) makes. Only the task list needs them.
 
 use core::ops::Bound::{Excluded, Unbounded};
 

@@ -5,10 +5,10 @@ use core::time::Duration;
 
 use crate::contract_net::ids::AgentId;
 use crate::contract_net::ledger::Ledger;
-use crate::contract_net::rules::Rules;
 use crate::task_market::Out;
 use crate::task_market::awards::queue::Sort;
 use crate::task_market::awards::team::{Bids, Member};
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Purpose};
 
 /// For how many milliseconds after its last attempt an agent is expected to ask again.

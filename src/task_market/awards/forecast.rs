@@ -12,8 +12,8 @@ use core::cmp::Reverse;
 
 use crate::auction::cost_model::{Finite, ucb1};
 use crate::contract_net::message::Bid;
-use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{Estimate, Experience};
 
 const MIN_SUCCESS: f64 = 0.02;

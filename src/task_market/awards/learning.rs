@@ -3,8 +3,8 @@
 use core::ops::Bound::{Excluded, Unbounded};
 
 use crate::contract_net::ids::{AgentId, BidId, Money, TaskId, Tenure};
-use crate::contract_net::rules::Rules;
 use crate::task_market::handlers::size;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Change, Lesson, Outcome, Profile, Report, plain_bid};
 use crate::task_market::{Holding, Out, TaskServer};
 

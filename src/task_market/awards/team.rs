@@ -5,9 +5,9 @@ use alloc::vec::Vec;
 
 use crate::contract_net::ids::{AgentId, BidId, Money, TaskId};
 use crate::contract_net::message::Bid;
-use crate::contract_net::rules::Rules;
 use crate::task_market::awards::forecast::Supply;
 use crate::task_market::handlers::kinds;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{MAX_KINDS, Rejection, State, plain_bid};
 use crate::task_market::{Asking, TaskServer, Text};
 

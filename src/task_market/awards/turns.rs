@@ -5,8 +5,8 @@ use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use crate::contract_net::ids::{AgentId, TaskId};
-use crate::contract_net::rules::Rules;
 use crate::task_market::TaskServer;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::Outcome;
 
 impl<R: Rules> TaskServer<R> {

@@ -8,9 +8,9 @@ use core::num::NonZeroU32;
 use super::kinds;
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::ledger::{Phase, UnallocatedReason};
-use crate::contract_net::rules::Rules;
 use crate::task_market::handlers::admission::Denial;
 use crate::task_market::handlers::posting::{Drafts, NO_LIMIT, terms};
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Change, Definition, Edit, Rejection};
 use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskServer};
 

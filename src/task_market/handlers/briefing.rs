@@ -6,7 +6,7 @@ use core::time::Duration;
 
 use super::size;
 use crate::contract_net::ids::TaskId;
-use crate::contract_net::rules::Rules;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Briefing, Status, Subtask};
 use crate::task_market::{Answer, Out, TaskServer, Work};
 

@@ -2,7 +2,7 @@
 
 use alloc::collections::BTreeSet;
 
-use crate::contract_net::rules::Rules;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{DEFAULT_KIND, MAX_KIND_BYTES, MAX_KINDS, Rejection};
 use crate::task_market::{TaskServer, Text};
 

@@ -8,10 +8,10 @@ use crate::capabilities::Capabilities;
 use crate::contract_net::ids::{Money, TaskId};
 use crate::contract_net::message::Pricing;
 use crate::contract_net::plan::{self, PlanError};
-use crate::contract_net::rules::Rules;
 use crate::contract_net::terms::{Ratio, Terms};
 use crate::task_market::awards::skills::Skills;
 use crate::task_market::handlers::admission::Denial;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Change, Definition, Known, Rejection, RequestExtension};
 use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskRef, TaskServer, Text};
 

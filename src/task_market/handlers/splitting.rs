@@ -7,11 +7,11 @@ use alloc::vec::Vec;
 use super::size;
 use crate::contract_net::ids::{Digest, TaskId};
 use crate::contract_net::ledger::Phase;
-use crate::contract_net::rules::Rules;
 use crate::task_market::handlers::admission::Denial;
 use crate::task_market::handlers::amending::closure;
 use crate::task_market::handlers::posting::Plan;
 use crate::task_market::list::digest;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Change, Details, Pause, Rejection, RequestExtension, Split};
 use crate::task_market::{Answer, Holding, Out, Posting, TaskServer, Text};
 

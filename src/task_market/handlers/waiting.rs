@@ -4,8 +4,8 @@ use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
 use super::size;
-use crate::contract_net::rules::Rules;
 use crate::task_market::handlers::admission::Denial;
+use crate::task_market::rules::Rules;
 use crate::task_market::server::{self, Exceeded, Until};
 use crate::task_market::touches::Effort;
 use crate::task_market::{Answer, Asking, Out, TaskServer, Timer};

@@ -5,9 +5,6 @@
 //! | [`State`] | a [`TaskList`] | [`TaskList::marker`], the version, the list, a record |
 //! | [`Write`] | the variants 0 to 5 | these, and the variant 6 with a [`Change`](super::Change) |
 //! | a record | | the number of its fields, then these |
-//!
-//! A reader of version 1 fails on version 2, and never misreads it: it knows no variant 6, and in a message between
-//! replicas it takes the version for a `bool`.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -22,11 +19,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::details::DetailsMap;
 use super::experience::Profiles;
+use super::request::Announcement;
 use super::state::Promises;
 use super::{
-    Announcement, AnswerExtension, Attempt, Basis, Briefing, Candidate, Counts, Delay, Details, Edit,
-    Estimate, Experience, Known, Limits, Merge, Policy, Profile, Report, RequestExtension, Split, State,
-    Subtask, Usage, VERSION, Write,
+    AnswerExtension, Attempt, Basis, Briefing, Candidate, Counts, Delay, Details, Edit, Estimate, Experience,
+    Known, Limits, Merge, Policy, Profile, Report, RequestExtension, Split, State, Subtask, Usage, VERSION,
+    Write,
 };
 use crate::task_market::{self, TaskList};
 

@@ -4,9 +4,9 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::contract_net::ids::TaskId;
-use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
 use crate::task_market::awards::queue::Rank;
+use crate::task_market::rules::Rules;
 use crate::task_market::touches::{Effort, Index, Pattern};
 
 /// The locked patterns. A lock blocks all other tasks, and a reservation only those that rank after its owner.

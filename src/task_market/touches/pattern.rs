@@ -7,8 +7,8 @@ use alloc::vec::Vec;
 
 use smallvec::SmallVec;
 
-use crate::contract_net::rules::Rules;
 use crate::task_market::Text;
+use crate::task_market::rules::Rules;
 use crate::task_market::touches::{Effort, readings};
 
 // A name beyond these limits is widened to the folder that contains it.

@@ -29,7 +29,7 @@ pub(super) struct Bench {
 }
 
 pub(super) fn lowest_bid() -> Options {
-    options(0, 100_000, Pricing::AsBid, 0).with_retry_delay(Duration::ZERO)
+    options(100_000, Pricing::AsBid, 0).with_retry_delay(Duration::ZERO)
 }
 
 pub(super) fn learnt(wait: u64) -> Options {
@@ -42,7 +42,7 @@ pub(super) fn bid(cost: u64, capability_match: u32, time_estimate: u64) -> Bid {
 
 impl Bench {
     pub(super) fn new(options: Options) -> Self {
-        Self::start(options, Server::upgraded(options).machine.durable(), START)
+        Self::start(options, Server::new(options).machine.durable(), START)
     }
 
     pub(super) fn start(options: Options, state: State, now: u64) -> Self {

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use althing::NodeId;
 use althing::task_market::server::{self, Limits, Options};
 use althing::task_market::{Config, Request};
 use althing_test_support::sized;
@@ -59,7 +58,7 @@ fn a_postponed_task_goes_to_the_cheapest_agent_that_has_not_had_it() {
 #[test]
 fn a_task_reaches_the_willing_agent_under_every_award_rule() {
     let windows = Config { windows: true, ..Config::default() };
-    let windows = Options::new(NodeId::default(), windows, Duration::from_secs(600));
+    let windows = Options::new(windows, Duration::from_secs(600));
     for seed in 0..sized(60, 2_000) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         // A task's history has room for 32 attempts, and for fewer in a full list.

@@ -31,7 +31,7 @@ fn read(folder: &Path, server: usize, servers: usize) -> Result<(u64, TaskList)>
     let migrations = Migrations::<Disk<State>>::new().extend(1, |_| false); // Nothing is written.
     let disk = Journal::open_migrating(Folder::open(folder)?, &owner, VERSION, migrations)?.state;
     let members = Membership::new(founders, NodeSet::EMPTY)?;
-    let options = Options::new(id, Config::default(), Duration::ZERO);
+    let options = Options::new(Config::default(), Duration::ZERO);
     let config = replicated::Config::new(raft::Config::new(id, members), options);
     let replica = Replicated::<TaskServer>::restart(config, disk, &mut Outbox::new());
     let state = replica.latest().context("the log begins after the state ends")?;

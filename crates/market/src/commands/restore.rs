@@ -1,6 +1,5 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use althing::NodeId;
 use althing::task_market::Config;
 use althing::task_market::server::State;
 use althing_host::operator;
@@ -24,7 +23,7 @@ pub(crate) struct Restore {
 
 impl Restore {
     pub(crate) fn run(&self) -> Result<()> {
-        let policy = self.policy.options(NodeId::default(), Config::default()).policy();
+        let policy = self.policy.options(Config::default()).policy();
         // No task is awarded once per microsecond, so this is above every token that was ever given out.
         let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the clock is before 1970")?;
         let first_token = u64::try_from(now.as_micros()).context("the clock is too far in the future")?;

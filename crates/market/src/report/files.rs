@@ -10,7 +10,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use althing::NodeId;
 use althing::contract_net::ids::{Claim, Epoch, TaskId};
 use althing::task_market::server::{Options, Outcome};
 use althing::task_market::{Config, Timer};
@@ -81,7 +80,7 @@ pub(super) fn attribute(
 /// When each task had its files locked.
 fn lock_times(run: &Run, names: &Names<'_>, settings: Settings) -> Result<Vec<Vec<Range<u64>>>, TooLarge> {
     // The server adds a margin to each lease, for drifting clocks and for the time to stop.
-    let options = Options::new(NodeId::default(), Config::default(), settings.lease);
+    let options = Options::new(Config::default(), settings.lease);
     let lease = options.duration(Timer::Lease(TaskId::default(), Epoch::default(), Claim::default()));
     let longest = u64::try_from(lease.as_millis()).unwrap_or(u64::MAX);
     let mut locks = vec![Vec::new(); run.tasks.len()];

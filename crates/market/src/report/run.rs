@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use althing::contract_net::Published;
-use althing::contract_net::rules::Rules;
+use althing::task_market::Rules;
 use althing::task_market::server::Outcome;
 
 use super::record::{Attempt, MAX_TIME};

@@ -7,10 +7,10 @@ mod team;
 
 use std::time::Duration;
 
+use althing::contract_net::TaskId;
 use althing::contract_net::award::Pricing;
-use althing::contract_net::{Rules, TaskId};
 use althing::task_market::server::{Options, Purpose};
-use althing::task_market::{self, Config};
+use althing::task_market::{self, Config, Rules};
 use althing::{Event, NodeId};
 
 use althing_check::bounds::BoundsError;
@@ -104,7 +104,7 @@ pub(super) fn space<R: Rules>(
     };
     // Only timers advance the server's time. They are short, so that no request looks like a clock that was set back.
     let moment = Duration::from_millis(1);
-    let mut options = Options::new(node, list, moment).with_retry_delay(moment);
+    let mut options = Options::new(list, moment).with_retry_delay(moment);
     if bounds.award == 1 {
         options = options.with_learnt_awards(100 * moment);
     }

@@ -1,10 +1,9 @@
 //! The invariants of restores and limits, and their witnesses. They count the bytes themselves.
 
-use althing::contract_net::Rules;
 use althing::contract_net::ledger::{Phase, Task};
 use althing::observe::{Cause, Step};
 use althing::task_market::server::{Limits, Pause};
-use althing::task_market::{Answer, TaskList, Text};
+use althing::task_market::{Answer, Rules, TaskList, Text};
 use althing::{Event, Op};
 
 use althing_check::Cluster;

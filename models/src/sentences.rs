@@ -20,7 +20,7 @@ pub(crate) const OF_CHECKER: &[(&str, &str)] = &[
 const SETTINGS: &[(&str, &str)] = &[
     ("pre_vote=0", "pre-vote is off, but the library has it on by default"),
     ("check_quorum=0", "check-quorum is off, but the library has it on by default"),
-    ("fast=0", "no server has a fast failover, but each voter of the host does"),
+    ("fast=0", "the messages and timers of the fast failover are all lost, but a real host passes them on"),
     ("leases=0", "voters have no leases, but those of the host do, as with leases=3"),
     ("sessions=0", "no contractor has a session, but those of the host do by default"),
 ];

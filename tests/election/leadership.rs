@@ -71,7 +71,7 @@ fn a_new_server_needs_the_same_settings_from_every_voter() {
 /// Rule 4. A winner's wait ends once a majority has granted no lease for as long as that wait.
 #[test]
 fn the_silence_of_a_majority_ends_the_wait() {
-    let mut server = Server::restart(config(0).with_fast_failover(), Disk::default());
+    let mut server = Server::restart(config(0), Disk::default());
     bootstrap(&mut server);
     let silence = server.ops.iter().find_map(|op| match op {
         Op::Arm(timer @ Timer::Silence(_)) => Some(*timer),
@@ -89,8 +89,8 @@ fn the_silence_of_a_majority_ends_the_wait() {
 /// A leader that cannot receive repeats its request. That must not delay the election of its successor.
 #[test]
 fn only_a_new_request_restarts_the_election_timer() {
-    let mut leader = winner(config(0).with_fast_failover());
-    let mut follower = Server::restart(config(1).with_fast_failover(), Disk::default());
+    let mut leader = winner(config(0));
+    let mut follower = Server::restart(config(1), Disk::default());
     bootstrap(&mut follower);
     let timer = Timer::Election(election::Timer::Election);
     leader.expire(Timer::Wait(TERM));
@@ -107,8 +107,8 @@ fn only_a_new_request_restarts_the_election_timer() {
 /// Rule 5. A leader that resigns names a successor, which stands at once, and need not wait once the work has stopped.
 #[test]
 fn a_leader_that_resigns_hands_over() {
-    let mut leader = winner(config(0).with_fast_failover());
-    let mut successor = Server::restart(config(1).with_fast_failover(), Disk::default());
+    let mut leader = winner(config(0));
+    let mut successor = Server::restart(config(1), Disk::default());
     bootstrap(&mut successor);
     successor.ask(Input::Campaign);
     leader.expire(Timer::Wait(TERM));

@@ -11,6 +11,7 @@
 //!
 //! `models/stateright` has the exhaustive searches, and the random runs that the fuzzer shares.
 
+mod failover;
 mod history;
 mod hosted;
 mod inductive;

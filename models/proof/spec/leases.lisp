@@ -35,7 +35,7 @@
 (local may-win Bool) (local leading Bool)
 ; The latest request, the one that collects grants, and the one that `lease()` returns.
 (local latest Renewal) (local pending Renewal) (local held Renewal)
-; With a fast failover, a voter watches its latest grant, which is `none` after a start, and that grant's term.
+; For the fast failover, a voter watches its latest grant, which is `none` after a start, and that grant's term.
 (local watching Bool) (local watched Renewal) (local watched-term Term)
 ; Each crash begins another life. The code has no such value: it stands for the fact that no timer survives a crash.
 (local life Life)

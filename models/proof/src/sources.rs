@@ -42,7 +42,7 @@ const MACHINES: [Machine; 5] = [
         folder: "src/raft/leadership",
         harness: "models/proof/harness/src/leases/harness.rs",
         entries: "Leadership::restart Leadership::step Config::new Config::with_terms_above Config::with_rules \
-                  Config::with_fast_failover Config::with_generation",
+                  Config::with_generation",
         // Apart from the first, only `step` and `restart` can call these.
         others: "Disk::apply Leadership::start_failover Leadership::note_grant Leadership::report_to \
                  Leadership::end_silence Leadership::count_vacancy Leadership::skip_wait Leadership::volunteer \

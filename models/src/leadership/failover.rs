@@ -268,5 +268,5 @@ pub(super) const PROFILES: &[(&str, Bounds)] = &[
     // Two peers must hear that the work has stopped.
     ("confirms-to-two", Bounds { nodes: 3, fast: 3, terms: 1, cut: true, ..HAND_OVER }),
     ("fast-three", Bounds { fast: 3, ..NO_RENEWAL }),
-    ("half-upgraded", Bounds { fast: 2, ..NO_RENEWAL }),
+    ("two-of-three-fast", Bounds { fast: 2, ..NO_RENEWAL }),
 ];

@@ -7,8 +7,9 @@
 //!   check must take.
 //! - **Clocks** that drift by 9 %. A leader takes a quarter of its lease to stop. With `lingers=1`, it also does so after
 //!   a resignation.
-//! - **The fast failover**, which `althing_host::election` turns on. Here the bound `fast` does, for some or all servers.
-//!   Five invariants then say that none of its steps comes late: `SilenceRuns`, `FollowersReport`, `VacancyEndsWait`,
+//! - **The fast failover**, on as many servers as the bound `fast` says. Each of them adds a clock, which multiplies the
+//!   states. The hosts of the others lose the failover's messages and timers, so those servers must be safe by rules 1 to 3.
+//!   Five invariants say that no step of the failover comes late: `SilenceRuns`, `FollowersReport`, `VacancyEndsWait`,
 //!   `LeaderHandsOver` and `SuccessorStands`.
 //!
 //! # What it leaves out
@@ -43,8 +44,8 @@ use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings}
 
 use crate::lease_clocks;
 use mutants::Broken;
-pub(crate) use voter::lose_step_down;
 use voter::{ELECTION, HEARTBEAT, QUORUM, Timer, Voter};
+pub(crate) use voter::{is_of_failover, lose_failover, lose_step_down};
 
 bounds! {
     /// The bounds of the model.
@@ -64,7 +65,7 @@ bounds! {
         reconfigures: u8 = Key::new("server 0 restarts with 1: another lease; 2: another `above`; 3: other voters", 0, 3, 0),
         lingers: bool = Key::new("1: work goes on for a quarter of a lease, also after a resignation", 0, 1, 0),
         cut: bool = Key::new("1: no message of the election gets from server 0 to the last one, or back", 0, 1, 0),
-        fast: u8 = Key::new("the last servers, which have a fast failover; the others are those of 0.3.0", 0, 5, 0),
+        fast: u8 = Key::new("the last servers, whose hosts do not lose the messages and timers of the fast failover", 0, 5, 0),
         confirms: bool = Key::new("1: an application says when its work has stopped; needs lingers=1", 0, 1, 0),
         works: bool = Key::new("for liveness: 1: each candidate wants to lead for longer than a lease, and then resigns", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: timers expire whatever `terms` and `resigns` say", 0, 1, 0),

@@ -45,8 +45,8 @@ pub(super) enum Broken {
 }
 
 impl Broken {
-    /// A replay stops at the first violation. These mutants have no invariants on single steps, so that their traces, and the
-    /// stored ones of 0.3.0, get to the overlap.
+    /// A replay stops at the first violation. These mutants have no invariants on single steps, so that their traces get to
+    /// the overlap.
     pub(super) fn shows_overlap(self) -> bool {
         matches!(self, Self::Wait | Self::IsGranted | Self::GrantCounts | Self::Agrees)
             || MUTANTS.iter().any(|it| it.broken == self && it.bounds.fast > 0 && it.expected == "NoOverlap")

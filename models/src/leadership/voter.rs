@@ -32,7 +32,7 @@ pub(super) struct Voter<R> {
     pub(super) work: Work,
     /// With `confirms=1`, the term whose work is stopping.
     pub(super) stopping: Option<Term>,
-    /// With a fast failover.
+    /// Unless its host loses the failover's messages and timers.
     pub(super) expected: Option<Expected>,
 }
 
@@ -81,7 +81,6 @@ impl<R: Rules> Machine for Voter<R> {
         let config = Config::new(node, NodeSet::first(settings.voters), settings.timing);
         let config =
             config.expect("the bounds were checked").with_terms_above(Term::new(settings.above.into()));
-        let config = if bounds.is_fast(node) { config.with_fast_failover() } else { config };
         let mut ops = Outbox::new();
         let mut voter = Self {
             bounds,
@@ -169,8 +168,8 @@ impl<R: Rules> Voter<R> {
         self.server.step(self.broken.distort(event.clone(), self.term()), &mut ops);
         if let Some(expected) = &mut self.expected {
             expected.follow(&before, &event, &self.server);
-            self.is_yielding &= self.server.election().leader().is_none() || self.has_won();
         }
+        self.is_yielding &= self.server.election().leader().is_none() || self.has_won();
         if matches!(event, Event::Timer(_)) && !self.announces_step_down() {
             lose_step_down(&mut ops);
         }
@@ -182,6 +181,9 @@ impl<R: Rules> Voter<R> {
     }
 
     fn pass_on(&mut self, mut ops: Outbox<Leadership<R>>, out: &mut Outbox<Self>) {
+        if !self.bounds.is_fast(self.id()) {
+            lose_failover(&mut ops);
+        }
         for op in ops.drain() {
             match op {
                 Op::Write(disk) => out.push(Op::Write(disk)),
@@ -206,7 +208,7 @@ impl<R: Rules> Voter<R> {
 
     fn react(&mut self, output: Output, out: &mut Outbox<Self>) {
         if let (true, Output::Deposed(term)) = (self.bounds.lingers, output) {
-            self.stopping = self.bounds.confirms.then_some(term);
+            self.stopping = (self.bounds.confirms && self.bounds.is_fast(self.id())).then_some(term);
             out.arm(Timer::Stop);
         }
         match (output, self.work) {
@@ -226,8 +228,28 @@ impl<R: Rules> Voter<R> {
 
 /// In the last term, the news of a step-down is lost. Otherwise each successor could step down in turn, without end.
 pub(crate) fn lose_step_down<R: Rules>(ops: &mut Outbox<Leadership<R>>) {
-    let is_kept = |op: &Op<_>| !matches!(op, Op::Send { message: Message::Resigned { .. }, .. });
-    std::mem::take(ops).drain().filter(is_kept).for_each(|op| ops.push(op));
+    lose(ops, |op| matches!(op, Op::Send { message: Message::Resigned { .. }, .. }));
+}
+
+/// The failover's messages are lost, and its timers never expire. That only delays a successor, and saves the search a clock.
+pub(crate) fn lose_failover<R: Rules>(ops: &mut Outbox<Leadership<R>>) {
+    use leadership::Timer::{Grace, Silence, Standby};
+    lose(ops, |op| match op {
+        Op::Send { message, .. } => is_of_failover(message),
+        Op::Arm(timer) | Op::Disarm(timer) => matches!(timer, Silence(_) | Grace(_) | Standby(_)),
+        Op::Write(_) | Op::Sync | Op::Output(_) => false,
+    });
+}
+
+pub(crate) fn is_of_failover(message: &Message) -> bool {
+    matches!(
+        message,
+        Message::Vacant(_) | Message::Volunteer(_) | Message::Resigned { .. } | Message::Stopped(_)
+    )
+}
+
+fn lose<R: Rules>(ops: &mut Outbox<Leadership<R>>, is_lost: fn(&Op<Leadership<R>>) -> bool) {
+    std::mem::take(ops).drain().filter(|op| !is_lost(op)).for_each(|op| ops.push(op));
 }
 
 impl Settings {

@@ -9,7 +9,7 @@
 //!
 //! # What it leaves out
 //!
-//! - **Connections, and peers of release 0.3.0.** The host's tests cover them.
+//! - **Connections.** The host's tests cover them.
 //!
 //! # Liveness
 //!
@@ -45,7 +45,7 @@ bounds! {
         begin: u8 = Key::new("0: after the bootstrap; 1: voter 0 leads; 2: the last voter leads; 3: it was replaced", 0, 3, 0),
         candidates: u8 = Key::new("the folders that stand for election, one bit each", 0, 255, 0),
         terms: u8 = Key::new("the last term", 1, 200, 1),
-        leases: u8 = Key::new("0: no clocks, and winners wait for ever; 1: leases; 2: candidates and new folders have a fast failover; 3: all have", 0, 3, 0),
+        leases: u8 = Key::new("0: no clocks, and winners wait for ever; 1: leases, but hosts lose the fast failover; 2: not those of candidates and new folders; 3: none does", 0, 3, 0),
         heartbeats: u8 = Key::new("heartbeats that renew a lease; 255: any number", 0, 255, 0),
         resigns: bool = Key::new("1: winners may resign, and check their quorum", 0, 1, 0),
         cut: u8 = Key::new("for the election, voter 1 reaches 1: all but voter 0; 2: nobody; 3: only new folders, and they only it", 0, 3, 0),
@@ -191,6 +191,13 @@ impl Bounds {
 
     fn is_candidate(self, node: NodeId) -> bool {
         NodeSet::from_bits(self.candidates.into()).contains(node)
+    }
+
+    /// Whether this node's host passes on the messages and timers of the fast failover. Each one that does adds a clock, which
+    /// multiplies the states.
+    fn is_fast(self, node: NodeId) -> bool {
+        let is_chosen = self.is_candidate(node) || self.identity(node).1.generation > 0;
+        (self.leases == 3 || self.leases == 2 && is_chosen) && !self.is_cut([node; 2])
     }
 
     fn is_cut(self, nodes: [NodeId; 2]) -> bool {

@@ -10,6 +10,7 @@ use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox};
 use serde::{Deserialize, Serialize};
 
 use super::Bounds;
+use crate::leadership::{is_of_failover, lose_failover, lose_step_down};
 
 pub(super) const ELECTION: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Election));
 pub(super) const HEARTBEAT: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Heartbeat));
@@ -113,12 +114,7 @@ impl<R: Rules> Machine for Process<R> {
         }
         let divisor = if bounds.differs && node == bounds.replacement() { 2 } else { 1 };
         let timing = Timing::new(Timing::default().lease() / divisor).expect("it is in range");
-        let mut config = Config::new(voter, voters, timing).expect("it is a voter");
-        // Each fast failover adds a clock, which multiplies the states.
-        let is_chosen = bounds.is_candidate(node) || folder.generation > 0;
-        if (bounds.leases == 3 || bounds.leases == 2 && is_chosen) && !bounds.is_cut([node; 2]) {
-            config = config.with_fast_failover();
-        }
+        let config = Config::new(voter, voters, timing).expect("it is a voter");
         let mut ops = Outbox::new();
         let mut process = Self {
             bounds,
@@ -172,7 +168,8 @@ impl<R: Rules> Machine for Process<R> {
             }
             Event::Message { from, message: Packet::Server(message) } => {
                 let (from, folder) = self.bounds.identity(from);
-                if self.roster.admits(from, folder) {
+                let is_lost = is_of_failover(&message) && !self.bounds.is_fast(self.node);
+                if self.roster.admits(from, folder) && !is_lost {
                     self.drive(Event::Message { from, message }, out);
                 }
             }
@@ -225,12 +222,15 @@ impl<R: Rules> Process<R> {
         let is_timer = matches!(event, Event::Timer(_));
         self.server.step(event, &mut ops);
         if is_timer && !self.bounds.endless && self.term().get() >= self.bounds.terms.into() {
-            crate::leadership::lose_step_down(&mut ops);
+            lose_step_down(&mut ops);
         }
         self.pass_on(ops, out);
     }
 
     fn pass_on(&mut self, mut ops: Outbox<Leadership<R>>, out: &mut Outbox<Self>) {
+        if !self.bounds.is_fast(self.node) {
+            lose_failover(&mut ops);
+        }
         for op in ops.drain() {
             match op {
                 Op::Write(disk) => out.push(Op::Write(Write::Server(disk))),

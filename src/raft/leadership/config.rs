@@ -14,7 +14,6 @@ use crate::raft::{Ballot, Published, Term};
 pub struct Config<R = Published> {
     pub(super) election: election::Config,
     pub(super) settings: Settings,
-    pub(super) has_fast_failover: bool,
     pub(super) generation: u32,
     pub(super) rules: R,
 }
@@ -47,7 +46,7 @@ impl Config {
     pub fn new(id: NodeId, voters: NodeSet, timing: Timing) -> Result<Self, ConfigError> {
         let settings = Settings { voters, timing, base_term: Term::default() };
         let election = election::Config::new(id, voters)?;
-        Ok(Self { election, settings, has_fast_failover: false, generation: 0, rules: Published })
+        Ok(Self { election, settings, generation: 0, rules: Published })
     }
 }
 
@@ -59,14 +58,6 @@ impl<R: Rules> Config<R> {
         self
     }
 
-    /// Turns on [rules 4 and 5](super#fast-failover), which shorten the time without a leader. Voters may differ in this.
-    ///
-    /// A release without this method cannot decode their messages. Don't deliver those to such a peer.
-    #[must_use]
-    pub fn with_fast_failover(self) -> Self {
-        Self { has_fast_failover: true, ..self }
-    }
-
     /// Says that this server's disk [replaces a lost one](super#replace-a-disk). The first disk has generation 0, and each
     /// replacement needs a higher one than all before it. Keep it for the life of the disk.
     #[must_use]
@@ -76,8 +67,8 @@ impl<R: Rules> Config<R> {
 
     /// Replaces the rules, for mutants.
     pub fn with_rules<S: Rules>(self, rules: S) -> Config<S> {
-        let Self { election, settings, has_fast_failover, generation, rules: _ } = self;
-        Config { election, settings, has_fast_failover, generation, rules }
+        let Self { election, settings, generation, rules: _ } = self;
+        Config { election, settings, generation, rules }
     }
 }
 

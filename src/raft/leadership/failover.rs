@@ -20,11 +20,9 @@ pub(super) struct Failover {
 impl<R: Rules> Leadership<R> {
     /// Grants are not stored, so a server assumes that it has just made one.
     pub(super) fn start_failover(&mut self, out: &mut Outbox<Self>) {
-        if self.config.has_fast_failover {
-            let granted = Renewal { term: self.election.term(), number: 0 };
-            self.failover = Some(Failover { granted, is_vacant: false, handed_over: None });
-            out.arm(Timer::Silence(granted));
-        }
+        let granted = Renewal { term: self.election.term(), number: 0 };
+        self.failover = Some(Failover { granted, is_vacant: false, handed_over: None });
+        out.arm(Timer::Silence(granted));
     }
 
     pub(super) fn note_grant(&mut self, renewal: Renewal, out: &mut Outbox<Self>) {
@@ -90,7 +88,6 @@ impl<R: Rules> Leadership<R> {
 impl<R: Rules> Leadership<R> {
     pub(super) fn volunteer(&self, out: &mut Outbox<Self>) {
         if let election::Role::Follower { leader: Some(leader) } = self.election.role()
-            && self.failover.is_some()
             && self.is_campaigning
         {
             out.send(leader, Message::Volunteer(self.election.term()));
@@ -121,10 +118,8 @@ impl<R: Rules> Leadership<R> {
     /// The tenure has ended for lack of answers. The others may still hear this server, and would wait for their election
     /// timers. The application has not chosen this moment, so its work keeps the whole wait.
     pub(super) fn announce_step_down(&self, tenure: &Tenure, out: &mut Outbox<Self>) {
-        if self.failover.is_some() {
-            let Tenure { latest, successor, .. } = *tenure;
-            self.broadcast(Message::Resigned { term: latest.term, successor, has_waited: false }, out);
-        }
+        let Tenure { latest, successor, .. } = *tenure;
+        self.broadcast(Message::Resigned { term: latest.term, successor, has_waited: false }, out);
     }
 
     pub(super) fn hear_resignation(

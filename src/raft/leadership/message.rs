@@ -103,7 +103,7 @@ pub enum Input {
     Campaign,
     /// Stops leading and standing for election.
     Resign,
-    /// The server has resigned, and all its work has stopped. With a fast failover, the successor need not wait. Take this
+    /// The server has resigned, and all its work has stopped. So the successor need not wait. Take this
     /// input from [`Leadership::confirmation`](super::Leadership::confirmation), so that it cannot cover a later lease.
     Stopped,
 }

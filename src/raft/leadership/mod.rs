@@ -1,6 +1,7 @@
 //! An election whose leaders never overlap: each one is deposed before its successor may act.
 //!
-//! [`Leadership`] contains an [`Election`], and adds three rules. `althing_host::election` runs it for you.
+//! [`Leadership`] contains an [`Election`], and adds six rules. `althing_host::election` runs it for you. The first three
+//! keep leaders apart:
 //!
 //! 1. **A leader acts only under a lease** that a majority has granted in its term. It starts the lease's timer before it
 //!    asks, and renews the lease with its heartbeats.
@@ -57,7 +58,7 @@
 //!
 //! # Fast failover
 //!
-//! [`Config::with_fast_failover`] adds two rules. Their messages only save time, so any of them may be lost.
+//! Two rules shorten the time without a leader. Their messages only save time, so any of them may be lost.
 //!
 //! 4. **Silence counts towards the wait.** Each voter runs a wait of its own from its latest grant, and from its start. Then
 //!    it tells the winner that the lead is vacant. A majority of such reports ends the winner's wait.
@@ -100,7 +101,7 @@ pub struct Leadership<R = Published> {
     is_yielding: bool,
     /// `Some` if and only if the election has made this server the leader.
     tenure: Option<Tenure>,
-    /// `Some` if and only if the server is running, and has a fast failover.
+    /// `Some` if and only if the server is running.
     failover: Option<Failover>,
 }
 

@@ -188,6 +188,11 @@ impl Net {
         self.start(node);
     }
 
+    /// Loses all messages that are in flight.
+    pub(crate) fn lose_messages(&mut self) {
+        self.agenda.retain(|_, (_, event)| !matches!(event, Event::Message { .. }));
+    }
+
     /// Restarts the manager with another configuration.
     pub(crate) fn reconfigure(&mut self, change: impl FnOnce(ManagerConfig) -> ManagerConfig) {
         let config = *self.configs[0].as_manager().expect("it is the first node");

@@ -15,12 +15,16 @@ fn config() -> ManagerConfig {
     ManagerConfig::new(NodeId::default(), Timing::default())
 }
 
-/// Both formats must give the same disk and read back, also with other data behind them.
+/// Both formats must give the same disk, also with other data behind them. That disk must read back.
 fn open(postcard: &[u8], json: &str) -> JobManager {
     let (disk, mark) = postcard::from_bytes::<(Disk, u8)>(&[postcard, &[7]].concat()).expect("it opens");
-    assert_eq!((mark, postcard::to_stdvec(&disk).as_deref()), (7, Ok(postcard)));
+    assert_eq!(mark, 7);
     assert_eq!(serde_json::from_str::<Disk>(json).expect("it opens"), disk);
-    assert_eq!(serde_json::to_string(&disk).expect("it can be encoded"), json.trim_end());
+
+    let bytes = postcard::to_stdvec(&(&disk, 7_u8)).expect("it can be encoded");
+    assert_eq!(postcard::from_bytes::<(Disk, u8)>(&bytes).expect("it opens"), (disk.clone(), 7));
+    let text = serde_json::to_string(&disk).expect("it can be encoded");
+    assert_eq!(serde_json::from_str::<Disk>(&text).expect("it opens"), disk);
     // Unlike postcard and JSON, MessagePack stores the number of fields.
     let packed = rmp_serde::to_vec(&(&disk, 7)).expect("it can be encoded");
     assert_eq!(rmp_serde::from_slice::<(Disk, u8)>(&packed).expect("it opens"), (disk.clone(), 7));
@@ -36,7 +40,7 @@ fn assert_has_three_jobs(manager: &JobManager) {
 }
 
 #[test]
-fn a_disk_of_version_1_opens_and_keeps_its_encoding() {
+fn a_disk_of_version_1_has_its_jobs() {
     assert_has_three_jobs(&open(include_bytes!("data/disk-1.postcard"), include_str!("data/disk-1.json")));
 }
 
@@ -51,6 +55,13 @@ fn a_disk_of_version_2_has_its_sessions_and_limits() {
 fn a_disk_of_version_3_has_its_delays() {
     let manager = open(include_bytes!("data/disk-3.postcard"), include_str!("data/disk-3.json"));
     assert_eq!(stages(manager.durable()).iter().sum::<Duration>(), Duration::from_secs(3_600));
+}
+
+#[test]
+fn a_disk_is_written_in_version_3() {
+    let stored = include_bytes!("data/disk-3.postcard");
+    let disk: Disk = postcard::from_bytes(stored).expect("it opens");
+    assert_eq!(postcard::to_stdvec(&disk).expect("it can be encoded"), stored);
 }
 
 #[test]

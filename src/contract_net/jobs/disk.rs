@@ -49,7 +49,7 @@ pub(super) struct Jobs {
     pub(super) index: BTreeSet<(Text, TaskId)>,
 }
 
-/// What release 0.3.0 did not store.
+/// Limits and sessions. A disk of version 1 has none.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub(super) struct Extension {

@@ -1,8 +1,9 @@
-//! A backward-compatible encoding of [`Jobs`]. It works with any serde format, even when nested in another type.
+//! The encoding of [`Jobs`], which also reads the earlier versions. It works with any serde format, even when nested in
+//! another type.
 //!
 //! Formats such as postcard store neither names nor the number of fields. So the highest bit of `submitted` says whether the
-//! extension follows, and the second bit whether delays follow. With neither, the encoding is that of 0.3.0. A later field can use
-//! the next bit.
+//! extension follows, and the second bit whether delays follow. Both are always written, but stored disks can lack either.
+//! A later field can use the next bit.
 
 use alloc::collections::BTreeMap;
 use core::fmt;
@@ -37,21 +38,13 @@ struct Image {
 
 impl Serialize for Jobs {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let has_extension = self.extension != Extension::default();
-        let has_delays = !self.delays.is_empty();
-        let omitted = usize::from(!has_extension) + usize::from(!has_delays);
-        let flags = (u64::from(has_extension) * HAS_EXTENSION) | (u64::from(has_delays) * HAS_DELAYS);
-        let mut fields = serializer.serialize_struct("Jobs", FIELDS.len() - omitted)?;
+        let mut fields = serializer.serialize_struct("Jobs", FIELDS.len())?;
         fields.serialize_field("by_key", &self.by_key)?;
         fields.serialize_field("attempts", &self.attempts)?;
         fields.serialize_field("latest_attempt", &self.latest_attempt)?;
-        fields.serialize_field("submitted", &(self.submitted | flags))?;
-        if has_extension {
-            fields.serialize_field("extension", &self.extension)?;
-        }
-        if has_delays {
-            fields.serialize_field("delays", &self.delays)?;
-        }
+        fields.serialize_field("submitted", &(self.submitted | HAS_EXTENSION | HAS_DELAYS))?;
+        fields.serialize_field("extension", &self.extension)?;
+        fields.serialize_field("delays", &self.delays)?;
         fields.serialize_field("bytes", &self.bytes)?;
         fields.end()
     }

@@ -12,7 +12,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// A backoff doubles this often at most.
 pub(super) const MAX_DOUBLINGS: u8 = 8;
 /// In place of a result's digest, which jobs don't need: parts of the work may still be stopping. Both sides store a digest
-/// and pass it on, so this survives their restarts, and release 0.3.0 can read it.
+/// and pass it on, so this survives their restarts.
 pub(super) const STILL_STOPPING: Digest = Digest::new(1);
 
 /// A message between a manager and a contractor.

@@ -2,7 +2,7 @@
 //! successor collects all results.
 //!
 //! Run it with `cargo run --example elected_auction`. A copy needs edition 2024, and `althing` with the features
-//! `contract-net` and `replicated`. Change the constants, `bid` and `work`. The rest, from `run` on, is the host.
+//! `jobs` and `replicated`. Change the constants, `bid` and `work`. The rest, from `run` on, is the host.
 //!
 //! Each server is a `Replicated<JobManager>`: the leader runs the manager, and Raft copies its writes to the others. Time,
 //! the disks and the network are simulated. For agents that fail or die, see `first_auction.rs`.

@@ -1,6 +1,6 @@
 //! Three agents bid for four texts, and count their words. One agent dies at work, and another takes over its task.
 //!
-//! Run it with `cargo run --example first_auction`. A copy needs only `althing`, with the feature `contract-net`.
+//! Run it with `cargo run --example first_auction`. A copy needs only `althing`, with the feature `jobs`.
 //! Change the agents, the tasks, `bid`, `work` and `is_dead`. The rest, from `run` on, hosts the machines.
 //!
 //! The machines are `JobManager` and `SessionContractor`, which the model `jobs` checks: `althing check jobs`. Here their

@@ -116,7 +116,7 @@ impl Timing {
     }
 
     /// How long others wait after they have heard that a lease has ended: `1/4 × 12/10` leases, rounded up.
-    #[cfg(any(feature = "contract-net", feature = "raft"))]
+    #[cfg(any(feature = "jobs", feature = "raft"))]
     pub(crate) fn grace(self) -> Duration {
         self.0 - self.0 * 7 / 10
     }
@@ -156,7 +156,7 @@ mod tests {
         for nanos in (7..14).flat_map(|digits| (0..9).map(move |more| 10_u64.pow(digits) + more)) {
             let timing = Timing::new(Duration::from_nanos(nanos)).expect("it is in range");
             assert!(4 * timing.wait().as_nanos() >= drift(1, 11).most(5 * u128::from(nanos)), "{timing:?}");
-            #[cfg(feature = "contract-net")]
+            #[cfg(feature = "jobs")]
             assert!(4 * timing.grace().as_nanos() >= drift(1, 11).most(u128::from(nanos)), "{timing:?}");
         }
         assert_eq!(Timing::default().wait(), Duration::from_millis(1_500));

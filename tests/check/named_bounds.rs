@@ -3,7 +3,7 @@
 use althing::NodeSet;
 use althing::raft::election::{Config, Election};
 use althing_check::bounds::{BoundsError, Key};
-use althing_check::{Cluster, Model, Space, bounds};
+use althing_check::{Cluster, Missing, Model, Mutation, Space, Tamper, bounds};
 
 use crate::quiet;
 
@@ -26,4 +26,45 @@ fn a_small_model_can_be_explored() {
     let report = model.space(&bounds).expect("valid bounds").verify(&quiet());
     assert!(report.is_ok(), "{report}");
     assert_eq!(model.advice(&bounds, 1.0), "No smaller bounds would fit");
+}
+
+#[derive(Clone, Copy)]
+struct NoRule;
+
+impl Missing for NoRule {
+    const NOTHING: Self = Self;
+}
+
+/// Declares a profile or mutant of each kind for each name, with one call of each method.
+fn declare(model: Model, names: &[&'static str]) -> Model {
+    let profiles: Vec<_> = names.iter().map(|name| (*name, Bounds::DEFAULT)).collect();
+    let mutant = |name: &&'static str| {
+        Mutation::<_, NoRule, Election>::of_host(name, "", Tamper::default, "Contract", Bounds::DEFAULT)
+    };
+    let mutants: Vec<_> = names.iter().map(mutant).collect();
+
+    model.profiles(&profiles, &profiles).live(&profiles).mutants(
+        |bounds, _, _| pair(bounds),
+        &mutants,
+        &mutants,
+    )
+}
+
+#[test]
+fn a_model_keeps_all_profiles_and_mutants_however_they_are_split_among_calls() {
+    const NAMES: [&str; 3] = ["first", "second", "third"];
+
+    for end in 0..=NAMES.len() {
+        for start in 0..=end {
+            let calls = [&NAMES[..start], &NAMES[start..end], &NAMES[end..]];
+            let model = calls.into_iter().fold(Model::new("pair", "two servers", pair), declare);
+
+            for profiles in [&model.quick, &model.full, &model.liveness] {
+                assert_eq!(Vec::from_iter(profiles.iter().map(|(name, _)| *name)), NAMES, "{calls:?}");
+            }
+            for mutants in [&model.mutants, &model.liveness_mutants] {
+                assert_eq!(Vec::from_iter(mutants.iter().map(|mutant| mutant.name)), NAMES, "{calls:?}");
+            }
+        }
+    }
 }

@@ -3,6 +3,7 @@
 use althing::NodeSet;
 use althing::raft::election::{Config, Election};
 use althing_check::bounds::{BoundsError, Key};
+use althing_check::walk::Draw;
 use althing_check::{Cluster, Missing, Model, Mutation, Space, Tamper, bounds};
 
 use crate::quiet;
@@ -10,13 +11,15 @@ use crate::quiet;
 bounds! {
     struct Bounds {
         terms: u64 = Key::new("terms", 0, 9, 1),
+        crashes: u8 = Key::new("crashes", 0, 9, 0),
     }
 }
 
-fn pair(&Bounds { terms }: &Bounds) -> Result<Space, BoundsError> {
+fn pair(&Bounds { terms, crashes }: &Bounds) -> Result<Space, BoundsError> {
     let nodes = NodeSet::first(2);
     let configs = nodes.iter().map(|node| Config::new(node, nodes).expect("a member"));
-    Ok(Cluster::<Election>::new(configs).environment(move |node, _| node.term().get() < terms).into_space())
+    let cluster = Cluster::<Election>::new(configs).crashes(crashes);
+    Ok(cluster.environment(move |node, _| node.term().get() < terms).into_space())
 }
 
 #[test]
@@ -67,4 +70,14 @@ fn a_model_keeps_all_profiles_and_mutants_however_they_are_split_among_calls() {
             }
         }
     }
+}
+
+#[test]
+fn a_walk_knows_whether_some_of_its_bounds_are_fixed() {
+    let draw = |draw: &mut Draw| Bounds { terms: draw.has_fixed_bounds().into(), ..Bounds::DEFAULT };
+    let model = Model::new("pair", "two servers", pair).walks(draw);
+    let drawn = |fixed| model.drawn(0, None, fixed).expect("valid bounds").0;
+
+    assert_eq!(drawn(""), "terms=0,crashes=0");
+    assert_eq!(drawn("crashes=1"), "terms=1,crashes=1");
 }

@@ -19,18 +19,27 @@ pub(crate) enum Purpose {
 }
 
 /// Random numbers from a seed: the same on every machine and in every version.
-pub struct Draw(ChaCha8Rng);
+pub struct Draw {
+    random: ChaCha8Rng,
+    pub(crate) has_fixed_bounds: bool,
+}
 
 impl Draw {
     pub(crate) fn new(seed: u64, purpose: Purpose) -> Self {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         random.set_stream(purpose as u64);
-        Self(random)
+        Self { random, has_fixed_bounds: false }
+    }
+
+    /// Whether the user has fixed some bounds of the walk, which will replace the drawn ones. If so, don't draw a cluster
+    /// whose properties hold only with exactly its bounds.
+    pub fn has_fixed_bounds(&self) -> bool {
+        self.has_fixed_bounds
     }
 
     /// Any 32 bits.
     pub(crate) fn bits(&mut self) -> u32 {
-        self.0.next_u32()
+        self.random.next_u32()
     }
 
     /// True once in this many times.

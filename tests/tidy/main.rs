@@ -3,6 +3,7 @@
 mod benches;
 mod blocks;
 mod commands;
+mod compile_fail;
 mod layers;
 mod links;
 #[cfg(target_os = "linux")]

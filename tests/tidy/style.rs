@@ -84,7 +84,7 @@ const SECTIONS: [(&str, &str); 24] = [
 pub(crate) struct Source {
     /// The path from the root of the repository, with `/` as separator.
     pub(crate) path: String,
-    text: String,
+    pub(crate) text: String,
 }
 
 impl Source {

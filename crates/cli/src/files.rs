@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use althing_table::MAX_BYTES;
 
@@ -37,13 +37,12 @@ fn write_atomically(path: &Path, text: &[u8]) -> io::Result<()> {
     if path.metadata().is_ok_and(|it| !it.is_file()) {
         return File::options().write(true).open(path)?.write_all(text);
     }
-    let mut part = path.as_os_str().to_owned();
-    part.push(format!(".{}.part", std::process::id()));
-    let part = PathBuf::from(part);
-    File::create_new(&part).and_then(|mut file| {
-        let written = file.write_all(text).and_then(|()| file.sync_all());
-        written.and_then(|()| std::fs::rename(&part, path)).inspect_err(|_| {
-            let _ = std::fs::remove_file(&part); // The first error is the one to report.
-        })
-    })
+
+    // A temporary file is usually private. This one gets the permissions of any new file.
+    let folder = path.parent().unwrap_or(path);
+    let mut draft = tempfile::Builder::new().make_in(folder, |draft| File::create_new(draft))?;
+    draft.as_file_mut().write_all(text)?;
+    draft.as_file().sync_all()?;
+    draft.persist(path)?;
+    Ok(())
 }

@@ -136,7 +136,7 @@ pub fn memory_available() -> Option<u64> {
     Some(left_in_groups(Path::new("/sys/fs/cgroup"), &groups).map_or(machine, |left| left.min(machine)))
 }
 
-/// Reading this one line spares each first build the crate `sysinfo`.
+/// Reading this one line spares each first build the crate `sysinfo` or `procfs`. The latter would add a fifth to it.
 #[cfg(target_os = "linux")]
 fn left_on_machine() -> Option<u64> {
     number_after(Path::new("/proc/meminfo"), "MemAvailable:")?.checked_mul(1024)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use althing::node::NodeId;
+use bytesize::ByteSize;
 use parking_lot::Mutex;
 
 use crate::base::limits::{Limits, Progress, memory_held};
@@ -115,7 +116,7 @@ impl Growth {
 /// Writes to standard error directly. The test harness captures `eprintln!`, so a hanging test would show nothing.
 fn show(progress: &Progress, hint: Option<String>) {
     let Progress { unique_states, depth, elapsed, memory, .. } = progress;
-    let memory = memory.map_or_else(String::new, |bytes| format!(", {} MB", bytes / 1_000_000));
+    let memory = memory.map_or_else(String::new, |bytes| format!(", {}", ByteSize(bytes)));
     let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
     let seconds = elapsed.as_secs();
     // A log that cannot be written is no reason to give up the search.

@@ -385,3 +385,19 @@ fn a_scan_over_two_parameters_is_refused() {
     let said = refused(&fit(format!("command,mean,parameter_j,parameter_cc\n{rows}").as_bytes(), &[]));
     assert!(said.contains("several parameters: `parameter_j`, `parameter_cc`"), "{said}");
 }
+
+#[test]
+fn a_plot_replaces_its_file_with_an_ordinary_one_and_leaves_no_other() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("fit.svg");
+    std::fs::write(&path, "old").expect("the folder is writable");
+    let permissions = || path.metadata().expect("the file exists").permissions();
+    let ordinary = permissions();
+
+    let output = fit(SYNTHETIC.as_bytes(), &["--plot", &path.display().to_string()]);
+
+    assert!(output.status.success());
+    assert!(std::fs::read_to_string(&path).expect("the plot").ends_with("</svg>\n"));
+    assert_eq!(permissions(), ordinary);
+    assert_eq!(folder.path().read_dir().expect("a folder").count(), 1);
+}

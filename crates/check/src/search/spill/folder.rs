@@ -93,6 +93,7 @@ impl Folder {
         let lengths = [self.current.len(), next, self.seen.sync()?, self.ways.sync()?, self.numbers.sync()?];
         let checkpoint =
             Checkpoint { lengths, taken: self.taken, ends: self.ends.clone(), tally: Some(tally) };
+        // With a fixed name, the next checkpoint overwrites a draft that a killed search has left.
         let draft = self.path.join("checkpoint.new");
         let file = Blocks::open(draft.clone(), 0)?;
         file.append(&encode(&checkpoint))?;

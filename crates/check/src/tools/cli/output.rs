@@ -59,7 +59,7 @@ pub(crate) fn counted(number: u64, plural: &str) -> String {
 }
 
 /// A name as part of a file name. Characters that some system forbids there are percent-encoded, so different names
-/// stay different.
+/// stay different. The crate `percent-encoding` would also encode every letter that is not ASCII.
 pub(crate) fn file_name(name: &str) -> String {
     let is_reserved = |char: char| char.is_ascii_control() || r#"/\:*?"<>|%"#.contains(char);
     let encoded = |char| if is_reserved(char) { format!("%{:02X}", u32::from(char)) } else { char.into() };

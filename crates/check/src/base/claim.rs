@@ -6,7 +6,7 @@ pub(crate) const CONTRACT: usize = 0;
 /// The invariant of [`Cluster::deadlock_free`](crate::Cluster::deadlock_free).
 pub(crate) const NO_DEADLOCK: &str = "NoDeadlock";
 
-/// Its witness. That is the last property, and reports show it only if it is missing, so they keep their released shape.
+/// Its witness. That is the last property. The user has not declared it, so reports show it only if it is missing.
 pub(crate) const COMES_TO_REST: &str = "the cluster comes to rest, as NoDeadlock needs";
 
 /// A property by name: an invariant, or something that must be possible.

@@ -137,7 +137,7 @@ impl Values {
     }
 }
 
-/// The states of nodes, by number. [`Cell`](crate::Cell) is released and cannot gain a field, so its [`Life`] is kept next to it.
+/// The states of nodes, by number. A node's [`Life`] is kept next to its [`Cell`](crate::Cell), because only the checker needs it.
 pub(crate) struct Cells(Interner<(AnyCell, Life)>);
 
 impl Cells {

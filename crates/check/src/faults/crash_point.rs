@@ -103,8 +103,8 @@ impl CrashPoints {
             let is_distinct =
                 performed > traceless && (changes_disk(performed) || ops[performed].is_external());
             // Stored traces may name these points, even if they are not distinct.
-            let is_released = !is_start && (!has_covers || ops[performed] == OpKind::Write);
-            if !is_distinct && !is_released {
+            let may_be_stored = !is_start && (!has_covers || ops[performed] == OpKind::Write);
+            if !is_distinct && !may_be_stored {
                 continue;
             }
             for kept in survivors(&ops[..performed], unsynced) {

@@ -93,7 +93,7 @@ pub enum Action {
     Tick,
 }
 
-/// What becomes of the message of an action. [`Action`] cannot grow, so this is in the highest bits of its number.
+/// What becomes of the message of an action. It is in the highest bits of the number in an [`Action`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fate {
     /// It leaves the network, if that counts messages.

@@ -1,4 +1,4 @@
-//! What a trace says beyond its fields. These are released and cannot grow, so it follows the description of a node.
+//! What a trace says beyond its fields. It follows the description of a node, also in stored traces.
 //!
 //! | after | comes |
 //! |---|---|

@@ -26,7 +26,7 @@ impl Course<'_> {
             "crashes": walked.crashes,
             "transitions": walked.transitions.iter().copied().collect::<BTreeMap<_, _>>(),
             "property": walked.violated,
-            // A released field. A walk that ends has a verdict on its goals.
+            // The manual lists this field. A walk that ends has a verdict on its goals.
             "unreached": Value::Null,
             "caveats": walked.caveats,
             "ok": walked.violated.is_none(),

@@ -1,11 +1,10 @@
 //! Creates the certificates of a cluster.
 
 use althing_host::certificates::Certificates;
-use althing_host::operator::CertificateFlags;
+use althing_host::operator::{CertificateFlags, numbers};
 use anyhow::Result;
 use clap::Args;
 
-use crate::numbers;
 use crate::program::Kv;
 
 #[derive(Args)]

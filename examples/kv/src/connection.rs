@@ -225,7 +225,7 @@ async fn info<R: Rules>(server: &Server<R>) -> Reply {
             raft.id().get(),
             raft.term().get(),
             raft.commit().get(),
-            crate::numbers(raft.membership().all()),
+            althing_host::operator::numbers(raft.membership().all()),
         )
     });
     match status.await {

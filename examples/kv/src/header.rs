@@ -9,8 +9,7 @@ pub(crate) const MAX_BYTES: usize = 15 << 20;
 /// The reply to a command that was left out because the answer is full. The connection sends it again.
 const POSTPONED: &str = "ERR the replies are too long together, so this was not carried out";
 
-/// The first two commands of a request can be a header. They are reads, which a server of an earlier version carries out
-/// without harm. No client can forge them, because the first one has no keys.
+/// The first two commands of a request can be a header. No client can forge them, because the first one has no keys.
 #[derive(Clone, Copy)]
 pub(crate) struct Header {
     /// Carry out all commands, or postpone all.

@@ -4,12 +4,11 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use althing::NodeId;
 use althing::replicated::Rules;
 use althing_host::journal::Migrations;
 use althing_host::journal::storage::Storage;
 use althing_host::monitoring::Measured;
-use althing_host::operator::{self, ClusterFlags};
+use althing_host::operator::ClusterFlags;
 use althing_host::told_to_stop;
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
@@ -20,9 +19,6 @@ use crate::http;
 use crate::program::{Kv, operator};
 use crate::security::Security;
 use crate::store::Store;
-
-/// In the name of a cluster, its founders follow this.
-pub const FOUNDERS: &str = operator::FOUNDERS;
 
 /// What a server is told at its start.
 #[derive(Args)]
@@ -40,10 +36,6 @@ pub struct Options {
     insecure: bool,
     #[command(flatten)]
     cluster: ClusterFlags<Kv>,
-}
-
-pub fn read_number(text: &str) -> Result<NodeId> {
-    Ok(operator::read_number(text)?)
 }
 
 /// Serves clients until somebody stops the process. `kv` always has the published rules and a folder.

@@ -16,8 +16,8 @@ use crate::text;
 /// The size of the parts in which the table travels to another server.
 const PART: usize = 1 << 20;
 
-/// How many bytes the replies to one request may have, plus one reply. So they fit into a message to another server, and
-/// a client can't use up the memory with a few bytes.
+/// How many bytes the replies to a request without a [`Header`] may have, plus one reply. So they fit into a message to
+/// another server, and a client can't use up the memory with a few bytes. A request with `MGET` always has a header.
 const REPLIES: usize = 7 << 20;
 
 /// All keys and their values.
@@ -152,7 +152,7 @@ impl Store {
         for command in commands {
             let values = match command {
                 Command::Get(key) | Command::Set { key, get: true, .. } => Some(self.get(key)),
-                Command::GetMany(keys) => Some(Reply::List(keys.iter().map(|key| self.get(key)).collect())),
+                Command::GetMany(keys) => Some(self.get_many(keys)),
                 Command::Set { .. } | Command::Remove(_) | Command::Count(_) | Command::Add(..) => None,
             };
             if bytes + values.as_ref().map_or(0, header::size) > header.answer_bytes {
@@ -170,14 +170,7 @@ impl Store {
     fn carry_out(&mut self, command: Command, out: &mut Outbox<Self>) -> Reply {
         match command {
             Command::Get(key) => self.get(&key),
-            Command::GetMany(keys) => {
-                let values = Reply::List(keys.iter().map(|key| self.get(key)).collect());
-                if values.bytes() > REPLIES {
-                    Reply::error("the values are too long together")
-                } else {
-                    values
-                }
-            }
+            Command::GetMany(keys) => self.get_many(&keys),
             Command::Count(keys) => {
                 Reply::Integer(keys.iter().filter(|key| self.0.0.contains_key(*key)).count() as i64)
             }
@@ -214,6 +207,10 @@ impl Store {
 
     fn get(&self, key: &Bytes) -> Reply {
         self.0.0.get(key).map_or(Reply::Null, |value| Reply::Text(value.clone()))
+    }
+
+    fn get_many(&self, keys: &[Bytes]) -> Reply {
+        Reply::List(keys.iter().map(|key| self.get(key)).collect())
     }
 
     fn add(&mut self, key: Bytes, more: i64, out: &mut Outbox<Self>) -> Reply {
@@ -299,7 +296,6 @@ mod tests {
         run(store, &[&format!("SET a {value}")]);
         assert_eq!(run(store, &["GET a"; 8]), Reply::Text(value.into()));
         assert!(matches!(run(store, &["GET a"; 9]), Reply::Error(_)));
-        assert!(matches!(run(store, &[&format!("MGET{}", " a".repeat(8))]), Reply::Error(_)));
         run(store, &[["GET a"; 8].as_slice(), &["SET b 1"]].concat());
         assert_eq!(run(store, &["GET b"]), Reply::Null);
     }

@@ -2,9 +2,9 @@
 //! People edit and copy that file, so blank lines, comments, spacing and byte order marks don't matter.
 
 use std::collections::HashMap;
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::{ErrorKind, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use althing::task_market::Text;
@@ -116,7 +116,7 @@ impl Tokens {
         crate::service::check("name", name)?;
         let mut random = [0; 32];
         aws_lc_rs::rand::fill(&mut random).map_err(|_| anyhow!("the system has no random numbers"))?;
-        let token = format!("althing_{}", hexadecimal(&random));
+        let token = format!("althing_{}", hex::encode(random));
         let text = format!("{} {} {name}", hash(&token), if is_manager { "manager" } else { "agent" });
         self.change(|lines| {
             ensure!(
@@ -144,28 +144,22 @@ impl Tokens {
 
     /// Replaces the file, so that a server never sees half of a change.
     fn change(&self, change: impl FnOnce(&mut Vec<Line>) -> Result<()>) -> Result<()> {
+        // The draft has a fixed name, so it is also the lock. Only its owner can read it.
         let file = self.file.with_added_extension("new");
-        let mut options = OpenOptions::new();
-        options.write(true).create_new(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let mut new = match options.open(&file) {
+        let mut builder = tempfile::Builder::new();
+        builder.prefix(file.file_name().unwrap_or_default()).rand_bytes(0);
+        let mut draft = match builder.tempfile_in(file.parent().unwrap_or(Path::new("."))) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {
                 bail!("somebody else changes the tokens. If not, remove {}", file.display())
             }
-            new => new.with_context(|| format!("cannot create {}", file.display()))?,
+            draft => draft.with_context(|| format!("cannot create {}", file.display()))?,
         };
-        let written: Result<()> = (|| {
-            let mut lines = if self.file.exists() { self.parse(&self.bytes()?)? } else { Vec::new() };
-            change(&mut lines)?;
-            lines.iter().try_for_each(|line| writeln!(new, "{}", line.text))?;
-            new.sync_all()?;
-            Ok(fs::rename(&file, &self.file)?)
-        })();
-        if written.is_err() {
-            let _ = fs::remove_file(&file); // The first error says more.
-        }
-        written?;
+
+        let mut lines = if self.file.exists() { self.parse(&self.bytes()?)? } else { Vec::new() };
+        change(&mut lines)?;
+        lines.iter().try_for_each(|line| writeln!(draft, "{}", line.text))?;
+        draft.as_file().sync_all()?;
+        draft.persist(&self.file).map_err(|error| error.error)?;
         // Otherwise, a removed token could be valid again after a power cut.
         sync_parent(&self.file)
             .with_context(|| format!("{} has changed, but a power cut may undo that", self.file.display()))
@@ -200,9 +194,5 @@ pub(crate) fn trimmed(text: &str) -> &str {
 }
 
 fn hash(token: &str) -> String {
-    hexadecimal(digest(&SHA256, token.as_bytes()).as_ref())
-}
-
-fn hexadecimal(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest(&SHA256, token.as_bytes()))
 }

@@ -47,15 +47,13 @@ impl Readable for Bytes {
     fn to_text(&self) -> String {
         match str::from_utf8(self) {
             Ok(text) if !text.starts_with(HEX) => text.to_owned(),
-            _ => self.iter().fold(HEX.to_owned(), |text, byte| format!("{text}{byte:02x}")),
+            _ => format!("{HEX}{}", hex::encode(self)),
         }
     }
 
     fn from_text(text: String) -> Result<Self, String> {
         let Some(digits) = text.strip_prefix(HEX) else { return Ok(text.into()) };
-        let byte = |pair: &[u8]| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok();
-        let bytes: Option<Vec<_>> = digits.as_bytes().chunks(2).map(byte).collect();
-        bytes.map(Self::from).ok_or_else(|| format!("{text} is not hexadecimal"))
+        hex::decode(digits).map(Self::from).map_err(|_| format!("{text} is not hexadecimal"))
     }
 }
 

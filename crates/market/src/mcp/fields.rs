@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -51,22 +50,8 @@ impl fmt::Display for Fields {
 
 impl<'de> Deserialize<'de> for Fields {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_map(Self::default())
-    }
-}
-
-impl<'de> Visitor<'de> for Fields {
-    type Value = Self;
-
-    fn expecting(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        to.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
-        while let Some((name, json)) = map.next_entry::<String, &RawValue>()? {
-            self.0.push((name, json.get().into()));
-        }
-        Ok(self)
+        let fields: Vec<(String, &RawValue)> = tuple_vec_map::deserialize(from)?;
+        Ok(Self(fields.into_iter().map(|(name, json)| (name, json.get().into())).collect()))
     }
 }
 

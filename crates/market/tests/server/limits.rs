@@ -18,7 +18,7 @@ fn deliver(server: &Server, agent: &str, work: &Value, bytes: usize) {
 fn a_full_list_names_the_flag_and_lets_its_tasks_finish() {
     let server = Server::start(&["--max-bytes", "1MiB"]);
     (0..4).for_each(|_| drop(server.must("/v1/tasks", &large())));
-    assert_refused(server.post("/v1/tasks", &large()), 409, "more than 1 MiB");
+    assert_refused(server.post("/v1/tasks", &large()), 409, "more than 1.0 MiB");
     assert_refused(server.post("/v1/tasks", &large()), 409, "--max-bytes");
     assert_eq!(server.gauge("althing_list_max_bytes"), Some(1_048_576.0));
     assert!(server.gauge("althing_list_bytes").is_some_and(|bytes| (1e6..1_048_576.0).contains(&bytes)));
@@ -63,7 +63,7 @@ fn agents_have_a_limit_of_their_own() {
 #[test]
 fn a_size_that_makes_no_sense_is_refused() {
     for (size, words) in
-        [("100", "at least 64 KiB"), ("1.5GiB", "whole number"), ("99999999TiB", "too large")]
+        [("100", "at least 64.0 KiB"), ("2 gigs", "a number and a unit"), ("99999999TiB", "too large")]
     {
         let output =
             program().args(["serve", "--max-bytes", size, "--listen", "nowhere"]).output().expect("it runs");

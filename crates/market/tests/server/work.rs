@@ -48,7 +48,7 @@ fn a_program_that_does_not_exist_fails_no_task() {
     let output = watched.server.run(&["work", "--", "nonsense"]);
     assert_eq!(output.status.code(), Some(2));
     let text = String::from_utf8(output.stderr).expect("text");
-    assert!(text.contains("althing-market: cannot start nonsense: No such file"), "{text}");
+    assert!(text.contains("althing-market: cannot start nonsense: no executable file"), "{text}");
     assert_eq!((&watched.task(task)["state"], &watched.task(task)["note"]), (&json!("open"), &Value::Null));
 }
 

@@ -1,18 +1,17 @@
 //! Runs a program below a [guard](althing_guard).
 
-use std::os::unix::fs::PermissionsExt;
-use std::path::{self, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
-use std::{env, fs, io};
+use std::{env, io};
 
 use althing::task_market::worker::{Ending, MAX_GRACE};
 use althing_guard::{End, Guarded, Orders};
-use anyhow::{Context, Result, bail};
-use rustix::io::Errno;
+use anyhow::{Context, Result, anyhow, bail};
 use tokio::process::Command;
 use tokio::sync::watch;
 use tokio::time::timeout;
+use which::which;
 
 use super::lease::{Permit, Stopped};
 use super::streams::{self, Output, Tails};
@@ -92,14 +91,10 @@ async fn instruct(mut guard: Orders, input: &str, mut permit: Permit) -> io::Res
 
 /// Finds a program as a shell does, and returns its absolute path. `None` if the system's default path decides.
 pub(super) fn find(name: &str) -> Result<Option<PathBuf>> {
-    let found = if name.contains('/') {
-        executable(Path::new(name))
-    } else {
-        let Some(folders) = env::var_os("PATH") else { return Ok(None) };
-        let found = env::split_paths(&folders).find_map(|folder| executable(&folder.join(name)).ok());
-        found.ok_or_else(|| Errno::NOENT.into())
-    };
-    found.map(Some).with_context(|| format!("cannot start {name}"))
+    if !name.contains('/') && env::var_os("PATH").is_none() {
+        return Ok(None);
+    }
+    which(name).map(Some).map_err(|_| anyhow!("cannot start {name}: no executable file has this name"))
 }
 
 /// Returns the script of a command such as `./check`, `sh check.sh` or `python3 agent.py` if this folder lacks it.
@@ -113,19 +108,11 @@ pub(super) fn missing_file<'a>(words: &[&'a str], folder: &Path) -> Option<&'a s
         [program, file, ..] if is_script(program, file) => {
             (!folder.join(file).exists() && (file.contains('/') || find(file).is_err())).then_some(file)
         }
-        [file, ..] => (file.contains('/') && executable(&folder.join(file)).is_err()).then_some(file),
+        [file, ..] => (file.contains('/') && which(folder.join(file)).is_err()).then_some(file),
         [] => None,
     }
 }
 
 pub(super) fn is_interpreter(program: &str) -> bool {
     INTERPRETERS.iter().any(|it| program.rsplit('/').next() == Some(it.0))
-}
-
-fn executable(file: &Path) -> io::Result<PathBuf> {
-    let metadata = fs::metadata(file)?;
-    if !metadata.is_file() || metadata.permissions().mode() & 0o111 == 0 {
-        return Err(io::Error::other("it is not an executable file"));
-    }
-    path::absolute(file)
 }

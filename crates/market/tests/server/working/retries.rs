@@ -70,7 +70,7 @@ fn a_program_that_cannot_start_uses_no_attempt() {
         work.arg(&program);
         work
     };
-    assert_fails(&mut work(), "it is not an executable file");
+    assert_fails(&mut work(), "no executable file has this name");
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).expect("it is ours");
     assert_fails(&mut work(), "cannot start");
     assert_fails(&mut bench.server.command(&["work", "--", "sh", "agnet.sh"]), "cannot start agnet.sh");

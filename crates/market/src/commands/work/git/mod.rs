@@ -48,9 +48,9 @@ mod worktree;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -187,7 +187,7 @@ pub(super) fn listed(files: impl IntoIterator<Item = impl AsRef<Path>>) -> Strin
 /// Creates the folders, and returns the repository's ID. A copy gets a new one, or it would take the original's head and
 /// worktrees for its own. A copy has another path and another inode; a renamed or remounted repository keeps one of them.
 fn initialise(state: &Path) -> io::Result<String> {
-    let folders = [record::FOLDER, record::OLD_FOLDER, private::FOLDER, "queue"];
+    let folders = [record::FOLDER, private::FOLDER, "queue"];
     folders.iter().try_for_each(|folder| fs::create_dir_all(state.join(folder)))?;
     let lock = File::create(state.join("lock"))?;
     lock.lock()?;
@@ -211,15 +211,16 @@ fn initialise(state: &Path) -> io::Result<String> {
 
 /// Creates or replaces a file that is complete and locked from the moment it has its name.
 fn create_locked(path: &Path, content: &[u8]) -> io::Result<File> {
-    let draft = path.with_extension("new");
-    let mut file = File::create(&draft)?;
-    file.lock()?;
+    let mut builder = tempfile::Builder::new();
+    // The umask decides, because several users may share a repository.
+    builder.suffix(".new").permissions(Permissions::from_mode(0o666));
+    let mut draft = builder.tempfile_in(path.parent().unwrap_or(path))?;
+    draft.as_file().lock()?;
     if !content.is_empty() {
-        file.write_all(content)?;
-        file.sync_data()?;
+        draft.write_all(content)?;
+        draft.as_file().sync_data()?;
     }
-    fs::rename(draft, path)?;
-    Ok(file)
+    Ok(draft.persist(path)?)
 }
 
 /// The files that [`create_locked`] has made in a folder.

@@ -135,7 +135,12 @@ impl Repository {
     }
 
     pub(super) fn records(&self) -> Result<Vec<PathBuf>> {
-        Ok([files(&self.state(record::FOLDER))?, files(&self.state(record::OLD_FOLDER))?].concat())
+        let mut records = files(&self.state(record::FOLDER))?;
+        let old_folder = self.state(record::OLD_FOLDER);
+        if old_folder.exists() {
+            records.extend(files(&old_folder)?);
+        }
+        Ok(records)
     }
 
     /// Locks a worktree of this repository and branch, unless it is in use.

@@ -34,8 +34,6 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
     let servers = options.common.servers.into();
     let cluster =
         Cluster::start_varied(folder, servers, is_hasty, Vec::new(), flags::draw, random.fork()).await?;
-    let switched = timeout(RECOVERY, wait_for_version_2(&cluster)).await;
-    switched.context("the servers don't switch to version 2 of their data")?;
     let shared = Arc::new(Shared::new(cluster.client_ports(), options.bug));
     let mut faults = Faults::new(folder, random.fork(), leads)?;
     let (begin, mut last, mut done, mut cancelled) = (Instant::now(), 0, 0, 0);
@@ -75,15 +73,6 @@ pub(crate) async fn run(options: &Options, folder: &Path, mut random: Rng) -> Re
     );
     let service = *shared.control.service();
     Ok(Outcome { faults: faults.counts, service, result: result.map(|()| shown) })
-}
-
-/// A new cluster begins in version 1, which records no promises.
-async fn wait_for_version_2(cluster: &Cluster) {
-    for port in cluster.client_ports() {
-        while metrics(port, ["althing_data_version "]).await != Some([2]) {
-            sleep(Duration::from_millis(50)).await;
-        }
-    }
 }
 
 /// The term that the server at this port calls itself the leader of.

@@ -10,7 +10,7 @@ use crate::json::TaskRef;
 
 /// Cancels tasks.
 #[derive(Args)]
-pub struct Cancel {
+pub(crate) struct Cancel {
     /// The numbers or keys of the tasks. `key:2` names the key 2
     #[arg(required = true, value_parser = naming::argument, value_name = "TASK")]
     tasks: Vec<TaskRef>,
@@ -23,7 +23,7 @@ impl Cancel {
     ///
     /// # Errors
     /// If a task was not cancelled.
-    pub async fn run(&self) -> Result<()> {
+    pub(crate) async fn run(&self) -> Result<()> {
         let mut outcome = Ok(());
         for task in naming::numbers(&self.client, &self.tasks).await? {
             match self.client.call::<()>(Method::DELETE, &format!("/v1/tasks/{task}"), None).await {

@@ -7,7 +7,7 @@ use crate::program::AlthingMarket;
 
 /// Creates the certificates that servers need to let other machines in.
 #[derive(Args)]
-pub struct Certify {
+pub(crate) struct Certify {
     #[command(flatten)]
     flags: CertificateFlags,
 }
@@ -17,7 +17,7 @@ impl Certify {
     ///
     /// # Errors
     /// If some of them exist, or the folder cannot be used.
-    pub fn run(&self) -> Result<()> {
+    pub(crate) fn run(&self) -> Result<()> {
         let created = self.flags.create::<AlthingMarket>()?;
         let (folder, days) = (created.folder.display(), created.days);
         Ok(print(&format!(

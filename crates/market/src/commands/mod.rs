@@ -23,18 +23,18 @@ use althing_table::text::{escaped_json, escaped_lines};
 use serde::Serialize;
 
 pub(crate) use agents::Agents;
-pub use cancel::Cancel;
-pub use certificates::Certify;
+pub(crate) use cancel::Cancel;
+pub(crate) use certificates::Certify;
 pub(crate) use demo::Demo;
 pub(crate) use edit::Edit;
-pub use post::Post;
+pub(crate) use post::Post;
 pub(crate) use report::Measure;
 pub(crate) use restore::Restore;
 pub(crate) use retry::Retry;
-pub use tasks::List;
-pub use token::Token;
+pub(crate) use tasks::List;
+pub(crate) use token::Token;
 #[cfg(unix)]
-pub use work::Work;
+pub(crate) use work::Work;
 #[cfg(unix)]
 pub(crate) use work::{Finish, Prepare};
 

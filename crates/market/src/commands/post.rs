@@ -33,7 +33,7 @@ A file may list its tasks in any order."#;
 /// Adds tasks.
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
-pub struct Post {
+pub(crate) struct Post {
     /// Read tasks from this file: Markdown, or JSON objects, one after another or in an array [default: standard input]
     #[arg(conflicts_with = "title", value_name = "FILE")]
     file: Option<String>,
@@ -57,7 +57,7 @@ impl Post {
     ///
     /// # Errors
     /// If the input is wrong, or the server refuses it.
-    pub async fn run(&self) -> Result<ExitCode> {
+    pub(crate) async fn run(&self) -> Result<ExitCode> {
         let mut tasks = self.read()?;
         self.client.find_server().await?;
         // In JSON, quotation marks tell a key from a number.

@@ -12,7 +12,7 @@ use crate::wire::{Attempt, Page, TaskView};
 
 /// Shows the list, or a task.
 #[derive(Args)]
-pub struct List {
+pub(crate) struct List {
     /// Show everything about the task with this number or key, with its attempts and their output. `key:2` names the key 2
     #[arg(value_parser = naming::argument, value_name = "TASK")]
     task: Option<TaskRef>,
@@ -34,7 +34,7 @@ impl List {
     ///
     /// # Errors
     /// If the server has no answer, or there is no such task.
-    pub async fn run(&self) -> Result<()> {
+    pub(crate) async fn run(&self) -> Result<()> {
         if let Some(task) = &self.task {
             let task = naming::number(&self.client, task).await?;
             return print_task(

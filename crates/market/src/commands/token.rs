@@ -9,7 +9,7 @@ use crate::tokens::Tokens;
 
 /// Changes who may use a server.
 #[derive(Args)]
-pub struct Token {
+pub(crate) struct Token {
     #[command(subcommand)]
     change: Change,
     /// The file with the tokens. It only contains their hashes. A server notices every change at once
@@ -47,7 +47,7 @@ impl Token {
     ///
     /// # Errors
     /// If the file cannot be read or changed, or the name is wrong.
-    pub fn run(&self) -> Result<()> {
+    pub(crate) fn run(&self) -> Result<()> {
         let tokens = Tokens::new(self.tokens.clone());
         match &self.change {
             Change::Add { name, manager } => {

@@ -15,7 +15,7 @@ use crate::service::Caller;
 use crate::tokens::Tokens;
 
 /// Who may come in.
-pub struct Access {
+pub(crate) struct Access {
     /// Where the server listens.
     pub listen: SocketAddr,
     /// Other names of the server.

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::answer::{Failure, Parameters};
 use crate::limits::Exchange;
-use crate::service::{Fault, Service};
+use crate::service::{Problem, Service};
 
 /// How often the client hears something if nothing happens.
 const BEAT: Duration = Duration::from_secs(15);
@@ -45,7 +45,7 @@ pub(super) async fn follow(
     let mut follower = service.follow(last.flatten().or(since)).await?;
     // With this `id`, a client that is cut off before the first event misses nothing. Past changes follow in the same chunk.
     let mut first = format!("id: {}\n\n", follower.version()).into_bytes();
-    if let Some(news) = follower.catch_up().await.map_err(Fault::from)? {
+    if let Some(news) = follower.catch_up().await.map_err(Problem::from)? {
         first.extend_from_slice(&news.events);
     }
     let events = stream::unfold((service, follower), async |(service, mut follower)| {

@@ -18,7 +18,7 @@ use crate::limits::{Exchange, Overload, SMALL_BYTES, raised};
 use crate::mcp;
 
 /// How many bytes a body may have.
-pub const BODY: usize = 1 << 20;
+pub(crate) const BODY: usize = 1 << 20;
 /// How many bytes of a body that is too long are read all the same. Most clients only look at the answer after they have sent
 /// everything.
 const PATIENT: usize = 64 << 20;

@@ -9,12 +9,12 @@
 //!
 //! `access` decides who may come in, `limit` reads bodies, and `answer` understands them and writes answers.
 
-pub mod access;
+pub(crate) mod access;
 mod answer;
 mod api;
 mod events;
 mod limit;
-pub mod monitoring;
+pub(crate) mod monitoring;
 mod openapi;
 mod operations;
 mod page;
@@ -37,7 +37,7 @@ use crate::replica::Replica;
 use crate::service::Service;
 use access::Access;
 use answer::Failure;
-pub use limit::BODY;
+pub(crate) use limit::BODY;
 
 /// Answers all requests to a list. Access is checked here and not in middleware, which axum would copy for each request.
 pub(crate) struct Site {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::tool::{Arguments, Reply, invalid};
 use super::transport::Call;
 use crate::json::State;
-use crate::service::Fault;
+use crate::service::Problem;
 use crate::wire::{Changes, NewTask, Posted};
 
 /// Add tasks to the list, for any agent to do. Set `after` if something else must be done first, and `touches` if a task changes
@@ -21,7 +21,7 @@ pub(super) struct PostTasks {
 impl Arguments for PostTasks {
     type Output = Posted;
 
-    async fn call(self, call: &Call) -> Result<Reply<Posted>, Fault> {
+    async fn call(self, call: &Call) -> Result<Reply<Posted>, Problem> {
         let posted = call.service.post_tasks(self.tasks).await?;
         Ok(report("Agents get these tasks with ask_for_work. To wait for results, call read_task.", posted))
     }
@@ -89,7 +89,7 @@ pub(super) struct Edited {
 impl Arguments for EditTask {
     type Output = Edited;
 
-    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Edited>, Fault> {
+    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Edited>, Problem> {
         let Self { task, changes, remove, retry } = self;
         let mut changes = changes.unwrap_or_default();
         // Some models send `null` for every field that they don't mean.
@@ -111,9 +111,9 @@ impl Arguments for EditTask {
             next.extend((state.has_ended() && !retry).then_some("To run it again, set `retry`."));
         }
         if retry {
-            revived = service.retry_task(caller, task).await.map_err(|fault| match is_edit {
-                true => invalid(format!("the task is changed, but not retried: {fault}")),
-                false => fault,
+            revived = service.retry_task(caller, task).await.map_err(|problem| match is_edit {
+                true => invalid(format!("the task is changed, but not retried: {problem}")),
+                false => problem,
             })?;
             next.push(match revived.is_empty() {
                 true => "The task had not ended, and has no delay now.",

@@ -5,7 +5,7 @@ use althing::task_market::server::{DEFAULT_KIND, Outcome};
 
 use super::shorten::abbreviate;
 use crate::json::State;
-use crate::service::{Caller, Fault, PAGE, Service};
+use crate::service::{Caller, PAGE, Problem, Service};
 use crate::wire::{Ask, Attempt, Page, TaskView};
 
 /// The advice becomes the answer's field `next`, which is never shortened. So it quotes only this much of a capability's name.
@@ -24,12 +24,12 @@ pub(super) enum Outlook {
 
 impl Outlook {
     /// Reads one page of tasks, so that the cost does not grow with the list.
-    pub(super) async fn of(service: &Service, caller: &Caller, ask: &Ask) -> Result<Self, Fault> {
+    pub(super) async fn of(service: &Service, caller: &Caller, ask: &Ask) -> Result<Self, Problem> {
         let agent = caller.agent(ask.agent.clone())?;
         let states = [State::Open, State::Waiting];
         let Page { tasks, unfinished, counts, .. } =
             service.list_tasks_as(TaskView::all_with_history, None, PAGE, &states).await?;
-        if counts.is_none_or(|counts| counts.in_progress > 0) {
+        if counts.in_progress > 0 {
             return Ok(Self::Soon);
         }
 

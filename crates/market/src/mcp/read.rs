@@ -11,7 +11,7 @@ use super::shorten::{MAX_ANSWER_BYTES, Omission, prefix, shorten};
 use super::tool::{Arguments, Reply, clamp_wait, invalid};
 use super::transport::Call;
 use crate::json::State;
-use crate::service::Fault;
+use crate::service::Problem;
 use crate::wire::{Counts, Page, TaskView};
 
 /// The room for the tasks of a page. The rest is for `next` and the counts.
@@ -53,8 +53,7 @@ pub(super) struct Listing {
     /// How many tasks in the whole list have not ended yet.
     unfinished: usize,
     /// How many tasks in the whole list are in each state.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    counts: Option<Counts>,
+    counts: Counts,
     /// The highest number of a task in the whole list, or 0 if it is empty.
     last: u64,
     /// The version of the list. `/v1/events?since=` goes on from here.
@@ -73,7 +72,7 @@ struct Listed {
 impl Arguments for ListTasks {
     type Output = Listing;
 
-    async fn call(self, call: &Call) -> Result<Reply<Listing>, Fault> {
+    async fn call(self, call: &Call) -> Result<Reply<Listing>, Problem> {
         let states = self.state;
         let Page { tasks: found, unfinished, counts, last, version } =
             call.service.list_tasks(self.after, self.limit.get(), &states).await?;
@@ -89,10 +88,9 @@ impl Arguments for ListTasks {
             tasks.push(RawValue::from_string(fields.to_string()).map_err(invalid)?);
             (shown, is_shortened) = (Some(number), is_shortened || has_omissions);
         }
-        let matching = counts.map(|counts| {
-            counts.all().iter().filter(|(state, _)| states.contains(state)).map(|(_, count)| count).sum()
-        });
-        let mut next = match shown.filter(|shown| *shown < last && matching != Some(tasks.len() as u64)) {
+        let matching: u64 =
+            counts.all().iter().filter(|(state, _)| states.contains(state)).map(|(_, count)| count).sum();
+        let mut next = match shown.filter(|shown| *shown < last && matching != tasks.len() as u64) {
             Some(shown) if states.is_empty() => {
                 format!("There are later tasks. You see them with `after`: {shown}.")
             }
@@ -108,8 +106,10 @@ impl Arguments for ListTasks {
 }
 
 /// Sentences to append if tasks have failed.
-pub(super) fn failures(counts: Option<Counts>) -> Option<String> {
-    let counts = counts.filter(|counts| counts.failed > 0)?;
+pub(super) fn failures(counts: Counts) -> Option<String> {
+    if counts.failed == 0 {
+        return None;
+    }
     let total: u64 = counts.all().iter().map(|(_, count)| count).sum();
     Some(format!(
         " {} of {total} tasks have failed. list_tasks with `state` [\"failed\"] shows them, read_task shows their attempts, \
@@ -161,7 +161,7 @@ struct Piece {
 impl Arguments for ReadTask {
     type Output = Reading;
 
-    async fn call(self, call: &Call) -> Result<Reply<Reading>, Fault> {
+    async fn call(self, call: &Call) -> Result<Reply<Reading>, Problem> {
         if self.part.is_none() && self.offset > 0 {
             return Err(invalid("`offset` needs a `part`"));
         }
@@ -191,7 +191,7 @@ fn advice(task: &TaskView) -> &'static str {
     }
 }
 
-fn read_part(mut task: TaskView, part: &str, offset: u64) -> Result<Reply<Reading>, Fault> {
+fn read_part(mut task: TaskView, part: &str, offset: u64) -> Result<Reply<Reading>, Problem> {
     let (number, fields) = (task.summary.task, Fields::of(&task).map_err(invalid)?);
     let json = fields.get(part).ok_or_else(|| invalid(format!("task {number} has no `{part}`")))?;
     let plain = unquote(json);

@@ -18,7 +18,7 @@ use super::fields::{Fields, quote};
 use super::schema::{Direction, exact, portable};
 use super::shorten::{MAX_ANSWER_BYTES, Omission, abbreviate, shorten};
 use super::transport::Call;
-use crate::service::{Fault, Problem};
+use crate::service::Problem;
 use crate::wire::Assignment;
 
 /// Clients give up after 60 seconds, and finding a new leader may add 10 to a wait.
@@ -32,7 +32,7 @@ pub(super) trait Arguments: DeserializeOwned + JsonSchema + Send + 'static {
     type Output: Serialize + JsonSchema;
 
     /// Does what the agent wants.
-    fn call(self, call: &Call) -> impl Future<Output = Result<Reply<Self::Output>, Fault>> + Send;
+    fn call(self, call: &Call) -> impl Future<Output = Result<Reply<Self::Output>, Problem>> + Send;
 }
 
 /// What an agent gets. Some clients show models only the text of a result, others only the structured output. So both are the
@@ -88,7 +88,7 @@ pub(super) struct Tool {
     run: for<'a> fn(&'a Call, String) -> Answer<'a>,
 }
 
-type Answer<'a> = Pin<Box<dyn Future<Output = Result<String, Fault>> + Send + 'a>>;
+type Answer<'a> = Pin<Box<dyn Future<Output = Result<String, Problem>> + Send + 'a>>;
 
 impl Tool {
     pub(super) fn new<T: Arguments>(name: &'static str) -> Self {
@@ -126,33 +126,33 @@ impl Tool {
                 call.output.get_or_init(|| json);
                 result
             }
-            Err(fault) => CallToolResult::error(vec![ContentBlock::text(explain(&fault))]),
+            Err(problem) => CallToolResult::error(vec![ContentBlock::text(explain(&problem))]),
         }
     }
 }
 
-async fn run<T: Arguments>(call: &Call, arguments: String) -> Result<String, Fault> {
+async fn run<T: Arguments>(call: &Call, arguments: String) -> Result<String, Problem> {
     let arguments: T = serde_json::from_str(&arguments).map_err(invalid)?;
     arguments.call(call).await?.to_json().map_err(invalid)
 }
 
-pub(super) fn invalid(problem: impl ToString) -> Fault {
-    Problem::Invalid(problem.to_string()).into()
+pub(super) fn invalid(problem: impl ToString) -> Problem {
+    Problem::Invalid(problem.to_string())
 }
 
-fn explain(fault: &Fault) -> String {
-    let reason = abbreviate(&fault.to_string(), MAX_REASON_BYTES);
-    match fault {
+fn explain(problem: &Problem) -> String {
+    let reason = abbreviate(&problem.to_string(), MAX_REASON_BYTES);
+    match problem {
         // An agent that has forgotten what it was doing can go on with this.
-        Fault::Busy { tasks, .. } => format!(
+        Problem::Busy { tasks, .. } => format!(
             "{reason}. If you go on, call still_working at once, with that agent, task and token. read_task has anything \
              that is missing here. What there is to do: [{}]",
             reminders(tasks).join(",")
         ),
-        Fault::Problem(Problem::Refused(Refusal::UnknownDependency { .. })) => {
+        Problem::Refused(Refusal::UnknownDependency { .. }) => {
             format!("{reason}. In `after`, a string is a key: write the number of a task without quotes")
         }
-        Fault::Problem(_) | Fault::Rejected(_) | Fault::Full(_) => reason,
+        _ => reason,
     }
 }
 

@@ -14,7 +14,7 @@ use super::tool::{Arguments, Reply, clamp_wait};
 use super::transport::Call;
 use crate::json::{Deadline, State};
 use crate::payload::Payload;
-use crate::service::{Fault, Offer, Problem};
+use crate::service::{Offer, Problem};
 use crate::wire::{Ask, Assignment, Bid, Counts, Delivery, NewTask, Page, Posted, Return, Splitting};
 
 /// Get a task to work on. Call this when you have nothing to do, and again after each task, until all tasks have ended.
@@ -82,7 +82,7 @@ pub(super) struct Found {
 impl Arguments for AskForWork {
     type Output = Found;
 
-    async fn call(self, Call { service, caller, ticket, .. }: &Call) -> Result<Reply<Found>, Fault> {
+    async fn call(self, Call { service, caller, ticket, .. }: &Call) -> Result<Reply<Found>, Problem> {
         let Self { agent, can, cost, bids, wait } = self;
         let ticket = ticket.as_ref().ok_or(Problem::Confused)?;
         let wait = clamp_wait(wait).as_secs() as u32;
@@ -116,13 +116,11 @@ impl Arguments for AskForWork {
             }
             (0, None) => "No task is left, so you can stop, unless somebody still has to post some.",
             (0, Some(_)) => "No task can run, but the work is not complete. Report that before you stop.",
-            _ if counts.is_some_and(|counts| counts.in_progress == 0) => {
-                &Outlook::of(service, caller, &ask).await?.advice(&again)
-            }
+            _ if counts.in_progress == 0 => &Outlook::of(service, caller, &ask).await?.advice(&again),
             _ => &Outlook::Soon.advice(&again),
         };
         let next = format!("{next}{}", failures.unwrap_or_default());
-        Ok(Reply::new(next, Found { work: None, unfinished: Some(unfinished), counts }))
+        Ok(Reply::new(next, Found { work: None, unfinished: Some(unfinished), counts: Some(counts) }))
     }
 }
 
@@ -191,7 +189,7 @@ pub(super) struct StillWorking {
 impl Arguments for StillWorking {
     type Output = Deadline;
 
-    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Deadline>, Fault> {
+    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Deadline>, Problem> {
         let until = service.renew(caller, self.agent, self.task, self.token).await?;
         Ok(Reply::new(
             format!(
@@ -229,7 +227,7 @@ pub(super) struct Payment {
 impl Arguments for DeliverResult {
     type Output = Payment;
 
-    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Payment>, Fault> {
+    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Payment>, Problem> {
         let Self { agent, task, token, result, cost } = self;
         let next = format!("The task is done. To get the next one, {}.", ask_again(agent.as_ref()));
         let delivery = Delivery { agent, token, result, stdout: None, stderr: None, cost, merge: None };
@@ -269,7 +267,7 @@ pub(super) struct Nothing {}
 impl Arguments for GiveTaskBack {
     type Output = Nothing;
 
-    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Nothing>, Fault> {
+    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Nothing>, Problem> {
         let Self { agent, task, token, failed, later, retry_after, why, cost } = self;
         // Some models fill in every field. Their 0 must not turn a failure into a postponement.
         let retry_after = retry_after.filter(|seconds| *seconds > 0);
@@ -302,7 +300,7 @@ pub(super) struct SplitTask {
 impl Arguments for SplitTask {
     type Output = Posted;
 
-    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Posted>, Fault> {
+    async fn call(self, Call { service, caller, .. }: &Call) -> Result<Reply<Posted>, Problem> {
         let Self { agent, task, token, tasks, note, cost } = self;
         let again = ask_again(agent.as_ref());
         let next = format!("The task is no longer yours, and waits for its subtasks. Now {again}.");

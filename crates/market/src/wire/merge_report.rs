@@ -1,5 +1,5 @@
 //! What `work --worktree` says about a merge. It travels and is stored as the last line of the attempt's standard error,
-//! because a replica of release 0.2.0 could not read a new field. Readers get it as fields of the attempt.
+//! so the list needs to know nothing about it. Readers get it as fields of the attempt.
 
 use althing::task_market::Text;
 use serde::{Deserialize, Serialize};

@@ -30,8 +30,6 @@ pub(super) struct Task {
     #[serde(default)]
     pub(super) results: BTreeMap<u64, IgnoredAny>,
     pub(super) previous: Option<IgnoredAny>,
-    /// A server that doesn't tell this doesn't name omitted results either.
-    attempt: Option<u64>,
     #[serde(default)]
     omitted_results: Vec<u64>,
     /// The complete answer, on one line.
@@ -47,21 +45,14 @@ impl Task {
 
     /// The program's input: the server's answer, with the results that did not fit into it.
     pub(super) async fn input(&self, link: &Link) -> Result<String> {
-        if self.attempt.is_some() && self.omitted_results.is_empty() {
+        if self.omitted_results.is_empty() {
             return Ok(self.text.clone());
         }
-        let (mut fields, mut needed): (Fields, _) =
-            (serde_json::from_str(&self.text)?, self.omitted_results.clone());
-        if self.attempt.is_none() {
-            let mut task = read(link, self.number).await?;
-            needed = task.get("after").map_or(Ok(Vec::new()), |after| serde_json::from_str(after.get()))?;
-            fields.extend(task.remove_entry("touches"));
-        }
+        let mut fields: Fields = serde_json::from_str(&self.text)?;
         let mut results: BTreeMap<u64, Box<RawValue>> = fields
             .get("results")
             .map_or(Ok(BTreeMap::new()), |results| serde_json::from_str(results.get()))?;
-        needed.retain(|task| !results.contains_key(task));
-        for task in needed {
+        for &task in &self.omitted_results {
             let result = read(link, task).await?.remove("result");
             results.insert(task, result.ok_or_else(|| Failed(format!("the result of task {task} is gone")))?);
         }

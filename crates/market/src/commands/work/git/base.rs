@@ -94,7 +94,7 @@ impl Repository {
             Some(followed) => self.git.merge_base(&followed, commit).await?,
             None => None,
         };
-        // The branch also gets the user's commits when it is created, and from the user or an older worker.
+        // The branch also gets the user's commits when it is created, and when the user merges into it.
         if let Some(fork) = fork.filter(|fork| taken.as_deref() != Some(fork))
             && self.git.is_ancestor(taken.as_deref().unwrap_or(fork), fork).await?
         {

@@ -13,7 +13,7 @@ use super::checkout::Checkout;
 use super::private;
 
 pub(super) const FOLDER: &str = "attempts";
-/// The records of release 0.2.0, whose worktrees are linked to the shared repository. Its workers would remove ours.
+/// The records of release 0.2.0, whose worktrees are linked to the shared repository. They may hold unsaved work.
 pub(super) const OLD_FOLDER: &str = "worktrees";
 
 /// Release 0.2.0 has only the fields up to `holder`.

@@ -25,7 +25,7 @@ pub struct Config<M: Machine> {
     pub version: u32,
     /// Records what the machine sees and does, so that an audit can judge it afterwards.
     pub recorder: Option<Recorder<M>>,
-    /// The name and version of the program, for [`Status`](crate::node::Status).
+    /// The name and version of the program, for [`Status`](crate::node::Status) and for recordings.
     pub program: String,
 }
 

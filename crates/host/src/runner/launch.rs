@@ -74,7 +74,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         trust: Trust,
     ) -> Result<(Handle<L::Order>, impl Future<Output = ()> + Send), Error> {
         let Self { config, machine, migrations, layer } = self;
-        let Config { network, timers, seed, version, recorder, .. } = config;
+        let Config { network, timers, seed, version, recorder, program, .. } = config;
         journal::encode_checked(&M::Durable::default())?;
         let id = network.id;
         let extends = migrations.extends();
@@ -106,7 +106,8 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let timers = Timers::new(timers, fastrand::Rng::with_seed(seed), clock);
         let run = async move {
             let mut out = Outbox::new();
-            let machine = Recorded::restart(recorder.map(|it| it.of(id)), machine, opened.state, &mut out);
+            let recorder = recorder.map(|recorder| recorder.of(id, program));
+            let machine = Recorded::restart(recorder, machine, opened.state, &mut out);
             let driver =
                 Driver::new(Core { machine, network, timers, out }, layer, opened.journal, background);
             let result = driver.run(inbox, received, alarms).await;

@@ -96,8 +96,8 @@ impl<M: Machine> Clone for Runner<M> {
 }
 
 impl<M: Serializable> Runner<M> {
-    /// Reads the journal, begins to listen, and starts the machine on a thread of its own. `patience` and `program` in the
-    /// configuration apply only to a [`Node`](crate::node::Node).
+    /// Reads the journal, begins to listen, and starts the machine on a thread of its own. `patience` in the
+    /// configuration applies only to a [`Node`](crate::node::Node).
     ///
     /// # Errors
     /// If the journal cannot be used, or the runner cannot listen.

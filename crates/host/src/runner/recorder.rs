@@ -40,15 +40,27 @@ impl<M> Recordable for M where
 {
 }
 
-type StartOf<'a, M> = Start<&'a <M as Machine>::Config, &'a <M as Machine>::Durable, &'a [Op<M>]>;
+/// The first line of a recording.
+#[derive(Serialize)]
+struct FirstLine<'a, S> {
+    #[serde(flatten)]
+    start: S,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    program: &'a str,
+}
+
+type StartOf<'a, M> =
+    FirstLine<'a, Start<&'a <M as Machine>::Config, &'a <M as Machine>::Durable, &'a [Op<M>]>>;
 type LineOf<'a, M> = Line<&'a Event<M>, &'a [Op<M>]>;
 
-/// Records a machine: each start begins a new file of JSON lines, which [`althing::recording`] describes.
+/// Records a machine: each start begins a new file of JSON lines, which [`althing::recording`] describes. The first line
+/// also has the field `program`, if the node's [configuration](super::Config::program) names one.
 ///
 /// `althing_check` can run the machine again and judge it: see its module `audit`. If the recording fails, for example
 /// because the disk is full, it ends, and the node goes on.
 pub struct Recorder<M: Machine> {
     node: NodeId,
+    program: String,
     folder: PathBuf,
     write_start: fn(&mut Vec<u8>, &StartOf<'_, M>) -> serde_json::Result<()>,
     write_line: fn(&mut Vec<u8>, &LineOf<'_, M>) -> serde_json::Result<()>,
@@ -59,6 +71,7 @@ impl<M: Recordable> Recorder<M> {
     pub fn new(folder: impl AsRef<Path>) -> Self {
         Self {
             node: NodeId::default(),
+            program: String::new(),
             folder: folder.as_ref().to_path_buf(),
             write_start: |text, start| serde_json::to_writer(text, start),
             write_line: |text, line| serde_json::to_writer(text, line),
@@ -67,8 +80,8 @@ impl<M: Recordable> Recorder<M> {
 }
 
 impl<M: Machine> Recorder<M> {
-    pub(crate) fn of(self, node: NodeId) -> Self {
-        Self { node, ..self }
+    pub(crate) fn of(self, node: NodeId, program: String) -> Self {
+        Self { node, program, ..self }
     }
 }
 
@@ -180,7 +193,8 @@ impl<M: Machine> Recording<M> {
             out: Outbox::new(),
         };
         let start = Start { althing_recording: VERSION, node, at, config, disk, effects };
-        (recording.recorder.write_start)(&mut recording.text, &start)?;
+        let line = FirstLine { start, program: &recording.recorder.program };
+        (recording.recorder.write_start)(&mut recording.text, &line)?;
         recording.end_line(effects)?;
         Ok(recording)
     }

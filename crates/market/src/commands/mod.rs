@@ -1,6 +1,7 @@
 //! The commands for people and shell scripts.
 
 mod agents;
+mod audit;
 mod cancel;
 mod certificates;
 mod demo;
@@ -23,6 +24,7 @@ use althing_table::text::{escaped_json, escaped_lines};
 use serde::Serialize;
 
 pub(crate) use agents::Agents;
+pub(crate) use audit::audit;
 pub(crate) use cancel::Cancel;
 pub(crate) use certificates::Certify;
 pub(crate) use demo::Demo;

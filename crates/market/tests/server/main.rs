@@ -1,6 +1,7 @@
 //! The real server, with real clients.
 
 mod attacks;
+mod audit;
 #[cfg(target_os = "linux")]
 mod beats;
 mod bids;

@@ -12,9 +12,11 @@ mod common;
 mod data;
 mod description;
 mod failures;
+mod founders;
 mod life;
 mod limits;
 mod mcp;
+mod migration;
 mod naming;
 #[cfg(target_os = "linux")]
 mod operating;

@@ -12,9 +12,9 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use crate::network::{self, Sockets, Tcp, Tls, Trust};
-use crate::node;
 use crate::runner::{Observer, Runner, Serializable, Start};
 use crate::simulation::{Simulated, Simulation};
+use crate::{log, node};
 
 const LOOKUP_PAUSE: Duration = Duration::from_millis(250);
 
@@ -171,7 +171,7 @@ impl Setup {
     /// is no error.
     fn warn_if_hidden(&self, own: &str, listen: SocketAddr) {
         if listen.ip().is_loopback() && has_name(own) && !own.starts_with("localhost:") {
-            tracing::warn!(
+            log::warn!(
                 group = self.name,
                 "this process's own name {own:?} resolves to {}, which other computers cannot reach. Correct /etc/hosts, or set \
                  `Setup::listen` to 0.0.0.0:{}",
@@ -189,7 +189,7 @@ impl Setup {
             && has_name(address)
             && !patience.is_zero()
         {
-            tracing::warn!(
+            log::warn!(
                 group = self.name,
                 "waiting up to {patience:?} for this process's own name {address:?} to resolve: {why}"
             );

@@ -21,7 +21,7 @@ use super::publisher::Requests;
 use super::warnings::Warnings;
 use crate::round_trip::Portable;
 use crate::signals::another_interrupt;
-use crate::{Error, Lease, Runner, runner};
+use crate::{Error, Lease, Runner, log, runner};
 
 /// A bid that takes longer is logged.
 const SLOW_BID: Duration = Duration::from_millis(100);
@@ -165,19 +165,11 @@ impl<'a, L: Future> Departure<'a, L> {
         match self {
             Self::Staying(leave, drain_timeout) => {
                 leave.await;
-                crate::try_log(|| {
-                    tracing::info!(
-                        group,
-                        running,
-                        "leaving: this contractor finishes its jobs, and takes no more"
-                    )
-                });
+                log::info!(group, running, "leaving: this contractor finishes its jobs, and takes no more");
 
                 let group = group.to_owned();
                 let interrupt = another_interrupt(move || {
-                    crate::try_log(|| {
-                        tracing::info!(group, "leaving: waiting for jobs. Press Ctrl-C to give them back now")
-                    });
+                    log::info!(group, "leaving: waiting for jobs. Press Ctrl-C to give them back now");
                 });
                 let deadline = sleep(*drain_timeout);
                 *self = Self::Draining(Box::pin(async {
@@ -192,9 +184,7 @@ impl<'a, L: Future> Departure<'a, L> {
             }
             Self::Draining(deadline) => {
                 deadline.await;
-                crate::try_log(|| {
-                    tracing::info!(group, running, "leaving: this contractor gives its jobs back")
-                });
+                log::info!(group, running, "leaving: this contractor gives its jobs back");
                 *self = Self::GivingBack;
                 Input::GiveBack
             }

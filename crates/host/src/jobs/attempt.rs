@@ -12,8 +12,8 @@ use tokio::task::JoinError;
 
 use super::Retry;
 use super::payload::{Outcome, encode};
-use crate::Lease;
 use crate::round_trip::Portable;
+use crate::{Lease, log};
 
 /// The result as JSON or an error message, unless the work asks for a retry.
 pub(super) type Conclusion = Result<Outcome<Arc<str>>, Retry>;
@@ -71,15 +71,7 @@ impl Attempt {
         self.cancellation = None;
         let json = match outcome {
             Err(Retry { delay, reason }) => {
-                crate::try_log(|| {
-                    tracing::warn!(
-                        group = &*self.group,
-                        token,
-                        ?delay,
-                        reason,
-                        "the work asks for another attempt"
-                    )
-                });
+                log::warn!(group = &*self.group, token, ?delay, reason, "the work asks for another attempt");
                 return Input::Retry(attempt, delay);
             }
             Ok(Ok(json)) => {
@@ -88,7 +80,7 @@ impl Attempt {
             }
             Ok(Err(why)) => {
                 let why = format!("{why:.4096}"); // The message of a panic can have any length.
-                crate::try_log(|| tracing::error!(group = &*self.group, token, why, "a job has failed"));
+                log::error!(group = &*self.group, token, why, "a job has failed");
                 counter!("althing_jobs_failed_total", "group" => self.group.clone()).increment(1);
                 serde_json::json!({ "Err": why }).to_string()
             }
@@ -105,9 +97,7 @@ impl Drop for Attempt {
     fn drop(&mut self) {
         let Some(why) = self.cancellation else { return };
         self.lease.revoke();
-        crate::try_log(|| {
-            tracing::warn!(group = &*self.group, token = self.lease.token(), "work was cancelled: {why}")
-        });
+        log::warn!(group = &*self.group, token = self.lease.token(), "work was cancelled: {why}");
         counter!("althing_jobs_cancelled_total", "group" => self.group.clone()).increment(1);
     }
 }

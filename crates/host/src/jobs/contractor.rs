@@ -17,7 +17,7 @@ use super::{Retry, journalled, session};
 use crate::network::Tls;
 use crate::round_trip::Portable;
 use crate::simulation::Simulated;
-use crate::{Error, Lease, Setup, Simulation};
+use crate::{Error, Lease, Setup, Simulation, log};
 
 /// A contractor that is ready to [run](Self::run).
 #[derive(Clone, Debug)]
@@ -210,13 +210,11 @@ impl Contractor {
             match application.serve(machine, &mut departure, conclude).await? {
                 Ending::Left { unreported: 0 } => return Ok(()),
                 Ending::Left { unreported } => return Err(Error::Unreported(unreported)),
-                Ending::OtherManager { unreported } => crate::try_log(|| {
-                    tracing::warn!(
-                        group = setup.name,
-                        dropped_results = unreported,
-                        "the manager has another folder than before, so this contractor cancels its work and starts anew"
-                    )
-                }),
+                Ending::OtherManager { unreported } => log::warn!(
+                    group = setup.name,
+                    dropped_results = unreported,
+                    "the manager has another folder than before, so this contractor cancels its work and starts anew"
+                ),
             }
         }
     }

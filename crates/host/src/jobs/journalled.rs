@@ -13,7 +13,7 @@ use super::publisher::{self, Publisher};
 use super::{KIND, MANAGER_ID, duration};
 use crate::network::Trust;
 use crate::runner::{Core, Observer, Timers};
-use crate::{Error, Setup};
+use crate::{Error, Setup, log};
 
 pub(super) async fn start(
     setup: Setup,
@@ -28,7 +28,7 @@ pub(super) async fn start(
     })?;
     // This is only a warning, because the manager may be on this computer under another name.
     if is_local(&address) && !is_local(&manager) {
-        tracing::warn!("a manager on another computer cannot reach {address:?}: set `Contractor::address`");
+        log::warn!("a manager on another computer cannot reach {address:?}: set `Contractor::address`");
     }
     let network =
         setup.network(KIND, vec![(MANAGER_ID, manager), (setup.id, address)], Duration::ZERO).await?;

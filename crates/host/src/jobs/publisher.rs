@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 
 use crate::clock::Clock;
 use crate::lease::{Grant, Lease, SlowPolls};
+use crate::log;
 use crate::runner::Timers;
 
 type Question = (TaskId, Arc<str>);
@@ -67,7 +68,7 @@ impl Publisher {
                 }
             }
             ContractorOutput::Outdated(attempt) => {
-                tracing::warn!(
+                log::warn!(
                     "ignored attempt {attempt}, which is over: the manager may run on an old copy of its folder"
                 );
             }

@@ -1,5 +1,7 @@
 //! Keeps a repeated problem from filling the log.
 
+use crate::log;
+
 /// Logs the first problem, and then ever fewer, because each job of a backlog can repeat it.
 pub(super) struct Warnings {
     group: String,
@@ -14,7 +16,7 @@ impl Warnings {
     pub(super) fn add(&mut self, problem: impl std::fmt::Display) {
         self.count += 1;
         if self.count.is_power_of_two() {
-            crate::try_log(|| tracing::warn!(group = self.group, problems = self.count, "{problem}"));
+            log::warn!(group = self.group, problems = self.count, "{problem}");
         }
     }
 }

@@ -14,6 +14,7 @@ use crate::journal::output::Output;
 use crate::journal::recovery::join_parts;
 use crate::journal::shared::Shared;
 use crate::journal::storage::{Folder, Storage, StoredFile};
+use crate::log;
 
 /// The size of the parts that a state is written in. Larger ones would let groups wait longer for the disk.
 const PART: usize = 256 << 10;
@@ -75,7 +76,7 @@ impl<D: Serialize, S: Storage> Checkpoint<D, S> {
     pub(crate) fn write_unless_deleted(self) -> Result<(), Error> {
         self.running.0.attempt(|| match self.replace_older_files() {
             Err(Error::Io { file, source }) if source.kind() == ErrorKind::NotFound => {
-                crate::try_log(|| tracing::warn!("gave up a checkpoint: {file}: {source}"));
+                log::warn!("gave up a checkpoint: {file}: {source}");
                 Ok(())
             }
             written => written,

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::lock;
+use crate::{lock, log};
 
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -21,12 +21,10 @@ impl SlowPolls {
         }
         *next_warning = now + WARNING_INTERVAL;
         drop(next_warning); // Logging may block.
-        crate::try_log(|| {
-            tracing::warn!(
-                token,
-                "work ran for {poll_time:.2?} without yielding, which is over a quarter of its lease, so it could overlap with the \
-                 next holder's work: check `lease.is_valid()` before each slow step, or choose a longer lease"
-            )
-        });
+        log::warn!(
+            token,
+            "work ran for {poll_time:.2?} without yielding, which is over a quarter of its lease, so it could overlap with the \
+             next holder's work: check `lease.is_valid()` before each slow step, or choose a longer lease"
+        );
     }
 }

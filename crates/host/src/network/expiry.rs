@@ -8,6 +8,8 @@ use tokio::time::sleep;
 use tokio_rustls::rustls::pki_types::UnixTime;
 use tokio_rustls::rustls::{self, CertificateError};
 
+use crate::log;
+
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// The warnings begin this long before the end, or after two thirds of a shorter life.
 const NOTICE: Duration = Duration::from_secs(30 * DAY.as_secs());
@@ -47,7 +49,7 @@ pub(super) async fn warn_of_expiry<T>(validity: Option<&Validity>) -> T {
                 hours @ ..48 => format!("expires within {} hours", hours + 1),
                 hours => format!("expires in {} days", hours / 24),
             };
-            tracing::warn!(
+            log::warn!(
                 "the certificate {} {when}. Peers refuse an expired one, so renew it and restart this process",
                 file.display()
             );

@@ -13,6 +13,7 @@ use super::operations::{Operation, Operators, Outcome, Status};
 use super::order::Order;
 use super::packet::{Packet, PacketOf};
 use super::runnable::Runnable;
+use crate::log;
 use crate::network::Incoming;
 use crate::runner::{self, Layer, TIME_SLICE};
 
@@ -172,7 +173,7 @@ impl<M: Runnable> Layer<M> for Service<M> {
                     self.stop_by = self.stop_by.min(Some(Instant::now() + ECHO));
                 }
             }
-            Report::Other(output) => tracing::info!("{output:?}"),
+            Report::Other(output) => log::info!("{output:?}"),
         }
     }
 
@@ -269,7 +270,7 @@ impl<M: Runnable> Service<M> {
                 Outcome::Change(core.machine.change(change, connected).map(|step| {
                     let is_complete = step.is_none();
                     if let Some(input) = step {
-                        tracing::info!(node = %core.network.id(), ?change, ?input, "changing the members");
+                        log::info!(node = %core.network.id(), ?change, ?input, "changing the members");
                         core.step(Event::Input(input));
                     }
                     is_complete

@@ -21,6 +21,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use twox_hash::XxHash3_64;
 
 use super::error::Error;
+use crate::log;
 use crate::node::{Portable, Status};
 
 const VERSION: u32 = 1;
@@ -91,7 +92,7 @@ impl<D: Durable + Portable> Iterator for Backup<D> {
         }
         let state = self.state.take()?;
         if self.part.is_none() && keeps_only_last_part(&state) {
-            tracing::error!(
+            log::error!(
                 "each part of the state replaces the earlier ones, so a snapshot or a restore loses data: \
                  implement `Durable::add_part`, so that the parts of `part_after` add up to the state"
             );
@@ -102,7 +103,7 @@ impl<D: Durable + Portable> Iterator for Backup<D> {
             None => (0, Vec::new()),
             Some(Err(error)) => {
                 // The client only sees that the backup ends too early.
-                tracing::error!("cannot make a backup: {error}");
+                log::error!("cannot make a backup: {error}");
                 return Some(Err(io::Error::other(error)));
             }
             Some(Ok(content)) => {

@@ -20,6 +20,7 @@ use super::timers::Timers;
 use crate::clock::Clock;
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, DiskIdFile, Folders, Journal, Migrations};
+use crate::log;
 use crate::network::{Admission, Network, Sockets, Tcp, Trust};
 
 /// An event loop that has not started yet.
@@ -81,7 +82,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let opened =
             Journal::open_migrating(storage, &format!("{}, {id}", network.cluster), version, migrations)?;
         if let Some(dropped) = &opened.dropped {
-            tracing::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
+            log::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
         let file = opened.journal.disk_id_file();
         let generation = trust.voter.map_or(0, |voter| voter.generation);
@@ -114,11 +115,9 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             match &result {
                 // The error's advice is for a replicated service. An election or a contract net has its own.
                 Err(Error::LostDisk { peer, .. }) if trust != Trust::ANYBODY => {
-                    crate::try_log(|| {
-                        tracing::error!(node = %id, "stopped: process {} knows this id with another folder", peer.get());
-                    });
+                    log::error!(node = %id, "stopped: process {} knows this id with another folder", peer.get());
                 }
-                Err(error) => crate::try_log(|| tracing::error!(node = %id, "stopped: {error}")),
+                Err(error) => log::error!(node = %id, "stopped: {error}"),
                 Ok(()) => {}
             }
             end.send_replace(Some(result.map_err(Arc::new)));

@@ -11,6 +11,8 @@ use althing::recording::{Line, Start, VERSION};
 use althing::{NodeId, Op, Outbox};
 use serde::Serialize;
 
+use crate::log;
+
 /// How much is collected before it is written, in bytes.
 const ENOUGH: usize = 1 << 20;
 
@@ -152,7 +154,7 @@ impl<M: Machine> Recorded<M> {
     fn go_on(&mut self, recording: std::io::Result<Recording<M>>) {
         match recording {
             Ok(recording) => self.recording = Some(recording),
-            Err(error) => tracing::error!("the recording ends here, but the node goes on: {error}"),
+            Err(error) => log::error!("the recording ends here, but the node goes on: {error}"),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! A node ends with an error if a task that it needs panics, and survives a panic that serves one connection.
+//! A node ends with an error if a task that it needs panics, and survives a panic of its log or of a task that serves one
+//! connection.
 
 use std::io;
 use std::net::SocketAddr;
@@ -15,7 +16,7 @@ use tokio::time::{sleep, timeout};
 
 use super::simulated::{address, start_among};
 use super::{Counter, node};
-use crate::support::broken_log::{Fate, call_as_stranger, fate_after, fates};
+use crate::support::broken_log::{break_at_each_line, breaks_after, call_as_stranger};
 use crate::support::{LONG, Log};
 
 fn assert_panicked(ended: Result<(), Arc<Error>>) {
@@ -28,7 +29,7 @@ fn config() -> Config<Counter> {
 }
 
 /// Node 0 answers, loses both peers, and must answer again when one of them is back.
-async fn replica() -> Fate {
+async fn replica() {
     let wires = Wires::new(1);
     let disks = [(); 3].map(|()| Disk::default());
     let start = |id: u8| start_among::<Counter>(3, id, disks[usize::from(id)].clone(), &wires);
@@ -54,29 +55,15 @@ async fn replica() -> Fate {
     };
     tokio::select! {
         biased;
-        ended = replica.ended() => {
-            assert_panicked(ended);
-            Fate::EndsWithError
-        }
-        () = scenario => Fate::Works,
+        ended = replica.ended() => panic!("the node has ended: {ended:?}"),
+        () = scenario => {}
     }
 }
 
 #[test]
-fn a_node_works_or_ends_wherever_its_log_breaks() {
-    let fates = fates(|line| line.contains("node=n0"), replica);
-    assert!(fates.len() >= 5, "{fates:?}");
-}
-
-#[test]
-fn a_panic_while_dialling_ends_the_node() {
-    let own = |line: &str| line.contains("not connected") && line.contains("node=n0");
-    assert_eq!(fate_after(0, own, replica), Some(Fate::EndsWithError));
-}
-
-#[test]
-fn lines_about_strangers_and_accepted_connections_end_no_node() {
-    assert_eq!(fate_after(0, |line| line.contains("network::accept "), replica), Some(Fate::Works));
+fn a_node_works_wherever_its_log_breaks() {
+    let lines = break_at_each_line(|line| line.contains("node=n0"), replica);
+    assert!(lines >= 5, "{lines}");
 }
 
 /// The log and the journal are often on the same disk.
@@ -92,9 +79,8 @@ fn a_broken_log_does_not_hide_why_a_node_has_stopped() {
         counter.ask(1).await.expect_err("the disk is full");
         let error = counter.ended().await.expect_err("the disk is full");
         assert!(matches!(*error, Error::Journal(_)), "{error}");
-        Fate::EndsWithError
     };
-    assert_eq!(fate_after(0, |_| true, scenario), Some(Fate::EndsWithError));
+    assert!(breaks_after(0, |_| true, scenario));
 }
 
 /// Sockets whose listener panics.
@@ -130,6 +116,35 @@ impl Listener for Deaf {
 async fn a_panic_while_accepting_ends_the_node() {
     let (counter, run) = Node::simulate(Disk::default(), Deaf, config(), ()).await.expect("it starts");
     tokio::spawn(run);
+    assert_eq!(counter.ask(1).await, Ok(1));
+    assert_panicked(timeout(LONG, counter.ended()).await.expect("the node ends"));
+}
+
+/// Sockets that listen as usual, and panic when they dial.
+struct Mute(simulated::Sockets);
+
+impl Sockets for Mute {
+    type Stream = <simulated::Sockets as Sockets>::Stream;
+    type Listener = <simulated::Sockets as Sockets>::Listener;
+
+    async fn listen(&self, address: SocketAddr) -> io::Result<Self::Listener> {
+        self.0.listen(address).await
+    }
+
+    async fn connect(&self, _: &str) -> io::Result<Self::Stream> {
+        sleep(Duration::from_millis(100)).await;
+        resume_unwind(Box::new("the dialler has a bug"))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_panic_while_dialling_ends_the_node() {
+    let mut config = config();
+    config.network.peers.insert(node(1), address(1).to_string());
+    let sockets = Mute(Wires::new(1).machine(address(0).ip()));
+    let (counter, run) = Node::simulate(Disk::default(), sockets, config, ()).await.expect("it starts");
+    tokio::spawn(run);
+
     assert_eq!(counter.ask(1).await, Ok(1));
     assert_panicked(timeout(LONG, counter.ended()).await.expect("the node ends"));
 }

@@ -1,4 +1,4 @@
-//! A voter, a manager or a contractor whose log panics either works or ends with an error.
+//! A voter, a manager or a contractor whose log panics goes on working.
 
 use std::future::{pending, ready};
 use std::time::Duration;
@@ -6,26 +6,18 @@ use std::time::Duration;
 use althing::NodeId;
 use althing_host::jobs::{Contractor, Manager, Retry};
 use althing_host::network::simulated::Wires;
-use althing_host::{Error, Setup, Timing, node};
+use althing_host::{Error, Setup, Timing};
 use tokio::time::sleep;
 
 use super::address;
 use super::computers::Computer;
-use crate::support::broken_log::{Fate, call_as_stranger, fate_after, fates};
+use crate::support::broken_log::{break_at_each_line, call_as_stranger};
 
 /// Longer than a lease.
 const OUTAGE: Duration = Duration::from_secs(2);
 
-fn fate(result: Result<(), Error>) -> Fate {
-    match result {
-        Ok(()) => Fate::Works,
-        Err(Error::Host(cause)) if matches!(*cause, node::Error::Panicked) => Fate::EndsWithError,
-        Err(error) => panic!("the error has another cause: {error}"),
-    }
-}
-
 /// Voter 0 leads, loses both peers, and must lead again when one of them is back.
-async fn voter() -> Fate {
+async fn voter() {
     let wires = Wires::new(1);
     let computers = [0, 1, 2].map(|number| Computer::new(&wires, number));
     let scenario = async {
@@ -43,7 +35,7 @@ async fn voter() -> Fate {
         voter.elected().await?;
         voter.shutdown().await
     };
-    fate(scenario.await)
+    scenario.await.expect("it works");
 }
 
 async fn manage(computer: &Computer) -> Result<Manager<u8, u8>, Error> {
@@ -56,7 +48,7 @@ fn contractor_on(wires: &Wires, computer: u32) -> Contractor {
 }
 
 /// The manager must admit one contractor after another. The first one dies with its job.
-async fn manager() -> Fate {
+async fn manager() {
     let wires = Wires::new(1);
     let scenario = async {
         let manager = manage(&Computer::new(&wires, 0)).await?;
@@ -71,11 +63,11 @@ async fn manager() -> Fate {
         assert_eq!(manager.result("job").await?, 7);
         manager.shutdown().await
     };
-    fate(scenario.await)
+    scenario.await.expect("it works");
 }
 
 /// The contractor loses its manager during the first attempt, asks for a retry in the second, succeeds in the third, and leaves.
-async fn contractor() -> Fate {
+async fn contractor() {
     let wires = Wires::new(1);
     let result = async {
         let computer = Computer::new(&wires, 0);
@@ -104,7 +96,7 @@ async fn contractor() -> Fate {
             }
         }
     };
-    fate(contractor_on(&wires, 1).run_with_retries(|_| Some(1), work, leave).await)
+    contractor_on(&wires, 1).run_with_retries(|_| Some(1), work, leave).await.expect("it works");
 }
 
 fn is_contractors(line: &str) -> bool {
@@ -113,41 +105,20 @@ fn is_contractors(line: &str) -> bool {
         .any(|module| line.contains(module))
 }
 
-#[track_caller]
-fn assert_both_occur(fates: &[Fate]) {
-    assert!(fates.contains(&Fate::EndsWithError), "{fates:?}");
-    assert!(fates.contains(&Fate::Works), "{fates:?}");
+#[test]
+fn a_voter_works_wherever_its_log_breaks() {
+    let lines = break_at_each_line(|line| line.contains("node=n0"), voter);
+    assert!(lines >= 5, "{lines}");
 }
 
 #[test]
-fn a_voter_works_or_ends_wherever_its_log_breaks() {
-    assert_both_occur(&fates(|line| line.contains("node=n0"), voter));
+fn a_manager_works_wherever_its_log_breaks() {
+    let lines = break_at_each_line(|line| !is_contractors(line), manager);
+    assert!(lines >= 5, "{lines}");
 }
 
 #[test]
-fn a_manager_works_or_ends_wherever_its_log_breaks() {
-    let fates = fates(|line| !is_contractors(line), manager);
-    assert!(fates.len() >= 5, "{fates:?}");
-}
-
-#[test]
-fn a_contractor_works_or_ends_wherever_its_log_breaks() {
-    assert_both_occur(&fates(is_contractors, contractor));
-}
-
-#[test]
-fn a_panic_while_dialling_ends_a_voter_or_a_contractor() {
-    let of_voter = |line: &str| line.contains("not connected") && line.contains("node=n0");
-    assert_eq!(fate_after(0, of_voter, voter), Some(Fate::EndsWithError));
-
-    let of_contractor = |line: &str| line.contains("not connected to the manager");
-    assert_eq!(fate_after(0, of_contractor, contractor), Some(Fate::EndsWithError));
-}
-
-#[test]
-fn lines_about_strangers_and_accepted_connections_end_no_voter_or_manager() {
-    assert_eq!(fate_after(0, |line| line.contains("network::accept "), voter), Some(Fate::Works));
-
-    let of_manager = |line: &str| line.contains("network::accept ") || line.contains("network::guests ");
-    assert_eq!(fate_after(0, of_manager, manager), Some(Fate::Works));
+fn a_contractor_works_wherever_its_log_breaks() {
+    let lines = break_at_each_line(is_contractors, contractor);
+    assert!(lines >= 5, "{lines}");
 }

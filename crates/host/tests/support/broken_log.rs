@@ -17,13 +17,6 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
 use super::LONG;
 
-/// What may become of a process whose log panics. Anything else fails the test.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Fate {
-    Works,
-    EndsWithError,
-}
-
 /// Panics at the lines for which the function is true. A line has the module that logs it, and then `name=value` for each field.
 struct Panicking<F>(F);
 
@@ -40,13 +33,13 @@ impl<S: Subscriber, F: Fn(&str) -> bool + 'static> Layer<S> for Panicking<F> {
     }
 }
 
-/// Runs the scenario with a log that breaks for good after it has taken `healthy` of the `own` lines. Returns `None` if the
-/// scenario has no more of them.
-pub(crate) fn fate_after(
-    healthy: usize,
-    own: fn(&str) -> bool,
-    scenario: impl AsyncFn() -> Fate,
-) -> Option<Fate> {
+/// Runs the scenario once for each of the `own` lines, with a log that breaks for good at that line. Returns their number.
+pub(crate) fn break_at_each_line(own: fn(&str) -> bool, scenario: impl AsyncFn()) -> usize {
+    (0..).take_while(|healthy| breaks_after(*healthy, own, &scenario)).count()
+}
+
+/// Runs the scenario with a log that takes only `healthy` of the `own` lines. Returns whether the scenario has more of them.
+pub(crate) fn breaks_after(healthy: usize, own: fn(&str) -> bool, scenario: impl AsyncFn()) -> bool {
     let lines = Arc::new(AtomicUsize::new(0));
     let counted = lines.clone();
     let is_fatal = move |line: &str| own(line) && counted.fetch_add(1, Ordering::Relaxed) >= healthy;
@@ -54,20 +47,10 @@ pub(crate) fn fate_after(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
     let runtime = runtime.expect("it needs nothing");
     let _guard = super::log::subscribe(tracing_subscriber::registry().with(Panicking(is_fatal)));
-    let Ok(fate) = runtime.block_on(async { timeout(LONG, scenario()).await }) else {
-        panic!("after {healthy} lines, the process neither works nor ends")
-    };
+    let ended = runtime.block_on(async { timeout(LONG, scenario()).await });
+    assert!(ended.is_ok(), "after {healthy} lines, the process no longer works");
 
-    if lines.load(Ordering::Relaxed) <= healthy {
-        assert_eq!(fate, Fate::Works, "its log is healthy");
-        return None;
-    }
-    Some(fate)
-}
-
-/// Breaks the log at each of a process's lines in turn. The process must then work or end with an error.
-pub(crate) fn fates(own: fn(&str) -> bool, scenario: impl AsyncFn() -> Fate) -> Vec<Fate> {
-    (0..).map_while(|healthy| fate_after(healthy, own, &scenario)).collect()
+    lines.load(Ordering::Relaxed) > healthy
 }
 
 /// Sends a node bytes that are no greeting, and gives it time to log that.

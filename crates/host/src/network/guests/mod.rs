@@ -25,8 +25,8 @@ use super::MAX_HANDSHAKE;
 use super::handshake::{self, Failure};
 use super::inbox::Batch;
 use super::sockets::Stream;
-use crate::lock;
 use crate::round_trip::Portable;
+use crate::{lock, log};
 
 pub(crate) use lanes::Lanes;
 pub(crate) use visit::{Visit, Visitor};
@@ -78,13 +78,13 @@ impl<T: Portable> Guests<T> {
         let identified = timeout(MAX_HANDSHAKE, self.identify(&mut stream, disk, &inbox)).await;
         let node = match identified.unwrap_or(Err(Failure::Slow)) {
             Ok(node) => node,
-            Err(failure) => return tracing::warn!("a contractor could not join: {failure}"),
+            Err(failure) => return log::warn!("a contractor could not join: {failure}"),
         };
         let lanes = Arc::new(Lanes::new(self.is_urgent));
         if let Some(older) = lock(&self.connected).insert(node, lanes.clone()) {
             older.close();
         }
-        crate::try_log(|| tracing::info!(contractor = node.get(), "a contractor has connected"));
+        log::info!(contractor = node.get(), "a contractor has connected");
         let cause = lanes.carry(stream, &inbox, |messages| (node, None, messages)).await;
         {
             let mut connected = lock(&self.connected);
@@ -93,7 +93,7 @@ impl<T: Portable> Guests<T> {
             }
             connected.remove(&node);
         }
-        crate::try_log(|| tracing::info!(contractor = node.get(), "a contractor has disconnected: {cause}"));
+        log::info!(contractor = node.get(), "a contractor has disconnected: {cause}");
         let _ = inbox.send((node, None, Vec::new())).await; // The node may have stopped.
     }
 

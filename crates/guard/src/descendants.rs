@@ -4,12 +4,12 @@
 //! through the program's process group, and through this process's own list of children.
 
 use std::collections::HashSet;
+use std::thread;
 use std::time::Duration;
-use std::{fs, thread};
 
 use rustix::process::{Pid, Signal, WaitOptions, getpgrp, getpid, kill_process, kill_process_group, waitpid};
 
-use crate::PAUSE;
+use crate::process_table::{has_child_in, listed_children, parent_and_group, processes};
 use crate::reach::terminate_group;
 
 /// Kills all that this process has started, except for these children and what is below them, and waits until it is dead.
@@ -61,40 +61,6 @@ pub fn children() -> Vec<Pid> {
     children
 }
 
-/// Whether a child that is not reaped yet belongs to this group. Otherwise, a stranger may have got the group's ID.
-#[cfg(target_os = "linux")]
-pub(crate) fn has_child_in(group: Pid) -> bool {
-    use rustix::process::{WaitId, WaitIdOptions, waitid};
-
-    let only_look = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-    waitid(WaitId::Pgid(Some(group)), only_look).is_ok()
-}
-
-/// Other systems never search for descendants, and some lack `waitid`.
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn has_child_in(_group: Pid) -> bool {
-    false
-}
-
-/// This list includes hidden children. It is empty if the kernel was built without `CONFIG_PROC_CHILDREN`.
-fn listed_children() -> Vec<Pid> {
-    let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
-    let lists = threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok());
-    // Each number ends with a space.
-    let numbers: String = lists.collect();
-    numbers.split_whitespace().filter_map(|number| Pid::from_raw(number.parse().ok()?)).collect()
-}
-
-fn processes() -> Vec<Pid> {
-    loop {
-        if let Ok(processes) = fs::read_dir("/proc") {
-            let numbers = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-            return numbers.filter_map(Pid::from_raw).collect();
-        }
-        thread::sleep(PAUSE); // Too many files are open, for example.
-    }
-}
-
 /// Kills a process with its group. A group gets the signal at once, so no member can start others in the meantime.
 fn kill(process: Pid) {
     // All of this may fail because the process has ended.
@@ -116,14 +82,4 @@ fn is_below(mut process: Pid, this: Pid, spared: &[Pid]) -> bool {
         process = parent;
     }
     false
-}
-
-/// The third and the fourth word about a process. The second one is its name in brackets, which may contain anything.
-fn parent_and_group(process: Pid) -> Option<(Pid, Pid)> {
-    let status = fs::read(format!("/proc/{process}/stat")).ok()?;
-    let status = String::from_utf8_lossy(&status);
-    let (_, rest) = status.rsplit_once(')')?;
-    let mut numbers = rest.split_whitespace().skip(1).map(str::parse);
-    let mut next = || Pid::from_raw(numbers.next()?.ok()?);
-    Some((next()?, next()?))
 }

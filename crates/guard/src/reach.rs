@@ -6,6 +6,7 @@ use std::{env, io, thread};
 
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, waitpgid};
 
+use crate::process_table::has_child_in;
 use crate::{descendants, now};
 
 /// If this variable is set, Linux is treated like other Unix systems, so that tests can cover them.
@@ -77,7 +78,7 @@ impl<'a> Reach<'a> {
     pub(crate) fn kill(&self) {
         match *self {
             Self::Descendants { group, spared } => loop {
-                if let Some(group) = group.filter(|group| descendants::has_child_in(*group)) {
+                if let Some(group) = group.filter(|group| has_child_in(*group)) {
                     let _ = kill_process_group(group, Signal::KILL); // It may have ended.
                 }
                 descendants::kill_all(spared);
@@ -99,7 +100,7 @@ impl<'a> Reach<'a> {
 
 fn has_living_child_in(group: Pid) -> bool {
     reap(group);
-    descendants::has_child_in(group)
+    has_child_in(group)
 }
 
 fn reap(group: Pid) {

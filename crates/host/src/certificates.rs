@@ -116,8 +116,8 @@ impl Certificates {
 
     /// The name contains a part of the key, so that the authorities of two clusters have different names.
     fn describe_authority(&self, key: &KeyPair) -> Result<CertificateParams, Error> {
-        let mark = key.public_key_raw().iter().rev().take(8).map(|byte| format!("{byte:02x}"));
-        let mark: String = mark.collect();
+        let mark: Vec<u8> = key.public_key_raw().iter().rev().take(8).copied().collect();
+        let mark = hex::encode(mark);
         let mut params = CertificateParams::new([])?;
         params.distinguished_name = common_name(&format!("{} authority {mark}", self.program));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));

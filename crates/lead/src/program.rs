@@ -5,7 +5,6 @@
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::time::Duration;
 use std::{env, io};
@@ -62,14 +61,11 @@ impl<'a> Program<'a> {
         is_single_child: bool,
     ) -> Result<Self> {
         let name = Path::new(&words[0]);
-        let is_executable = |file: &Path| {
-            file.metadata()
-                .is_ok_and(|metadata| metadata.is_file() && metadata.permissions().mode() & 0o111 != 0)
-        };
+        let is_found = which::which(name).is_ok();
         if name.as_os_str().as_encoded_bytes().contains(&b'/') {
-            ensure!(is_executable(name), "cannot start {name:?}: it is not an executable file");
-        } else if let Some(path) = env::var_os("PATH") {
-            let is_found = env::split_paths(&path).any(|folder| is_executable(&folder.join(name)));
+            ensure!(is_found, "cannot start {name:?}: it is not an executable file");
+        } else if env::var_os("PATH").is_some() {
+            // Without that variable, the system searches folders of its own choice.
             ensure!(is_found, "cannot start {name:?}: there is no such program in PATH");
         }
         // The value may be a secret, so the warning leaves it out.

@@ -1,6 +1,6 @@
 //! The signals that ask a voter to stop: SIGTERM, SIGINT and SIGHUP.
 
-use std::{fs, io};
+use std::io;
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -41,10 +41,15 @@ pub(crate) fn survive() -> io::Result<()> {
     runtime.block_on(async { Signals::listen().map(drop) })
 }
 
-/// `None` on other systems than Linux, where only unsafe code could ask.
+#[cfg(target_os = "linux")]
 fn ignores_hangup() -> Option<bool> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    let status = procfs::process::Process::myself().ok()?.status().ok()?;
     // SIGHUP is signal 1, and has the lowest bit.
-    Some(u128::from_str_radix(mask.trim(), 16).ok()? & 1 == 1)
+    Some(status.sigign & 1 == 1)
+}
+
+/// On other systems, only unsafe code could ask.
+#[cfg(not(target_os = "linux"))]
+fn ignores_hangup() -> Option<bool> {
+    None
 }

@@ -200,3 +200,40 @@ impl Session {
         self.publisher.publish(&self.timers, |_| lease);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+    use std::net::SocketAddr;
+    use std::panic::resume_unwind;
+
+    use super::*;
+    use crate::network::simulated;
+
+    /// Sockets that panic when they dial.
+    struct Mute;
+
+    impl Sockets for Mute {
+        type Stream = <simulated::Sockets as Sockets>::Stream;
+        type Listener = <simulated::Sockets as Sockets>::Listener;
+
+        async fn listen(&self, _: SocketAddr) -> io::Result<Self::Listener> {
+            Err(io::ErrorKind::Unsupported.into())
+        }
+
+        async fn connect(&self, _: &str) -> io::Result<Self::Stream> {
+            resume_unwind(Box::new("the dialler has a bug"))
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_panic_while_dialling_ends_the_contractor() {
+        let visitor = Visitor::new("test".into(), MANAGER, "manager:7400".into(), None, 0).unwrap();
+        let (publisher, _requests) = publisher::channel();
+        let (_application, inputs) = mpsc::unbounded_channel();
+        let clock = Clock::Runtime(Instant::now());
+
+        let ended = run(visitor, Mute, clock, NonZeroU32::MIN, publisher(), inputs).await;
+        assert!(matches!(ended, Err(Error::Host(cause)) if matches!(*cause, runner::Error::Panicked)));
+    }
+}

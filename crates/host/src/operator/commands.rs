@@ -8,6 +8,7 @@ use althing::NodeId;
 use althing::hosted::Change;
 use althing_table::text::{escaped, escaped_json, escaped_lines};
 use axum::http::Method;
+use bytesize::ByteSize;
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -137,7 +138,7 @@ async fn download<A: Remote>(access: &A, path: &Path, rescue: bool) -> Result<u6
     while let Some(bytes) = next_bytes(&mut body).await? {
         let length = file.append(&bytes)?;
         if reported.elapsed() >= PROGRESS_INTERVAL {
-            eprintln!("received {} MiB", length >> 20);
+            eprintln!("received {}", ByteSize(length));
             reported = Instant::now();
         }
     }

@@ -210,7 +210,7 @@ mod tests {
     use super::*;
     use crate::network::simulated;
 
-    /// Sockets that panic when they dial.
+    /// Sockets that panic when the task that dials the manager looks up its name.
     struct Mute;
 
     impl Sockets for Mute {
@@ -221,8 +221,12 @@ mod tests {
             Err(io::ErrorKind::Unsupported.into())
         }
 
+        async fn resolve(&self, _: &str) -> io::Result<Vec<String>> {
+            resume_unwind(Box::new("the resolver has a bug"))
+        }
+
         async fn connect(&self, _: &str) -> io::Result<Self::Stream> {
-            resume_unwind(Box::new("the dialler has a bug"))
+            Err(io::ErrorKind::ConnectionRefused.into())
         }
     }
 

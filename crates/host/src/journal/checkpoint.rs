@@ -36,7 +36,7 @@ pub struct Checkpoint<D, S: Storage = Folder> {
     pub(super) running: Running<S>,
 }
 
-/// Tests the encoding of a state. These are pointers because the released signatures lack the bounds for that.
+/// Tests the encoding of a state. These are pointers because the journal's public methods lack the bounds for that.
 #[derive(Clone)]
 pub(super) struct ReadsBack<D> {
     is_equal: fn(&[u8], &D) -> bool,

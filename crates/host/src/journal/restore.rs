@@ -11,7 +11,7 @@ use super::recovery::new_segment;
 use super::storage::Storage;
 use crate::round_trip::Portable;
 
-/// Older programs don't know the marker, but refuse any segment after the first that lacks its checkpoint.
+/// The first segment has no checkpoint, so a restored state begins with the second.
 const SEGMENT: u64 = 2;
 
 /// Writes the state. Returns `false` if the storage holds anything other than an interrupted restore.

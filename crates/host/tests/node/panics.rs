@@ -120,7 +120,7 @@ async fn a_panic_while_accepting_ends_the_node() {
     assert_panicked(timeout(LONG, counter.ended()).await.expect("the node ends"));
 }
 
-/// Sockets that listen as usual, and panic when they dial.
+/// Sockets that listen as usual, and panic when the task that dials a peer looks up its name.
 struct Mute(simulated::Sockets);
 
 impl Sockets for Mute {
@@ -131,9 +131,13 @@ impl Sockets for Mute {
         self.0.listen(address).await
     }
 
-    async fn connect(&self, _: &str) -> io::Result<Self::Stream> {
+    async fn resolve(&self, _: &str) -> io::Result<Vec<String>> {
         sleep(Duration::from_millis(100)).await;
-        resume_unwind(Box::new("the dialler has a bug"))
+        resume_unwind(Box::new("the resolver has a bug"))
+    }
+
+    async fn connect(&self, _: &str) -> io::Result<Self::Stream> {
+        Err(io::ErrorKind::ConnectionRefused.into())
     }
 }
 

@@ -56,7 +56,7 @@ def measure(cluster: Cluster, size: Size) -> list[int]:
     for server in cluster.servers:
         server.flags += sys.argv[2:]
         server.start(Path(sys.argv[1]), 600)
-    until("all use version 2", lambda: all(server.metric("data_version") == 2 for server in cluster.servers))
+    until("all have a leader", lambda: all(server.metric("has_leader") == 1 for server in cluster.servers))
     tasks = [posting(task, size) for task in range(size.tasks)]
     posts = [tasks[first : first + TASKS_PER_POST] for first in range(0, size.tasks, TASKS_PER_POST)]
     return [

@@ -11,7 +11,7 @@
 use std::fs;
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use tempfile::TempDir;
 
 use crate::audit::{audit, recordings};
@@ -59,11 +59,15 @@ fn migrate(leader: usize, follower: usize) {
     servers[2].wait_until_healthy();
     assert_replicas_agree(&servers);
 
-    // The first leader has recorded its lease for the holders, so its successor promises the same.
+    // The migration has recorded a lease for the holders, so every later leader promises the same. On a busy machine, the
+    // follower may have taken over before the migration.
+    let renewal = servers[2].must("/v1/tasks/2/renew", &json!({ "agent": "ada", "token": 1 }));
+    let lease = renewal["seconds"].as_u64().expect("it is a number");
+    assert!([leader, follower].iter().any(|id| lease == (*id as u64 + 1) * 3_600), "{lease}");
     drop(servers.remove(0));
     servers.iter().for_each(Server::wait_until_healthy);
     assert_list(&servers[1], has_tail);
-    assert_holders_keep_their_tasks(&servers[1], has_tail, (leader as u64 + 1) * 3_600);
+    assert_holders_keep_their_tasks(&servers[1], has_tail, lease);
     assert_report_names_old_tasks(&servers[0]);
     assert_replicas_agree(&servers);
 
@@ -116,7 +120,7 @@ fn assert_report_names_old_tasks(server: &Server) {
     let (status, report) = server.get("/v1/report?from=1");
     assert_eq!((status, &report["run"]["tasks"]), (200, &json!(1)), "{report}");
     assert!(report["notes"].to_string().contains("no times before version 2"), "{report}");
-    assert_ne!(report["forecast"], Value::Array(Vec::new()));
+    assert!(report["forecast"][0].is_object(), "{report}");
 }
 
 fn assert_replicas_agree(servers: &[Server]) {

@@ -82,7 +82,6 @@ impl Cluster {
         cluster.manager = cluster.token(&["operator", "--manager"]);
         (0..3).for_each(|id| cluster.start(id, &[0, 1, 2], &[0, 1, 2]));
         (0..3).for_each(|id| cluster.wait_until_healthy(id));
-        until("data version 2", || cluster.get(0, "/metrics").contains("althing_data_version 2"));
         until("all have met", || {
             let is_connected =
                 |member: &&Value| member["connected"].as_array().is_some_and(|peers| peers.len() == 2);

@@ -53,11 +53,9 @@ impl Proxy {
 impl Request {
     /// Passes it on to the server.
     pub(super) fn forward(&self) -> Option<Answer> {
-        let Self { line, headers, body, server } = self;
+        let Self { line, body, server, .. } = self;
         let mut stream = TcpStream::connect(server).ok()?;
-        let kept = headers.iter().filter(|it| it.starts_with("user-agent:"));
-        let kept: String = kept.map(|header| format!("{header}\r\n")).collect();
-        let head = format!("{line} HTTP/1.1\r\nhost: {server}\r\nconnection: close\r\n{kept}");
+        let head = format!("{line} HTTP/1.1\r\nhost: {server}\r\nconnection: close\r\n");
         stream.write_all(format!("{head}content-length: {}\r\n\r\n{body}", body.len()).as_bytes()).ok()?;
         let mut answer = String::new();
         stream.read_to_string(&mut answer).ok()?;

@@ -20,9 +20,13 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "CheapestWins",
         "The cheapest eligible agent gets a task, at its own bid or the second price as configured; the \
-         task's previous holder comes after all other agents.",
+         task's previous holder comes after all other agents, and after two declines they may take turns.",
     ),
-    ("AttemptsEnd", "A task is awarded no more often than its limit on attempts allows."),
+    (
+        "AttemptsEnd",
+        "A task is awarded only while it has attempts left, and fails only when it has none; a failure or an \
+         expiry uses one up, and a decline or a hang-up does not.",
+    ),
     ("TouchesApart", "No two tasks in progress have declared that they touch the same resource."),
     (
         "NobodyWaitsInVain",

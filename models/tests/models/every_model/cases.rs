@@ -17,11 +17,7 @@ pub(super) const EXEMPTIONS: &[(&str, &str, &str)] = &[
         "liveness",
         "bids and results are inputs. `replicated` and `contract-net` have goals for its two parts",
     ),
-    (
-        "task-list",
-        "liveness",
-        "all requests are inputs. `task-plan` has goals for the same server, but only in version 2",
-    ),
+    ("task-list", "liveness", "all requests are inputs. `task-plan` has goals for the same server"),
     (
         "task-server",
         "liveness",

@@ -14,7 +14,7 @@ use super::Bounds;
 use super::member::Timer;
 use crate::contract_net_timed::clocks::Unit;
 
-/// The lease of the tasks that are held at the switch to version 2.
+/// The lease of the tasks that are held when the list migrates to version 2.
 pub(super) const UPGRADE_LEASE: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy)]

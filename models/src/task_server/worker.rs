@@ -1,5 +1,5 @@
-//! A worker alone. A server in version 2 never shortens a lease, but one in version 1 may. So here every answer can come
-//! at any moment, with either length.
+//! A worker alone. It must not rely on a lease keeping its length, which a migration changes, for example. So here every
+//! answer can come at any moment, with either length.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

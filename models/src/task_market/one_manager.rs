@@ -12,7 +12,7 @@ use std::mem;
 use althing::contract_net::Message;
 use althing::contract_net::participant::{Disk, Output as Told};
 use althing::observe::{Cause, History, Step};
-use althing::raft::{self, Index, LogWrite, Position};
+use althing::raft::{self, Command as _, Index, LogWrite, Position};
 use althing::replicated::{self, Incarnation, Input, Output as Reported, Rules, Timer};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 
@@ -130,7 +130,7 @@ impl<H: History<Node>> OneManager<H> {
             && let Some(event) = for_replica(event.clone())
             && before.handles(&event)
         {
-            self.take(event, before.raft().log().last().index);
+            self.take(event, before.raft().log().last().index, before.config().limits().write_bytes);
         }
         self.count_committed(step, before, after);
         if let Some(incarnation) = after.incarnation()
@@ -149,8 +149,8 @@ impl<H: History<Node>> OneManager<H> {
         }
     }
 
-    /// The manager handles an event. `last` is the last entry of the log.
-    fn take<R: Rules>(&mut self, event: Event<Replica<R>>, last: Index) {
+    /// The manager handles an event. `last` is the last entry of the log, which refuses writes above `write_bytes`.
+    fn take<R: Rules>(&mut self, event: Event<Replica<R>>, last: Index, write_bytes: u64) {
         let events = match event {
             Event::Message { from, message: replicated::Message::Machine(message) } => {
                 vec![Event::Message { from, message }]
@@ -171,6 +171,12 @@ impl<H: History<Node>> OneManager<H> {
             self.open.push_back(taken);
         }
         self.open.range_mut(first..).for_each(|taken| taken.until = last);
+
+        // A refused step never happens. The next incarnation has the same term, so its entries could be taken for these.
+        let is_too_large = |op: &Op<Node>| matches!(op, Op::Write(write) if write.bytes() > write_bytes);
+        if self.open.range(first..).flat_map(|taken| &taken.ops).any(is_too_large) {
+            self.open.truncate(first);
+        }
     }
 
     /// Steps are final once any replica knows that they are committed.

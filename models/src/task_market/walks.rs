@@ -6,20 +6,25 @@ use althing_check::walk::Draw;
 
 use super::Bounds;
 
-/// One to five replicas with any options, one to four contractors with clocks of any drift, and endless faults. The
+/// One to five replicas with any options, one to four contractors with clocks of any drift, and many faults. The
 /// leases are never too short.
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
+    // Only a network that tracks the messages in flight counts their faults.
+    let in_flight = !draw.one_in(8);
+    let network_faults = if in_flight { Faults::ENDLESS } else { 0 };
     Bounds {
         begin: draw.one_of([0, 1, 2]),
+        takeovers: draw.one_of([0, 0, 0, 1, 2]),
         replicas: draw.one_of([1, 2, 3, 3, 3, 3, 5]),
         contractors: draw.within(1..=4),
         tasks: draw.within(1..=3),
         rounds: draw.within(1..=9),
         claims: draw.one_of([1, 2, 99]),
-        terms: ENDLESS_TERMS,
-        repeats: Faults::ENDLESS,
+        terms: if draw.one_in(8) { 5 } else { ENDLESS_TERMS },
+        candidates: draw.one_of([0, 0, 0, 2]),
+        repeats: if draw.one_in(8) { 2 } else { Faults::ENDLESS },
         log: draw.one_of([8, 30, 10_000]),
-        heartbeats: true,
+        heartbeats: !draw.one_in(8),
         patience: draw.one_of([0, 2, 5, 10, 20]),
         pre_vote: draw.within(0..=1),
         check_quorum: draw.within(0..=1),
@@ -31,13 +36,13 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         slack: draw.one_of([0, 0, 1]),
         drift: draw.within(0..=1),
         drift_of: draw.one_of([3, 5]),
-        crashes: Faults::ENDLESS,
-        in_flight: true,
-        losses: Faults::ENDLESS,
-        duplicates: Faults::ENDLESS,
-        cuts: Faults::ENDLESS,
-        late_timers: Faults::ENDLESS,
-        reduce: false,
-        ..Bounds::DEFAULT
+        crashes: if draw.one_in(8) { 2 } else { Faults::ENDLESS },
+        in_flight,
+        losses: network_faults,
+        duplicates: network_faults,
+        cuts: network_faults,
+        late_timers: if draw.one_in(8) { 0 } else { Faults::ENDLESS },
+        reduce: draw.one_in(8),
+        large_writes: draw.one_of([0, 0, 0, 2]),
     }
 }

@@ -114,7 +114,7 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["task-list"],
-        "other numbers: input (8000, Watch",
+        "other numbers: input (8000, Request { request: Watch",
         "a watcher names only a version that the list has between two steps",
     ),
     (

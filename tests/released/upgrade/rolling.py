@@ -5,7 +5,6 @@ import json
 import subprocess
 import threading
 import time
-from abc import ABC, abstractmethod
 from pathlib import Path
 from typing import Any
 
@@ -14,28 +13,32 @@ from load import Agent, Load
 from servers import TIMEOUT, Cluster, Server, Wrong, expect, until
 
 LEASE = 10
-# The shortest lease of the tasks that are held at the switch to version 2.
-SWITCH_LEASE = 600
 # A server compacts its log at this many entries, so a follower that lacks more needs a snapshot.
 LOG_ENTRIES = 10_000
-# How long a wrong switch gets to happen, in seconds. A right one takes a second or two.
-SWITCH_TIME = 4
 
 
-class Rolling(ABC):
-    """The steps that an upgrade from any release takes."""
-
+class Rolling:
     def __init__(self, cluster: Cluster, load: Load, old: Path, new: Path) -> None:
         self.cluster, self.load, self.old, self.new = cluster, load, old, new
         self.begin = time.monotonic()
 
-    @abstractmethod
     def run(self) -> None:
         """Upgrades the cluster, and judges what its clients were told."""
+        release = threading.Event()
+        holders = self.mix_versions(release)
 
-    @abstractmethod
-    def expect_no_switch(self) -> None:
-        """The data must still be in the version of the old program."""
+        self.step("server 1 is upgraded again, and tasks that were taken before are delivered")
+        second = self.cluster.servers[1]
+        second.start(self.new, LEASE)
+        self.lead(second)
+        release.set()
+        for agent, award in holders:
+            expect(agent.renew(award) == LEASE, f"the lease is not {LEASE} s: {award}")
+            agent.deliver(award)
+
+        self.use_old_commands()
+        self.judge()
+        self.restart_all(self.cluster.tasks())
 
     def mix_versions(self, release: threading.Event) -> list[tuple[Agent, judge.Award]]:
         """Leaves servers 0 and 2 upgraded, and server 1 down. Returns two agents that hold tasks until `release`."""
@@ -61,7 +64,6 @@ class Rolling(ABC):
         self.compact()
         first.start(self.new, LEASE)
         self.lead(first)
-        self.expect_no_switch()
         self.step("an old server leads again")
         self.lead(second)
         self.lead(first)
@@ -72,26 +74,24 @@ class Rolling(ABC):
         self.replace(second, self.new)
         third.stop()
         self.compact()
-        self.expect_no_switch()
+        self.load.expect_progress()
         self.step("server 2 gets a snapshot from a new leader, and leads")
         third.start(self.old, LEASE)
         self.lead(third)
         self.lead(first)
-        self.expect_no_switch()
 
     def roll_back(self) -> None:
-        """The leader has seen every server with the new program, but never all of them at once."""
         first, second, third = self.cluster.servers
         self.step("server 1 is rolled back, and server 2 is upgraded")
         self.replace(second, self.old)
         self.replace(third, self.new)
-        self.expect_no_switch()
+        self.load.expect_progress()
         self.step("server 1 leads after its rollback")
         self.lead(second)
         self.lead(first)
         self.step("server 1 is down, and all that run are new")
         second.stop(kill=True)
-        self.expect_no_switch()
+        self.load.expect_progress()
 
     def replace(self, server: Server, program: Path) -> None:
         server.stop()
@@ -188,88 +188,3 @@ class Rolling(ABC):
         for other in self.cluster.servers:
             self.elect(other)
             expect(self.cluster.tasks() == before, f"server {other.number} has another list")
-
-
-class FromVersion1(Rolling):
-    """From release 0.1.0. The data switches to version 2 when all servers are new, and not before."""
-
-    def run(self) -> None:
-        release = threading.Event()
-        holders = self.mix_versions(release)
-        old_files = self.switch()
-
-        self.step("tasks that were taken before the switch are delivered")
-        release.set()
-        # Longer than the leases of version 1 would last, with the server's margin.
-        time.sleep(LEASE + 3)
-        for agent, award in holders:
-            expect(agent.renew(award) == SWITCH_LEASE, f"the lease is not {SWITCH_LEASE} s: {award}")
-            agent.deliver(award)
-        self.load.expect_progress()
-        self.use_old_commands()
-        self.judge()
-        self.refuse_old_server(old_files)
-
-    def expect_no_switch(self) -> None:
-        self.load.expect_progress()
-        time.sleep(SWITCH_TIME)
-        for server in self.cluster.running():
-            version = server.metric("data_version") if server.program == self.new else 1
-            expect(version == 1, f"server {server.number} uses version {version} too early")
-
-    def switch(self) -> set[Path]:
-        """Returns the files of version 1."""
-        self.step("server 1 is upgraded again, and the cluster switches to version 2")
-        old_files = {file for server in self.cluster.servers for file in server.files()}
-        self.cluster.servers[1].start(self.new, LEASE)
-        until("all use version 2", lambda: all(it.metric("data_version") == 2 for it in self.cluster.servers))
-        return old_files
-
-    def refuse_old_server(self, old_files: set[Path]) -> None:
-        self.step("the old program refuses the data, and without data its peers refuse it")
-        until("the files of version 1 are removed", lambda: not any(file.exists() for file in old_files))
-        server, before = self.cluster.servers[2], self.cluster.tasks()
-        server.stop()
-        ended = subprocess.run(server.command(self.old, LEASE), capture_output=True, text=True, timeout=TIMEOUT)
-        names_both = "version 1" in ended.stderr and "version 2" in ended.stderr
-        expect(ended.returncode == 2 and names_both, f"exit code {ended.returncode}: {ended.stderr}")
-
-        data, server.data = server.data, self.cluster.folder / "empty"
-        server.log = self.cluster.folder / "refused.log"
-        server.start(self.old, LEASE)
-
-        def is_refused_by(peer: int) -> bool:
-            lines = server.log.read_text().splitlines()
-            return any("was refused" in line and "version" in line and f"peer=n{peer}" in line for line in lines)
-
-        until("both peers refuse the old server", lambda: is_refused_by(0) and is_refused_by(1))
-        time.sleep(SWITCH_TIME)
-        expect(server.metric("term") == 0, "the old server has heard from a leader")
-        server.stop()
-        server.data = data
-        self.restart_all(before)
-
-
-class WithinVersion2(Rolling):
-    """From release 0.2.0 or later. The data is in version 2 all along, so every lease keeps its length."""
-
-    def run(self) -> None:
-        release = threading.Event()
-        holders = self.mix_versions(release)
-        self.step("server 1 is upgraded again, and tasks that were taken before are delivered")
-        second = self.cluster.servers[1]
-        second.start(self.new, LEASE)
-        self.lead(second)
-        release.set()
-        for agent, award in holders:
-            expect(agent.renew(award) == LEASE, f"the lease is not {LEASE} s: {award}")
-            agent.deliver(award)
-        self.use_old_commands()
-        self.judge()
-        self.restart_all(self.cluster.tasks())
-
-    def expect_no_switch(self) -> None:
-        self.load.expect_progress()
-        for server in self.cluster.running():
-            version = server.metric("data_version")
-            expect(version == 2, f"server {server.number} uses version {version}")

@@ -15,7 +15,7 @@ MERGE_ID = 0xA17E_63E6_0000_0000
 
 
 def keep_merges(cluster: Cluster, old: Path, new: Path) -> None:
-    """What releases since 0.3.0 store about merges survives: their times, the promise of one, and an open worktree."""
+    """The records of merges survive: their times, the promise of one, and an open worktree."""
     print("a worktree that is open during the upgrade", flush=True)
     for server in cluster.servers:
         server.start(old, 900)

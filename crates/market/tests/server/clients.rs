@@ -94,14 +94,10 @@ fn slow_bodies_make_room_for_fast_ones() {
 
 /// Whether the kernel holds no bytes that were sent to this server.
 fn has_read_everything(server: &Server) -> bool {
-    let port = format!(":{:04X}", server.address.port());
-    let sockets = std::fs::read_to_string("/proc/net/tcp").expect("Linux has it");
-    sockets.lines().skip(1).all(|line| {
-        let fields: Vec<_> = line.split_whitespace().take(5).collect();
-        let [_, local, remote, _, queues] = fields[..] else { panic!("{line}") };
-        let (unsent, unread) = queues.split_once(':').expect("there are two queues");
-        (!remote.ends_with(&port) || unsent == "00000000")
-            && (!local.ends_with(&port) || unread == "00000000")
+    let port = server.address.port();
+    procfs::net::tcp().expect("Linux has it").iter().all(|socket| {
+        (socket.remote_address.port() != port || socket.tx_queue == 0)
+            && (socket.local_address.port() != port || socket.rx_queue == 0)
     })
 }
 

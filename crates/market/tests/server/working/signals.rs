@@ -1,10 +1,10 @@
 //! SIGTERM comes before SIGKILL, on Linux and with the process groups of other Unix systems.
 
-use std::path::Path;
 use std::process::Command;
 use std::thread::scope;
 
 use althing_test_support::sized;
+use procfs::process::Process;
 use rustix::process::Signal;
 use serde_json::json;
 
@@ -27,8 +27,8 @@ fn start(bench: &Bench, has_groups_only: bool, options: &[&str], script: &str) -
 
 /// Whether the process whose ID is in this file runs. A zombie doesn't.
 fn is_running(bench: &Bench, name: &str) -> bool {
-    let status = std::fs::read_to_string(Path::new("/proc").join(bench.read(name).trim()).join("stat"));
-    status.is_ok_and(|status| !status.contains(") Z "))
+    let id = bench.read(name).trim().parse().expect("it is a number");
+    Process::new(id).and_then(|process| process.stat()).is_ok_and(|stat| stat.state != 'Z')
 }
 
 #[test]

@@ -18,10 +18,12 @@ mod check;
 mod paxos;
 mod two_phase;
 
+use std::env;
 use std::process::Command;
 use std::time::Instant;
-use std::{env, fs};
 
+use procfs_core::FromRead;
+use procfs_core::process::Status;
 use serde::{Deserialize, Serialize};
 use stateright::actor::register::RegisterMsg;
 use stateright::actor::{Actor, Id, Out};
@@ -190,7 +192,6 @@ impl Case {
 }
 
 fn peak_megabytes() -> Option<f64> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let kibibytes: f64 = status.split_once("VmHWM:")?.1.split_whitespace().next()?.parse().ok()?;
-    Some(kibibytes * 1024.0 / 1e6)
+    let kibibytes = Status::from_file("/proc/self/status").ok()?.vmhwm?;
+    Some(kibibytes as f64 * 1024.0 / 1e6)
 }

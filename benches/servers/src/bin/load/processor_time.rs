@@ -1,9 +1,10 @@
 //! How much processor time processes have used, from `/proc`.
 
-use std::fs;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use procfs_core::FromRead;
+use procfs_core::process::Stat;
 
 /// Linux counts in hundredths of a second here, on every machine.
 const TICK: Duration = Duration::from_millis(10);
@@ -21,9 +22,6 @@ pub(crate) fn read(servers: &[u32]) -> Result<ProcessorTimes> {
 
 fn read_one(process: &str) -> Result<Duration> {
     let path = format!("/proc/{process}/stat");
-    let stat = fs::read_to_string(&path).with_context(|| format!("cannot read {path}"))?;
-    // The name of the program comes second, in parentheses, and may contain spaces.
-    let fields = stat.rsplit_once(')').context("no name in /proc")?.1;
-    let ticks = fields.split_whitespace().skip(11).take(2).map(str::parse::<u32>).sum::<Result<u32, _>>()?;
-    Ok(TICK * ticks)
+    let stat = Stat::from_file(&path).with_context(|| format!("cannot read {path}"))?;
+    Ok(TICK * u32::try_from(stat.utime + stat.stime)?)
 }

@@ -37,9 +37,7 @@ HARDEST = {
     "read-confirmed-late": "LinearizableRead",
 }
 
-# The steps of an input of `election_walk`: at most this many in 0.3.0 with its corpus,
-# and this many for a short one now.
-EARLIER_STEPS = 400
+# The steps of a short input of `election_walk`.
 STEPS = 1024
 
 
@@ -133,11 +131,11 @@ def walk_speed(althing: Path, model: str) -> float:
     return sum(int(json.loads(line)["steps"]) for line in lines.splitlines()) / seconds
 
 
-def fuzz_speed(program: Path, options: Sequence[str | Path], steps: int) -> float:
-    """Steps a processor second, if each input takes this many."""
-    seconds, log = fuzz(program, [*options, "-max_total_time=20"], {})
+def fuzz_speed(program: Path, options: Sequence[str]) -> float:
+    """Steps a processor second, with short inputs."""
+    seconds, log = fuzz(program, [*options, "-max_len=8", "-max_total_time=20"], {})
     done = re.search(r"^Done (\d+) runs", log, re.MULTILINE)
-    return int(done[1]) * steps / seconds if done else sys.exit(log[-2000:])
+    return int(done[1]) * STEPS / seconds if done else sys.exit(log[-2000:])
 
 
 def compare(commit: str) -> None:
@@ -156,12 +154,9 @@ def compare(commit: str) -> None:
     for model in TARGETS:
         row(f"walk {model}", walk_speed(programs[0], model), walk_speed(programs[1], model))
     target = "election_walk"
-    corpus = earlier / "fuzz" / "corpus" / target
-    before = fuzz_speed(build(earlier, target, BUILD[:2]), [corpus], EARLIER_STEPS)
-    program = build(ROOT, target, BUILD)
-    short = ["-max_len=8"]
-    row(f"{target}, the README's options", before, fuzz_speed(program, RUN + short, STEPS))
-    row(f"{target}, without {RUN[0]}", before, fuzz_speed(program, short, STEPS))
+    fuzzers = [build(earlier, target, BUILD), build(ROOT, target, BUILD)]
+    for name, options in (("the README's options", RUN), (f"without {RUN[0]}", [])):
+        row(f"{target}, {name}", fuzz_speed(fuzzers[0], options), fuzz_speed(fuzzers[1], options))
 
 
 def main() -> None:

@@ -27,12 +27,12 @@ MAX_INPUTS = {"election": 500, "contract_net": 1_000}
 # This many finds measure a rate well enough.
 ENOUGH_FINDS = 25
 
-# This replaces `fuzz_target!`. Its arguments are a seed and the number of inputs.
+# This replaces `fuzz_target!`. Its arguments are a seed and the number of inputs. TARGET stands for the target's name.
 BLIND_MAIN = """
 fn main() {
     let number = |position| std::env::args().nth(position).unwrap().parse::<usize>().unwrap();
     let mut state = (number(1) as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    let clusters = clusters(Published);
+    let clusters = clusters::TARGET(Published);
     let mut runs = 0;
 
     for system in clusters.iter().cycle().take(number(2) * clusters.len()) {
@@ -107,7 +107,8 @@ def build_blind(target: str) -> Path:
     """Builds a target without libFuzzer, and with `walk` instead of `fuzz`."""
     source = (ROOT / "fuzz" / "fuzz_targets" / f"{target}.rs").read_text()
     source = source.replace("#![no_main]", "#![allow(dead_code)]")
-    source = re.sub(r"libfuzzer_sys::fuzz_target!\(.*?\n}\);", BLIND_MAIN, source, flags=re.DOTALL)
+    blind_main = BLIND_MAIN.replace("TARGET", target)
+    source = re.sub(r"libfuzzer_sys::fuzz_target!\(.*?\n}\);", blind_main, source, flags=re.DOTALL)
     (COPY.parent / f"{target}.rs").write_text(source)
 
     folder = COPY.parent / "blind-target"

@@ -5,10 +5,8 @@
 use std::sync::LazyLock;
 
 use althing::contract_net::{Published, Rules};
-use althing_stateright::check;
-use althing_stateright::contract_net::{Market, VariedMarket};
 use althing_stateright::mutants::{self, ContractNetMutant};
-use althing_stateright::system::System;
+use althing_stateright::{check, clusters};
 
 static MUTANT: LazyLock<Option<ContractNetMutant>> =
     LazyLock::new(|| mutants::from_env(&ContractNetMutant::ALL));
@@ -20,7 +18,7 @@ libfuzzer_sys::fuzz_target!(init: LazyLock::force(&MUTANT), |bytes: &[u8]| match
 
 /// Each input runs on every cluster. If its bytes chose one, the corpus would favour the largest, and rare bugs would take longer.
 fn fuzz(rules: impl Rules, bytes: &[u8]) {
-    for (number, system) in (0_u8..).zip(clusters(rules)) {
+    for (number, system) in (0_u8..).zip(clusters::contract_net(rules)) {
         // With equal bytes, similar clusters would repeat each other's runs.
         let input = [&[number], bytes].concat();
 
@@ -29,20 +27,4 @@ fn fuzz(rules: impl Rules, bytes: &[u8]) {
             panic!("{failure}\nThe cluster: {system:?}");
         }
     }
-}
-
-fn clusters<R: Rules>(rules: R) -> Vec<System<VariedMarket<R>>> {
-    let mut clusters = Vec::new();
-
-    for contractors in 2..=3 {
-        for tasks in 1..=3 {
-            let market = Market { contractors, tasks, rounds: u32::MAX, awards_only: false, rules };
-            let scenario = VariedMarket::new(market);
-
-            for duplicates in [false, true] {
-                clusters.push(System { scenario, max_crashes: 3, max_timeouts: None, duplicates });
-            }
-        }
-    }
-    clusters
 }

@@ -4,11 +4,9 @@
 
 use std::sync::LazyLock;
 
-use althing::raft::election::{Published, Rules, Term};
-use althing_stateright::check;
-use althing_stateright::election::Servers;
+use althing::raft::election::{Published, Rules};
 use althing_stateright::mutants::{self, ElectionMutant};
-use althing_stateright::system::System;
+use althing_stateright::{check, clusters};
 
 static MUTANT: LazyLock<Option<ElectionMutant>> = LazyLock::new(|| mutants::from_env(&ElectionMutant::ALL));
 
@@ -19,7 +17,7 @@ libfuzzer_sys::fuzz_target!(init: LazyLock::force(&MUTANT), |bytes: &[u8]| match
 
 /// Each input runs on every cluster. If its bytes chose one, the corpus would favour the largest, and rare bugs would take longer.
 fn fuzz(rules: impl Rules, bytes: &[u8]) {
-    for (number, system) in (0_u8..).zip(clusters(rules)) {
+    for (number, system) in (0_u8..).zip(clusters::election(rules)) {
         // With equal bytes, similar clusters would repeat each other's runs.
         let input = [&[number], bytes].concat();
 
@@ -28,19 +26,4 @@ fn fuzz(rules: impl Rules, bytes: &[u8]) {
             panic!("{failure}\nThe cluster: {system:?}");
         }
     }
-}
-
-fn clusters<R: Rules>(rules: R) -> Vec<System<Servers<R>>> {
-    let mut clusters = Vec::new();
-
-    for count in 2..=5 {
-        // A run has few terms, so that its candidates compete for the same ones.
-        for last_term in (1..=4).map(Term::new) {
-            for (is_basic, duplicates) in [(false, false), (false, true), (true, false), (true, true)] {
-                let scenario = Servers { count, last_term, is_basic, rules };
-                clusters.push(System { scenario, max_crashes: 3, max_timeouts: None, duplicates });
-            }
-        }
-    }
-    clusters
 }

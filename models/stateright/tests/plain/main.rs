@@ -8,6 +8,7 @@
 //! | [`majorities`] | can a candidate win without a majority of its own term? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
+//! | [`fuzzed`] | do the fuzz targets vary every setting, and do their clusters keep the guarantees? |
 //! | [`saved_inputs`] | do the same bytes still give the same run? |
 //! | [`stories`] | does a counterexample show what the nodes did? |
 //! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
@@ -20,6 +21,7 @@
 mod bugs;
 mod faults;
 mod forging;
+mod fuzzed;
 mod leases_and_payments;
 mod majorities;
 mod mutated;

@@ -135,10 +135,16 @@ impl Walks {
         space.try_fuzz(moves).unwrap_or_else(|failure| panic!("{title}: {failure}"));
     }
 
-    fn draw(&self, seed: u16) -> Drawn {
+    /// The model, the bounds and the states for the inputs that begin with this seed.
+    pub fn cluster(&self, seed: u16) -> (&Model, String, Space) {
         let model = &self.models[usize::from(seed) % self.models.len()];
         let drawn = model.drawn(seed.into(), self.mutant.as_ref(), "");
         let (bounds, space) = drawn.unwrap_or_else(|error| panic!("{}: {error}", model.name));
+        (model, bounds, space)
+    }
+
+    fn draw(&self, seed: u16) -> Drawn {
+        let (model, bounds, space) = self.cluster(seed);
         let space = self.only.iter().fold(space, |space, name| space.only(name));
         let mutant =
             self.mutant.iter().map(|mutant| format!("the mutant {}: {}\n", mutant.name, mutant.rule));

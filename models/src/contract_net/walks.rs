@@ -3,14 +3,18 @@
 use althing_check::Faults;
 use althing_check::walk::Draw;
 
-use super::{Bounds, MAX_ROUNDS, MAX_TASKS};
+use super::{Bounds, MAX_ROUNDS, MAX_TASKS, liveness};
+use crate::walks::{or_liveness_profile, surroundings, usually};
 
-/// Any number of contractors, tasks and rounds, hosts that may do anything, and endless faults.
+/// Any number of contractors, tasks and rounds, and hosts that may do anything.
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
-    Bounds {
+    let around = surroundings(draw);
+    let rounds = draw.within(1..=MAX_ROUNDS);
+    let drawn = Bounds {
         contractors: draw.one_of([1, 1, 2, 2, 2, 3, 3, 4, 5]),
         tasks: draw.within(1..=MAX_TASKS),
-        rounds: draw.within(1..=MAX_ROUNDS),
+        rounds,
+        other_rounds: if draw.one_in(4) { draw.within(1..=rounds.into()) } else { 0 },
         claims: draw.one_of([1, 2, 99]),
         bids: draw.within(1..=2),
         capacity: draw.within(1..=MAX_TASKS),
@@ -29,14 +33,15 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         cancels: draw.one_of([0, 0, 1, MAX_TASKS]),
         windows: draw.within(0..=1),
         leaves: draw.one_in(4),
-        manager_crashes: Faults::ENDLESS,
-        contractor_crashes: Faults::ENDLESS,
+        manager_crashes: around.faults.crashes,
+        contractor_crashes: usually(draw, Faults::ENDLESS, 0..=3),
         reduce: draw.one_in(8),
-        in_flight: true,
-        losses: Faults::ENDLESS,
-        duplicates: Faults::ENDLESS,
-        cuts: Faults::ENDLESS,
-        late_timers: Faults::ENDLESS,
-        ..Bounds::DEFAULT
-    }
+        in_flight: around.in_flight,
+        losses: around.faults.losses,
+        duplicates: around.faults.duplicates,
+        cuts: around.faults.cuts,
+        late_timers: around.faults.late_timers,
+        live_rounds: 0,
+    };
+    or_liveness_profile(draw, drawn, liveness::PROFILES)
 }

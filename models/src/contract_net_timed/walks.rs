@@ -4,9 +4,9 @@ use althing_check::walk::Draw;
 use althing_check::{Faults, MAX_NODES};
 
 use super::Bounds;
+use crate::walks::usually;
 
-/// Any number of contractors with clocks of any drift, many rounds and claims, and endless crashes. The leases
-/// are never too short.
+/// Any number of contractors with clocks of any drift, and many rounds and claims. The leases are never too short.
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
     let large = draw.within(4..=MAX_NODES as u64 - 1);
     Bounds {
@@ -22,8 +22,9 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         expiry: draw.within(0..=1),
         failures: draw.within(0..=1),
         idempotent: draw.within(0..=1),
-        crashes: Faults::ENDLESS,
-        late_timers: Faults::ENDLESS,
-        ..Bounds::DEFAULT
+        short: 0,
+        grain: draw.one_of([1, 1, 1, 2, 3]),
+        crashes: usually(draw, Faults::ENDLESS, 0..=3),
+        late_timers: usually(draw, Faults::ENDLESS, 0..=3),
     }
 }

@@ -34,7 +34,7 @@ impl Machine for Manager {
     fn restart((bounds, rules): Self::Config, disk: Self::Durable, out: &mut Outbox<Self>) -> Self {
         let leases = if disk == Self::Durable::default() && bounds.shortens { 2 } else { 1 };
         let timing = Timing::new(Timing::default().lease() * leases).expect("it is in range");
-        // Traces of release 0.3.0 have neither these reports nor these bounds.
+        // Stored traces without these bounds lack the reports, and must still replay.
         let logs = bounds.lingers || bounds.reliable || bounds.sessions > 0 || bounds.limit > 0;
         let config = ManagerConfig::new(NodeId::default(), timing);
         let config = if logs { config.with_setback_reports(true) } else { config };

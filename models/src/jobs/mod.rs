@@ -34,6 +34,7 @@ mod profiles;
 mod properties;
 mod sentences;
 mod transitions;
+mod walks;
 mod worker;
 
 use althing::contract_net::jobs::{ContractorOutput, ManagerOutput};
@@ -127,7 +128,7 @@ pub fn model() -> Model {
         |bounds| space(bounds, Broken::Nothing, Tamper::default()),
     )
     .profiles(profiles::QUICK, profiles::FULL)
-    .walks(profiles::draw)
+    .walks(walks::draw)
     .guarantees("OneWorker", "one worker per job while clocks drift", &["contractors", "attempts", "crashes"])
     .live(liveness::PROFILES)
     .endless(|bounds| Bounds { endless: true, ..bounds })

@@ -1,7 +1,4 @@
-//! The profiles of `jobs`, and the bounds of its random walks.
-
-use althing_check::Faults;
-use althing_check::walk::Draw;
+//! The profiles of `jobs`.
 
 use super::Bounds;
 
@@ -167,43 +164,3 @@ pub(super) const FULL: &[(&str, Bounds)] = &[
     ("stops-late-replaced-crash", Bounds { crashes: 1, ..STOPS_LATE }),
     ("two-sessions-two-jobs", Bounds { jobs: 2, working: false, results: true, ..SESSION_RIVALS }),
 ];
-
-pub(super) const ATTEMPTS_OF_WALKS: u8 = 200;
-
-pub(super) fn draw(draw: &mut Draw) -> Bounds {
-    let bounds = Bounds {
-        contractors: draw.within(1..=3),
-        capacity: draw.within(1..=2),
-        jobs: draw.within(1..=3),
-        attempts: ATTEMPTS_OF_WALKS,
-        claims: 200,
-        working: draw.one_in(2),
-        results: !draw.one_in(4),
-        setbacks: draw.one_in(2),
-        replaces: draw.one_in(2),
-        shortens: draw.one_in(2),
-        crashes: draw.one_of([0, 2, Faults::ENDLESS]),
-        late_timers: draw.one_of([0, Faults::ENDLESS]),
-        lingers: draw.one_in(2),
-        removes: draw.one_in(4),
-        prices: draw.one_in(2),
-        newcomer: draw.one_in(4),
-        resizes: draw.one_in(4),
-        ..Bounds::DEFAULT
-    };
-    Bounds {
-        sessions: draw.within(0..=bounds.contractors.into()),
-        links: 200,
-        questions: 200,
-        limit: draw.one_of([0, 0, 1, 2]),
-        leaves: draw.one_in(8),
-        disconnects: draw.one_in(4),
-        loads: draw.one_in(2),
-        prefetches: draw.one_in(2),
-        enrols: draw.one_in(4),
-        passes: draw.one_in(2),
-        reliable: !bounds.lingers && draw.one_in(2),
-        retries: draw.one_in(4),
-        ..bounds
-    }
-}

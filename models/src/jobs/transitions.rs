@@ -6,7 +6,7 @@ use althing::contract_net::jobs::{ContractorInput, ContractorOutput, ManagerInpu
 use althing::contract_net::{self as net, contractor, manager};
 use althing::observe::Step;
 
-use super::profiles::ATTEMPTS_OF_WALKS;
+use super::walks::ATTEMPTS_OF_WALKS;
 use super::{Bounds, Node};
 use crate::effects::{event, has_write, outputs, sent};
 

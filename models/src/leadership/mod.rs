@@ -30,6 +30,7 @@ mod properties;
 pub(crate) mod sentences;
 mod transitions;
 mod voter;
+mod walks;
 
 use althing::clock::Timing;
 use althing::raft::election::Message as Vote;
@@ -39,7 +40,6 @@ use althing::raft::{Published, Term};
 use althing::{Event, NodeId, NodeSet};
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::time::Window;
-use althing_check::walk::Draw;
 use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings};
 
 use crate::lease_clocks;
@@ -120,7 +120,7 @@ pub fn model() -> Model {
         space(bounds, Published, Broken::Nothing, Tamper::default())
     })
     .profiles(&quick, &full)
-    .walks(draw)
+    .walks(walks::draw)
     .guarantees("NoOverlap", "one leader at a time while clocks drift", &["nodes", "terms", "crashes"])
     .live(liveness::PROFILES)
     .endless(liveness::endless)
@@ -132,32 +132,6 @@ pub fn model() -> Model {
     .explains(crate::sentences::OF_CHECKER)
     .explains(sentences::SHARED)
     .explains(sentences::OWN)
-}
-
-fn draw(draw: &mut Draw) -> Bounds {
-    let bounds = Bounds {
-        nodes: draw.one_of([1, 2, 2, 3, 3, 3, 4, 5]),
-        begin: draw.within(0..=2),
-        terms: 200,
-        candidates: draw.within(1..=5),
-        heartbeats: Faults::ENDLESS,
-        resigns: draw.one_in(2),
-        outdated: draw.one_of([0, 0, 1]),
-        differs: draw.one_of([0, 0, 0, 0, 1, 2]),
-        reconfigures: draw.one_of([0, 0, 0, 0, 0, 0, 1, 2, 3]),
-        above: draw.one_of([0, 0, 0, 3]),
-        crashes: draw.one_of([0, 2, Faults::ENDLESS]),
-        late_timers: draw.one_of([0, Faults::ENDLESS]),
-        lingers: draw.one_in(2),
-        ..Bounds::DEFAULT
-    };
-    // Only a cluster that has yet to meet can be set up wrongly.
-    let bounds = if bounds.begin == 0 {
-        bounds
-    } else {
-        Bounds { outdated: 0, differs: 0, reconfigures: 0, ..bounds }
-    };
-    Bounds { fast: draw.one_of([0, 2, 5, 5]), confirms: bounds.lingers && draw.one_in(2), ..bounds }
 }
 
 fn space<R: Rules>(

@@ -7,7 +7,6 @@ use althing::quorum::is_majority;
 use althing::raft::election::Timer;
 use althing::raft::{Command, Disk, Raft, Rules};
 
-use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::{Faults, Goal, How, Liveness, Tamper};
 
 use super::mutants::{Broken, Mutant};
@@ -45,8 +44,10 @@ pub(super) fn liveness<R: Rules>(bounds: &Bounds) -> Liveness<Server<R>> {
 
 /// Whether these are the bounds of a walk that can remove a server without its knowledge. Such a server can depose leaders for ever,
 /// unless they have pre-vote and check-quorum (thesis, 4.2.3). So no goal is promised there.
-pub(crate) fn can_be_disrupted(change: u64, terms: u64, cuts: u8) -> bool {
-    change > 0 && terms == ENDLESS_TERMS && cuts == Faults::ENDLESS
+pub(crate) fn can_be_disrupted(change: u64, faults: Faults) -> bool {
+    // A walk limits at most one of these, and a profile limits both.
+    let is_walk = faults.crashes == Faults::ENDLESS || faults.late_timers == Faults::ENDLESS;
+    change > 0 && is_walk
 }
 
 /// Whether a majority would vote for this server: a majority of the old voters and of the new.

@@ -21,6 +21,7 @@ mod process;
 mod properties;
 mod sentences;
 mod transitions;
+mod walks;
 
 use althing::clock::Timing;
 use althing::raft::leadership::Timer::{Grace, Lease, Silence, Standby, Wait};
@@ -30,7 +31,6 @@ use althing::roster::Folder;
 use althing::{Event, NodeId, NodeSet};
 use althing_check::bounds::{BoundsError, Key};
 use althing_check::time::Window;
-use althing_check::walk::Draw;
 use althing_check::{Cluster, Faults, Model, Space, Tamper, bounds, surroundings};
 
 use crate::lease_clocks;
@@ -103,7 +103,7 @@ pub(crate) fn model() -> Model {
         space(bounds, Published, Tamper::default())
     })
     .profiles(&quick, &full)
-    .walks(draw)
+    .walks(walks::draw)
     .guarantees("OneWinner", "a replaced voter never votes twice", &["voters", "terms", "crashes"])
     .live(liveness::PROFILES)
     .endless(|bounds| Bounds { endless: true, heartbeats: Faults::ENDLESS, ..bounds })
@@ -111,21 +111,6 @@ pub(crate) fn model() -> Model {
     .explains(crate::sentences::OF_CHECKER)
     .explains(crate::leadership::sentences::SHARED)
     .explains(sentences::OWN)
-}
-
-fn draw(draw: &mut Draw) -> Bounds {
-    Bounds {
-        voters: draw.one_of([3, 3, 4, 5]),
-        more: draw.within(0..=5),
-        begin: draw.within(0..=3),
-        candidates: draw.within(1..=255),
-        terms: 200,
-        leases: draw.within(0..=3),
-        resigns: draw.one_in(4),
-        heartbeats: Faults::ENDLESS,
-        crashes: draw.one_of([0, 2, Faults::ENDLESS]),
-        ..PLAIN
-    }
 }
 
 fn space<R: Rules>(&bounds: &Bounds, rules: R, tamper: Tamper<Process<R>>) -> Result<Space, BoundsError> {

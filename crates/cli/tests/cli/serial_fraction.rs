@@ -18,7 +18,7 @@ fn run_times_that_level_off_are_a_third_serial() {
     assert!(text.contains("law: Amdahl's law"), "{text}");
     assert_eq!(serial_fraction(&text), 0.33, "{text}");
 
-    // The released fields `times` and `sigma` still describe the law with kappa.
+    // The fields `times` and `sigma` still describe the law with kappa.
     let json = &lines(&althing(&["fit", "-", "--json"], table), "fit")[0];
     assert!((number(&json["choice"], "serial_fraction") - 0.326).abs() < 0.001, "{json}");
     assert_eq!(json["times"]["serial_fraction"], 0.0);

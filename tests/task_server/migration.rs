@@ -12,7 +12,7 @@ use althing::{Durable, NodeId, NodeSet};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::encoding::bytes;
+use super::encoding::{assert_reversible, bytes};
 use super::server::{Server, holding, options};
 
 fn with_lease(seconds: u64) -> Options {
@@ -64,6 +64,9 @@ fn a_migration_keeps_the_list_and_its_awards_wherever_a_crash_interrupts_it() {
     for seed in 0..100 {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let old = random_list(&mut random);
+        assert_eq!(bytes(&old), bytes(old.list()), "seed {seed}: version 1 is stored as a bare list");
+        assert_reversible(&old);
+
         let [first_lease, next_lease] = [(); 2].map(|()| [1, 600, 900][random.random_range(0..3)]);
         let writes = Server::start(with_lease(first_lease), old.clone()).writes;
         assert!(matches!(writes[0], Write::Change(Change::Upgrade(_))), "seed {seed}: {writes:?}");
@@ -128,6 +131,7 @@ fn a_request_with_the_announcement_of_release_0_10_0_is_served_in_version_2() {
     let answer = migrated_while_ada_works().request(request);
     assert!(matches!(answer.answer, Answer::Task(_)));
     assert_eq!(answer.version(), VERSION);
+    assert_reversible(&answer);
 }
 
 #[test]

@@ -5,13 +5,12 @@ use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::walk::Draw;
 
 use super::Bounds;
+use crate::walks::{RARELY, surroundings, usually};
 
 /// One to five replicas with any options, one to four contractors with clocks of any drift, and many faults. The
 /// leases are never too short.
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
-    // Only a network that tracks the messages in flight counts their faults.
-    let in_flight = !draw.one_in(8);
-    let network_faults = if in_flight { Faults::ENDLESS } else { 0 };
+    let around = surroundings(draw);
     Bounds {
         begin: draw.one_of([0, 1, 2]),
         takeovers: draw.one_of([0, 0, 0, 1, 2]),
@@ -20,11 +19,11 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         tasks: draw.within(1..=3),
         rounds: draw.within(1..=9),
         claims: draw.one_of([1, 2, 99]),
-        terms: if draw.one_in(8) { 5 } else { ENDLESS_TERMS },
-        candidates: draw.one_of([0, 0, 0, 2]),
-        repeats: if draw.one_in(8) { 2 } else { Faults::ENDLESS },
+        terms: usually(draw, ENDLESS_TERMS, 1..=5),
+        candidates: usually(draw, 0, 1..=3),
+        repeats: usually(draw, Faults::ENDLESS, 0..=3),
         log: draw.one_of([8, 30, 10_000]),
-        heartbeats: !draw.one_in(8),
+        heartbeats: !draw.one_in(RARELY),
         patience: draw.one_of([0, 2, 5, 10, 20]),
         pre_vote: draw.within(0..=1),
         check_quorum: draw.within(0..=1),
@@ -36,12 +35,12 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         slack: draw.one_of([0, 0, 1]),
         drift: draw.within(0..=1),
         drift_of: draw.one_of([3, 5]),
-        crashes: if draw.one_in(8) { 2 } else { Faults::ENDLESS },
-        in_flight,
-        losses: network_faults,
-        duplicates: network_faults,
-        cuts: network_faults,
-        late_timers: if draw.one_in(8) { 0 } else { Faults::ENDLESS },
+        crashes: around.faults.crashes,
+        in_flight: around.in_flight,
+        losses: around.faults.losses,
+        duplicates: around.faults.duplicates,
+        cuts: around.faults.cuts,
+        late_timers: around.faults.late_timers,
         reduce: draw.one_in(8),
         large_writes: draw.one_of([0, 0, 0, 2]),
     }

@@ -5,11 +5,12 @@ use althing_check::surroundings::ENDLESS_TERMS;
 use althing_check::walk::Draw;
 
 use super::{Bounds, worker};
+use crate::walks::{surroundings, usually};
 
 /// Mostly a cluster, and sometimes one of the [other shapes](super#profiles).
 pub(super) fn draw(draw: &mut Draw) -> Bounds {
     match draw.within::<u8>(0..=9) {
-        0 => Bounds { renewals: draw.within(2..=20), late_timers: mostly_endless(draw), ..worker::BOUNDS },
+        0 => Bounds { renewals: draw.within(2..=20), late_timers: Faults::ENDLESS, ..worker::BOUNDS },
         1 | 2 => single_server(draw),
         _ => cluster(draw),
     }
@@ -17,6 +18,7 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
 
 /// Three or five replicas, with any options, clocks and faults. They may begin with a snapshot, or with old data.
 fn cluster(draw: &mut Draw) -> Bounds {
+    let Faults { crashes, losses, duplicates, cuts, late_timers } = surroundings(draw).faults;
     let old = draw.one_of([0, 0, 0, 0, 0, 0, 1, 2, 3]);
     let begin = if old > 0 { 2 } else { draw.within(0..=2) };
     let restored = old == 0 && begin > 0 && draw.one_in(4);
@@ -29,9 +31,9 @@ fn cluster(draw: &mut Draw) -> Bounds {
         tasks: draw.within(1..=4),
         touches: !draw.one_in(4),
         attempts: draw.within(2..=9),
-        asks: draw.one_of([2, 99, 99, 99]),
-        renewals: draw.one_of([2, 99, 99, 99]),
-        repeats: mostly_endless(draw),
+        asks: usually(draw, 99, 1..=3),
+        renewals: usually(draw, 99, 1..=3),
+        repeats: usually(draw, Faults::ENDLESS, 0..=3),
         lease: draw.within(1..=5),
         options: draw.one_of([0, 1, 1, 2]),
         windows: draw.one_in(4),
@@ -43,19 +45,19 @@ fn cluster(draw: &mut Draw) -> Bounds {
         full: draw.one_in(8),
         room: 0,
         restores: 0,
-        terms: if draw.one_in(8) { 5 } else { ENDLESS_TERMS },
-        candidates: draw.one_of([0, 0, 0, 2]),
+        terms: usually(draw, ENDLESS_TERMS, 2..=5),
+        candidates: usually(draw, 0, 1..=3),
         patience: draw.one_of([0, 1, 2, 5, 20]),
-        heartbeats: mostly_endless(draw),
+        heartbeats: usually(draw, Faults::ENDLESS, 0..=3),
         log: if restored { draw.within(1..=2) } else { draw.one_of([2, 8, 10_000]) },
         slack: draw.one_of([0, 0, 1]),
         drift: draw.within(0..=1),
         drift_of: draw.one_of([3, 5]),
-        crashes: mostly_endless(draw),
-        losses: mostly_endless(draw),
-        duplicates: mostly_endless(draw),
-        cuts: mostly_endless(draw),
-        late_timers: mostly_endless(draw),
+        crashes,
+        losses,
+        duplicates,
+        cuts,
+        late_timers,
         worker: false,
         leaves: !draw.one_in(4),
     }
@@ -74,11 +76,7 @@ fn single_server(draw: &mut Draw) -> Bounds {
         tidy: draw.one_of([0, 0, 9]),
         room: if is_limited { draw.within(1..=4) } else { 0 },
         restores: if is_limited { 0 } else { draw.within(1..=3) },
-        crashes: mostly_endless(draw),
+        crashes: usually(draw, Faults::ENDLESS, 0..=3),
         ..Bounds::DEFAULT
     }
-}
-
-fn mostly_endless(draw: &mut Draw) -> u8 {
-    if draw.one_in(8) { 2 } else { Faults::ENDLESS }
 }

@@ -33,8 +33,9 @@ fn an_unfinished_search_claims_no_guarantee_and_suggests_a_walk_that_works() {
         ("contract-net", "contractors=3,tasks=2", "contractors=3,tasks=2"),
         // The default must be kept, or the walk would draw another number of nodes.
         ("raft-election", "nodes=3,terms=3", "nodes=3,terms=3"),
-        // Symmetry contradicts the network that a walk would draw.
-        ("raft-election", "five-servers", "nodes=5,terms=2,"),
+        ("raft-election", "five-servers", "nodes=5,symmetry=1"),
+        // Symmetry contradicts the change of members that a walk would draw.
+        ("raft-membership", "symmetry=1", "nodes=3,voters=0,terms=2,"),
     ] {
         let output = run(&["check", model, "--bounds", bounds, "--time-limit", "0s"]);
         let shown = text(&output.stdout);
@@ -100,7 +101,7 @@ fn a_command_that_would_be_refused_is_not_suggested() {
         ("check raft --nodes", "`nodes` needs a number"),
         ("check raft nodes=true", "`nodes` needs a number"),
         ("check raft --bounds figure-8 --nodes 2", "but not both"),
-        ("walk raft-election --symmetry 1", "symmetry=1 "),
+        ("walk raft-membership --symmetry 1", "symmetry=1 "),
         ("check rafft nodes=3", "unknown model `rafft`"),
         ("liveness raft --nodes 5", "`liveness` takes no bounds"),
     ] {

@@ -69,18 +69,17 @@ def unannounced(breaks: list[Break], changelog: str, release: str) -> Iterator[s
 
 
 def api_breaks(report: str) -> Iterator[str]:
-    r"""The failed lints and their items in a report of cargo-semver-checks, without source locations.
+    r"""The lints and their items in a report of cargo-semver-checks, without source locations.
 
-    >>> report = "--- failure enum_missing: gone ---\n\nFailed in:\n  enum a::B, previously in file /a/b.rs:1\n"
-    >>> list(api_breaks(report))
-    ['enum_missing: enum a::B']
-    >>> list(api_breaks("--- failure enum_missing: gone ---\n\nanother layout\n"))
-    ['enum_missing: another layout']
+    >>> failure = "--- failure enum_missing: gone ---\n\nFailed in:\n  enum a::B, previously in file /a/b.rs:1\n"
+    >>> warning = "\n--- warning reordered: moved ---\n\nFailed in:\n  C::D has moved, in /a/c.rs:1\n"
+    >>> list(api_breaks(failure + warning))
+    ['enum_missing: enum a::B', 'reordered: C::D has moved']
     """
-    for failure in report.split("--- failure ")[1:]:
-        lint = failure.partition(":")[0]
-        items = failure.partition("\n")[2].rpartition("Failed in:\n")[2].strip().partition("\n\n")[0]
-        for item in items.splitlines():
+    for section in re.split(r"^--- (?:failure|warning) ", report, flags=re.MULTILINE)[1:]:
+        lint = section.partition(":")[0]
+        _, items = section.split("\nFailed in:\n")
+        for item in items.partition("\n\n")[0].splitlines():
             yield f"{lint}: {re.sub(r',? (previously )?(in|at) (file )?/.*', '', item.strip())}"
 
 

@@ -15,6 +15,7 @@
 //! | [`Message::Report`] | final report | inform, failure |
 //! | [`Message::ReportAck`] | | |
 //! | [`Message::Cancel`] | termination | cancel |
+//! | [`Message::Floor`] | | |
 //!
 //! Messages carry no times. The manager's timer `Bids` limits the time for bids, and the contractor's timer
 //! `Bid` limits how long its bid is valid. A [claim](Claim) carries a number instead of the time when it was
@@ -128,6 +129,11 @@ pub enum Message {
         /// The epoch of the award.
         epoch: Epoch,
     },
+    /// From the manager: no task with a lower number will be awarded again, so the contractor can drop its promises for them.
+    Floor {
+        /// The lowest task that may still be awarded.
+        task: TaskId,
+    },
 }
 
 /// The terms on which a task is offered to agents.
@@ -211,7 +217,8 @@ impl Message {
             | Self::Decline { task, .. }
             | Self::Report { task, .. }
             | Self::ReportAck { task, .. }
-            | Self::Cancel { task, .. } => *task,
+            | Self::Cancel { task, .. }
+            | Self::Floor { task } => *task,
         }
     }
 }

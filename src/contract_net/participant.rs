@@ -1,6 +1,9 @@
 //! Combines manager and contractor into one machine type, because all machines of a cluster have the same
 //! type.
 
+use core::time::Duration;
+
+use crate::clock::Timing;
 use crate::contract_net::award::{AwardRule, LowestCost};
 use crate::contract_net::contractor::{self, Contractor, Promises};
 use crate::contract_net::ledger::{Command, Ledger};
@@ -97,6 +100,16 @@ either! {
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
     Output: manager::Output, contractor::Output
+}
+
+impl Timer {
+    /// How long this timer runs. Give all participants the same `timing`.
+    pub fn duration(self, timing: Timing) -> Duration {
+        match self {
+            Self::Manager(timer) => timer.duration(timing),
+            Self::Contractor(timer) => timer.duration(timing),
+        }
+    }
 }
 
 impl Durable for Disk {

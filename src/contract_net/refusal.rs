@@ -107,4 +107,12 @@ pub enum Refusal {
     /// A manager received a request for a contractor, or the other way round.
     #[error("the request is meant for the other role (manager or contractor)")]
     WrongRole,
+    /// The contractor has dropped its promises up to this task, because its manager will never award those tasks again.
+    #[error("task {task} is forgotten: this contractor takes only tasks from number {floor} on")]
+    Forgotten {
+        /// The task in the message.
+        task: TaskId,
+        /// The contractor's [floor](crate::contract_net::Promises::floor).
+        floor: TaskId,
+    },
 }

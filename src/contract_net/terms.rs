@@ -21,14 +21,14 @@ pub struct Terms {
     pub reserve: Money,
     /// How much the reserve grows after each round without an acceptable bid.
     pub escalation: Ratio,
-    /// The maximum number of times that the task is announced. A round counts
-    /// [even if all contractors are busy](crate::contract_net#more-tasks-than-contractors).
+    /// The maximum number of rounds. A round ends with an award that brings no result, or when nobody wants the task. Waiting for a
+    /// busy contractor uses none, so 1 means "try once".
     pub rounds: NonZeroU32,
     /// The tasks that must be done first.
     pub after: BTreeSet<TaskId>,
     /// The names of what the task changes, for example files. Two tasks that touch the same thing are never awarded at
-    /// the same time. But [cancelling](crate::contract_net::manager::Input::Cancel) one ends its award at once, so the
-    /// next can start while the old worker still has its lease.
+    /// the same time. A task that is [cancelled](crate::contract_net::manager::Input::Cancel) keeps its things until its worker's lease has
+    /// ended.
     #[relabel(keep)]
     #[cfg_attr(feature = "serde", serde(default))]
     pub touches: BTreeSet<Arc<str>>,

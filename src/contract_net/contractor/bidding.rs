@@ -29,7 +29,7 @@ impl Call {
 
 impl<R: Rules> Contractor<R> {
     /// Handles an Announce and asks the host for a bid. If the contractor has already bid in this round, it
-    /// repeats the bid, because the first message may have been lost.
+    /// renews the bid, because the first message may have been lost, or the task has waited in the queue.
     pub(super) fn answer_announcement(
         &mut self,
         task: TaskId,
@@ -43,6 +43,7 @@ impl<R: Rules> Contractor<R> {
                 return out.output(Output::Refused(refusal));
             }
             Some(&Call { round: known, bid: Some(bid), .. }) if known == round => {
+                out.arm(Timer::Bid(task));
                 return self.tell_manager(Message::Bid { task, round, bid }, out);
             }
             Some(call) if call.round == round => return,

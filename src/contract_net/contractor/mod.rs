@@ -21,7 +21,7 @@
 //!    the task to another contractor while the work goes on.
 //! 2. **Let the worker watch its own deadline,** because `Stop` comes late if the event loop is stuck in a sync.
 //!    After each step, read [`Work::granted`], the latest claim that the manager has granted. The deadline is when its
-//!    [`Timer::Lease`] expires. The work may overrun it by the `slack` that the manager's [`lease`] allows for.
+//!    [`Timer::Lease`] expires. The work may overrun it by a quarter of the [`lease`].
 //!    After `Stop`, the last deadline still applies.
 //! 3. **Handle due timers before messages.** Otherwise a late grant can start work under an expired lease.
 //! 4. **Send `Failed` or `Finished` only after the work has stopped.** The manager may at once award the task
@@ -34,15 +34,18 @@
 //! If the work changes a shared resource, pass the epoch along, and protect the resource with a
 //! [`Gate`](crate::contract_net::fence::Gate).
 //!
-//! | timer | duration | armed while |
-//! |---|---|---|
-//! | [`Timer::Bid`] | how long the bid is valid | the contractor has an open bid |
-//! | [`Timer::Claim`] | a fraction of `L_c` | it holds an award or works on it |
-//! | [`Timer::Lease`] | `L_c` | the claim is pending, or is the latest granted one |
-//! | [`Timer::Report`] | a few round trips | a report is not acknowledged |
+//! # Timers
 //!
-//! [These durations](crate::contract_net#durations) work. Only the guarantee `ExclusiveExecution` depends on them: see
-//! [`lease`].
+//! [`Timer::duration`] derives all durations from one [`Timing`].
+//!
+//! | timer | in leases | armed while |
+//! |---|---|---|
+//! | [`Timer::Bid`] | 1 | the contractor has an open bid |
+//! | [`Timer::Claim`] | 1/4 | it holds an award or works on it |
+//! | [`Timer::Lease`] | 1 | the claim is pending, or is the latest granted one |
+//! | [`Timer::Report`] | 1/4 | a report is not acknowledged |
+//!
+//! Only the guarantee `ExclusiveExecution` depends on them: see [`lease`].
 //!
 //! [`bidder`]: crate::contract_net::bidder
 //! [`lease`]: crate::contract_net::lease
@@ -51,7 +54,9 @@ mod bidding;
 mod work;
 
 use core::num::NonZeroU32;
+use core::time::Duration;
 
+use crate::clock::Timing;
 use crate::contract_net::ids::{Claim, Digest, Epoch, Round, TaskId};
 use crate::contract_net::message::{Ack, Bid, Message, Offer, Outcome};
 use crate::contract_net::refusal::Refusal;
@@ -124,7 +129,7 @@ impl<R: Rules> Config<R> {
     }
 }
 
-/// The timers of a contractor. See the [module](self) for their durations.
+/// The timers of a contractor. [`Timer::duration`] says how long each runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
@@ -137,6 +142,16 @@ pub enum Timer {
     Lease(TaskId, Claim),
     /// The contractor repeats its report, because it was not acknowledged.
     Report(TaskId),
+}
+
+impl Timer {
+    /// How long this timer runs. Give the manager and all its contractors the same `timing`.
+    pub fn duration(self, timing: Timing) -> Duration {
+        match self {
+            Self::Bid(_) | Self::Lease(..) => timing.lease(),
+            Self::Claim(_) | Self::Report(_) => timing.lease() / 4,
+        }
+    }
 }
 
 /// A request from the host.
@@ -372,7 +387,12 @@ impl<R: Rules> Contractor<R> {
         if from != self.config.manager {
             return out.output(Output::Refused(Refusal::Stranger(from)));
         }
+        let floor = self.promises.floor();
         match message {
+            Message::Floor { task } => self.raise_floor(task, out),
+            _ if !self.rules().is_remembered(message.task(), floor) => {
+                out.output(Output::Refused(Refusal::Forgotten { task: message.task(), floor }));
+            }
             Message::Announce { task, round, offer } => self.answer_announcement(task, round, offer, out),
             Message::Reject { task, round } => self.drop_rejected_bid(task, round, out),
             Message::Award { task, epoch, round, bid, price } => {
@@ -387,6 +407,20 @@ impl<R: Rules> Contractor<R> {
             Message::Decline { .. } | Message::Report { .. } => {
                 out.output(Output::Refused(Refusal::Misdirected(from)));
             }
+        }
+    }
+
+    /// Handles a Floor: drops the promises below it, up to the first one that is still needed.
+    fn raise_floor(&mut self, announced: TaskId, out: &mut impl Effects<Self>) {
+        let mut below = self.promises.iter().take_while(|(task, _)| *task < announced);
+        let needed =
+            below.find(|(task, promise)| self.rules().keeps_promise(promise, self.work(*task).is_some()));
+        let floor = needed.map_or(announced, |(task, _)| task);
+        drop(below);
+
+        // A write that drops nothing would only cost a sync.
+        if self.promises.iter().next().is_some_and(|(oldest, _)| oldest < floor) {
+            self.promises.record(Write::Floor(floor), out);
         }
     }
 

@@ -269,7 +269,11 @@ impl Chronicle {
     fn says(&mut self, node: NodeId, to: NodeId, said: &Message) {
         let agent = AgentId::from(node);
         match *said {
-            Message::Announce { task, .. } => self.begins(task),
+            Message::Announce { task, .. } => {
+                self.begins(task);
+                // The contractor is asked anew, so its earlier bid no longer counts.
+                self.of(task).heard.remove(&AgentId::from(to));
+            }
             Message::Award { task, epoch, .. } => {
                 let first = *self.of(task).sent.entry(epoch).or_insert(to);
                 self.broken.single_award |= first != to;
@@ -301,7 +305,7 @@ impl Chronicle {
                 let was_accepted = self.of(task).accepted == Some(own);
                 self.broken.accepted_current |= was_accepted != (ack == Ack::Accepted);
             }
-            Message::Report { .. } | Message::Cancel { .. } => {}
+            Message::Report { .. } | Message::Cancel { .. } | Message::Floor { .. } => {}
         }
     }
 
@@ -313,6 +317,7 @@ impl Chronicle {
             Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => return,
             Message::Claim { .. } | Message::Go { .. } | Message::Decline { .. } => return,
             Message::Report { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => return,
+            Message::Floor { .. } => return,
         };
         let counts =
             |auction: &Auction| auction.round() == round && auction.invited().any(|node| node == from);

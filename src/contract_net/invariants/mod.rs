@@ -153,7 +153,7 @@ pub fn durable_before_award<A: AwardRule, R: Rules>(step: &Step<'_, Participant<
         Message::Announce { .. } | Message::Bid { .. } | Message::Refuse { .. } => true,
         Message::Reject { .. } | Message::Claim { .. } | Message::Go { .. } => true,
         Message::Decline { .. } | Message::Report { .. } | Message::ReportAck { .. } => true,
-        Message::Cancel { .. } => true,
+        Message::Cancel { .. } | Message::Floor { .. } => true,
     })
 }
 
@@ -171,7 +171,7 @@ pub fn durable_before_report<A: AwardRule, R: Rules>(step: &Step<'_, Participant
         Message::Decline { task, epoch } => disk.promises.fence(*task) >= *epoch,
         Message::Announce { .. } | Message::Bid { .. } | Message::Refuse { .. } => true,
         Message::Award { .. } | Message::Reject { .. } | Message::Go { .. } => true,
-        Message::ReportAck { .. } | Message::Cancel { .. } => true,
+        Message::ReportAck { .. } | Message::Cancel { .. } | Message::Floor { .. } => true,
     })
 }
 
@@ -256,15 +256,25 @@ pub fn compare_and_set<A: AwardRule, R: Rules>(participant: &Participant<A, R>) 
 pub fn timers_run<A: AwardRule, R: Rules>(participant: &Participant<A, R>, running: &[Timer]) -> bool {
     let runs = |timer: Timer| running.contains(&timer);
     match participant {
-        Participant::Manager(manager) => manager.ledger().tasks().all(|(id, task)| match task.phase {
-            Phase::Bidding => runs(manager::Timer::Bids(id).into()),
-            Phase::Awarded => manager.lease(id).is_some_and(|claim| {
-                let claimed = claim != Claim::default();
-                let repeats = claimed || runs(manager::Timer::Resend(id).into());
-                repeats && runs(manager::Timer::Lease(id, task.epoch, claim).into())
-            }),
-            Phase::Waiting { .. } | Phase::Done | Phase::Cancelled | Phase::Unallocated(_) => true,
-        }),
+        Participant::Manager(manager) => {
+            manager.ledger().tasks().all(|(id, task)| match task.phase {
+                Phase::Bidding => manager.auction(id).is_some_and(|auction| {
+                    let backoff = auction.backoff().map(|doublings| manager::Timer::Backoff(id, doublings));
+                    let may_rest = backoff.is_some() || manager.is_awaited(id);
+                    backoff.is_none_or(|backoff| runs(backoff.into()))
+                        && if auction.is_running() { runs(manager::Timer::Bids(id).into()) } else { may_rest }
+                }),
+                Phase::Cancelled => !manager.is_stopping(id) || runs(manager::Timer::Stopping(id).into()),
+                Phase::Awarded => manager.lease(id).is_some_and(|claim| {
+                    let claimed = claim != Claim::default();
+                    let repeats = claimed || runs(manager::Timer::Resend(id).into());
+                    repeats && runs(manager::Timer::Lease(id, task.epoch, claim).into())
+                }),
+                Phase::Waiting { .. } | Phase::Done | Phase::Unallocated(_) => true,
+            }) && manager.ledger().agents().all(|(agent, _)| {
+                !manager.is_paused(agent.node()) || runs(manager::Timer::Pause(agent.node()).into())
+            })
+        }
         Participant::Contractor(it) => {
             let reports = |promise: &contractor::Promise| promise.outcome.is_some() && !promise.settled;
             it.calls().all(|(task, call)| call.bid.is_none() || runs(contractor::Timer::Bid(task).into()))
@@ -341,7 +351,7 @@ pub fn stops_with_reason<A: AwardRule, R: Rules>(step: &Step<'_, Participant<A, 
             Message::Award { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => true,
             Message::Announce { .. } | Message::Reject { .. } | Message::Go { .. } => false,
             Message::Bid { .. } | Message::Refuse { .. } | Message::Claim { .. } => false,
-            Message::Decline { .. } | Message::Report { .. } => false,
+            Message::Decline { .. } | Message::Report { .. } | Message::Floor { .. } => false,
         },
         Cause::Event(machine::Event::Timer(_) | machine::Event::Input(_)) | Cause::Restart => false,
     })
@@ -376,7 +386,7 @@ fn is_sound_manager<A: AwardRule, R: Rules>(manager: &Manager<A, R>) -> bool {
     ledger.tasks().all(|(id, task)| match (manager.auction(id), task.phase) {
         (Some(auction), Phase::Bidding) => {
             auction.round() == task.round
-                && auction.invited().eq(able(task.terms.needs))
+                && auction.invited().all(|node| able(task.terms.needs).any(|member| member == node))
                 && auction.is_complete() == auction.answered().eq(auction.invited())
         }
         (None, phase) => phase != Phase::Bidding,

@@ -71,12 +71,9 @@ impl Timer {
     pub fn duration(self) -> Duration {
         use contractor::Timer::{Bid, Claim, Lease, Report};
         match self {
-            Self::Manager(manager::Timer::Lease(..), timing) => timing.wait(),
-            Self::Contractor(Lease(..) | Bid(_), timing) => timing.lease(),
             Self::Manager(manager::Timer::Bids(_), timing) => timing.lease() / 2,
-            Self::Manager(manager::Timer::Resend(_), timing) | Self::Contractor(Claim(_), timing) => {
-                timing.lease() / 4
-            }
+            Self::Manager(timer, timing) => timer.duration(timing),
+            Self::Contractor(timer @ (Bid(_) | Claim(_) | Lease(..)), timing) => timer.duration(timing),
             Self::Grace(_, timing) => timing.grace(),
             Self::Delay(_, delay) => delay.min(session::MAX_DELAY),
             Self::Session(timer, timing) => timer.duration(timing),

@@ -1,31 +1,56 @@
 //! One round of bidding: who was asked, and what they have answered.
 
 use alloc::vec::Vec;
+use core::mem::replace;
 
 use crate::contract_net::award::Choice;
-use crate::contract_net::ids::{AgentId, Money, Round};
+use crate::contract_net::ids::{AgentId, BidId, Money, Round};
 use crate::contract_net::message::Bid;
+use crate::contract_net::rules::Rules;
 use crate::node::NodeId;
 use crate::relabel::{Relabel, Renaming};
 
-/// One round of bidding for a task. Its size depends only on the contractors that can do the task.
+/// One round of bidding for a task. Its size depends only on the contractors that were asked.
+///
+/// A round can announce its task several times, because it lasts for as long as the task waits for room.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Auction {
     round: Round,
+    reserve: Money,
     /// The contractors that were asked, in ascending order.
     invited: Vec<(NodeId, Reply)>,
     /// How many in `invited` are [`Reply::Silent`].
     silent: u64,
-    /// Whether a contractor refused because it had no room.
-    pub(super) busy: bool,
+    /// Whether a contractor has refused or lost the task in this round only because it had no room.
+    has_lacked_room: bool,
+    /// Whether [`Timer::Bids`](super::Timer::Bids) runs.
+    is_running: bool,
+    /// The doublings of the [`Timer::Backoff`](super::Timer::Backoff) that runs.
+    backoff: Option<u8>,
 }
 
-/// What the manager has heard from a contractor so far.
+/// What the manager has heard from a contractor since it last asked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Reply {
     Silent,
-    Refused,
+    Busy,
+    Passed,
     Bid(Bid),
+    /// This bid no longer counts, because the task has gone back to the queue.
+    Lapsed(BidId),
+}
+
+/// What an answer tells the queue.
+#[derive(Clone, Copy)]
+pub(super) enum Stance {
+    /// The contractor bids within the reserve.
+    Willing,
+    /// The contractor passes, or bids above the reserve.
+    Unwilling,
+    /// The contractor has no room.
+    Busy,
+    /// The answer is a copy, or a later one has overtaken it.
+    Unchanged,
 }
 
 /// A contractor's answer to an announcement.
@@ -51,16 +76,26 @@ impl Auction {
         self.invited.iter().filter(|(_, reply)| *reply != Reply::Silent).map(|(node, _)| *node)
     }
 
-    /// Whether all contractors have answered.
+    /// Whether the time for bids runs. Otherwise the task waits in the queue.
+    pub fn is_running(&self) -> bool {
+        self.is_running
+    }
+
+    /// How often the task's backoff has doubled, while it runs.
+    pub fn backoff(&self) -> Option<u8> {
+        self.backoff
+    }
+
+    /// Whether all contractors that were asked have answered.
     pub fn is_complete(&self) -> bool {
         self.silent == 0
     }
 
-    /// The bids, in ascending order of the bidders.
+    /// The bids that count, in ascending order of the bidders.
     pub fn bids(&self) -> impl Iterator<Item = (NodeId, &Bid)> + Clone {
         self.invited.iter().filter_map(|(node, reply)| match reply {
             Reply::Bid(bid) => Some((*node, bid)),
-            Reply::Silent | Reply::Refused => None,
+            Reply::Silent | Reply::Busy | Reply::Passed | Reply::Lapsed(_) => None,
         })
     }
 
@@ -68,19 +103,95 @@ impl Auction {
         self.bids().map(|(node, bid)| (AgentId::from(node), bid))
     }
 
-    /// Begins a round with these contractors, of which there are `most` at most.
-    pub(super) fn new(round: Round, nodes: impl Iterator<Item = NodeId>, most: usize) -> Self {
-        let mut invited = Vec::with_capacity(most);
-        nodes.for_each(|node| invited.push((node, Reply::Silent)));
-        invited.sort_unstable_by_key(|(node, _)| *node);
-        Self { round, silent: invited.len() as u64, invited, busy: false }
+    pub(super) fn reserve(&self) -> Money {
+        self.reserve
     }
 
-    /// Adds a contractor that has just joined.
-    pub(super) fn invite(&mut self, node: NodeId) {
-        if let Err(place) = self.place(node) {
-            self.invited.insert(place, (node, Reply::Silent));
+    pub(super) fn has_lacked_room(&self) -> bool {
+        self.has_lacked_room
+    }
+
+    /// The contractors that may still hold a bid.
+    pub(super) fn bidders(&self) -> impl Iterator<Item = NodeId> {
+        let has_bid = |reply: &Reply| matches!(reply, Reply::Bid(_) | Reply::Lapsed(_));
+        self.invited.iter().filter(move |(_, reply)| has_bid(reply)).map(|(node, _)| *node)
+    }
+
+    /// The contractors that were asked and have not answered.
+    pub(super) fn silent(&self) -> impl Iterator<Item = NodeId> {
+        self.invited.iter().filter(|(_, reply)| *reply == Reply::Silent).map(|(node, _)| *node)
+    }
+
+    pub(super) fn is_silent(&self, node: NodeId) -> bool {
+        self.reply(node) == Some(Reply::Silent)
+    }
+
+    /// Whether another announcement to this contractor would be pointless.
+    pub(super) fn has_just_asked(&self, node: NodeId) -> bool {
+        match self.reply(node) {
+            Some(Reply::Bid(_)) => true,
+            Some(Reply::Silent) => self.is_running,
+            Some(Reply::Busy | Reply::Passed | Reply::Lapsed(_)) | None => false,
+        }
+    }
+
+    /// Begins a round in which nobody is asked yet.
+    pub(super) fn new(round: Round, reserve: Money, backoff: Option<u8>) -> Self {
+        Self {
+            round,
+            reserve,
+            invited: Vec::new(),
+            silent: 0,
+            has_lacked_room: false,
+            is_running: false,
+            backoff,
+        }
+    }
+
+    /// Starts the time for bids, and calls `announce` for those of the contractors that have not just been asked.
+    pub(super) fn ask(&mut self, nodes: &[NodeId], mut announce: impl FnMut(NodeId)) {
+        self.invited.reserve(nodes.len());
+        for &node in nodes {
+            // The first announcement of a round needs no search.
+            if self.invited.last().is_none_or(|(last, _)| *last < node) {
+                self.invited.push((node, Reply::Silent));
+            } else if self.has_just_asked(node) {
+                continue;
+            } else {
+                self.remove(node);
+                let place = self.invited.partition_point(|(known, _)| *known < node);
+                self.invited.insert(place, (node, Reply::Silent));
+            }
             self.silent += 1;
+            announce(node);
+        }
+        self.is_running = true;
+    }
+
+    /// Starts the time for bids, and returns whether it was stopped.
+    pub(super) fn start(&mut self) -> bool {
+        !replace(&mut self.is_running, true)
+    }
+
+    /// Stops the time for bids, and returns whether it was running.
+    pub(super) fn stop(&mut self) -> bool {
+        replace(&mut self.is_running, false)
+    }
+
+    /// Returns `false` if this backoff does not run, because its timer has expired late.
+    pub(super) fn end_backoff(&mut self, doublings: u8) -> bool {
+        self.backoff.take_if(|running| *running == doublings).is_some()
+    }
+
+    /// Stops counting the bids of these contractors.
+    pub(super) fn lapse(&mut self, nodes: &[NodeId]) {
+        for &node in nodes {
+            if let Ok(place) = self.place(node)
+                && let Reply::Bid(bid) = self.invited[place].1
+            {
+                self.invited[place].1 = Reply::Lapsed(bid.id);
+                self.has_lacked_room = true;
+            }
         }
     }
 
@@ -91,29 +202,39 @@ impl Auction {
         }
     }
 
-    /// Stores an answer, or returns `false` if the contractor was not asked. If it bids twice, the bid with the
-    /// higher number counts, in whatever order the bids arrive.
+    /// Stores an answer, or returns `None` if the contractor was not asked. If it bids twice, the bid with the
+    /// higher number counts, in whatever order the bids arrive. A bid counts more than a refusal.
     #[inline]
-    pub(super) fn answer(&mut self, node: NodeId, answer: Answer) -> bool {
-        let Ok(place) = self.place(node) else { return false };
+    pub(super) fn answer(&mut self, node: NodeId, answer: Answer, rules: impl Rules) -> Option<Stance> {
+        let place = self.place(node).ok()?;
         let reply = &mut self.invited[place].1;
-        if *reply == Reply::Silent {
-            self.silent -= 1;
-            *reply = Reply::Refused;
-        }
-        match answer {
-            Answer::Bid(bid) if matches!(reply, Reply::Bid(known) if known.id >= bid.id) => {}
-            Answer::Bid(bid) => *reply = Reply::Bid(bid),
-            Answer::Refuse { busy } => self.busy |= busy,
-        }
-        true
+        self.silent -= u64::from(*reply == Reply::Silent);
+        self.has_lacked_room |= matches!(answer, Answer::Refuse { busy: true });
+
+        let (new, stance) = match (answer, *reply) {
+            (Answer::Bid(bid), Reply::Bid(Bid { id, .. }) | Reply::Lapsed(id)) if id >= bid.id => {
+                return Some(Stance::Unchanged);
+            }
+            (Answer::Bid(bid), _) if rules.is_affordable(bid.cost, self.reserve) => {
+                (Reply::Bid(bid), Stance::Willing)
+            }
+            (Answer::Bid(bid), _) => (Reply::Bid(bid), Stance::Unwilling),
+            (Answer::Refuse { busy: true }, Reply::Silent) => (Reply::Busy, Stance::Busy),
+            (Answer::Refuse { busy: false }, Reply::Silent) => (Reply::Passed, Stance::Unwilling),
+            (Answer::Refuse { .. }, _) => return Some(Stance::Unchanged),
+        };
+        *reply = new;
+        Some(stance)
     }
 
     /// Whether the agent made this bid, and the price is at least its cost and at most the reserve.
     pub(super) fn is_bid(&self, choice: &Choice, reserve: Money) -> bool {
-        let own = self.place(choice.agent.node()).map(|place| self.invited[place].1);
-        let Ok(Reply::Bid(bid)) = own else { return false };
+        let Some(Reply::Bid(bid)) = self.reply(choice.agent.node()) else { return false };
         bid.id == choice.bid && bid.cost <= choice.price && choice.price <= reserve
+    }
+
+    fn reply(&self, node: NodeId) -> Option<Reply> {
+        self.place(node).ok().map(|place| self.invited[place].1)
     }
 
     /// The position of the contractor, or where it would be inserted. If the numbers have no gaps, this needs no

@@ -2,31 +2,47 @@
 //!
 //! For a complete host with contractors, see `examples/contract_net/`.
 //!
-//! The manager's disk is its [`Ledger`]. It keeps the bids only in memory, because it can ask for them again.
+//! The manager's disk is its [`Ledger`]. It keeps the bids and the queue only in memory, because it can ask for bids again.
 //!
 //! | purpose | file |
 //! |---|---|
-//! | runs the rounds, from an announcement to an award | `bidding` |
+//! | proposes which task to announce next, and to whom | `queue` |
+//! | begins and ends the rounds of a task | `rounds` |
+//! | collects the answers, and awards the task | `bidding` |
 //! | keeps the answers of one round | `auction` |
 //! | awards several tasks together | `window` |
 //! | handles an award until it ends | `tenure` |
+//! | cancels a task, and keeps its things | `cancelled` |
+//! | forgets ended tasks | `forgetting` |
+//!
+//! # The queue
+//!
+//! You can create any number of tasks at once. The manager announces them as contractors get room.
+//!
+//! - **Waiting for room is free.** It uses no round, write or timer, and neither does a restart. A round ends without an award only
+//!   when each member that can do the task has passed, bid above the reserve, or let [`Timer::Bids`] expire.
+//! - **The oldest task gets the next room.** A new round goes to the end of the queue. Tasks that a contractor cannot do, or has
+//!   passed on, don't keep it from younger ones. After a restart, the tasks are in the order of their numbers.
+//! - **A contractor that has failed at a task loses it to any that has failed less often,** even if the task must wait for that one.
+//!   A declined or expired award counts as a failure too. A restart forgets all failures, except the latest at each open task.
+//! - **A task backs off** before a contractor that has failed at it may try again, and between rounds that nobody wants.
+//!
+//! Each auction waits for a dead member until `Timer::Bids` expires. Remove one that will not return with [`Input::Leave`].
 //!
 //! # Timers
 //!
-//! | timer | duration | armed while |
+//! [`Timer::duration`] derives all durations from one [`Timing`](crate::clock::Timing).
+//!
+//! | timer | in leases | armed while |
 //! |---|---|---|
-//! | [`Timer::Bids`] | how long agents may take to bid; longer in later rounds, to back off | a task is open for bids |
-//! | [`Timer::Resend`] | a few round trips | an award is not claimed yet. After a late expiry, it runs until the next claim |
-//! | [`Timer::Lease`] | `L_m`, at least [`manager_minimum`](crate::contract_net::lease::manager_minimum) | a task is awarded; starts again with each new claim |
+//! | [`Timer::Bids`] | 1/4 | a task is announced, or nobody is left to announce it to |
+//! | [`Timer::Resend`] | 1/4 | an award is not claimed yet. After a late expiry, it runs until the next claim |
+//! | [`Timer::Lease`] | 1.5 | a task is awarded; starts again with each new claim |
+//! | [`Timer::Backoff`] | 1/4, doubling up to 8 | a round has begun after a failure, or after two rounds that nobody wanted |
+//! | [`Timer::Pause`] | 1/8 | a contractor that should have room was busy, or a silent one was asked again |
+//! | [`Timer::Stopping`] | 1.5 | a cancelled task keeps the things that it touches |
 //!
-//! [These durations](crate::contract_net#durations) work. Only the guarantee that at most one agent *executes* a
-//! task at any time needs a `Lease` that is long enough: see [`lease`](crate::contract_net::lease).
-//!
-//! # Failures
-//!
-//! The manager does not remember who has failed. It announces the task again, and the same agent wins if its bid is
-//! still the lowest. So a cheap agent whose work always fails keeps the task from all others. Let that agent
-//! [pass](crate::contract_net::contractor::Input::Pass), as the example does, or remove it with [`Input::Leave`].
+//! Only `Lease` and `Stopping` affect safety: see [`lease`](crate::contract_net::lease).
 //!
 //! # Payment
 //!
@@ -35,16 +51,22 @@
 
 mod auction;
 mod bidding;
+mod cancelled;
+mod forgetting;
+mod queue;
+mod rounds;
 mod tenure;
+mod timer;
 mod window;
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
 use crate::capabilities::Capabilities;
 use crate::contract_net::award::{AwardRule, LowestCost};
-use crate::contract_net::ids::{AgentId, Claim, Epoch, TaskId, Tenure};
-use crate::contract_net::ledger::{self, Command, Event, Ledger, NoAward, Phase};
+use crate::contract_net::ids::{AgentId, Claim, TaskId, Tenure};
+use crate::contract_net::ledger::{self, Command, Event, Ledger, Phase};
 use crate::contract_net::message::Message;
 use crate::contract_net::refusal::Refusal;
 use crate::contract_net::rules::{Published, Rules};
@@ -56,6 +78,9 @@ use crate::relabel::Relabel;
 
 use auction::Answer;
 pub use auction::Auction;
+use cancelled::Kept;
+use queue::{Queue, View};
+pub use timer::Timer;
 
 /// The configuration of a manager.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
@@ -64,19 +89,20 @@ pub struct Config<A = LowestCost, R = Published> {
     award: A,
     rules: R,
     windows: bool,
+    has_queue: bool,
 }
 
 impl Config {
     /// Configures a manager that awards each task to the lowest bidder.
     pub const fn new(id: NodeId) -> Self {
-        Self { id, award: LowestCost, rules: Published, windows: false }
+        Self { id, award: LowestCost, rules: Published, windows: false, has_queue: true }
     }
 }
 
 impl<A: AwardRule, R: Rules> Config<A, R> {
     /// Replaces the mechanism that chooses winners and prices.
     pub fn with_award<B: AwardRule>(self, award: B) -> Config<B, R> {
-        Config { id: self.id, award, rules: self.rules, windows: self.windows }
+        Config { id: self.id, award, rules: self.rules, windows: self.windows, has_queue: self.has_queue }
     }
 
     /// Collects bids for several tasks at once. A task is then awarded only when its time for bids is over,
@@ -86,9 +112,15 @@ impl<A: AwardRule, R: Rules> Config<A, R> {
         Self { windows: true, ..self }
     }
 
+    /// Leaves it to the caller to announce each task. The job queue has a scheduler of its own.
+    #[cfg(feature = "jobs")]
+    pub(super) fn without_queue(self) -> Self {
+        Self { has_queue: false, ..self }
+    }
+
     /// Replaces the rules. Tests use this to show what each rule is for; everyone else keeps [`Published`].
     pub fn with_rules<S: Rules>(self, rules: S) -> Config<A, S> {
-        Config { id: self.id, award: self.award, rules, windows: self.windows }
+        Config { id: self.id, award: self.award, rules, windows: self.windows, has_queue: self.has_queue }
     }
 
     /// The manager's node.
@@ -100,21 +132,10 @@ impl<A: AwardRule, R: Rules> Config<A, R> {
     pub fn rules(&self) -> R {
         self.rules
     }
-}
 
-/// The timers of a manager. See the [module](self) for their durations.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
-#[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
-pub enum Timer {
-    /// The time for bids is over.
-    Bids(TaskId),
-    /// The award was not claimed, so the manager sends it again.
-    Resend(TaskId),
-    /// The lease of this claim has expired, so the contractor must have stopped. If no claim was granted yet,
-    /// this is `Claim::default()`. Late expiries are harmless, because they name their award and claim.
-    /// But none may survive a restart, after which the manager uses these names again.
-    Lease(TaskId, Epoch, Claim),
+    fn view<'a>(&self, ledger: &'a Ledger, kept: &'a Kept) -> View<'a, R> {
+        View { manager: self.id, ledger, kept, windows: self.windows, rules: self.rules }
+    }
 }
 
 /// A request from the host.
@@ -129,20 +150,15 @@ pub enum Input {
         /// What the task needs and how it is offered.
         terms: Terms,
     },
-    /// Cancels this task for good. The manager does not wait for its worker, which may go on until its lease ends.
+    /// Cancels this task for good. Its worker may go on until its lease ends, so the task keeps the things that it
+    /// [touches](Terms::touches) until then, also across a restart.
     ///
-    /// That is safe only because the task is never awarded again. The ledger refuses its number from now on, even
-    /// after [`Command::Forget`]. Don't use that number with a new ledger either.
-    ///
-    /// Other tasks are not protected. One that [touches](Terms::touches) the same thing, or the same work under a
-    /// new number, can start while the old worker still runs. To avoid that, create such a task only when the
-    /// duration of [`Timer::Lease`] has passed since [`Event::Cancelled`].
+    /// The task is never awarded again. The ledger refuses its number from now on, even after [`Input::Forget`]. Don't use that
+    /// number with a new ledger either.
     Cancel(TaskId),
     /// Ends a window of bids and awards these tasks together, at the lowest total cost: see
-    /// [`window`](crate::contract_net::window). For a task without a winner, the time for bids is over. Tasks
-    /// that are not open for bids are skipped, and so are those that [touch](Terms::touches) the same thing as an
-    /// awarded task. If the window chooses two tasks that touch the same thing, the second award is refused, and
-    /// that task stays open.
+    /// [`window`](crate::contract_net::window). For a task without a winner, the time for bids is over. Tasks that are not
+    /// announced are skipped, such as those that wait for room or for a thing that they [touch](Terms::touches).
     Clear(BTreeSet<TaskId>),
     /// Adds a contractor. It is asked to bid for the open tasks that it can do.
     Join {
@@ -155,6 +171,12 @@ pub enum Input {
     },
     /// Removes a contractor. It may still finish the tasks that it was awarded.
     Leave(NodeId),
+    /// Removes a task that has ended from the ledger, and lets the contractors drop their promises for it. Read its result first.
+    /// From then on, a new task must have a higher number, and cannot depend on this one.
+    ///
+    /// The task stays until all tasks that depend on it are forgotten and, if it was cancelled, until its things are free.
+    /// [`Event::Forgotten`] tells when it is gone. A restart drops such waiting requests, so repeat them for the ended tasks in the ledger.
+    Forget(TaskId),
 }
 
 /// A notification to the host.
@@ -203,6 +225,12 @@ pub struct Manager<A = LowestCost, R = Published> {
     auctions: BTreeMap<TaskId, Auction>,
     /// The claim whose lease is running. Published rules: one for each awarded task, and no others.
     leases: BTreeMap<TaskId, Claim>,
+    queue: Queue,
+    kept: Kept,
+    /// The ended tasks that the host wants to forget, and that are still needed.
+    to_forget: BTreeSet<TaskId>,
+    /// No task with a lower number will be awarded again.
+    floor: TaskId,
 }
 
 impl<A: AwardRule, R: Rules> Machine for Manager<A, R> {
@@ -257,14 +285,32 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         self.leases.get(&task).copied()
     }
 
+    /// Whether this member has let the time for bids pass, and has not answered since. It may be dead.
+    pub fn is_silent(&self, node: NodeId) -> bool {
+        self.queue.is_silent(node)
+    }
+
+    /// Whether this member waits for its [`Timer::Pause`].
+    pub(super) fn is_paused(&self, node: NodeId) -> bool {
+        self.queue.is_paused(node)
+    }
+
     fn rules(&self) -> R {
         self.config.rules
+    }
+
+    fn view(&self) -> View<'_, R> {
+        self.config.view(&self.ledger, &self.kept)
+    }
+
+    fn queue_and_view(&mut self) -> (&mut Queue, View<'_, R>) {
+        (&mut self.queue, self.config.view(&self.ledger, &self.kept))
     }
 }
 
 /// Event handlers, also called by `Participant`.
 impl<A: AwardRule, R: Rules> Manager<A, R> {
-    /// Restarts from the disk (state table, restart). The bids are lost, so open tasks begin a new round. The
+    /// Restarts from the disk (state table, restart). The bids are lost, so open tasks start their round over. The
     /// manager no longer knows when it granted the last claims, so all leases begin again.
     pub(crate) fn start(config: Config<A, R>, ledger: Ledger, out: &mut impl Effects<Self>) -> Self {
         let mut manager = Self {
@@ -272,25 +318,30 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             ledger: Persistent::restored(ledger),
             auctions: BTreeMap::new(),
             leases: BTreeMap::new(),
+            queue: Queue::default(),
+            kept: Kept::default(),
+            to_forget: BTreeSet::new(),
+            floor: TaskId::default(),
         };
-        let live = |phase| matches!(phase, Phase::Bidding | Phase::Awarded);
-        let tasks = manager.ledger.tasks().filter(|(_, task)| live(task.phase));
-        let tasks: alloc::vec::Vec<_> =
-            tasks.map(|(id, task)| (id, task.phase, task.round, task.epoch)).collect();
-        for (task, phase, round, epoch) in tasks {
-            if phase == Phase::Bidding {
-                // This fails in the last round, which then starts over. A restart is no reason to give up a
-                // task.
-                let reannounce = Command::Reannounce { task, round, why: NoAward::Restart };
-                if manager.ledger.decide(config.rules, &reannounce).is_ok() {
-                    manager.commit(reannounce, out);
+        if config.has_queue {
+            manager.queue = Queue::restored(manager.view());
+            manager.raise_floor();
+        }
+
+        let tasks: Vec<_> =
+            manager.ledger.tasks().map(|(task, known)| (task, known.phase, known.epoch)).collect();
+        for (task, phase, epoch) in tasks {
+            match phase {
+                Phase::Bidding => manager.begin_round(task, None, out),
+                Phase::Awarded => {
+                    manager.send_award(task, out);
+                    manager.begin_lease(task, epoch, Claim::default(), out);
                 }
-                manager.announce(task, out);
-            } else {
-                manager.send_award(task, out);
-                manager.begin_lease(task, epoch, Claim::default(), out);
+                Phase::Cancelled => manager.keep_things(task, out),
+                Phase::Waiting { .. } | Phase::Done | Phase::Unallocated(_) => {}
             }
         }
+        manager.serve_queue(out);
         manager
     }
 
@@ -318,13 +369,15 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             Message::Report { task, epoch, outcome } => {
                 self.answer_report(from, task, tenure(epoch), outcome, out)
             }
-            Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => {
-                out.output(Output::Refused(Refusal::Misdirected(from)));
-            }
-            Message::Go { .. } | Message::Cancel { .. } | Message::ReportAck { .. } => {
-                out.output(Output::Refused(Refusal::Misdirected(from)));
-            }
+            Message::Announce { .. }
+            | Message::Award { .. }
+            | Message::Reject { .. }
+            | Message::Go { .. }
+            | Message::Cancel { .. }
+            | Message::ReportAck { .. }
+            | Message::Floor { .. } => out.output(Output::Refused(Refusal::Misdirected(from))),
         }
+        self.serve_queue(out);
     }
 
     pub(crate) fn expire(&mut self, timer: Timer, out: &mut impl Effects<Self>) {
@@ -332,7 +385,11 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             Timer::Bids(task) => self.end_bidding(task, out),
             Timer::Resend(task) => self.resend(task, out),
             Timer::Lease(task, epoch, claim) => self.lease_ran_out(task, epoch, claim, out),
+            Timer::Backoff(task, doublings) => self.end_backoff(task, doublings, out),
+            Timer::Pause(node) => self.queue.resume(node),
+            Timer::Stopping(task) => self.worker_has_stopped(task, out),
         }
+        self.serve_queue(out);
     }
 
     pub(crate) fn handle(&mut self, input: Input, out: &mut impl Effects<Self>) {
@@ -341,7 +398,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
                 if let Some(Event::Created { waits: 0, .. }) =
                     self.commit(Command::Create { task, terms }, out)
                 {
-                    self.announce(task, out);
+                    self.begin_round(task, None, out);
                 }
             }
             Input::Cancel(task) => self.cancel(task, out),
@@ -350,13 +407,12 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
                 out.output(Output::Refused(Refusal::ManagerItself(node)));
             }
             Input::Join { node, capabilities, capacity } => {
-                let agent = AgentId::from(node);
-                if self.commit(Command::Join { agent, capabilities, capacity }, out).is_some() {
-                    self.invite(node, capabilities, out);
-                }
+                self.commit(Command::Join { agent: node.into(), capabilities, capacity }, out);
             }
             Input::Leave(node) => self.leave(node, out),
+            Input::Forget(task) => self.forget(task, out),
         }
+        self.serve_queue(out);
     }
 
     /// See [`Ledger::forget_agent`]. The caller records the same change on the disk.
@@ -384,6 +440,11 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         let event = self.ledger.decide(self.config.rules, &command)?;
         self.ledger.record(command, out);
         out.output(Output::Happened(event));
+
+        if self.config.has_queue {
+            let (queue, view) = self.queue_and_view();
+            queue.observe(event, view);
+        }
         Ok(event)
     }
 

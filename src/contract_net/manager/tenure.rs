@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use crate::contract_net::award::AwardRule;
 use crate::contract_net::ids::{Claim, Digest, Epoch, TaskId, Tenure};
 use crate::contract_net::ledger::{Award, Command, Event, Phase, ReleaseReason};
+use crate::contract_net::manager::timer::doublings;
 use crate::contract_net::manager::{Manager, Timer};
 use crate::contract_net::message::{Ack, Message, Outcome};
 use crate::contract_net::rules::Rules;
@@ -73,7 +74,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
     }
 
     /// Stops the timers of an award that is over.
-    fn stop_timers(&mut self, task: TaskId, epoch: Epoch, out: &mut impl Effects<Self>) {
+    pub(super) fn stop_timers(&mut self, task: TaskId, epoch: Epoch, out: &mut impl Effects<Self>) {
         out.disarm(Timer::Resend(task));
         if let Some(claim) = self.leases.remove(&task) {
             out.disarm(Timer::Lease(task, epoch, claim));
@@ -133,7 +134,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             is_open && !self.auctions.contains_key(dependent)
         };
         let free: Vec<_> = self.ledger.dependents(task).filter(is_new).collect();
-        free.into_iter().for_each(|dependent| self.announce(dependent, out));
+        free.into_iter().for_each(|dependent| self.begin_round(dependent, None, out));
     }
 
     pub(in crate::contract_net) fn release(
@@ -146,23 +147,13 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         let released = self.commit(Command::Release { task, tenure, cause }, out);
         let Some(Event::Released { next, .. }) = released else { return };
         self.stop_timers(task, tenure.epoch, out);
-        match next {
-            Some(_) => self.announce(task, out),
-            None => self.tell_of_dependents(task, out),
+        if next.is_none() {
+            return self.tell_of_dependents(task, out);
         }
-    }
 
-    /// Cancels a task that has not ended.
-    pub(super) fn cancel(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
-        let Some(Event::Cancelled { tenure, .. }) = self.commit(Command::Cancel { task }, out) else {
-            return;
-        };
-        self.reject_bidders(task, None, out);
-        if let Some(Tenure { epoch, agent }) = tenure {
-            self.stop_timers(task, epoch, out);
-            out.send(agent.node(), Message::Cancel { task, epoch });
-        }
-        self.tell_of_dependents(task, out);
+        // A contractor that has not failed at the task gets it at once. The backoff delays only the others.
+        let earlier_failures = self.queue.failures(task, tenure.agent.node()).saturating_sub(1);
+        self.begin_round(task, Some(doublings(earlier_failures)), out);
     }
 
     /// Tells a contractor whether its result was accepted or its award is over.

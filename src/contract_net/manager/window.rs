@@ -32,14 +32,14 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
     }
 
-    /// The task with its bids, if it is open. Leaves out agents that have left or have no room.
+    /// The task with its bids, if it is announced. Leaves out the agents that may not win it.
     fn lot(&self, task: TaskId) -> Option<Lot> {
         let (auction, known) = (self.auctions.get(&task)?, self.ledger.task(task)?);
-        if self.must_wait(known) {
+        if !auction.is_running() || !self.may_start(task, known) {
             return None;
         }
         let bids = auction.by_agents().map(|(agent, bid)| (agent, *bid));
-        let serves = |agent| self.ledger.may_serve(self.rules(), task, known, agent).is_ok();
-        Some(Lot { task, reserve: known.reserve, bids: bids.filter(|(agent, _)| serves(*agent)).collect() })
+        let bids = bids.filter(|(agent, _)| self.may_win(task, known, *agent));
+        Some(Lot { task, reserve: known.reserve, bids: bids.collect() })
     }
 }

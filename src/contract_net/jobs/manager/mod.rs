@@ -95,7 +95,7 @@ impl<R: Rules> Machine for JobManager<R> {
         let mut ops = Outbox::new();
         // With windows, the inner manager leaves the choice of a winner to the market.
         let inner = Manager::restart(
-            manager::Config::new(id).with_windows().with_rules(rules),
+            manager::Config::new(id).with_windows().without_queue().with_rules(rules),
             disk.ledger,
             &mut ops,
         );
@@ -165,7 +165,9 @@ impl<R: Rules> Machine for JobManager<R> {
             Event::Timer(Timer::Manager(manager::Timer::Bids(attempt), _)) => self.end_bidding(attempt, out),
             Event::Timer(Timer::Manager(timer, _)) => {
                 self.drive(Event::Timer(timer), out);
-                self.settle(attempt_of(timer), out);
+                if let Some(attempt) = attempt_of(timer) {
+                    self.settle(attempt, out);
+                }
             }
             Event::Timer(Timer::Session(timer, _)) => self.expire_in_session(timer, out),
             Event::Timer(Timer::Backoff(number, ..)) => {
@@ -362,8 +364,7 @@ impl<R: Rules> JobManager<R> {
                 Op::Write(command) => self.jobs.record(ManagerWrite::Ledger(command), out),
                 Op::Send { to, .. } if self.has_session(to) => {}
                 Op::Send { to, message: message @ net::Message::Announce { task, .. } } => {
-                    if self.calls.get(&to).is_some_and(|call| call.attempt == task)
-                        && let Some(attempt) = self.jobs.attempts.get(&task)
+                    if let Some(attempt) = self.jobs.attempts.get(&task)
                         && let Some(job) = self.job(&attempt.key)
                     {
                         out.send(to, Message::Announce(message, attempt.timing, job.task.clone()));
@@ -379,7 +380,7 @@ impl<R: Rules> JobManager<R> {
     }
 
     fn timer(&self, timer: manager::Timer) -> Option<Timer> {
-        let attempt = attempt_of(timer);
+        let attempt = attempt_of(timer)?;
         let is_in_session = self.winner(attempt).is_some_and(|node| self.has_session(node));
         (!is_in_session).then(|| Timer::Manager(timer, self.timing_of(attempt)))
     }
@@ -390,8 +391,11 @@ impl<R: Rules> JobManager<R> {
     }
 }
 
-fn attempt_of(timer: manager::Timer) -> TaskId {
-    use manager::Timer::{Bids, Lease, Resend};
-    let (Bids(attempt) | Resend(attempt) | Lease(attempt, ..)) = timer;
-    attempt
+/// An attempt has one round and touches nothing, and the inner manager has no queue. So it never starts the other timers.
+fn attempt_of(timer: manager::Timer) -> Option<TaskId> {
+    use manager::Timer::{Backoff, Bids, Lease, Pause, Resend, Stopping};
+    match timer {
+        Bids(attempt) | Resend(attempt) | Lease(attempt, ..) => Some(attempt),
+        Backoff(..) | Pause(_) | Stopping(_) => None,
+    }
 }

@@ -172,6 +172,11 @@ impl Ledger {
         true
     }
 
+    /// The highest number of a task that was forgotten. The ledger refuses new tasks up to this number.
+    pub(crate) fn highest_forgotten(&self) -> Option<TaskId> {
+        self.forgotten
+    }
+
     pub(super) fn cascade(&mut self) -> Cascade<'_> {
         Cascade(self)
     }

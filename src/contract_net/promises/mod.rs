@@ -1,5 +1,8 @@
 //! The disk of a contractor: the awards that it took or declined, and their outcomes.
 
+#[cfg(feature = "serde")]
+mod image;
+
 use alloc::collections::BTreeMap;
 
 use crate::contract_net::ids::{Epoch, TaskId};
@@ -9,11 +12,18 @@ use crate::relabel::Relabel;
 
 /// The disk of a contractor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(deny_unknown_fields))]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(from = "image::Image", into = "image::Image")
+)]
 #[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
 pub struct Promises {
-    /// A contractor never removes entries, because an old award may still arrive at any time.
+    /// An old award may arrive at any time, so an entry stays until the floor rises above it.
     tasks: BTreeMap<TaskId, Promise>,
+    /// No key of `tasks` is lower. It never decreases.
+    #[cfg_attr(feature = "arbitrary", arbitrary(default))]
+    floor: TaskId,
 }
 
 /// What a contractor remembers of a task.
@@ -66,6 +76,8 @@ pub enum Write {
     },
     /// Nothing is left to do for the latest award of this task.
     Settle(TaskId),
+    /// Drops the promises for all tasks with lower numbers.
+    Floor(TaskId),
 }
 
 impl Promises {
@@ -77,6 +89,11 @@ impl Promises {
     /// The latest epoch of the task that the contractor took or declined; 0 if there is none.
     pub fn fence(&self, task: TaskId) -> Epoch {
         self.get(task).map_or(Epoch::default(), |promise| promise.fence)
+    }
+
+    /// The contractor has dropped its promises for all tasks with lower numbers, and refuses every message about them.
+    pub fn floor(&self) -> TaskId {
+        self.floor
     }
 
     /// All tasks in ascending order.
@@ -101,6 +118,12 @@ impl Durable for Promises {
             Write::Resume(task) => self.change(task, |it| it.start = it.start.saturating_add(1)),
             Write::Finish { task, outcome } => self.change(task, |it| it.outcome = Some(outcome)),
             Write::Settle(task) => self.change(task, |it| it.settled = true),
+            Write::Floor(floor) => {
+                self.floor = self.floor.max(floor);
+                while let Some(oldest) = self.tasks.first_entry().filter(|oldest| *oldest.key() < floor) {
+                    oldest.remove();
+                }
+            }
         }
     }
 }

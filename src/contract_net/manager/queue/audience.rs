@@ -1,0 +1,91 @@
+//! Who may take a task in its current round.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+
+use crate::capabilities::Capabilities;
+use crate::contract_net::ids::AgentId;
+use crate::contract_net::manager::queue::View;
+use crate::contract_net::manager::queue::team::Team;
+use crate::contract_net::rules::Rules;
+use crate::node::NodeId;
+use crate::relabel::Relabel;
+
+/// The members that can do a task and have not passed in this round. Of these, only those that have failed least are asked.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
+pub(super) struct Audience {
+    needs: Capabilities,
+    passed: BTreeSet<NodeId>,
+    failures: Failures,
+    /// Whether the contractors that have failed at the task must wait for its backoff.
+    is_backing_off: bool,
+}
+
+/// How many awards of one task each contractor has failed at, declined or let expire.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
+pub(super) struct Failures(BTreeMap<NodeId, u32>);
+
+impl Audience {
+    pub(super) fn new(needs: Capabilities, failures: Failures, is_backing_off: bool) -> Self {
+        let is_backing_off = is_backing_off && !failures.0.is_empty();
+        Self { needs, passed: BTreeSet::new(), failures, is_backing_off }
+    }
+
+    pub(super) fn needs(&self) -> Capabilities {
+        self.needs
+    }
+
+    pub(super) fn set_passed(&mut self, node: NodeId, has_passed: bool) {
+        if has_passed {
+            self.passed.insert(node);
+        } else {
+            self.passed.remove(&node);
+        }
+    }
+
+    pub(super) fn end_backoff(&mut self) {
+        self.is_backing_off = false;
+    }
+
+    /// The members that can do the task and have not passed. The manager's disk may list the manager itself; it is left out.
+    pub(super) fn candidates(&self, view: View<'_, impl Rules>) -> impl Iterator<Item = NodeId> {
+        let able = view.ledger.able(self.needs).map(AgentId::node);
+        able.filter(move |node| *node != view.manager && !self.passed.contains(node))
+    }
+
+    /// The contractors to ask now.
+    pub(super) fn with_room(&self, team: &Team, view: View<'_, impl Rules>) -> impl Iterator<Item = NodeId> {
+        self.candidates(view).filter(move |node| team.has_room(*node) && self.is_turn_of(*node, team, view))
+    }
+
+    /// Whether this member may be asked once it has room.
+    pub(super) fn includes(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
+        let is_able =
+            view.ledger.agent(node.into()).is_some_and(|agent| agent.capabilities.covers(self.needs));
+        is_able && !self.passed.contains(&node) && self.is_turn_of(node, team, view)
+    }
+
+    /// Whether another candidate has failed less often. A silent one does not count, because it may be dead.
+    pub(super) fn prefers_another(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
+        let failures = self.failures.of(node);
+        let is_preferred =
+            |rival| !team.is_silent(rival) && view.rules.yields_to(failures, self.failures.of(rival));
+        failures > 0 && self.candidates(view).any(is_preferred)
+    }
+
+    #[inline]
+    fn is_turn_of(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
+        self.failures.of(node) == 0 || !self.is_backing_off && !self.prefers_another(node, team, view)
+    }
+}
+
+impl Failures {
+    pub(super) fn add(&mut self, node: NodeId) {
+        let count = self.0.entry(node).or_default();
+        *count = count.saturating_add(1);
+    }
+
+    #[inline]
+    pub(super) fn of(&self, node: NodeId) -> u32 {
+        self.0.get(&node).copied().unwrap_or(0)
+    }
+}

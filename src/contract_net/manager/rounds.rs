@@ -1,0 +1,205 @@
+//! Begins and ends the rounds of a task, and announces it when the queue says so (Smith 1980, 3; state table, Bidding).
+
+use alloc::vec::Vec;
+
+use crate::contract_net::award::AwardRule;
+use crate::contract_net::ids::{AgentId, Money, TaskId};
+use crate::contract_net::ledger::{Command, Event, NoAward};
+use crate::contract_net::manager::auction::Auction;
+use crate::contract_net::manager::queue::Proposal;
+use crate::contract_net::manager::timer::doublings;
+use crate::contract_net::manager::{Manager, Timer};
+use crate::contract_net::message::{Message, Offer};
+use crate::contract_net::rules::Rules;
+use crate::node::NodeId;
+use crate::outbox::Effects;
+
+/// A task that nobody wants backs off after this many rounds. Up to there, a lost message is the likelier cause.
+const ROUNDS_WITHOUT_BACKOFF: u32 = 2;
+
+impl<A: AwardRule, R: Rules> Manager<A, R> {
+    /// Opens the task's current round, at the end of the queue. `backoff` is the number of doublings, if the task backs off.
+    pub(super) fn begin_round(&mut self, task: TaskId, backoff: Option<u8>, out: &mut impl Effects<Self>) {
+        let Some(known) = self.ledger.task(task) else { return };
+        let backoff = backoff.filter(|_| self.config.rules.backs_off());
+
+        self.auctions.insert(task, Auction::new(known.round, known.reserve, backoff));
+        if self.config.has_queue {
+            self.queue.enter(task, known, backoff.is_some());
+        }
+        if let Some(doublings) = backoff {
+            out.arm(Timer::Backoff(task, doublings));
+        }
+        self.count_down_if_unwanted(task, out);
+    }
+
+    /// Does what the queue proposes. Every step ends with this.
+    #[inline]
+    pub(super) fn serve_queue(&mut self, out: &mut impl Effects<Self>) {
+        while let Some(proposal) = self.next_proposal() {
+            match proposal {
+                Proposal::Ask { task, nodes, sponsor } => self.announce(task, &nodes, sponsor, out),
+                Proposal::Pause(node) => out.arm(Timer::Pause(node)),
+            }
+        }
+    }
+
+    fn next_proposal(&mut self) -> Option<Proposal> {
+        let (queue, view) = self.queue_and_view();
+        queue.propose(view)
+    }
+
+    /// Asks these contractors to bid, unless they have just been asked. The time for bids begins again if the sponsor is new.
+    pub(in crate::contract_net) fn announce(
+        &mut self,
+        task: TaskId,
+        nodes: &[NodeId],
+        sponsor: Option<NodeId>,
+        out: &mut impl Effects<Self>,
+    ) {
+        let (Some(known), Some(auction)) = (self.ledger.task(task), self.auctions.get_mut(&task)) else {
+            return;
+        };
+        let offer = Offer {
+            needs: known.terms.needs,
+            reserve: known.reserve,
+            pricing: self.config.award.pricing(),
+            idempotent: known.terms.idempotent,
+        };
+
+        // Two dead contractors could otherwise take turns at prolonging the auction.
+        let is_new = |node: NodeId| !self.queue.is_silent(node) && !auction.has_just_asked(node);
+        let needs_time = !auction.is_running() || sponsor.is_some_and(is_new);
+
+        auction.ask(nodes, |node| out.send(node, Message::Announce { task, round: known.round, offer }));
+        if needs_time {
+            out.arm(Timer::Bids(task));
+        }
+    }
+
+    /// Removes a contractor and its bids.
+    pub(super) fn leave(&mut self, node: NodeId, out: &mut impl Effects<Self>) {
+        let agent = AgentId::from(node);
+        if self.commit(Command::Leave { agent }, out).is_none() {
+            return;
+        }
+
+        let Some(known) = self.ledger.agent(agent) else { return };
+        let open: Vec<_> = self.ledger.open_to(known.capabilities).collect();
+        for task in open {
+            if let Some(auction) = self.auctions.get_mut(&task) {
+                auction.remove(node);
+            }
+            self.count_down_if_unwanted(task, out);
+        }
+    }
+
+    /// Handles the end of the time for bids: awards the task, lets it wait, or ends its round.
+    pub(super) fn end_bidding(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
+        if !self.auctions.get(&task).is_some_and(Auction::is_running) {
+            return; // The timer expired late.
+        }
+        if self.award_best_bid(task, out) {
+            return;
+        }
+
+        let Some(auction) = self.auctions.get(&task) else { return };
+        for node in auction.silent().filter(|_| self.config.has_queue) {
+            self.queue.note_silence(node);
+        }
+        let is_backing_off = auction.backoff().is_some();
+
+        self.put_back(task);
+        if self.is_awaited(task) || is_backing_off {
+            self.stop_bidding(task, out);
+            self.count_down_if_unwanted(task, out);
+        } else {
+            self.end_round(task, out);
+        }
+    }
+
+    /// Handles the end of a backoff.
+    pub(super) fn end_backoff(&mut self, task: TaskId, doublings: u8, out: &mut impl Effects<Self>) {
+        if self.auctions.get_mut(&task).is_some_and(|auction| auction.end_backoff(doublings)) {
+            self.queue.end_backoff(task);
+            self.count_down_if_unwanted(task, out);
+        }
+    }
+
+    /// Lets a task wait in the queue, without a timer.
+    pub(super) fn stop_bidding(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
+        if self.auctions.get_mut(&task).is_some_and(Auction::stop) {
+            out.disarm(Timer::Bids(task));
+        }
+    }
+
+    /// If nobody is left to wait for, lets the time for bids run, so that the round will end.
+    pub(super) fn count_down_if_unwanted(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
+        if self.is_awaited(task) {
+            return;
+        }
+
+        let (queue, view) = self.queue_and_view();
+        queue.note_unwanted(task, view);
+        if self.auctions.get_mut(&task).is_some_and(|auction| auction.backoff().is_none() && auction.start())
+        {
+            out.arm(Timer::Bids(task));
+        }
+    }
+
+    /// Whether some contractor may still take this open task in its current round, once that contractor has room or its turn.
+    pub(in crate::contract_net) fn is_awaited(&self, task: TaskId) -> bool {
+        self.auctions.get(&task).is_some_and(|auction| self.queue.is_awaited(task, auction, self.view()))
+    }
+
+    /// Ends a round that nobody has won: begins the next one, or gives the task up.
+    fn end_round(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
+        let Some(auction) = self.auctions.get(&task) else { return };
+        let round = auction.round();
+        let old_reserve = auction.reserve();
+        let (why, lowest) = self.why_no_award(auction);
+
+        let next = self.try_commit(Command::Reannounce { task, round, why }, out);
+        if let Ok(Event::Reannounced { reserve, .. }) = next {
+            // A higher reserve may change the answers, so it is offered at once.
+            let setbacks =
+                (round.get() + 1).checked_sub(ROUNDS_WITHOUT_BACKOFF).filter(|setbacks| *setbacks > 0);
+            let backoff = setbacks.filter(|_| reserve == old_reserve).map(doublings);
+            self.reject_bidders(task, None, out);
+            self.begin_round(task, backoff, out);
+        } else if self.commit(Command::GiveUp { task, round, why, lowest }, out).is_some() {
+            self.reject_bidders(task, None, out);
+            self.tell_of_dependents(task, out);
+        }
+    }
+
+    /// Why the round ended without an award, and the lowest bid if that was above the reserve. If an agent
+    /// only lacked room, the reserve was not too low.
+    fn why_no_award(&self, auction: &Auction) -> (NoAward, Option<Money>) {
+        match auction.bids().map(|(_, bid)| bid.cost).min() {
+            Some(lowest) if self.rules().is_affordable(lowest, auction.reserve()) => (NoAward::NoRoom, None),
+            Some(_) | None if auction.has_lacked_room() => (NoAward::NoRoom, None),
+            lowest => (NoAward::NoBid, lowest),
+        }
+    }
+
+    /// Ends the round and rejects all bidders except the winner.
+    pub(super) fn reject_bidders(
+        &mut self,
+        task: TaskId,
+        holder: Option<NodeId>,
+        out: &mut impl Effects<Self>,
+    ) {
+        let Some(auction) = self.auctions.remove(&task) else { return };
+        if auction.is_running() {
+            out.disarm(Timer::Bids(task));
+        }
+        if let Some(doublings) = auction.backoff() {
+            out.disarm(Timer::Backoff(task, doublings));
+        }
+
+        for bidder in auction.bidders().filter(|bidder| Some(*bidder) != holder) {
+            out.send(bidder, Message::Reject { task, round: auction.round() });
+        }
+    }
+}

@@ -196,6 +196,9 @@ fn phase<R: Rules>(view: &Look<'_, R>, task: TaskId) -> Option<Phase> {
     manager.ledger().task(task).map(|task| task.phase)
 }
 
+/// A backoff doubles at most this often.
+const MAX_DOUBLINGS: u8 = 5;
+
 /// Once faults end, all contractors bid and finish their work, and lost messages are sent again, until every
 /// task has ended. No lease expires: a task that is stuck would then just run out of rounds, which counts as
 /// an end.
@@ -220,9 +223,16 @@ fn recovery<R: Rules>() -> Recovery<Node<R>> {
                     at(contractor::Timer::Claim(task).into(), false),
                     at(manager::Timer::Resend(task).into(), true),
                     at(manager::Timer::Bids(task).into(), true),
+                    at(manager::Timer::Stopping(task).into(), true),
                 ]
+                .into_iter()
+                .chain(
+                    (0..=MAX_DOUBLINGS)
+                        .map(move |doublings| at(manager::Timer::Backoff(task, doublings).into(), true)),
+                )
             });
-            timers.collect()
+            let pauses = nodes.iter().map(|node| at(manager::Timer::Pause(node).into(), true));
+            pauses.chain(timers).collect()
         },
         answers: answer,
         goal: has_ended,

@@ -34,6 +34,7 @@ fn is_dead_to_manager<R: Rules>(message: &Message, from: AgentId, manager: &Mana
         Message::Claim { .. } | Message::Report { .. } => false,
         Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => false,
         Message::Go { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => false,
+        Message::Floor { .. } => false,
     }
 }
 
@@ -58,7 +59,7 @@ fn is_dead_to_contractor<R: Rules>(message: &Message, contractor: &Contractor<R>
         Message::ReportAck { task, epoch, .. } | Message::Cancel { task, epoch } => {
             epoch < fence || epoch == fence && contractor.promises().get(task).is_some_and(|it| it.settled)
         }
-        Message::Announce { .. } | Message::Reject { .. } => false,
+        Message::Announce { .. } | Message::Reject { .. } | Message::Floor { .. } => false,
         Message::Bid { .. } | Message::Refuse { .. } | Message::Claim { .. } => false,
         Message::Decline { .. } | Message::Report { .. } => false,
     }

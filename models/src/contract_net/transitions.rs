@@ -46,8 +46,8 @@ static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("lease ran out: stale", |b| b.expiries && b.late_timers > 0),
     ("cancel: open for bids", |b| b.cancels > 0),
     ("cancel: awarded", |b| b.cancels > 0),
-    ("manager restarts: next round", |b| b.rounds >= 2 && b.manager_crashes > 0),
-    ("manager restarts: the last round", |b| b.manager_crashes > 0),
+    ("backoff ends", |b| b.rounds >= 2 && (b.expiries || b.declines() || b.failing())),
+    ("manager restarts: announces", |b| b.manager_crashes > 0),
     ("manager restarts: awarded", |b| b.manager_crashes > 0),
     ("manager restarts: nothing to do", |b| b.manager_crashes > 0),
     ("announcement: asked", |_| true),
@@ -142,13 +142,15 @@ fn of_manager<R: Rules>(
     after: &Manager<Pricing, R>,
 ) -> &'static str {
     match &step.cause {
-        Cause::Restart => of_restart(step, before),
+        Cause::Restart => of_restart(step, after),
         Cause::Event(Event::Message { message, .. }) => of_answer(message, before, after),
         Cause::Event(Event::Timer(Timer::Manager(timer))) => of_manager_timer(*timer, before, after),
         Cause::Event(Event::Input(Input::Manager(input))) => match input {
             manager::Input::Create { .. } => "create",
             manager::Input::Join { .. } => "join",
             manager::Input::Leave(_) => "leave",
+            manager::Input::Forget(task) if phase(after, *task).is_some() => "forget: still needed",
+            manager::Input::Forget(_) => "forget",
             manager::Input::Clear(_) if before == after => "window: nothing to clear",
             manager::Input::Clear(_) => of_window(before, after),
             manager::Input::Cancel(task) => match phase(before, *task) {
@@ -181,16 +183,15 @@ fn phase<R: Rules>(manager: &Manager<Pricing, R>, task: TaskId) -> Option<Phase>
 }
 
 /// A restart, by what the manager goes on with. If it has several tasks, one that is open for bids decides.
-fn of_restart<R: Rules>(step: &Step<'_, Node<R>>, before: &Manager<Pricing, R>) -> &'static str {
-    let begins_round = step.performed.iter().any(|op| matches!(op, Op::Write(_)));
-    let any = |wanted| before.ledger().tasks().any(|(_, task)| task.phase == wanted);
-    let announces =
-        step.performed.iter().any(|op| matches!(op, Op::Send { message: Message::Announce { .. }, .. }));
-    match (begins_round, announces) {
-        (true, _) => "manager restarts: next round",
-        (false, true) => "manager restarts: the last round",
-        (false, false) if any(Phase::Awarded) => "manager restarts: awarded",
-        (false, false) => "manager restarts: nothing to do",
+fn of_restart<R: Rules>(step: &Step<'_, Node<R>>, after: &Manager<Pricing, R>) -> &'static str {
+    let any = |wanted| after.ledger().tasks().any(|(_, task)| task.phase == wanted);
+    match () {
+        () if says(step, |message| matches!(message, Message::Announce { .. })) => {
+            "manager restarts: announces"
+        }
+        () if any(Phase::Bidding) => "manager restarts: a task waits",
+        () if any(Phase::Awarded) => "manager restarts: awarded",
+        () => "manager restarts: nothing to do",
     }
 }
 
@@ -233,6 +234,7 @@ fn of_answer<R: Rules>(
         },
         Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => "misdirected",
         Message::Go { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => "misdirected",
+        Message::Floor { .. } => "misdirected",
     }
 }
 
@@ -246,9 +248,16 @@ fn of_manager_timer<R: Rules>(
     after: &Manager<Pricing, R>,
 ) -> &'static str {
     let phases = |task| (phase(before, task), phase(after, task));
+    let round = |manager: &Manager<Pricing, R>, task| manager.ledger().task(task).map(|task| task.round);
     match timer {
         manager::Timer::Resend(_) => "award again",
+        manager::Timer::Backoff(..) => "backoff ends",
+        manager::Timer::Pause(_) => "pause ends",
+        manager::Timer::Stopping(_) => "a cancelled task frees its things",
         manager::Timer::Bids(task) => match phases(task) {
+            (Some(Phase::Bidding), Some(Phase::Bidding)) if round(before, task) == round(after, task) => {
+                "time for bids is up: waits"
+            }
             (Some(Phase::Bidding), Some(Phase::Awarded)) => "time for bids is up: award",
             (Some(Phase::Bidding), Some(Phase::Bidding)) => "time for bids is up: next round",
             (Some(Phase::Bidding), Some(Phase::Unallocated(_))) => "time for bids is up: given up",
@@ -312,6 +321,8 @@ fn of_order<R: Rules>(
     after: &Contractor<R>,
 ) -> &'static str {
     match message {
+        Message::Floor { .. } if before == after => "floor: nothing to drop",
+        Message::Floor { .. } => "floor: drops promises",
         Message::Announce { .. } => of_announcement(step),
         Message::Reject { .. } if before == after => "rejected: without a bid",
         Message::Reject { .. } => "rejected",

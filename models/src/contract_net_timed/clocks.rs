@@ -141,11 +141,16 @@ impl Clocks {
     pub fn window(&self, timer: Timer) -> Window {
         match timer {
             Timer::Contractor(contractor::Timer::Lease(..)) => self.contractor,
-            Timer::Manager(manager::Timer::Lease(..)) => self.manager,
+            Timer::Manager(manager::Timer::Lease(..) | manager::Timer::Stopping(_)) => self.manager,
             Timer::Contractor(
                 contractor::Timer::Bid(_) | contractor::Timer::Claim(_) | contractor::Timer::Report(_),
             )
-            | Timer::Manager(manager::Timer::Bids(_) | manager::Timer::Resend(_)) => Window::ANY,
+            | Timer::Manager(
+                manager::Timer::Bids(_)
+                | manager::Timer::Resend(_)
+                | manager::Timer::Backoff(..)
+                | manager::Timer::Pause(_),
+            ) => Window::ANY,
         }
     }
 }

@@ -164,7 +164,10 @@ fn may_manage<R: Rules>(manager: &Manager<LowestCost, R>, event: &Event<Agent<R>
             joined == usize::from(contractors) && manager.ledger().task(*task).is_none()
         }
         Event::Input(Input::Manager(
-            manager::Input::Cancel(_) | manager::Input::Leave(_) | manager::Input::Clear(_),
+            manager::Input::Cancel(_)
+            | manager::Input::Leave(_)
+            | manager::Input::Clear(_)
+            | manager::Input::Forget(_),
         )) => false,
         Event::Input(Input::Contractor(_)) => false,
         Event::Timer(_) | Event::Message { .. } => true,

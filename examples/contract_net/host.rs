@@ -161,8 +161,8 @@ impl Durations {
                 let round = machine.auction(task).map_or(1, |auction| auction.round().get());
                 self.retry * round.min(Self::MAX_BACKOFF)
             }
-            manager::Timer::Resend(_) => self.retry,
-            manager::Timer::Lease(..) => self.manager_lease,
+            manager::Timer::Resend(_) | manager::Timer::Backoff(..) | manager::Timer::Pause(_) => self.retry,
+            manager::Timer::Lease(..) | manager::Timer::Stopping(_) => self.manager_lease,
         }
     }
 

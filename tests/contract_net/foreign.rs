@@ -49,7 +49,7 @@ impl Random {
         let (task, round, epoch) = (self.task(), Round::new(self.short()), Epoch::new(self.number()));
         let outcome =
             if self.percent(30) { Outcome::Failed } else { Outcome::Done(Digest::new(self.number())) };
-        match self.below(11) {
+        match self.below(12) {
             0 => {
                 let (needs, reserve) = (Capabilities::from_bits(self.below(4)), Money::new(self.number()));
                 let offer = Offer { needs, reserve, pricing: Pricing::AsBid, idempotent: self.percent(50) };
@@ -74,19 +74,23 @@ impl Random {
                 epoch,
                 ack: if self.percent(50) { Ack::Stale } else { Ack::Accepted },
             },
+            10 => Message::Floor { task },
             _ => Message::Cancel { task, epoch },
         }
     }
 
     fn timer(&mut self) -> Timer {
         let task = self.task();
-        match self.below(7) {
+        match self.below(10) {
             0 => manager::Timer::Bids(task).into(),
             1 => manager::Timer::Resend(task).into(),
             2 => manager::Timer::Lease(task, Epoch::new(self.below(3)), self.claim()).into(),
             3 => contractor::Timer::Bid(task).into(),
             4 => contractor::Timer::Claim(task).into(),
             5 => contractor::Timer::Lease(task, self.claim()).into(),
+            6 => manager::Timer::Backoff(task, self.one_of([0, 1, u8::MAX])).into(),
+            7 => manager::Timer::Pause(node(self.below(4) as u8)).into(),
+            8 => manager::Timer::Stopping(task).into(),
             _ => contractor::Timer::Report(task).into(),
         }
     }
@@ -95,20 +99,22 @@ impl Random {
         let (task, round, epoch) = (self.task(), Round::new(self.short()), Epoch::new(self.number()));
         let (node, capabilities) = (node(self.below(4) as u8), Capabilities::from_bits(self.below(4)));
         let capacity = NonZeroU32::MIN.saturating_add(self.below(2) as u32);
-        match self.below(8) {
+        match self.below(9) {
             0 | 1 => {
                 let rounds = NonZeroU32::new(self.short()).unwrap_or(NonZeroU32::MAX);
                 let (value, reserve) = (Money::new(self.number()), Money::new(self.number()));
                 let escalation = Ratio::new(u32::MAX, 1).expect("more than one");
                 let terms = Terms::new(value).needing(capabilities).offered(reserve, escalation, rounds);
                 let after = if self.percent(30) { vec![self.task()] } else { Vec::new() };
-                manager::Input::Create { task, terms: terms.after(after) }.into()
+                let touches = self.percent(30).then(|| "a.txt".into());
+                manager::Input::Create { task, terms: terms.after(after).touching(touches) }.into()
             }
             2 => manager::Input::Cancel(task).into(),
             3 => manager::Input::Join { node, capabilities, capacity }.into(),
             4 => manager::Input::Leave(node).into(),
             5 => contractor::Input::Bid { task, round, bid: self.bid() }.into(),
             6 => contractor::Input::Finished { task, epoch, result: Digest::new(self.number()) }.into(),
+            7 => manager::Input::Forget(task).into(),
             _ if self.percent(50) => contractor::Input::Pass { task, round }.into(),
             _ => contractor::Input::Failed { task, epoch }.into(),
         }

@@ -10,7 +10,7 @@ use althing::contract_net::{Bid, BidId, Message, Money, TaskId, Terms, manager};
 use althing_test_support::contract_net::Net;
 use althing_test_support::sized;
 
-const KINDS: usize = 11;
+const KINDS: usize = 12;
 
 fn kind(message: &Message) -> usize {
     match message {
@@ -25,6 +25,7 @@ fn kind(message: &Message) -> usize {
         Message::Report { .. } => 8,
         Message::ReportAck { .. } => 9,
         Message::Cancel { .. } => 10,
+        Message::Floor { .. } => 11,
     }
 }
 
@@ -58,7 +59,7 @@ fn only_bids_and_permanent_records_allocate() {
         let mut net = Net::new(contractors, NonZeroU32::MIN.saturating_add(3), bid);
         run(&mut net, 0..200);
         let costs = run(&mut net, 200..1_200);
-        let [announce, bid, refuse, award, reject, claim, go, _, report, acked, _] = costs;
+        let [announce, bid, refuse, award, reject, claim, go, _, report, acked, ..] = costs;
         assert_eq!((bid.0, refuse.0, award.0), (1_000 * (u64::from(contractors) - 1), 1_000, 1_000));
         assert_eq!((reject.1, refuse.1, claim.1, report.1, acked.1), (0, 0, 0, 0, 0));
         assert!(

@@ -272,8 +272,9 @@ impl<R: Rules> World<R> {
     fn arm(&mut self, node: NodeId, timer: Timer) {
         let duration = match timer {
             Timer::Manager(manager::Timer::Bids(_)) => 5,
-            Timer::Manager(manager::Timer::Resend(_)) => 10,
-            Timer::Manager(manager::Timer::Lease(..)) => self.lease,
+            Timer::Manager(manager::Timer::Resend(_) | manager::Timer::Backoff(..)) => 10,
+            Timer::Manager(manager::Timer::Pause(_)) => 3,
+            Timer::Manager(manager::Timer::Lease(..) | manager::Timer::Stopping(_)) => self.lease,
             Timer::Contractor(contractor::Timer::Claim(_)) => 7,
             Timer::Contractor(contractor::Timer::Lease(..)) => LEASE,
             Timer::Contractor(contractor::Timer::Report(_)) => 10,

@@ -349,7 +349,9 @@ impl<R: Rules> World<R> {
                 return Ok(());
             }
             if !self.expire_all(|timer| !is_slow(timer))? {
-                self.expire_all(|timer| matches!(timer, Timer::Manager(manager::Timer::Bids(_))))?;
+                self.expire_all(|timer| {
+                    matches!(timer, Timer::Manager(timer) if !matches!(timer, manager::Timer::Lease(..)))
+                })?;
                 self.settle()?;
                 let patient = self.plan.host == Host::Patient;
                 self.expire_all(|timer| {
@@ -426,6 +428,9 @@ fn is_slow(timer: &Timer) -> bool {
     match timer {
         Timer::Manager(manager::Timer::Resend(_)) => false,
         Timer::Manager(manager::Timer::Bids(_) | manager::Timer::Lease(..)) => true,
+        Timer::Manager(
+            manager::Timer::Backoff(..) | manager::Timer::Pause(_) | manager::Timer::Stopping(_),
+        ) => true,
         Timer::Contractor(contractor::Timer::Claim(_) | contractor::Timer::Report(_)) => false,
         Timer::Contractor(contractor::Timer::Bid(_) | contractor::Timer::Lease(..)) => true,
     }

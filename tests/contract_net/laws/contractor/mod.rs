@@ -30,12 +30,14 @@ fn a_contractor_keeps_its_laws() {
             the_work_fits_the_capacity(&run);
             no_bid_outlives_a_refusal_or_a_decline(&run);
             exactly_the_awaited_timers_are_running(&run);
-            no_timer_is_postponed(&run);
+            only_a_repeated_announcement_postpones_a_timer(&run);
+            a_floor_drops_the_promises_up_to_the_first_that_is_needed(&run);
         }
     }
 
     witnesses.assert_seen("Asked Start Stop Settled Accepted Stale");
-    witnesses.assert_seen("Stranger Misdirected Round NotAsked Epoch NotAtWork NotDone LeaseExpired");
+    witnesses
+        .assert_seen("Stranger Misdirected Round NotAsked Epoch NotAtWork NotDone LeaseExpired Forgotten");
 }
 
 /// The refusal also names the right task, node and numbers.
@@ -47,7 +49,7 @@ fn an_event_is_refused_exactly_if_the_docs_say_so(run: &Run) {
     assert_eq!(refusals, expected.map(Output::Refused).as_slice());
 }
 
-/// In particular, it arms and disarms no timer.
+/// In particular, it arms and disarms no timer, except to renew a bid.
 fn a_refused_or_stale_event_changes_nothing(run: &Run) {
     let Some(event) = &run.event else { return };
     let is_refused = refusal(&run.before, event).is_some();
@@ -58,7 +60,8 @@ fn a_refused_or_stale_event_changes_nothing(run: &Run) {
             // A repeated message may get its answer again.
             let is_harmless =
                 if is_refused { matches!(op, Op::Output(_)) } else { matches!(op, Op::Send { .. }) };
-            assert!(is_harmless, "{op:?}");
+            let is_renewal = renewed_bid(&run.before, event).is_some_and(|timer| *op == Op::Arm(timer));
+            assert!(is_harmless || is_renewal, "{op:?}");
         }
     }
 }
@@ -128,7 +131,7 @@ fn nothing_is_sent_or_reported_before_it_is_durable(run: &Run) {
 fn a_new_award_is_taken_exactly_if_it_matches_a_bid(run: &Run) {
     let Some(Event::Message { from: MANAGER, message }) = run.event else { return };
     let Message::Award { task, epoch, round, bid, price } = message else { return };
-    if epoch <= run.before.promises().fence(task) {
+    if epoch <= run.before.promises().fence(task) || task < run.before.promises().floor() {
         return;
     }
 
@@ -166,9 +169,43 @@ fn exactly_the_awaited_timers_are_running(run: &Run) {
     assert_eq!(run.timers.running, awaited_timers(&run.worker.machine));
 }
 
-/// A lease that began again would outlast the manager's.
-fn no_timer_is_postponed(run: &Run) {
-    assert_eq!(run.timers.postponed, BTreeSet::new());
+/// It renews the bid. A lease that began again would outlast the manager's.
+fn only_a_repeated_announcement_postpones_a_timer(run: &Run) {
+    let renewed = run.event.as_ref().and_then(|event| renewed_bid(&run.before, event));
+    assert_eq!(run.timers.postponed, BTreeSet::from_iter(renewed));
+}
+
+/// The timer of the contractor's bid, if the event repeats the announcement that the bid has answered.
+fn renewed_bid(contractor: &Contractor, event: &Event) -> Option<Timer> {
+    let Event::Message { from: MANAGER, message: Message::Announce { task, round, .. } } = *event else {
+        return None;
+    };
+    let has_bid = contractor.call(task).is_some_and(|call| call.round == round && call.bid.is_some());
+    (has_bid && task >= contractor.promises().floor()).then_some(Timer::Bid(task))
+}
+
+/// Nothing else drops a promise or moves the floor. If no promise can go, nothing is written.
+fn a_floor_drops_the_promises_up_to_the_first_that_is_needed(run: &Run) {
+    let before = run.before.promises();
+    let after = run.worker.machine.promises();
+    let mut floor = before.floor();
+
+    if let Some(Event::Message { from: MANAGER, message: Message::Floor { task: announced } }) = run.event {
+        let needed =
+            before.iter().filter(|(task, promise)| !promise.settled || run.before.work(*task).is_some());
+        let highest = needed.map(|(task, _)| task).fold(announced, TaskId::min);
+        if before.iter().any(|(task, _)| task < highest) {
+            floor = highest;
+            assert_eq!(run.worker.ops, [Op::Write(Write::Floor(floor)), Op::Sync]);
+        } else {
+            assert_eq!(run.worker.ops, []);
+        }
+    }
+
+    assert_eq!(after.floor(), floor);
+    for (task, _) in before.iter() {
+        assert_eq!(after.get(task).is_some(), task >= floor, "task {task}");
+    }
 }
 
 /// This is the table of timers in the contractor's docs.
@@ -221,8 +258,11 @@ fn refusal_of_message(contractor: &Contractor, message: Message) -> Option<Refus
     let task = message.task();
     let promise = contractor.promises().get(task);
     let fence = promise.map_or(Epoch::new(0), |promise| promise.fence);
+    let floor = contractor.promises().floor();
 
     match message {
+        Message::Floor { .. } => None,
+        _ if task < floor => Some(Refusal::Forgotten { task, floor }),
         Message::Announce { round: said, .. } => {
             let current = contractor.call(task)?.round;
             (said < current).then_some(Refusal::Round { task, said, current })
@@ -276,6 +316,7 @@ fn is_stale(contractor: &Contractor, event: &Event) -> bool {
         | Message::Refuse { .. }
         | Message::Claim { .. }
         | Message::Decline { .. }
-        | Message::Report { .. } => false,
+        | Message::Report { .. }
+        | Message::Floor { .. } => false,
     }
 }

@@ -57,6 +57,11 @@ fn event(random: &mut Random, contractor: &Contractor) -> Event {
     }
 
     let task = random.one_of(TASKS);
+    // A floor is rare, because it ends all work on the tasks below it.
+    if random.percent(2) {
+        return from_manager(Message::Floor { task: TaskId::new(random.near(task.get())) });
+    }
+
     let is_unsettled = contractor.promises().get(task).is_some_and(|promise| !promise.settled);
     let is_at_work = is_unsettled || contractor.work(task).is_some();
     if random.percent(if is_at_work { 20 } else { 80 }) {

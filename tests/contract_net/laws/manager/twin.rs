@@ -145,7 +145,8 @@ impl ManagerTwin {
             | Message::Reject { .. }
             | Message::Go { .. }
             | Message::ReportAck { .. }
-            | Message::Cancel { .. } => Err(Refusal::Misdirected(from)),
+            | Message::Cancel { .. }
+            | Message::Floor { .. } => Err(Refusal::Misdirected(from)),
         }
     }
 
@@ -170,7 +171,7 @@ impl ManagerTwin {
             Event::Timer(Timer::Bids(task)) => self.ledger.open(task).is_err(),
             Event::Timer(Timer::Resend(task)) => self.ledger.tenure(task).is_none(),
             Event::Timer(lease @ Timer::Lease(task, ..)) => self.lease(task) != Some(lease),
-            Event::Message { .. } | Event::Input(_) => false,
+            Event::Message { .. } | Event::Timer(_) | Event::Input(_) => false,
         }
     }
 
@@ -194,7 +195,7 @@ impl ManagerTwin {
                 }
                 Outcome::Failed => release(task, ReleaseReason::Failed),
             },
-            Event::Message { .. } | Event::Timer(Timer::Resend(_)) => None,
+            Event::Message { .. } | Event::Timer(_) => None,
         }
     }
 
@@ -263,6 +264,7 @@ fn requested(input: &Input) -> Option<Command> {
             Some(Command::Join { agent: node.into(), capabilities, capacity })
         }
         Input::Leave(node) => Some(Command::Leave { agent: node.into() }),
+        Input::Forget(task) => Some(Command::Forget { task }),
         Input::Clear(_) => None,
     }
 }

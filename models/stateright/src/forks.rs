@@ -26,7 +26,7 @@ fn election_inputs(input: election::Input<()>) {
 fn manager_inputs(input: manager::Input) {
     use manager::Input::*;
 
-    let (Create { .. } | Cancel(_) | Clear(_) | Join { .. } | Leave(_)) = input; // Offer it in `Market::manager_inputs`.
+    let (Create { .. } | Cancel(_) | Clear(_) | Join { .. } | Leave(_) | Forget(_)) = input; // Offer it in `Market::manager_inputs`.
 }
 
 /// The model leaves out `Pass`, but forges the refusal that it causes.

@@ -1,0 +1,7 @@
+//! The laws of the manager's queue, on a host that keeps all its duties and does nothing else. Time is simulated, and all
+//! settings are the defaults.
+
+mod generated;
+mod host;
+mod workload;
+mod workloads;

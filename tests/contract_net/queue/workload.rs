@@ -1,0 +1,94 @@
+//! What a simulated team is given to do, and what goes wrong meanwhile. All times are in milliseconds.
+
+use std::num::NonZeroU32;
+
+use althing::Capabilities;
+use althing::contract_net::{Money, Ratio, Terms};
+
+pub(super) const RESERVE: u64 = 100;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Workload {
+    /// The agent at index `i` is node `i + 1`.
+    pub(super) agents: Vec<Agent>,
+    /// A task's index is its number.
+    pub(super) tasks: Vec<Task>,
+    /// The share of the messages that are lost, and of those that arrive again within three seconds.
+    pub(super) percent_lost: u32,
+    /// When which node restarts. The manager is node 0.
+    pub(super) restarts: Vec<(u64, u32)>,
+    /// Whether the host collects bids in windows.
+    pub(super) windows: bool,
+    /// Whether the host forgets each task when it ends.
+    pub(super) forgets: bool,
+    pub(super) seed: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Agent {
+    pub(super) skills: u64,
+    pub(super) capacity: u32,
+    pub(super) cost: u64,
+    pub(super) millis_to_bid: u64,
+    /// Whether all its work fails at once.
+    pub(super) is_broken: bool,
+    pub(super) dies_at: Option<u64>,
+    pub(super) leaves_at: Option<u64>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Task {
+    pub(super) created_at: u64,
+    pub(super) millis: u64,
+    pub(super) needs: u64,
+    /// The agents that pass on it, with one bit for each index.
+    pub(super) passers: u64,
+    pub(super) touches: Vec<u8>,
+    pub(super) rounds: u32,
+    pub(super) cancelled_at: Option<u64>,
+}
+
+impl Workload {
+    pub(super) fn new(agents: Vec<Agent>, tasks: Vec<Task>) -> Self {
+        Self { agents, tasks, ..Self::default() }
+    }
+
+    /// Whether the agent has the skills for the task, and bids within the reserve.
+    pub(super) fn would_bid(&self, agent: usize, task: usize) -> bool {
+        let Task { needs, passers, .. } = self.tasks[task];
+        let Agent { skills, cost, .. } = self.agents[agent];
+        let passes = agent < 64 && passers >> agent & 1 == 1;
+        skills & needs == needs && !passes && cost <= RESERVE
+    }
+
+    /// The agents that can be relied on to finish the task.
+    pub(super) fn finishers(&self, task: usize) -> impl Iterator<Item = usize> {
+        (0..self.agents.len()).filter(move |&index| {
+            let agent = self.agents[index];
+            self.would_bid(index, task) && !agent.is_broken && agent.dies_at.is_none() && agent.leaves_at.is_none()
+        })
+    }
+}
+
+impl Agent {
+    /// A healthy agent without skills, with one slot.
+    pub(super) fn at(cost: u64) -> Self {
+        Self { skills: 0, capacity: 1, cost, millis_to_bid: 0, is_broken: false, dies_at: None, leaves_at: None }
+    }
+}
+
+impl Task {
+    /// A task with the default terms, which exists from the start.
+    pub(super) fn of(millis: u64) -> Self {
+        Self { created_at: 0, millis, needs: 0, passers: 0, touches: Vec::new(), rounds: u32::MAX, cancelled_at: None }
+    }
+
+    pub(super) fn terms(&self) -> Terms {
+        let reserve = Money::new(RESERVE);
+        let rounds = NonZeroU32::new(self.rounds).expect("a task has a round");
+        Terms::new(reserve)
+            .offered(reserve, Ratio::ONE, rounds)
+            .needing(Capabilities::from_bits(self.needs))
+            .touching(self.touches.iter().map(|thing| thing.to_string().into()))
+    }
+}

@@ -25,7 +25,9 @@ pub(crate) fn is_dead<R: Rules>(message: &Message, from: NodeId, receiver: &Node
 fn is_dead_to_manager<R: Rules>(message: &Message, from: AgentId, manager: &Manager<Pricing, R>) -> bool {
     let Some(task) = manager.ledger().task(message.task()) else { return false };
     match message {
-        Message::Bid { round, .. } | Message::Refuse { round, .. } => is_over(*round, task),
+        Message::Bid { round, .. } | Message::Refuse { round, .. } => {
+            is_over(*round, task) && !manager.expects_answer(from.node(), message.task(), *round)
+        }
         // An award is released at most once in its epoch. After that, a decline changes nothing.
         Message::Decline { epoch, .. } => {
             let current = task.tenure().is_some_and(|it| it.epoch == *epoch && it.agent == from);

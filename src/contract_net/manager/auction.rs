@@ -122,6 +122,10 @@ impl Auction {
         self.invited.iter().filter(|(_, reply)| *reply == Reply::Silent).map(|(node, _)| *node)
     }
 
+    pub(super) fn count_silent(&self) -> u64 {
+        self.silent
+    }
+
     pub(super) fn is_silent(&self, node: NodeId) -> bool {
         self.reply(node) == Some(Reply::Silent)
     }

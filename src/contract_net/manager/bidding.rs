@@ -15,8 +15,8 @@ use crate::node::NodeId;
 use crate::outbox::Effects;
 
 impl<A: AwardRule, R: Rules> Manager<A, R> {
-    /// Handles a Bid or a Refuse. Once all contractors have answered, the task is awarded at once, or goes back to the queue.
-    /// With windows, it waits for the other tasks.
+    /// Handles a Bid or a Refuse. Once all contractors have answered that are not known to be silent, the task is awarded at once,
+    /// or goes back to the queue. With windows, it waits for the other tasks.
     pub(super) fn receive_answer(
         &mut self,
         from: NodeId,
@@ -27,12 +27,18 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
     ) {
         let rules = self.rules();
         let Some(auction) = self.auctions.get_mut(&task) else {
+            if self.queue.note_late_answer(from, task, round) {
+                return;
+            }
             return match self.reopen(task) {
                 Ok(()) => self.receive_answer(from, task, round, answer, out),
                 Err(refusal) => out.output(Output::Refused(refusal)),
             };
         };
         if !rules.is_of_round(round, auction.round()) {
+            if self.queue.note_late_answer(from, task, round) {
+                return;
+            }
             let refusal = Refusal::Round { task, said: round, current: auction.round() };
             return out.output(Output::Refused(refusal));
         }
@@ -46,7 +52,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
 
         // An answer that comes after the time for bids has nothing to wait for.
-        if !auction.is_running() || auction.is_complete() && !self.config.windows {
+        if !auction.is_running() || !self.config.windows && self.queue.has_heard_enough(auction) {
             self.award_or_wait(task, out);
         }
     }

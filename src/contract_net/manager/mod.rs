@@ -22,12 +22,13 @@
 //! - **Waiting for room is free.** It uses no round, write or timer, and neither does a restart. A round ends without an award only
 //!   when each member that can do the task has passed, bid above the reserve, or let [`Timer::Bids`] expire.
 //! - **The oldest task gets the next room.** A new round goes to the end of the queue. Tasks that a contractor cannot do, or has
-//!   passed on, don't keep it from younger ones. After a restart, the tasks are in the order of their numbers.
+//!   passed on, don't keep it from younger ones. Tasks that are announced at the same time may start in any order. After a
+//!   restart, the tasks are in the order of their numbers.
 //! - **A contractor that has failed at a task loses it to any that has failed less often,** even if the task must wait for that one.
 //!   A declined or expired award counts as a failure too. A restart forgets all failures, except the latest at each open task.
 //! - **A task backs off** before a contractor that has failed at it may try again, and between rounds that nobody wants.
-//!
-//! Each auction waits for a dead member until `Timer::Bids` expires. Remove one that will not return with [`Input::Leave`].
+//! - **A dead member delays the team once.** After it has let `Timer::Bids` expire, it is still asked, but no auction waits for it until
+//!   it has answered again.
 //!
 //! # Timers
 //!
@@ -39,7 +40,7 @@
 //! | [`Timer::Resend`] | 1/4 | an award is not claimed yet. After a late expiry, it runs until the next claim |
 //! | [`Timer::Lease`] | 1.5 | a task is awarded; starts again with each new claim |
 //! | [`Timer::Backoff`] | 1/4, doubling up to 8 | a round has begun after a failure, or after two rounds that nobody wanted |
-//! | [`Timer::Pause`] | 1/8 | a contractor that should have room was busy, or a silent one was asked again |
+//! | [`Timer::Pause`] | 1/4 | a contractor that should have room was busy, or a silent one was asked again |
 //! | [`Timer::Stopping`] | 1.5 | a cancelled task keeps the things that it touches |
 //!
 //! Only `Lease` and `Stopping` affect safety: see [`lease`](crate::contract_net::lease).
@@ -65,7 +66,7 @@ use core::num::NonZeroU32;
 
 use crate::capabilities::Capabilities;
 use crate::contract_net::award::{AwardRule, LowestCost};
-use crate::contract_net::ids::{AgentId, Claim, TaskId, Tenure};
+use crate::contract_net::ids::{AgentId, Claim, Round, TaskId, Tenure};
 use crate::contract_net::ledger::{self, Command, Event, Ledger, Phase};
 use crate::contract_net::message::Message;
 use crate::contract_net::refusal::Refusal;
@@ -288,6 +289,11 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
     /// Whether this member has let the time for bids pass, and has not answered since. It may be dead.
     pub fn is_silent(&self, node: NodeId) -> bool {
         self.queue.is_silent(node)
+    }
+
+    /// Whether this silent member's answer to this announcement would count as a sign of life, even after the round has ended.
+    pub fn expects_answer(&self, node: NodeId, task: TaskId, round: Round) -> bool {
+        self.queue.expects_answer(node, task, round)
     }
 
     /// Whether this member waits for its [`Timer::Pause`].

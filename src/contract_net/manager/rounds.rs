@@ -96,18 +96,17 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
 
     /// Handles the end of the time for bids: awards the task, lets it wait, or ends its round.
     pub(super) fn end_bidding(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
-        if !self.auctions.get(&task).is_some_and(Auction::is_running) {
+        let Some(auction) = self.auctions.get(&task).filter(|auction| auction.is_running()) else {
             return; // The timer expired late.
-        }
-        if self.award_best_bid(task, out) {
-            return;
-        }
-
-        let Some(auction) = self.auctions.get(&task) else { return };
+        };
+        let is_backing_off = auction.backoff().is_some();
         for node in auction.silent().filter(|_| self.config.has_queue) {
             self.queue.note_silence(node);
         }
-        let is_backing_off = auction.backoff().is_some();
+
+        if self.award_best_bid(task, out) {
+            return;
+        }
 
         self.put_back(task);
         if self.is_awaited(task) || is_backing_off {

@@ -38,10 +38,9 @@ impl Timer {
     pub fn duration(self, timing: Timing) -> Duration {
         let lease = timing.lease();
         match self {
-            Self::Bids(_) | Self::Resend(_) => lease / 4,
+            Self::Bids(_) | Self::Resend(_) | Self::Pause(_) => lease / 4,
             Self::Lease(..) | Self::Stopping(_) => timing.wait(),
             Self::Backoff(_, doublings) => lease / 4 * (1 << doublings.min(MAX_DOUBLINGS)),
-            Self::Pause(_) => lease / 8,
         }
     }
 }

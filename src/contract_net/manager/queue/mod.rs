@@ -22,7 +22,7 @@ use alloc::collections::btree_map::Entry;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
-use crate::contract_net::ids::{AgentId, TaskId};
+use crate::contract_net::ids::{AgentId, Round, TaskId};
 use crate::contract_net::ledger::{Event, Ledger, Task};
 use crate::contract_net::manager::auction::Auction;
 use crate::contract_net::manager::cancelled::Kept;
@@ -141,8 +141,8 @@ impl Queue {
             Event::Left { agent } => self.leave(agent.node(), view),
             Event::Reannounced { task, .. } => self.end_round(task, view),
             Event::Awarded { task, tenure, .. } => {
-                self.team.update(tenure.agent.node(), view);
                 self.end_round(task, view);
+                self.fill_slot(tenure.agent.node(), view);
             }
             Event::Released { task, tenure, next: Some(_), .. } => {
                 self.failures.entry(task).or_default().add(tenure.agent.node());
@@ -186,11 +186,20 @@ impl Queue {
     pub(super) fn note_busy(&mut self, node: NodeId) {
         self.hear_from(node);
         if self.team.has_room(node) {
-            self.pause(node);
+            self.pause(node, None);
         }
     }
 
-    /// Notes that the contractor has let the time for bids pass. Tasks no longer wait for it in preference to others.
+    /// Notes an answer that comes after its round has ended. Returns whether it was expected, as a silent contractor's sign of life.
+    pub(super) fn note_late_answer(&mut self, node: NodeId, task: TaskId, round: Round) -> bool {
+        let is_expected = self.expects_answer(node, task, round);
+        if is_expected {
+            self.hear_from(node);
+        }
+        is_expected
+    }
+
+    /// Notes that the contractor has let the time for bids pass. Nothing waits for it until it has answered again.
     pub(super) fn note_silence(&mut self, node: NodeId) {
         if self.team.set_silent(node, true) {
             self.review_all_groups();
@@ -199,7 +208,7 @@ impl Queue {
 
     /// Ends the pause of a contractor.
     pub(super) fn resume(&mut self, node: NodeId) {
-        self.team.set_paused(node, false);
+        self.team.resume(node);
         self.leads.push(Lead::Room(node));
     }
 
@@ -277,22 +286,25 @@ impl Queue {
 
     /// Whether the task may start now: no other task has one of its things, and no older one waits for them.
     pub(super) fn may_start(&self, task: TaskId, known: &Task, view: View<'_, impl Rules>) -> bool {
-        if known.terms.touches.is_empty() {
-            return true;
-        }
-
-        let is_first = |ticket: &Ticket| self.things.is_first(ticket.place, &known.terms.touches, view.rules);
-        !view.kept.is_disturbed(known, view.ledger, view.rules)
-            && self.tickets.get(&task).is_none_or(is_first)
+        known.terms.touches.is_empty()
+            || self.tickets.get(&task).is_none_or(|ticket| self.has_things(ticket.place, known, view))
     }
 
     /// Whether this bidder may win: nobody who has failed less often is left, and no older task needs its room.
     pub(super) fn may_win(&self, task: TaskId, node: NodeId, view: View<'_, impl Rules>) -> bool {
         self.tickets.get(&task).is_none_or(|ticket| {
             // A window chooses among its tasks by their costs, not by their age.
-            let has_room = view.windows || self.team.has_room_for(ticket.place, node, view);
+            let has_room = view.windows || self.has_room_for(ticket.place, node, view);
             has_room && !ticket.audience.prefers_another(node, &self.team, view)
         })
+    }
+
+    /// Whether all contractors have answered, except those that were already silent.
+    #[inline]
+    pub(super) fn has_heard_enough(&self, auction: &Auction) -> bool {
+        auction.is_complete()
+            || auction.count_silent() <= self.team.count_silent()
+                && auction.silent().all(|node| self.team.is_silent(node))
     }
 
     /// Whether some contractor may still take the task in this round, once it has room or its turn.
@@ -309,7 +321,12 @@ impl Queue {
         self.failures.get(&task).map_or(0, |failures| failures.of(node))
     }
 
-    /// The contractors that have let the time for bids pass, and have not answered since.
+    /// Whether an answer to this announcement would show that a silent contractor is alive.
+    pub(super) fn expects_answer(&self, node: NodeId, task: TaskId, round: Round) -> bool {
+        self.team.is_silent(node) && self.team.probe(node) == Some((task, round))
+    }
+
+    /// Whether the contractor has let the time for bids pass, and has not answered since.
     pub(super) fn is_silent(&self, node: NodeId) -> bool {
         self.team.is_silent(node)
     }
@@ -330,17 +347,35 @@ impl Queue {
         audience.with_room(&self.team, view).find(|node| self.team.wants_task(*node, view))
     }
 
-    /// The oldest waiting task that this contractor may take.
+    /// The groups of waiting tasks that this contractor may take.
+    fn groups_for(&self, node: NodeId, view: View<'_, impl Rules>) -> impl Iterator<Item = &BTreeSet<Place>> {
+        let groups =
+            self.waiting.iter().filter(move |(audience, _)| audience.includes(node, &self.team, view));
+        groups.map(|(_, places)| places)
+    }
+
     fn oldest_for(&self, node: NodeId, view: View<'_, impl Rules>) -> Option<Place> {
-        let groups = self.waiting.iter().filter(|(audience, _)| audience.includes(node, &self.team, view));
-        groups.filter_map(|(_, places)| places.first()).min().copied()
+        self.groups_for(node, view).filter_map(BTreeSet::first).min().copied()
+    }
+
+    /// Whether the contractor has more free slots than there are older tasks that hold one or wait for one.
+    fn has_room_for(&self, place: Place, node: NodeId, view: View<'_, impl Rules>) -> bool {
+        let free = self.team.free_slots(node);
+        let waiting = self.groups_for(node, view).flat_map(|places| places.range(..place));
+        let older = self.team.count_held_before(place, node) + waiting.take(free as usize).count();
+
+        view.rules.leaves_room(u32::try_from(older).unwrap_or(u32::MAX), free)
+    }
+
+    fn has_things(&self, place: Place, known: &Task, view: View<'_, impl Rules>) -> bool {
+        !view.kept.is_disturbed(known, view.ledger, view.rules)
+            && self.things.is_first(place, &known.terms.touches, view.rules)
     }
 
     /// Gives the task a slot of this contractor. Returns `false` if the task turns out to be blocked.
     fn offer(&mut self, place: Place, node: NodeId, view: View<'_, impl Rules>) -> bool {
         // A silent contractor may be dead. It is asked now and then, but the task stays available to the others.
         if self.team.is_silent(node) {
-            self.pause(node);
             return true;
         }
 
@@ -348,14 +383,13 @@ impl Queue {
         let Some(known) = view.ledger.task(place.task) else { return false };
         self.things.line_up(place, &known.terms.touches);
 
-        let may_start = !view.kept.is_disturbed(known, view.ledger, view.rules)
-            && self.things.is_first(place, &known.terms.touches, view.rules);
+        let may_start = self.has_things(place, known, view);
         self.file(Ticket { spot: if may_start { Spot::Held(node) } else { Spot::Blocked }, ..ticket });
         may_start
     }
 
     /// Proposes to announce the task to all of its audience that have room.
-    fn ask(&self, task: TaskId, sponsor: Option<NodeId>, view: View<'_, impl Rules>) -> Proposal {
+    fn ask(&mut self, task: TaskId, sponsor: Option<NodeId>, view: View<'_, impl Rules>) -> Proposal {
         let mut nodes = Vec::new();
         if let Some(ticket) = self.tickets.get(&task) {
             nodes.reserve(view.ledger.count_able(ticket.audience.needs()));
@@ -363,6 +397,16 @@ impl Queue {
         }
 
         nodes.sort_unstable();
+
+        // The auction will not wait for the silent ones. So each gets a timer of its own, within which its answer counts as a sign of life.
+        if self.team.count_silent() > 0 {
+            let probe = view.ledger.task(task).map(|known| (task, known.round));
+            for &node in &nodes {
+                if self.team.is_silent(node) {
+                    self.pause(node, probe);
+                }
+            }
+        }
         Proposal::Ask { task, nodes, sponsor }
     }
 }
@@ -392,6 +436,14 @@ impl Queue {
         }
     }
 
+    /// The slot may have been held for a younger task, which then needs another one.
+    fn fill_slot(&mut self, node: NodeId, view: View<'_, impl Rules>) {
+        self.team.update(node, view);
+        while let Some(task) = self.team.held_in_vain(node).filter(|_| !view.windows) {
+            self.put_back(task, &[], &[]);
+        }
+    }
+
     fn end_award(&mut self, task: TaskId, agent: AgentId, view: View<'_, impl Rules>) {
         self.team.update(agent.node(), view);
         self.resume(agent.node());
@@ -405,8 +457,8 @@ impl Queue {
         }
     }
 
-    fn pause(&mut self, node: NodeId) {
-        if self.team.set_paused(node, true) {
+    fn pause(&mut self, node: NodeId, probe: Option<(TaskId, Round)>) {
+        if self.team.pause(node, probe) {
             self.leads.push(Lead::Pause(node));
         }
     }

@@ -3,7 +3,7 @@
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
-use crate::contract_net::ids::TaskId;
+use crate::contract_net::ids::{Round, TaskId};
 use crate::contract_net::manager::queue::{Place, View};
 use crate::contract_net::rules::Rules;
 use crate::node::NodeId;
@@ -18,7 +18,8 @@ pub(super) struct Team {
     /// The members that have let the time for bids pass, and have not answered since.
     silent: BTreeSet<NodeId>,
     /// The members on whose account no task is announced until their timer expires. They still hear other announcements.
-    paused: BTreeSet<NodeId>,
+    /// For a silent member, the value is the announcement with which its pause began.
+    paused: BTreeMap<NodeId, Option<(TaskId, Round)>>,
     /// How many tasks a member is offered beyond its free slots. Each pass adds one, so the offers double with each round trip,
     /// and a thousand unwanted tasks delay the next one by ten round trips.
     lookahead: BTreeMap<NodeId, usize>,
@@ -65,15 +66,22 @@ impl Team {
         let lookahead = self.lookahead.get(&node).copied().unwrap_or(0);
         let is_below_limit = seat.held.len().saturating_sub(lookahead) < seat.free as usize;
 
-        !self.paused.contains(&node) && (view.windows || is_below_limit)
+        !self.paused.contains_key(&node) && (view.windows || is_below_limit)
     }
 
-    /// Whether the contractor has a free slot that is not held for an older task.
-    pub(super) fn has_room_for(&self, place: Place, node: NodeId, view: View<'_, impl Rules>) -> bool {
-        self.seats.get(&node).is_some_and(|seat| {
-            let older = seat.held.partition_point(|held| *held < place);
-            view.rules.leaves_room(u32::try_from(older).unwrap_or(u32::MAX), seat.free)
-        })
+    pub(super) fn free_slots(&self, node: NodeId) -> u32 {
+        self.seats.get(&node).map_or(0, |seat| seat.free)
+    }
+
+    /// How many of the contractor's slots are held for older tasks.
+    pub(super) fn count_held_before(&self, place: Place, node: NodeId) -> usize {
+        self.seats.get(&node).map_or(0, |seat| seat.held.partition_point(|held| *held < place))
+    }
+
+    /// The youngest task that the contractor holds, if it holds more than it has free slots.
+    pub(super) fn held_in_vain(&self, node: NodeId) -> Option<TaskId> {
+        let seat = self.seats.get(&node).filter(|seat| seat.held.len() > seat.free as usize)?;
+        seat.held.back().map(|place| place.task)
     }
 
     pub(super) fn hold(&mut self, node: NodeId, place: Place) {
@@ -99,6 +107,10 @@ impl Team {
         self.seats.get(&node).into_iter().flat_map(|seat| &seat.held).map(|place| place.task).collect()
     }
 
+    pub(super) fn count_silent(&self) -> u64 {
+        self.silent.len() as u64
+    }
+
     pub(super) fn is_silent(&self, node: NodeId) -> bool {
         self.silent.contains(&node)
     }
@@ -110,12 +122,24 @@ impl Team {
     }
 
     pub(super) fn is_paused(&self, node: NodeId) -> bool {
-        self.paused.contains(&node)
+        self.paused.contains_key(&node)
     }
 
-    /// Returns whether this is a change.
-    pub(super) fn set_paused(&mut self, node: NodeId, is_paused: bool) -> bool {
-        set_member(&mut self.paused, node, is_paused)
+    pub(super) fn probe(&self, node: NodeId) -> Option<(TaskId, Round)> {
+        self.paused.get(&node).copied().flatten()
+    }
+
+    /// Returns `false` if the contractor is paused already.
+    pub(super) fn pause(&mut self, node: NodeId, probe: Option<(TaskId, Round)>) -> bool {
+        let is_new = !self.is_paused(node);
+        if is_new {
+            self.paused.insert(node, probe);
+        }
+        is_new
+    }
+
+    pub(super) fn resume(&mut self, node: NodeId) {
+        self.paused.remove(&node);
     }
 
     pub(super) fn extend_lookahead(&mut self, node: NodeId) {

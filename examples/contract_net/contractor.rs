@@ -11,13 +11,12 @@ use althing::contract_net::{Ack, Bid, BidId, Digest, Epoch, Round, TaskId};
 use althing::{Event, Machine, NodeId, Outbox};
 use anyhow::{Result, anyhow};
 
-use super::host::{Durations, Host, MANAGER, Mail, Outgoing, Report};
-use super::{MAX_FAILURES, Plan, bid};
+use super::host::{Host, MANAGER, Mail, Outgoing, Report};
+use super::{Plan, bid};
 
 /// Runs an agent until it is shut down. The loop never waits for the work, because it must keep renewing the lease.
 pub(crate) fn run(plan: &Plan, mut host: Host<Contractor>, promises: Promises) -> Result<()> {
     let agent = host.id;
-    let durations = Durations::new(plan)?;
     let workers = &Workers::new(plan, host.outgoing.clone());
     let inbox = &host.inbox.clone();
 
@@ -29,14 +28,14 @@ pub(crate) fn run(plan: &Plan, mut host: Host<Contractor>, promises: Promises) -
     // unfinished tasks as failed.
     thread::scope(|scope| {
         loop {
-            let outputs = host.perform(&mut out, |timer| durations.of_contractor(timer))?;
+            let outputs = host.perform(&mut out, |timer| timer.duration(plan.timing))?;
             *lock(&workers.deadlines) = deadlines(&machine, &host);
 
             for output in outputs {
                 match output {
                     Output::Asked { task, round, .. } => {
                         answers += 1;
-                        let input = answer(workers, agent, task, round, BidId::new(answers));
+                        let input = answer(plan, agent, task, round, BidId::new(answers));
                         inbox.send(Mail::Event(Event::Input(input)))?;
                     }
                     // The result is sent only after the work has stopped, because it frees the task for another agent.
@@ -83,14 +82,8 @@ fn deadlines(machine: &Contractor, host: &Host<Contractor>) -> BTreeMap<TaskId, 
     deadlines
 }
 
-/// Answers the announcement of a task. The manager gives the task up if every able agent passes.
-fn answer(workers: &Workers, agent: NodeId, task: TaskId, round: Round, id: BidId) -> Input {
-    // The manager does not remember who has failed, so the cheapest agent would win the task for ever.
-    if lock(&workers.failures).get(&task).is_some_and(|failures| *failures >= MAX_FAILURES) {
-        return Input::Pass { task, round };
-    }
-
-    let plan = workers.plan;
+/// Answers the announcement of a task. To leave the task to the others, return `Input::Pass`.
+fn answer(plan: &Plan, agent: NodeId, task: TaskId, round: Round, id: BidId) -> Input {
     let bid = Bid {
         id,
         cost: bid(plan.agent(agent), plan.task(task)),
@@ -112,7 +105,7 @@ pub(crate) struct Attempt {
 pub(crate) enum Progress {
     /// The worker found its lease valid at this time, and began the step.
     Step { number: u64, began: Instant },
-    /// The step has exceeded `LONGEST_STEP`, and may still be running.
+    /// The step has exceeded a quarter of the lease, and may still be running.
     Overdue,
     /// The work returned this error, or panicked.
     Failed(String),
@@ -129,13 +122,11 @@ pub(crate) struct Workers<'a> {
     /// When the work on each task must stop. `Instant` may stand still while a computer is suspended. If yours can be
     /// suspended, use a clock that keeps running, such as Linux's `CLOCK_BOOTTIME`.
     pub(crate) deadlines: Mutex<BTreeMap<TaskId, Instant>>,
-    /// How often the work on each task has failed since this agent started.
-    failures: Mutex<BTreeMap<TaskId, u32>>,
 }
 
 impl<'a> Workers<'a> {
     pub(crate) fn new(plan: &'a Plan, outgoing: Sender<Outgoing>) -> Self {
-        Self { plan, outgoing, deadlines: Mutex::default(), failures: Mutex::default() }
+        Self { plan, outgoing, deadlines: Mutex::default() }
     }
 
     /// Does a task step by step, and returns what to tell the machine.
@@ -154,9 +145,7 @@ impl<'a> Workers<'a> {
 
             self.log(attempt, Progress::Step { number, began });
             if let Err(error) = self.do_step(attempt, number, began) {
-                *lock(&self.failures).entry(task).or_default() += 1;
                 self.log(attempt, Progress::Failed(format!("{error:#}")));
-                thread::sleep(self.plan.pause_after_failure);
                 return Input::Failed { task, epoch };
             }
         }
@@ -168,7 +157,7 @@ impl<'a> Workers<'a> {
     /// Runs a step on a thread of its own. So a panic becomes an error, and even a call that never returns is reported.
     fn do_step(&self, attempt: Attempt, number: u64, began: Instant) -> Result<()> {
         let plan = self.plan;
-        let limit = began + plan.longest_step;
+        let limit = began + plan.longest_step();
         let (running, ended) = channel::<()>();
 
         thread::scope(|scope| {
@@ -195,7 +184,7 @@ impl<'a> Workers<'a> {
     }
 }
 
-/// Ignores poisoning, because no panic can leave these maps half changed.
+/// Ignores poisoning, because no panic can leave the map half changed.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

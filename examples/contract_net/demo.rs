@@ -19,7 +19,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::contractor::{self, Attempt, Progress};
-use super::host::{Durations, Host, Journal, MANAGER, Mail, Outgoing, Report, SyncFn};
+use super::host::{Host, Journal, MANAGER, Mail, Outgoing, Report, SyncFn};
 use super::{Plan, manager};
 
 /// The faults strike during this task. If no task has this name, there are none.
@@ -60,8 +60,8 @@ pub(crate) fn describe(plan: &Plan, report: &Report) -> Option<String> {
                 Progress::Step { number: 1, .. } => Some(format!("{agent} wins \"{task}\", and starts")),
                 Progress::Step { .. } => None,
                 Progress::Overdue => Some(format!(
-                    "warning: {agent}'s step of \"{task}\" exceeds LONGEST_STEP ({:?}), so the task can get two workers",
-                    plan.longest_step
+                    "warning: {agent}'s step of \"{task}\" exceeds a quarter of LEASE ({:?}), so the task can get two workers",
+                    plan.longest_step()
                 )),
                 Progress::Failed(error) => Some(format!("{agent} fails at \"{task}\": {error}")),
                 Progress::Stopped => Some(format!("{agent} stops \"{task}\": its lease has ended")),
@@ -92,7 +92,7 @@ impl Faults {
                     && plan.task(victim.task).name == TASK_WITH_FAULTS
                 {
                     cluster.cut_off = Some(victim.agent);
-                    let heal_by = Instant::now() + Durations::new(&plan)?.manager_lease + MAX_OUTAGE;
+                    let heal_by = Instant::now() + plan.timing.wait() + MAX_OUTAGE;
                     *self = Self::CutOff { victim, heal_by };
                     return Ok(Some(format!(
                         "-- {} is cut off from the network",

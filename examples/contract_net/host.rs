@@ -1,4 +1,4 @@
-//! What a machine needs from its node: a journal, timers with their durations, an inbox, and a way to send.
+//! What a machine needs from its node: a journal, timers, an inbox, and a way to send.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -7,15 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use althing::clock::Drift;
-use althing::contract_net::{Message, TaskId, contractor, lease, manager};
+use althing::contract_net::{Message, TaskId};
 use althing::machine::WriteOf;
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 use anyhow::{Context, Result};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::Plan;
 use super::contractor::{Attempt, Progress};
 
 /// The manager's node. The agents' nodes count from 0.
@@ -82,12 +80,16 @@ where
         self.mail.recv().unwrap_or(Mail::Shutdown)
     }
 
-    /// Like `wait`, but mail that has already arrived comes first. A node that works under a lease must not use this.
-    pub(crate) fn wait_mail_first(&mut self) -> Mail<M> {
-        match self.mail.try_recv() {
-            Ok(mail) => mail,
-            Err(_) => self.wait(),
+    /// Returns an event if one is ready. Mail comes first, so that bids which have arrived during a sync count before their
+    /// time is up. That is safe for the manager, whose timers may expire late. A node that works under a lease must not use this.
+    pub(crate) fn poll(&mut self) -> Option<Mail<M>> {
+        if let Ok(mail) = self.mail.try_recv() {
+            return Some(mail);
         }
+
+        let now = Instant::now();
+        let is_timer_due = self.timers.values().any(|due| *due <= now);
+        is_timer_due.then(|| self.wait())
     }
 
     /// Performs the operations in order, and returns the outputs. After an error the node must stop, or it could send
@@ -124,57 +126,6 @@ where
 
     pub(crate) fn report(&self, report: Report) -> Result<()> {
         Ok(self.outgoing.send(Outgoing::Report(report))?)
-    }
-}
-
-/// The durations of the seven timers, derived from the two settings. Only the two leases affect safety.
-pub(crate) struct Durations {
-    /// How long a node waits for an answer before it asks again.
-    retry: Duration,
-    /// How long a contractor may begin steps without a renewal.
-    contractor_lease: Duration,
-    /// Outlasts the contractor's lease, and a step that began just before that lease ended.
-    pub(crate) manager_lease: Duration,
-}
-
-impl Durations {
-    /// The longest round of bidding, in retries.
-    const MAX_BACKOFF: u32 = 100;
-
-    pub(crate) fn new(plan: &Plan) -> Result<Self> {
-        let retry = 2 * plan.round_trip;
-        let contractor_lease = 10 * retry;
-
-        let lease_nanos = contractor_lease.as_nanos().try_into()?;
-        let step_nanos = plan.longest_step.as_nanos().try_into()?;
-        let clock_drift = Drift::new(1, 100)?;
-        let manager_lease =
-            Duration::from_nanos(lease::manager_minimum(lease_nanos, step_nanos, clock_drift)?);
-
-        Ok(Self { retry, contractor_lease, manager_lease })
-    }
-
-    pub(crate) fn of_manager(&self, timer: manager::Timer, machine: &manager::Manager) -> Duration {
-        match timer {
-            // Later rounds are longer, so that bids get through even if the round trip is underestimated.
-            manager::Timer::Bids(task) => {
-                let round = machine.auction(task).map_or(1, |auction| auction.round().get());
-                self.retry * round.min(Self::MAX_BACKOFF)
-            }
-            manager::Timer::Resend(_) | manager::Timer::Backoff(..) | manager::Timer::Pause(_) => self.retry,
-            manager::Timer::Lease(..) | manager::Timer::Stopping(_) => self.manager_lease,
-        }
-    }
-
-    pub(crate) fn of_contractor(&self, timer: contractor::Timer) -> Duration {
-        match timer {
-            // A bid must outlast the manager's longest round.
-            contractor::Timer::Bid(_) => 2 * Self::MAX_BACKOFF * self.retry,
-            // Several renewals fit into one lease, so a few may be lost.
-            contractor::Timer::Claim(_) => self.contractor_lease / 5,
-            contractor::Timer::Lease(..) => self.contractor_lease,
-            contractor::Timer::Report(_) => self.retry,
-        }
     }
 }
 

@@ -22,35 +22,26 @@ use std::num::NonZeroU32;
 use std::thread;
 use std::time::Duration;
 
+use althing::clock::Timing;
 use althing::contract_net::{Epoch, Money, TaskId};
 use althing::{Capabilities, NodeId};
 use anyhow::{Context, Result, ensure};
 
-/// The time for a message and its answer, including a write to the disk. All timers scale with it. Work survives a
-/// stall of a disk or the network for about 15 round trips, so raise this if leases often end before the work does.
-const ROUND_TRIP: Duration = Duration::from_millis(25);
-
-/// The longest that one call of [`work`] may take. **A longer call can give its task two workers.** If you raise this,
-/// the manager waits that much longer before it replaces an agent that has gone silent.
-const LONGEST_STEP: Duration = Duration::from_millis(250);
+/// How long an agent may work without hearing from the manager. All timers scale with it. Choose at least ten round trips,
+/// each with a write to the disk, and four times the longest call of [`work`]. **A call that takes more than a quarter of the
+/// lease can give its task two workers.** The manager replaces a dead agent after one and a half leases.
+const LEASE: Duration = Duration::from_secs(1);
 
 /// How many tasks an agent works on at the same time. The manager syncs one write at a time, so with many tasks in
-/// progress its answers take longer, and [`ROUND_TRIP`] must allow for that.
+/// progress its answers take longer, and [`LEASE`] must allow for that.
 const CAPACITY: NonZeroU32 = NonZeroU32::MIN;
 
 /// The most that the manager pays for a task.
 const RESERVE: Money = Money::new(200);
 
-/// After this many errors or panics in a task, an agent leaves that task to the others. Once all able agents have done
-/// so, the manager gives the task up.
-const MAX_FAILURES: u32 = 2;
-
-/// How long an agent keeps a task after a failure, before it reports that and the task is auctioned again. To outlast
-/// a longer outage of a service that the work calls, raise this or [`MAX_FAILURES`].
-const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(2);
-
-/// How often a task is auctioned before the manager gives it up. A round counts even if all agents are busy.
-const MAX_ROUNDS: NonZeroU32 = NonZeroU32::MAX;
+/// The manager gives a task up after this many rounds. A round ends with a failed attempt, or when no agent wants the task.
+/// To outlast a longer outage of a service that the work calls, raise this.
+const MAX_ROUNDS: NonZeroU32 = NonZeroU32::new(20).expect("it is not 0");
 
 // Each skill is one bit.
 const DESIGN: u64 = 1 << 0;
@@ -100,7 +91,7 @@ fn bid(agent: &Agent, task: &Task) -> Money {
 
 /// Does one step of a task. Steps count from 1, and each attempt begins again at the first.
 fn work(_agent: &Agent, _task: &Task, _step: u64, _epoch: Epoch) -> Result<()> {
-    // Your work goes here. It must return within `LONGEST_STEP`, because the worker checks its lease only between
+    // Your work goes here. It must return within a quarter of `LEASE`, because the worker checks its lease only between
     // steps. So split long work or raise that setting, and give each blocking call a timeout.
     //
     // A thread can also be paused after the check. So send the epoch with each change, and let the receiver refuse
@@ -156,10 +147,8 @@ impl Task {
 /// What all nodes know. The journals identify agents and tasks by their positions in these lists, so only append to
 /// the lists while you keep the journals.
 pub(crate) struct Plan {
-    pub(crate) round_trip: Duration,
-    pub(crate) longest_step: Duration,
+    pub(crate) timing: Timing,
     pub(crate) capacity: NonZeroU32,
-    pub(crate) pause_after_failure: Duration,
     pub(crate) max_rounds: NonZeroU32,
     pub(crate) agents: Vec<Agent>,
     pub(crate) tasks: Vec<Task>,
@@ -169,15 +158,18 @@ pub(crate) struct Plan {
 impl Plan {
     pub(crate) fn new() -> Self {
         Self {
-            round_trip: ROUND_TRIP,
-            longest_step: LONGEST_STEP,
+            timing: Timing::new(LEASE).expect("LEASE must be between 10 ms and 24 hours"),
             capacity: CAPACITY,
-            pause_after_failure: PAUSE_AFTER_FAILURE,
             max_rounds: MAX_ROUNDS,
             agents: agents(),
             tasks: tasks(),
             work: Box::new(work),
         }
+    }
+
+    /// The longest that one call of the work may take. `Timing` allows this much for a worker to stop.
+    pub(crate) fn longest_step(&self) -> Duration {
+        self.timing.lease() / 4
     }
 
     pub(crate) fn agent(&self, id: NodeId) -> &Agent {

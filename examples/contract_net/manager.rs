@@ -1,266 +1,118 @@
-//! The manager's event loop, and the queue of tasks in front of the machine.
-//!
-//! The machine announces each ready task again and again until an agent wins it, and every round costs a sync. With a
-//! long list, those rounds would take all its time. So tasks wait in a backlog, and enter the ledger as agents become free.
+//! The manager's event loop. It gives the plan's agents and tasks to the machine, which does all the scheduling.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use althing::contract_net::ledger::{self, CommandError, Phase, ReleaseReason};
-use althing::contract_net::manager::{Config, Input, Output, Timer};
-use althing::contract_net::{Ledger, Manager, Message, Refusal, Round, TaskId, Terms};
+use althing::contract_net::ledger::{self, CommandError, Phase, ReleaseReason, UnallocatedReason};
+use althing::contract_net::manager::{Config, Input, Output};
+use althing::contract_net::{Ledger, Manager, Refusal, TaskId, Terms};
 use althing::{Capabilities, Event, Machine, Outbox};
-use anyhow::Result;
+use anyhow::{Result, bail, ensure};
 
-use super::host::{Durations, Host, Mail, Report};
+use super::host::{Host, Mail, Report};
 use super::{Plan, RESERVE};
 
-/// Each time this many rounds of an auction have passed, the manager warns of the agents that have not answered.
-const ROUNDS_PER_WARNING: u32 = 10;
+/// Runs the manager until it is shut down. After a restart, the plan supplies whatever the ledger lacks.
+pub(crate) fn run(plan: &Plan, mut host: Host<Manager>, ledger: Ledger) -> Result<()> {
+    let mut out = Outbox::new();
+    let mut machine = Manager::restart(Config::new(host.id), ledger, &mut out);
 
-/// Runs the manager until it is shut down.
-pub(crate) fn run(plan: &Plan, host: Host<Manager>, ledger: Ledger) -> Result<()> {
-    let mut node = ManagerNode::restart(plan, host, ledger)?;
+    for node in plan.agent_ids() {
+        if machine.ledger().agent(node.into()).is_none() {
+            let capabilities = Capabilities::from_bits(plan.agent(node).skills);
+            machine.step(Event::Input(Input::Join { node, capabilities, capacity: plan.capacity }), &mut out);
+        }
+    }
+
+    let mut tasks = plan.task_ids();
     loop {
-        // One task at a time, so that a run of syncs does not delay the renewals of leases.
-        if let Some((task, terms)) = node.take_next_task() {
-            node.step(Event::Input(Input::Create { task, terms }))?;
+        for output in host.perform(&mut out, |timer| timer.duration(plan.timing))? {
+            if let Some(report) = describe(plan, &machine, output) {
+                host.report(report)?;
+            }
         }
 
-        // Bids that arrived during a sync must count before their round expires. Reading them first is safe, because
-        // the manager's timers may always expire late.
-        let Mail::Event(event) = node.host.wait_mail_first() else { return Ok(()) };
-
-        if let Event::Message { message: Message::Refuse { task, round, busy: true }, .. } = event {
-            let latest = node.busy_rounds.entry(task).or_default();
-            *latest = round.max(*latest);
+        // Each new task costs a sync, so it waits for a free moment. A long run of syncs would delay the renewals of leases.
+        let mail = host.poll();
+        if mail.is_none()
+            && let Some(task) = tasks.find(|task| machine.ledger().task(*task).is_none())
+        {
+            match terms(plan, machine.ledger(), task) {
+                Ok(terms) => machine.step(Event::Input(Input::Create { task, terms }), &mut out),
+                Err(cause) => host.report(Report::GivenUp { task, cause: cause.to_string() })?,
+            }
+            continue;
         }
-        if let Event::Timer(Timer::Bids(task)) = event {
-            node.review_expired_round(task)?;
-        }
 
-        node.step(event)?;
-        node.cancel_unwanted_tasks()?;
+        let Mail::Event(event) = mail.unwrap_or_else(|| host.wait()) else { return Ok(()) };
+        machine.step(event, &mut out);
     }
 }
 
-struct ManagerNode<'a> {
-    plan: &'a Plan,
-    durations: Durations,
-    host: Host<Manager>,
-    machine: Manager,
-    out: Outbox<Manager>,
-    /// The tasks that are not in the ledger yet, and not given up.
-    backlog: BTreeMap<TaskId, Terms>,
-    /// For each task, the latest round in which an agent was too busy to bid.
-    busy_rounds: BTreeMap<TaskId, Round>,
-    /// The open tasks that only a silent agent could still take. They don't hold up the backlog.
-    parked: BTreeSet<TaskId>,
-}
+/// The terms of a task, or why it can never start.
+fn terms(plan: &Plan, ledger: &Ledger, id: TaskId) -> Result<Terms> {
+    let task = plan.task(id);
+    ensure!(ledger.able(task.needs).next().is_some(), "no agent has the skills that it needs");
 
-impl<'a> ManagerNode<'a> {
-    /// Starts the machine, for the first time or after a crash. The plan supplies whatever the ledger lacks.
-    fn restart(plan: &'a Plan, host: Host<Manager>, ledger: Ledger) -> Result<Self> {
-        let mut out = Outbox::new();
-        let machine = Manager::restart(Config::new(host.id), ledger, &mut out);
-        let mut node = Self {
-            plan,
-            durations: Durations::new(plan)?,
-            host,
-            machine,
-            out,
-            backlog: BTreeMap::new(),
-            busy_rounds: BTreeMap::new(),
-            parked: BTreeSet::new(),
-        };
-        node.perform()?;
-
-        for id in plan.agent_ids() {
-            if node.machine.ledger().agent(id.into()).is_none() {
-                let capabilities = Capabilities::from_bits(plan.agent(id).skills);
-                node.step(Event::Input(Input::Join { node: id, capabilities, capacity: plan.capacity }))?;
-            }
-        }
-
-        for task in plan.task_ids() {
-            if node.machine.ledger().task(task).is_none() {
-                node.enqueue(task)?;
-            }
-        }
-        node.give_up_dependents()?;
-        Ok(node)
-    }
-
-    fn step(&mut self, event: Event<Manager>) -> Result<()> {
-        self.machine.step(event, &mut self.out);
-        self.perform()
-    }
-
-    fn perform(&mut self) -> Result<()> {
-        let outputs =
-            self.host.perform(&mut self.out, |timer| self.durations.of_manager(timer, &self.machine))?;
-        for output in outputs {
-            match output {
-                Output::Happened(ledger::Event::Released { task, tenure, cause, next }) => {
-                    self.parked.remove(&task);
-
-                    let agent = self.plan.agent(tenure.agent.node()).name;
-                    if cause == ReleaseReason::Expired {
-                        self.warn(task, &format!("is released: {agent} has not renewed its lease"))?;
-                    }
-                    if next.is_none() {
-                        self.report_given_up(
-                            task,
-                            format!("{agent} won its last round, and brought no result"),
-                        )?;
-                        self.give_up_dependents()?;
-                    }
-                }
-                // The last of `MAX_ROUNDS` has ended without an award.
-                Output::Happened(ledger::Event::Unallocated { task, reason }) => {
-                    self.report_given_up(task, reason.to_string())?;
-                    self.give_up_dependents()?;
-                }
-                // Read results and payments from `machine.ledger()`, because a crash can lose an output.
-                Output::Happened(_) => {}
-                // Late answers are normal.
-                Output::Refused(
-                    Refusal::Round { .. }
-                    | Refusal::Ledger(CommandError::WrongPhase { .. } | CommandError::WrongTenure { .. }),
-                ) => {}
-                Output::Refused(refusal) => self.host.report(Report::Warning(refusal.to_string()))?,
-            }
-        }
-        Ok(())
-    }
-
-    /// Adds a task to the backlog, or gives it up if it can never start.
-    fn enqueue(&mut self, id: TaskId) -> Result<()> {
-        let task = self.plan.task(id);
-        if self.machine.ledger().able(task.needs).next().is_none() {
-            return self.report_given_up(id, "no agent has the skills that it needs".to_owned());
-        }
-
+    let mut terms = Terms { rounds: plan.max_rounds, ..Terms::new(RESERVE).needing(task.needs) };
+    for name in &task.after {
         // Only earlier tasks count, which also rules out cycles.
-        let mut dependencies = Vec::new();
-        for name in &task.after {
-            let earlier = self.plan.task_ids().take_while(|other| *other < id);
-            let named: Vec<TaskId> = earlier.filter(|other| self.plan.task(*other).name == *name).collect();
-            if named.is_empty() {
-                return self
-                    .report_given_up(id, format!("it depends on \"{name}\", which is not listed before it"));
+        let earlier = plan.task_ids().take_while(|other| *other < id);
+        let named: Vec<TaskId> = earlier.filter(|other| plan.task(*other).name == *name).collect();
+        ensure!(!named.is_empty(), "it depends on {name:?}, which is not listed before it");
+
+        for dependency in named {
+            let phase = ledger.task(dependency).map(|known| known.phase);
+            if matches!(phase, None | Some(Phase::Cancelled | Phase::Unallocated(_))) {
+                bail!("it depends on {name:?}, which was given up");
             }
-            dependencies.extend(named);
-        }
-
-        let terms = Terms { rounds: self.plan.max_rounds, ..Terms::new(RESERVE) };
-        self.backlog.insert(id, terms.needing(task.needs).after(dependencies));
-        Ok(())
-    }
-
-    /// Removes the first task from the backlog that an idle agent could start now.
-    fn take_next_task(&mut self) -> Option<(TaskId, Terms)> {
-        let ledger = self.machine.ledger();
-
-        // An agent may win any open task that it has the skills for, so each of those reserves one of its slots.
-        let mut idle = Vec::new();
-        for (_, agent) in ledger.agents() {
-            let reserved =
-                ledger.open_to(agent.capabilities).filter(|task| !self.parked.contains(task)).count();
-            if agent.load as usize + reserved < agent.capacity.get() as usize {
-                idle.push(agent.capabilities);
-            }
-        }
-
-        // Dependencies are checked here. If that were left to the machine, it would announce all dependents of a
-        // finished task at once, even if no agent is idle.
-        let is_done = |task: &TaskId| ledger.task(*task).is_some_and(|task| task.phase == Phase::Done);
-        let (&task, _) = self.backlog.iter().find(|(_, terms)| {
-            idle.iter().any(|skills| skills.covers(terms.needs)) && terms.after.iter().all(is_done)
-        })?;
-        self.backlog.remove_entry(&task)
-    }
-
-    /// Why the agents that have answered in this round don't take the task. `None` if one of them still may, or if none
-    /// has answered.
-    fn why_unwanted(&self, task: TaskId) -> Option<String> {
-        let auction = self.machine.auction(task)?;
-        if auction.answered().next().is_none() || self.busy_rounds.get(&task) == Some(&auction.round()) {
-            return None;
-        }
-
-        let reserve = self.machine.ledger().task(task)?.reserve;
-        match auction.bids().map(|(_, bid)| bid.cost).min() {
-            Some(lowest) if lowest <= reserve => None,
-            Some(lowest) => Some(format!("the lowest bid, {lowest}, exceeds the reserve of {reserve}")),
-            None => Some("every agent with its skills has failed at it, or passes".to_owned()),
+            terms.after.insert(dependency);
         }
     }
+    Ok(terms)
+}
 
-    /// Cancels the tasks that all able agents have turned down. Another round would get the same answers, unless you
-    /// let the reserve or the bids change.
-    fn cancel_unwanted_tasks(&mut self) -> Result<()> {
-        let all_skills = Capabilities::from_bits(u64::MAX);
-        let open: Vec<TaskId> = self.machine.ledger().open_to(all_skills).collect();
+/// What the operator should hear of an output, if anything.
+fn describe(plan: &Plan, machine: &Manager, output: Output) -> Option<Report> {
+    let warn = |task, text| Report::Warning(format!("{:?} {text}", plan.task(task).name));
 
-        for task in open {
-            if self.machine.auction(task).is_some_and(|auction| auction.is_complete())
-                && let Some(cause) = self.why_unwanted(task)
-            {
-                self.step(Event::Input(Input::Cancel(task)))?;
-                self.report_given_up(task, cause)?;
-                self.give_up_dependents()?;
+    match output {
+        Output::Happened(ledger::Event::Released { task, tenure, cause, next }) => {
+            let agent = plan.agent(tenure.agent.node()).name;
+            if next.is_none() {
+                let cause = format!("{agent} won its last round, and brought no result");
+                Some(Report::GivenUp { task, cause })
+            } else if cause == ReleaseReason::Expired {
+                Some(warn(task, format!("is released: {agent} has not renewed its lease")))
+            } else {
+                None
             }
         }
-        Ok(())
-    }
+        Output::Happened(ledger::Event::Reannounced { task, .. }) => {
+            let able = machine.ledger().able(plan.task(task).needs);
+            let silent = able.filter(|agent| machine.is_silent(agent.node()));
+            let names: Vec<&str> = silent.map(|agent| plan.agent(agent.node()).name).collect();
 
-    /// Deals with agents that have not answered in time. They may come back, so their silence never cancels a task.
-    fn review_expired_round(&mut self, task: TaskId) -> Result<()> {
-        if self.why_unwanted(task).is_some() {
-            self.parked.insert(task);
-        } else {
-            self.parked.remove(&task);
-        }
-
-        let Some(auction) = self.machine.auction(task) else { return Ok(()) };
-        if auction.round().get().is_multiple_of(ROUNDS_PER_WARNING) {
-            let answered: BTreeSet<_> = auction.answered().collect();
-            for silent in auction.invited().filter(|agent| !answered.contains(agent)) {
-                self.warn(task, &format!("waits for an answer from {}", self.plan.agent(silent).name))?;
+            if names.is_empty() {
+                Some(warn(task, "has no bid within the reserve".to_owned()))
+            } else {
+                Some(warn(task, format!("waits for an answer from {}", names.join(", "))))
             }
         }
-        Ok(())
-    }
-
-    /// Gives up the tasks in the backlog that depend on a task that was given up.
-    fn give_up_dependents(&mut self) -> Result<()> {
-        // Dependencies come first in the backlog, so one pass also finds the dependents of dependents.
-        for (task, terms) in std::mem::take(&mut self.backlog) {
-            match terms.after.iter().find(|dependency| self.is_given_up(**dependency)) {
-                Some(&dependency) => {
-                    let name = &self.plan.task(dependency).name;
-                    self.report_given_up(task, format!("it depends on \"{name}\", which was given up"))?;
+        Output::Happened(ledger::Event::Unallocated { task, reason }) => {
+            let cause = match reason {
+                UnallocatedReason::Dependency(other) => {
+                    format!("it depends on {:?}, which was given up", plan.task(other).name)
                 }
-                None => {
-                    self.backlog.insert(task, terms);
-                }
-            }
+                _ => reason.to_string(),
+            };
+            Some(Report::GivenUp { task, cause })
         }
-        Ok(())
-    }
-
-    fn is_given_up(&self, task: TaskId) -> bool {
-        match self.machine.ledger().task(task) {
-            Some(task) => matches!(task.phase, Phase::Cancelled | Phase::Unallocated(_)),
-            None => !self.backlog.contains_key(&task),
-        }
-    }
-
-    fn report_given_up(&self, task: TaskId, cause: String) -> Result<()> {
-        self.host.report(Report::GivenUp { task, cause })
-    }
-
-    fn warn(&self, task: TaskId, text: &str) -> Result<()> {
-        self.host.report(Report::Warning(format!("\"{}\" {text}", self.plan.task(task).name)))
+        // Read results and payments from `machine.ledger()`, because a crash can lose an output.
+        Output::Happened(_) => None,
+        // Late answers are normal.
+        Output::Refused(
+            Refusal::Round { .. }
+            | Refusal::NotInvited { .. }
+            | Refusal::Ledger(CommandError::WrongPhase { .. } | CommandError::WrongTenure { .. }),
+        ) => None,
+        Output::Refused(refusal) => Some(Report::Warning(refusal.to_string())),
     }
 }

@@ -6,14 +6,14 @@
 use std::fs::{self, File};
 use std::io;
 use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::channel;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Mutex, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use althing::contract_net::{Ledger, TaskId};
-use althing::{Capabilities, NodeId};
+use althing::NodeId;
+use althing::clock::Timing;
+use althing::contract_net::TaskId;
 use althing_test_support::{is_large, sized};
 use anyhow::{Result, bail, ensure};
 use tempfile::TempDir;
@@ -33,6 +33,9 @@ const SPECIALIST: NodeId = NodeId::outside(4);
 
 /// Even the cheapest agent asks more than the reserve of 200 for this many steps.
 const TOO_MANY_STEPS: u64 = 201;
+
+/// With this lease, the time for bids does not expire, even on a busy computer.
+const ENDLESS_LEASE: Duration = Duration::from_secs(120);
 
 /// A task needs three writes: its creation, its award and its result. A busy computer adds a few rounds.
 const MAX_WRITES_PER_TASK: usize = 10;
@@ -61,21 +64,11 @@ fn assert_cost_is_proportional(plan: Plan, sync: SyncFn) -> Result<()> {
 
     let Run { cluster, folder: _folder, .. } = run;
     let path = cluster.journal_path(MANAGER);
-    let agents = cluster.plan.agents.len();
     drop(cluster);
 
     // The first line of a journal is the empty ledger.
-    let journal = fs::read_to_string(path)?;
-    let writes: Vec<&str> = journal.lines().skip(1).collect();
-    assert!(writes.len() <= limit, "the manager made {} writes, and the limit is {limit}", writes.len());
-
-    // Each open task costs a write per round, however long the agents stay busy.
-    let mut ledger = Ledger::default();
-    for write in writes {
-        ledger.apply(serde_json::from_str(write)?)?;
-        let open = ledger.open_to(Capabilities::from_bits(COMMON_SKILL)).count();
-        assert!(open <= agents, "{open} tasks are open for bids at once");
-    }
+    let writes = fs::read_to_string(path)?.lines().skip(1).count();
+    assert!(writes <= limit, "the manager made {writes} writes, and the limit is {limit}");
     Ok(())
 }
 
@@ -100,14 +93,14 @@ fn tasks_that_nobody_can_do_are_given_up_and_do_not_block_the_others() -> Result
         tasks.push(Task::new("exotic", UNKNOWN_SKILL));
         causes.push("no agent has the skills that it needs");
         tasks.push(Task::new("huge", COMMON_SKILL).steps(TOO_MANY_STEPS));
-        causes.push("the lowest bid, 201, exceeds the reserve of 200");
+        causes.push("the lowest bid, 201, was above the reserve");
         tasks.push(Task::new("broken", COMMON_SKILL));
-        causes.push("every agent with its skills has failed at it");
+        causes.push("won its last round, and brought no result");
     }
     let impossible: Vec<TaskId> = (0..).map(TaskId::new).take(tasks.len()).collect();
     tasks.extend(ordinary_tasks(10));
 
-    let mut plan = plan(tasks);
+    let mut plan = impatient(plan(tasks))?;
     plan.work = Box::new(|_, task, _, _| if task.name == "broken" { bail!("no such file") } else { Ok(()) });
     let mut run = Run::start(plan, File::sync_data)?;
     run.finish(&impossible)?;
@@ -116,6 +109,7 @@ fn tasks_that_nobody_can_do_are_given_up_and_do_not_block_the_others() -> Result
         run.assert_given_up(task, cause);
     }
     assert!(run.story().contains("A fails at \"broken\": no such file"), "{}", run.story());
+    assert!(run.story().contains("\"huge\" has no bid within the reserve"), "{}", run.story());
     Ok(())
 }
 
@@ -133,14 +127,15 @@ fn a_task_that_can_never_start_is_reported_with_the_cause() -> Result<()> {
     let causes = [
         "it depends on \"late\", which is not listed before it",
         "it depends on \"circular\", which is not listed before it",
-        "the lowest bid, 201, exceeds the reserve of 200",
+        "the lowest bid, 201, was above the reserve",
         "it depends on \"huge\", which was given up",
-        "it depends on \"child\", which was given up",
+        // This names "huge" or "child", depending on whether the task was in the ledger by then.
+        "which was given up",
         "it depends on \"early\", which was given up",
     ];
     let impossible: Vec<TaskId> = (0..).map(TaskId::new).take(causes.len()).collect();
 
-    let mut run = Run::start(plan(tasks), File::sync_data)?;
+    let mut run = Run::start(impatient(plan(tasks))?, File::sync_data)?;
     run.finish(&impossible)?;
 
     for (task, cause) in impossible.into_iter().zip(causes) {
@@ -154,15 +149,14 @@ fn a_task_that_can_never_start_is_reported_with_the_cause() -> Result<()> {
 fn another_agent_does_the_task_if_the_cheapest_one_panics() -> Result<()> {
     let mut plan = plan(ordinary_tasks(1));
     plan.work = Box::new(|agent, _, _, _| if agent.name == "A" { panic!("a bug in A") } else { Ok(()) });
-    // With rounds this long, the cheapest bid arrives in time even on a busy computer.
-    plan.round_trip = Duration::from_secs(30);
+    plan.timing = Timing::new(ENDLESS_LEASE)?;
 
     let mut run = Run::start(plan, File::sync_data)?;
     run.finish(&[])?;
 
     let workers: Vec<NodeId> =
         steps(&run.log, TaskId::new(0)).iter().map(|step| step.attempt.agent).collect();
-    assert_eq!(workers, [CHEAPEST, CHEAPEST, NodeId::outside(1)], "{}", run.story());
+    assert_eq!(workers, [CHEAPEST, NodeId::outside(1)], "{}", run.story());
     assert!(run.story().contains("A fails at \"task 0\": the work panicked"), "{}", run.story());
     Ok(())
 }
@@ -185,12 +179,12 @@ fn all_tasks_get_done_if_the_work_fails_during_its_first_second() -> Result<()> 
 
 #[test]
 fn a_task_whose_last_round_fails_is_given_up_with_its_dependents() -> Result<()> {
-    for (rounds, last_winner) in [(1, "A"), (2, "A"), (3, "B")] {
+    for (rounds, last_winner) in [(1, "A"), (2, "B"), (3, "C")] {
         let mut plan =
             plan(vec![Task::new("root", COMMON_SKILL), Task::new("child", COMMON_SKILL).after("root")]);
         plan.work = Box::new(|_, _, _, _| bail!("no such file"));
         plan.max_rounds = NonZeroU32::try_from(rounds)?;
-        plan.round_trip = Duration::from_secs(30); // No round expires, even on a busy computer.
+        plan.timing = Timing::new(ENDLESS_LEASE)?;
 
         let [root, child] = [0, 1].map(TaskId::new);
         let mut run = Run::start(plan, File::sync_data)?;
@@ -226,7 +220,7 @@ fn a_step_that_is_too_long_is_reported_before_it_returns() -> Result<()> {
         Ok(())
     });
 
-    let warning = "step of \"task 0\" exceeds LONGEST_STEP (250ms)";
+    let warning = "step of \"task 0\" exceeds a quarter of LEASE (250ms)";
     let mut run = Run::start(plan, File::sync_data)?;
     let outcome = run.until(|run| run.story().contains(warning));
 
@@ -239,7 +233,7 @@ fn a_step_that_is_too_long_is_reported_before_it_returns() -> Result<()> {
 #[test]
 fn a_step_within_the_setting_is_not_reported() -> Result<()> {
     let mut plan = plan(ordinary_tasks(1));
-    plan.longest_step = TIMEOUT;
+    plan.timing = Timing::new(ENDLESS_LEASE)?;
     plan.work = Box::new(|_, _, _, _| {
         thread::sleep(Duration::from_millis(300));
         Ok(())
@@ -247,42 +241,35 @@ fn a_step_within_the_setting_is_not_reported() -> Result<()> {
 
     let mut run = Run::start(plan, File::sync_data)?;
     run.finish(&[])?;
-    assert!(!run.story().contains("LONGEST_STEP"), "{}", run.story());
+    assert!(!run.story().contains("exceeds"), "{}", run.story());
     Ok(())
 }
 
-/// The first worker makes a call of 2 s, and is cut off as it begins.
+/// The first worker is cut off during its step. It could begin further steps for a lease, and each may take a quarter of one.
 #[test]
-fn long_steps_do_not_overlap_if_the_setting_allows_for_them() -> Result<()> {
-    let longest_step = Duration::from_secs(3);
-    let long_call_ended = Arc::new(OnceLock::new());
+fn a_successor_waits_for_the_longest_step_that_the_setting_allows() -> Result<()> {
+    let (release, released) = channel::<()>();
+    let released = Mutex::new(released);
     let mut plan = plan(ordinary_tasks(1));
-    plan.longest_step = longest_step;
-    plan.work = Box::new({
-        let ended = Arc::clone(&long_call_ended);
-        let is_first = AtomicBool::new(true);
-        move |_, _, _, _| {
-            if is_first.swap(false, Ordering::SeqCst) {
-                thread::sleep(Duration::from_secs(2));
-                ended.get_or_init(Instant::now);
-            }
-            Ok(())
-        }
+    plan.timing = Timing::new(Duration::from_secs(2))?;
+    plan.work = Box::new(move |_, _, _, _| {
+        let _ = released.lock().expect("no call panics").recv();
+        Ok(())
     });
 
     let task = TaskId::new(0);
+    let before_first_claim = Instant::now();
     let mut run = Run::start(plan, File::sync_data)?;
-    run.until(|run| !steps(&run.log, task).is_empty())?;
-    run.cluster.cut_off = Some(steps(&run.log, task)[0].attempt.agent);
+    let outcome = run.until(|run| !steps(&run.log, task).is_empty());
+    run.cluster.cut_off = steps(&run.log, task).first().map(|step| step.attempt.agent);
+
+    drop(release);
+    outcome?;
     run.finish(&[])?;
 
-    let [victim, successor, ..] = steps(&run.log, task)[..] else { bail!("one worker:\n{}", run.story()) };
-    let ended = *long_call_ended.wait();
-
-    // A busy computer can stretch the call beyond any setting, and then nothing is promised.
-    if ended - victim.began <= longest_step {
-        assert!(successor.began >= ended, "two workers for {:?}", ended - successor.began);
-    }
+    let [_, successor, ..] = steps(&run.log, task)[..] else { bail!("one worker:\n{}", run.story()) };
+    let waited = successor.began - before_first_claim;
+    assert!(waited >= Duration::from_millis(2_500), "the successor began after {waited:?}");
     Ok(())
 }
 
@@ -298,8 +285,7 @@ fn a_silent_agent_is_named_and_its_tasks_do_not_block_the_others() -> Result<()>
     let mut run = Run::start(plan, File::sync_data)?;
     run.cluster.cut_off = Some(CHEAPEST);
     run.until(|run| !winners(&run.log, ordinary).is_empty())?;
-    let warning = Report::Warning("\"large\" waits for an answer from A".to_owned());
-    run.until(|run| run.log.contains(&warning))?;
+    run.until(|run| run.story().contains("warning: \"large\" waits for an answer from A"))?;
 
     run.cluster.cut_off = None;
     run.finish(&[])
@@ -328,7 +314,12 @@ fn plan(tasks: Vec<Task>) -> Plan {
         Agent { name: "D", skills: COMMON_SKILL, price_per_step: 4 },
         Agent { name: "E", skills: COMMON_SKILL | RARE_SKILL, price_per_step: 5 },
     ];
-    Plan { agents, tasks, pause_after_failure: Duration::from_millis(10), ..Plan::new() }
+    Plan { agents, tasks, ..Plan::new() }
+}
+
+/// Gives tasks up after two rounds. A round that nobody wins takes 1.5 s, in which even a busy computer delivers all bids.
+fn impatient(plan: Plan) -> Result<Plan> {
+    Ok(Plan { timing: Timing::new(Duration::from_secs(6))?, max_rounds: NonZeroU32::try_from(2)?, ..plan })
 }
 
 /// Tasks of one step, which takes 0.1 s.
@@ -378,7 +369,15 @@ impl Run {
     }
 
     fn assert_given_up(&self, task: TaskId, cause: &str) {
-        let line = format!("the manager gives up \"{}\": {cause}", self.cluster.plan.task(task).name);
-        assert!(self.story().contains(&line), "no line says: {line}\n{}", self.story());
+        let opening = format!("the manager gives up \"{}\": ", self.cluster.plan.task(task).name);
+        let mut lines = self.log.iter().filter_map(|report| match report {
+            Report::GivenUp { task: given_up, .. } if *given_up == task => {
+                describe(&self.cluster.plan, report)
+            }
+            _ => None,
+        });
+
+        let is_told = lines.any(|line| line.starts_with(&opening) && line.ends_with(cause));
+        assert!(is_told, "no line says: {opening}{cause}\n{}", self.story());
     }
 }

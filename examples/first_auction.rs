@@ -1,10 +1,10 @@
 //! Three agents bid for four texts, and count their words. One agent dies at work, and another takes over its task.
 //!
-//! Run it with `cargo run --example first_auction`. A copy needs only `althing`, with the feature `jobs`.
+//! Run it with `cargo run --example first_auction`. A copy needs only `althing`, with the feature `contract-net-core`.
 //! Change the agents, the tasks, `bid`, `work` and `is_dead`. The rest, from `run` on, hosts the machines.
 //!
-//! The machines are `JobManager` and `SessionContractor`, which the model `jobs` checks: `althing check jobs`. Here their
-//! time is simulated and nothing is stored. To run them on real computers, use `althing_host::jobs`.
+//! The machines are `Manager` and `Contractor`, which stateright checks: `cargo run -p althing-stateright`. Here their time
+//! is simulated and nothing is stored. `examples/contract_net/` runs them with threads, timers and files.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::error::Error;
@@ -14,22 +14,19 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use althing::clock::Timing;
-use althing::contract_net::jobs::session::{Input, SessionContractor};
-use althing::contract_net::jobs::{ContractorInput, ContractorOutput, JobManager, JobState, Timer};
-use althing::contract_net::jobs::{ManagerConfig, ManagerInput, ManagerOutput};
-use althing::contract_net::{Money, TaskId, contractor};
-use althing::{Event, Machine, NodeId, Op, Outbox};
+use althing::contract_net::contractor::{self, Contractor, Input, Output};
+use althing::contract_net::{Bid, BidId, Digest, Epoch, Manager, Money, TaskId, Terms, ledger, manager};
+use althing::{Capabilities, Event, Machine, NodeId, Op, Outbox};
 
 const AGENTS: &[&str] = &["Ada", "Bjorn", "Cecilia"];
 const TASKS: &[&str] = &["to be", "or not to be", "that is", "the question"];
 
-/// What an agent asks for a task, or `None` to pass. The lowest bid of an idle agent wins. In a team of more than 16,
-/// only a few agents bid for each task, unless you call `ManagerConfig::with_broadcast_limit`.
+/// What an agent asks for a task, or `None` to pass. The lowest bid of an idle agent wins.
 fn bid(agent: &str, task: &str) -> Option<u64> {
     Some((agent.len() * task.len()) as u64)
 }
 
-/// Does a task. After an error, the task is auctioned again. `_now` is the simulated time.
+/// Does a task. After an error, the agents that have failed least often bid for it again. `_now` is the simulated time.
 fn work(_agent: &str, task: &str, _now: Duration) -> Result<String> {
     Ok(format!("{} words", task.split_whitespace().count()))
 }
@@ -42,12 +39,11 @@ fn is_dead(agent: &str, now: Duration) -> bool {
 /// The simulated time that one attempt at a task takes.
 const WORK_TIME: Duration = Duration::from_secs(2);
 
-/// How long a task waits after an error, before its next auction.
-const RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The most that the manager pays for a task.
+const RESERVE: Money = Money::new(1_000_000);
 
-/// The run fails after this long without any new result. That leaves time for ten failures in a row, and for an outage.
-const STALL_TIMEOUT: Duration =
-    WORK_TIME.saturating_add(RETRY_DELAY).saturating_mul(10).saturating_add(Duration::from_secs(50));
+/// The manager gives a task up after this many rounds. A round ends with a failed attempt, or when no agent wants the task.
+const MAX_ROUNDS: NonZeroU32 = NonZeroU32::new(20).expect("it is not 0");
 
 fn main() -> ExitCode {
     match run(&Plan::new(), &mut stdout()) {
@@ -65,35 +61,33 @@ fn main() -> ExitCode {
 /// Auctions all tasks, and returns their results in the order of the tasks.
 pub(crate) fn run(plan: &Plan, log: &mut dyn Write) -> Result<Vec<String>> {
     let mut team = Team::new(plan, log);
-
-    // All agents join before the first auction, so that each of them can bid in it.
-    for _ in plan.agents {
-        team.manager.input(ManagerInput::Enrol);
-    }
-    while team.now < 10 * TICK {
-        team.tick()?;
+    for (position, &name) in plan.agents.iter().enumerate() {
+        team.join(NodeId::outside(position.try_into()?), name)?;
     }
 
-    // The manager stores each task under a key, which here is the task's position.
-    for (key, &task) in plan.tasks.iter().enumerate() {
-        team.manager.input(ManagerInput::Submit(key.to_string().into(), task.into()));
+    // Messages carry only a task's number, which here is its position. The manager queues the tasks until agents have room.
+    let ids = (0..plan.tasks.len() as u64).map(TaskId::new);
+    for task in ids.clone() {
+        let terms = Terms { rounds: MAX_ROUNDS, ..Terms::new(RESERVE) };
+        team.manager.input(manager::Input::Create { task, terms });
     }
-    while team.results.len() < plan.tasks.len() && team.now < team.last_result_at + STALL_TIMEOUT {
-        team.tick()?;
-    }
-
-    let mut results = Vec::new();
-    let mut undone = Vec::new();
-    for (key, task) in plan.tasks.iter().enumerate() {
-        match team.results.remove(&key.to_string()) {
-            Some(result) => results.push(result),
-            None => undone.push(task),
+    for id in ids {
+        while !team.manager.machine.ledger().task(id).is_some_and(|task| task.phase.is_terminal()) {
+            team.tick()?;
         }
     }
-    if !undone.is_empty() {
-        let alive = team.agents.len();
-        let cause = format!("{alive} living agents brought no new result for {STALL_TIMEOUT:?}");
-        return Err(format!("{cause}, so these tasks stay undone: {undone:?}").into());
+
+    // Only the ledger knows which result counts.
+    let mut results = Vec::new();
+    let mut given_up = Vec::new();
+    for (id, task) in team.manager.machine.ledger().tasks() {
+        match task.result {
+            Some(digest) => results.push(team.results[digest.get() as usize].clone()),
+            None => given_up.push(format!("{:?} is {}", plan.task(id), task.phase)),
+        }
+    }
+    if !given_up.is_empty() {
+        return Err(given_up.join("; ").into());
     }
     Ok(results)
 }
@@ -109,13 +103,18 @@ pub(crate) struct Plan<'a> {
     pub(crate) is_dead: fn(&str, Duration) -> bool,
 }
 
-impl Plan<'_> {
+impl<'a> Plan<'a> {
     pub(crate) fn new() -> Self {
         Self { agents: AGENTS, tasks: TASKS, bid, work, is_dead }
     }
+
+    fn task(&self, id: TaskId) -> &'a str {
+        self.tasks[id.get() as usize]
+    }
 }
 
-const MANAGER: NodeId = NodeId::outside(0);
+/// The manager's node. The agents' nodes count from 0.
+const MANAGER: NodeId = NodeId::outside(u32::MAX);
 
 /// One step of the simulated clock.
 const TICK: Duration = Duration::from_millis(10);
@@ -125,24 +124,25 @@ struct Team<'a> {
     plan: &'a Plan<'a>,
     log: &'a mut dyn Write,
     now: Duration,
-    manager: Node<JobManager>,
+    manager: Node<Manager>,
     /// The agents that are alive.
-    agents: BTreeMap<NodeId, Agent>,
-    names: BTreeMap<NodeId, &'a str>,
-    /// By the task's key: the last agent that won it and brought no result. Only the log needs this.
-    last_holders: BTreeMap<String, NodeId>,
-    results: BTreeMap<String, String>,
-    last_result_at: Duration,
+    agents: BTreeMap<NodeId, Agent<'a>>,
+    /// For each task, the last agent that won it and brought no result. Only the log needs this.
+    last_holders: BTreeMap<TaskId, &'a str>,
+    /// Stands in for shared storage. A report carries only a `Digest`, which here is a position in this list.
+    results: Vec<String>,
 }
 
-struct Agent {
-    node: Node<SessionContractor>,
+struct Agent<'a> {
+    name: &'a str,
+    node: Node<Contractor>,
+    bids_made: u64,
     running: Option<Work>,
 }
 
 struct Work {
-    attempt: TaskId,
-    task: String,
+    task: TaskId,
+    epoch: Epoch,
     ends_at: Duration,
 }
 
@@ -152,22 +152,27 @@ impl<'a> Team<'a> {
             plan,
             log,
             now: Duration::ZERO,
-            manager: Node::start(ManagerConfig::new(MANAGER, Timing::default()).with_setback_reports(true)),
+            manager: Node::start(manager::Config::new(MANAGER), manager::Timer::duration),
             agents: BTreeMap::new(),
-            names: BTreeMap::new(),
             last_holders: BTreeMap::new(),
-            results: BTreeMap::new(),
-            last_result_at: Duration::ZERO,
+            results: Vec::new(),
         }
     }
 
+    fn join(&mut self, id: NodeId, name: &'a str) -> Result<()> {
+        let capacity = NonZeroU32::MIN; // `Agent::running` holds one task.
+        let node = Node::start(contractor::Config::new(id, MANAGER, capacity)?, contractor::Timer::duration);
+        self.agents.insert(id, Agent { name, node, bids_made: 0, running: None });
+        self.manager.input(manager::Input::Join { node: id, capabilities: Capabilities::NONE, capacity });
+        Ok(())
+    }
+
     fn tick(&mut self) -> Result<()> {
-        self.run_manager()?;
+        self.run_manager();
 
         for (id, mut agent) in std::mem::take(&mut self.agents) {
-            let name = self.names[&id];
-            if (self.plan.is_dead)(name, self.now) {
-                self.say(format!("{name} dies"))?;
+            if (self.plan.is_dead)(agent.name, self.now) {
+                self.say(format!("{} dies", agent.name))?;
             } else {
                 self.run_agent(id, &mut agent)?;
                 self.agents.insert(id, agent);
@@ -178,7 +183,7 @@ impl<'a> Team<'a> {
         Ok(())
     }
 
-    fn run_manager(&mut self) -> Result<()> {
+    fn run_manager(&mut self) {
         for op in self.manager.run(self.now) {
             match op {
                 Op::Send { to, message } => {
@@ -186,84 +191,77 @@ impl<'a> Team<'a> {
                         agent.node.inbox.push_back(Event::Message { from: MANAGER, message });
                     }
                 }
-                Op::Output(ManagerOutput::Enrolled(id)) => {
-                    let capacity = NonZeroU32::MIN; // `Agent::running` holds one task.
-                    let node = Node::start(contractor::Config::new(id, MANAGER, capacity)?);
-                    self.agents.insert(id, Agent { node, running: None });
-                    self.names.insert(id, self.plan.agents[self.names.len()]);
+                Op::Output(manager::Output::Happened(ledger::Event::Released { task, tenure, .. })) => {
+                    self.last_holders.insert(task, self.plan.agents[tenure.agent.node().index()]);
                 }
-                Op::Output(ManagerOutput::Retried { key, contractor, .. }) => {
-                    self.last_holders.insert(key.to_string(), contractor);
-                }
-                Op::Output(ManagerOutput::Ended(key)) => {
-                    if let Some(result) = self.manager.machine.job(&key).and_then(|job| job.result.as_ref()) {
-                        self.results.insert(key.to_string(), result.to_string());
-                        self.last_result_at = self.now;
-                    }
-                    self.last_holders.remove(&*key);
-                }
-                _ => {} // The other outputs need no answer.
+                _ => {} // The manager's outputs need no answer.
             }
         }
-        Ok(())
     }
 
     fn run_agent(&mut self, id: NodeId, agent: &mut Agent) -> Result<()> {
-        let name = self.names[&id];
-
-        if let Some(Work { attempt, task, .. }) = agent.running.take_if(|work| work.ends_at <= self.now) {
-            match (self.plan.work)(name, &task, self.now) {
+        if let Some(Work { task, epoch, .. }) = agent.running.take_if(|work| work.ends_at <= self.now) {
+            let text = self.plan.task(task);
+            match (self.plan.work)(agent.name, text, self.now) {
                 Ok(result) => {
-                    self.say(format!("{name} finishes {task:?}: {result}"))?;
-                    agent.node.input(Input::Answer(ContractorInput::Ended(attempt, Some(result.into()))));
+                    self.say(format!("{} finishes {text:?}: {result}", agent.name))?;
+                    let digest = Digest::new(self.results.len() as u64);
+                    self.results.push(result);
+                    agent.node.input(Input::Finished { task, epoch, result: digest });
                 }
                 Err(error) => {
-                    self.say(format!("{name} fails at {task:?}: {error}"))?;
-                    agent.node.input(Input::Retry(attempt, RETRY_DELAY));
+                    self.say(format!("{} fails at {text:?}: {error}", agent.name))?;
+                    agent.node.input(Input::Failed { task, epoch });
                 }
             }
         }
 
         for op in agent.node.run(self.now) {
-            match op {
-                Op::Send { message, .. } => {
-                    self.manager.inbox.push_back(Event::Message { from: id, message })
-                }
-                Op::Output(ContractorOutput::Asked(offer, task)) => {
-                    let cost = (self.plan.bid)(name, &task);
-                    match cost {
-                        Some(cost) => self.say(format!("{name} bids {cost} for {task:?}"))?,
-                        None => self.say(format!("{name} passes on {task:?}"))?,
-                    }
-                    agent.node.input(Input::Answer(ContractorInput::Bid(offer, cost.map(Money::new))));
-                }
-                // A real host works on another thread, which watches the deadline of the machine's `lease`.
-                Op::Output(ContractorOutput::Start(attempt, task)) => {
-                    match self.predecessor(attempt).filter(|other| *other != name) {
-                        Some(other) => {
-                            self.say(format!("{name} wins {task:?}, and takes over from {other}"))?
-                        }
-                        None => self.say(format!("{name} wins {task:?}"))?,
-                    }
-                    let ends_at = self.now + WORK_TIME;
-                    agent.running = Some(Work { attempt, task: task.to_string(), ends_at });
-                }
-                Op::Output(ContractorOutput::Stop(attempt)) => {
-                    agent.running = None;
-                    agent.node.input(Input::Stopped(attempt));
-                }
-                _ => {} // The other outputs need no answer.
+            if let Op::Send { message, .. } = op {
+                self.manager.inbox.push_back(Event::Message { from: id, message });
+            } else if let Op::Output(output) = op {
+                self.obey(agent, output)?;
             }
         }
         Ok(())
     }
 
-    /// The agent that had the same task before this attempt, if any.
-    fn predecessor(&self, new_attempt: TaskId) -> Option<&'a str> {
-        self.last_holders.iter().find_map(|(key, holder)| match self.manager.machine.state(key)? {
-            JobState::Running { attempt, .. } if attempt == new_attempt => Some(self.names[holder]),
-            _ => None,
-        })
+    /// Does what a contractor asks of its host.
+    fn obey(&mut self, agent: &mut Agent, output: Output) -> Result<()> {
+        let name = agent.name;
+        match output {
+            Output::Asked { task, round, .. } => {
+                let text = self.plan.task(task);
+                let Some(cost) = (self.plan.bid)(name, text).map(Money::new) else {
+                    agent.node.input(Input::Pass { task, round });
+                    return self.say(format!("{name} passes on {text:?}"));
+                };
+
+                agent.bids_made += 1;
+                let id = BidId::new(agent.bids_made);
+                let bid = Bid { id, cost, capability_match: 0, time_estimate: 0 };
+                agent.node.input(Input::Bid { task, round, bid });
+                self.say(format!("{name} bids {cost} for {text:?}"))
+            }
+            // A real host works on another thread, which watches the deadline of its lease.
+            Output::Start { task, epoch } => {
+                agent.running = Some(Work { task, epoch, ends_at: self.now + WORK_TIME });
+
+                let text = self.plan.task(task);
+                match self.last_holders.remove(&task).filter(|other| *other != name) {
+                    Some(other) => self.say(format!("{name} wins {text:?}, and takes over from {other}")),
+                    None => self.say(format!("{name} wins {text:?}")),
+                }
+            }
+            // A real host first waits until the work has stopped, because `Failed` frees the task for another agent.
+            Output::Stop { task, epoch } => {
+                agent.running = None;
+                agent.node.input(Input::Failed { task, epoch });
+                Ok(())
+            }
+            // These need no answer. Refusals of late messages are normal.
+            Output::Settled { .. } | Output::Refused(_) => Ok(()),
+        }
     }
 
     fn say(&mut self, line: String) -> Result<()> {
@@ -277,14 +275,15 @@ struct Node<M: Machine> {
     out: Outbox<M>,
     inbox: VecDeque<Event<M>>,
     /// When each armed timer expires.
-    timers: BTreeMap<Timer, Duration>,
+    timers: BTreeMap<M::Timer, Duration>,
+    duration: fn(M::Timer, Timing) -> Duration,
 }
 
-impl<M: Machine<Timer = Timer>> Node<M> {
-    fn start(config: M::Config) -> Self {
+impl<M: Machine> Node<M> {
+    fn start(config: M::Config, duration: fn(M::Timer, Timing) -> Duration) -> Self {
         let mut out = Outbox::new();
         let machine = M::restart(config, M::Durable::default(), &mut out);
-        Self { machine, out, inbox: VecDeque::new(), timers: BTreeMap::new() }
+        Self { machine, out, inbox: VecDeque::new(), timers: BTreeMap::new(), duration }
     }
 
     fn input(&mut self, input: M::Input) {
@@ -299,7 +298,7 @@ impl<M: Machine<Timer = Timer>> Node<M> {
                 match op {
                     Op::Write(_) | Op::Sync => {} // A real host writes, and waits for its disk.
                     Op::Arm(timer) => {
-                        self.timers.insert(timer, now + timer.duration());
+                        self.timers.insert(timer, now + (self.duration)(timer, Timing::default()));
                     }
                     Op::Disarm(timer) => {
                         self.timers.remove(&timer);

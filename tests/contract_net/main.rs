@@ -7,6 +7,7 @@
 //! | [`ledger`] | can the history of the manager's disk be replayed, reordered and stored? |
 //! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
 //! | [`timed`] | do two contractors ever work at once, while clocks drift? |
+//! | [`first_auction`] | does the first example print what the manual shows, and survive a new user's changes? |
 //! | [`hosted`] | does the example with real threads, timers and files keep the promises? |
 //! | [`edits`] | does that example survive what a new user changes first? |
 //! | [`invariants`] | do the exported invariants judge a user's host as documented? |
@@ -21,6 +22,7 @@ mod declines;
 mod dependencies;
 mod edits;
 mod encoding;
+mod first_auction;
 mod foreign;
 mod hosted;
 mod invariants;

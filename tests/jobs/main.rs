@@ -2,7 +2,6 @@
 
 mod delays;
 mod elected_auction;
-mod first_auction;
 mod interface;
 mod laws;
 mod leaving;

@@ -41,7 +41,7 @@ type Inner<R> = Manager<LowestCost, R>;
 /// A job queue: it stores tasks, [auctions](super#who-wins) them to contractors, and keeps each result until you remove its job.
 ///
 /// Create it with [`restart`](Machine::restart), and give it each [`ManagerInput`], message and expired [`Timer`] with
-/// [`step`](Machine::step). Both are methods of the trait [`Machine`], so import that. `examples/first_auction.rs` runs it
+/// [`step`](Machine::step). Both are methods of the trait [`Machine`], so import that. `examples/elected_auction.rs` runs it
 /// together with its contractors.
 ///
 /// ```

@@ -45,31 +45,39 @@ fn others_take_over_from_a_cheapest_agent_that_always_fails() {
     });
 
     assert_eq!(results.unwrap().len(), 4);
-    assert_eq!(log.matches("Ada fails at \"to be\": no such file").count(), 2, "{log}");
+    assert_eq!(log.matches("Ada fails at \"to be\": no such file").count(), 1, "{log}");
     assert!(log.contains("wins \"to be\", and takes over from Ada"), "{log}");
 }
 
 #[test]
 fn all_tasks_outlast_an_outage_of_30_seconds() {
-    let (results, log) = run(&Plan {
+    let (results, log) = run(&with_outage());
+    assert_eq!(results.unwrap(), Plan::new().tasks);
+    assert!(log.contains("rate limit"), "{log}");
+}
+
+#[test]
+fn a_task_backs_off_during_an_outage() {
+    let (results, log) = run(&Plan { agents: &["Bjorn"], tasks: &["to be"], ..with_outage() });
+    assert_eq!(results.unwrap(), ["to be"]);
+
+    // An attempt takes 2 s, so 14 would fail without a backoff.
+    let failures = log.matches("rate limit").count();
+    assert!((1..=7).contains(&failures), "{log}");
+}
+
+fn with_outage() -> Plan<'static> {
+    Plan {
         work: |_, task, now| if now.as_secs() < 30 { Err("rate limit".into()) } else { Ok(task.into()) },
         ..Plan::new()
-    });
-    assert_eq!(results.unwrap(), Plan::new().tasks);
-
-    // An attempt and its delay take 7 s, so each of the four tasks fails at most four times.
-    let failures = log.matches("rate limit").count();
-    assert!((4..=16).contains(&failures), "{log}");
+    }
 }
 
 #[test]
 fn a_task_without_bids_fails_the_run_and_blocks_no_other() {
     let (results, log) = run(&Plan { bid: |_, task| (task != "to be").then_some(1), ..Plan::new() });
 
-    assert_eq!(
-        results.unwrap_err(),
-        "2 living agents brought no new result for 120s, so these tasks stay undone: [\"to be\"]"
-    );
+    assert_eq!(results.unwrap_err(), "\"to be\" is unallocated (nobody bid)");
     assert!(log.contains("Cecilia passes on \"to be\""), "{log}");
     assert_eq!(log.matches(" finishes ").count(), 3, "{log}");
 }
@@ -94,12 +102,14 @@ proptest! {
         });
 
         let is_possible = |task: &str| ["c", "d"].iter().any(|agent| agents.contains(agent) && task.contains(agent));
-        let impossible: Vec<_> = tasks.iter().filter(|task| !is_possible(task)).collect();
+        let impossible: Vec<_> = tasks.iter().copied().filter(|task| !is_possible(task)).collect();
         if impossible.is_empty() {
             prop_assert_eq!(results, Ok(texts), "{}", log);
         } else {
-            let listed = format!("{impossible:?}");
-            prop_assert!(results.is_err_and(|error| error.contains(&listed)), "{}", log);
+            // The error quotes each task that was given up, and nothing else.
+            let error = results.err().unwrap_or_default();
+            let listed: Vec<&str> = error.split('"').skip(1).step_by(2).collect();
+            prop_assert_eq!(listed, impossible, "{}", log);
         }
     }
 }

@@ -62,7 +62,7 @@ number! {
 }
 
 number! {
-    /// Counts the announcements of a task, from 1. A bid names the round that it answers.
+    /// Counts the rounds of a task, from 1. A bid names the round that it answers.
     #[derive(Relabel)]
     Round(u32), "r"
 }

@@ -8,6 +8,7 @@
 //!   and receives a claim and a report. There are no contractors.
 //! - **naive**: the same conversation without epochs, rounds, leases, capacities, disks and ledger. A bid
 //!   is just a cost, and the lowest one wins.
+//! - **backlog**: the conversation, with five contractors and a backlog that stays at 1,000 or 100,000 tasks.
 //!
 //! Each measurement starts with 1,000 completed tasks and completes 1,000 more. Only `TEST_SIZE=large` adds 1,000 contractors,
 //! and ledgers of more than 10,000 tasks.
@@ -175,6 +176,42 @@ fn tasks(c: &mut Criterion) {
     group.finish();
 }
 
+/// Completes `TASKS` tasks of the backlog, and creates a new one for each. `next` is the number of the next new task.
+fn work_off(net: &mut Net<impl Fn(u32, TaskId) -> Option<Bid>>, next: &mut u64) {
+    for _ in 0..TASKS {
+        net.step_manager(create(*next));
+        *next += 1;
+
+        let goal = net.settled + 1;
+        while net.settled < goal {
+            let (from, to, message) = net.in_flight.pop_front().expect("the backlog keeps the team busy");
+            net.deliver(from, to, message);
+        }
+    }
+}
+
+fn backlog(c: &mut Criterion) {
+    let mut group = c.benchmark_group("contract_net/backlog");
+    group.warm_up_time(Duration::from_millis(300)).measurement_time(Duration::from_secs(sized(1, 3)));
+    group.sample_size(20).throughput(Throughput::Elements(TASKS));
+
+    for waiting in [1_000, 100_000] {
+        let mut net = Net::new(5, NonZeroU32::MIN, |bidder, task| Some(bid(bidder, task)));
+        (0..waiting).for_each(|task| net.step_manager(create(task)));
+        let mut next = waiting;
+        work_off(&mut net, &mut next);
+
+        group.bench_function(BenchmarkId::from_parameter(waiting), |b| {
+            b.iter_batched_ref(
+                || (net.clone(), next),
+                |(net, next)| work_off(net, next),
+                BatchSize::PerIteration,
+            );
+        });
+    }
+    group.finish();
+}
+
 fn questions(c: &mut Criterion) {
     const RESULTS: u64 = 1_000;
     let mut group = c.benchmark_group("contract_net/ledger");
@@ -209,5 +246,5 @@ fn questions(c: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, tasks, questions);
+criterion_group!(benches, tasks, backlog, questions);
 criterion_main!(benches);

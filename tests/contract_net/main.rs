@@ -6,6 +6,7 @@
 //! | [`laws`] | does every step of a generated run agree with the docs, and with a naive twin? |
 //! | [`ledger`] | can the history of the manager's disk be replayed, reordered and stored? |
 //! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
+//! | [`queue`] | does a team get its work done with the default settings, in simulated time? |
 //! | [`timed`] | do two contractors ever work at once, while clocks drift? |
 //! | [`first_auction`] | does the first example print what the manual shows, and survive a new user's changes? |
 //! | [`hosted`] | does the example with real threads, timers and files keep the promises? |
@@ -32,6 +33,7 @@ mod manager;
 mod many;
 mod mechanism;
 mod mutants;
+mod queue;
 mod random;
 mod runs;
 mod second_price;

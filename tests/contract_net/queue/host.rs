@@ -5,7 +5,9 @@ use std::num::NonZeroU32;
 
 use althing::clock::Timing;
 use althing::contract_net::participant::{Config, Disk, Input, Output, Participant, Timer};
-use althing::contract_net::{Bid, BidId, Digest, Epoch, Ledger, Money, Phase, TaskId, contractor, ledger, manager};
+use althing::contract_net::{
+    Bid, BidId, Digest, Epoch, Ledger, Money, Phase, TaskId, contractor, ledger, manager,
+};
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 
 use super::workload::Workload;
@@ -26,6 +28,8 @@ pub(super) struct Host<'a> {
     scheduled: u64,
     /// All work that has begun, in that order.
     pub(super) shifts: Vec<Shift>,
+    /// When an agent was asked to bid for which task.
+    pub(super) asked: Vec<(u64, usize)>,
     /// The manager's events, with their times.
     pub(super) events: Vec<(u64, ledger::Event)>,
     pub(super) manager_writes: u64,
@@ -80,6 +84,7 @@ impl<'a> Host<'a> {
             agenda: BTreeMap::new(),
             scheduled: 0,
             shifts: Vec::new(),
+            asked: Vec::new(),
             events: Vec::new(),
             manager_writes: 0,
             messages: 0,
@@ -154,7 +159,10 @@ impl<'a> Host<'a> {
     /// The size of all machines, disks and timers, whatever the size of their numbers.
     pub(super) fn size(&self) -> usize {
         let text = |node: &Node| format!("{:?}{:?}{:?}", node.machine, node.disk, node.timers);
-        self.nodes.iter().map(|node| text(node).chars().filter(|letter| !letter.is_ascii_digit()).count()).sum()
+        self.nodes
+            .iter()
+            .map(|node| text(node).chars().filter(|letter| !letter.is_ascii_digit()).count())
+            .sum()
     }
 
     fn step(&mut self, id: NodeId, event: Event<Participant>) {
@@ -207,7 +215,11 @@ impl<'a> Host<'a> {
                 Op::Send { to, message } => {
                     self.messages += 1;
                     for delay in self.draw_delays() {
-                        self.schedule(self.now + delay, to, Happening::Event(Event::Message { from: id, message }));
+                        self.schedule(
+                            self.now + delay,
+                            to,
+                            Happening::Event(Event::Message { from: id, message }),
+                        );
                     }
                 }
                 Op::Arm(timer) => {
@@ -254,11 +266,15 @@ impl<'a> Host<'a> {
         let agent = self.workload.agents[index];
         match output {
             contractor::Output::Asked { task, round, .. } => {
+                self.asked.push((self.now, task.get() as usize));
                 let cost = Money::new(agent.cost);
                 let bid = Bid { id: BidId::new(1), cost, capability_match: 0, time_estimate: 0 };
                 let passes = index < 64 && self.workload.tasks[task.get() as usize].passers >> index & 1 == 1;
-                let answer =
-                    if passes { contractor::Input::Pass { task, round } } else { contractor::Input::Bid { task, round, bid } };
+                let answer = if passes {
+                    contractor::Input::Pass { task, round }
+                } else {
+                    contractor::Input::Bid { task, round, bid }
+                };
                 self.input(self.now + agent.millis_to_bid, id, answer);
             }
             contractor::Output::Start { task, epoch } => self.start_work(id, task, epoch),
@@ -274,7 +290,8 @@ impl<'a> Host<'a> {
     }
 
     fn start_work(&mut self, id: NodeId, task: TaskId, epoch: Epoch) {
-        let shift = Shift { agent: id.index() - 1, task: task.get() as usize, start: self.now, end: self.now };
+        let shift =
+            Shift { agent: id.index() - 1, task: task.get() as usize, start: self.now, end: self.now };
         self.shifts.push(shift);
 
         let latest = self.shifts.len() - 1;
@@ -282,7 +299,12 @@ impl<'a> Host<'a> {
             self.end_shift(latest, self.now, task, contractor::Input::Failed { task, epoch });
         } else {
             let end = self.now + self.workload.tasks[shift.task].millis;
-            self.end_shift(latest, end, task, contractor::Input::Finished { task, epoch, result: Digest::new(1) });
+            self.end_shift(
+                latest,
+                end,
+                task,
+                contractor::Input::Finished { task, epoch, result: Digest::new(1) },
+            );
         }
     }
 

@@ -65,7 +65,10 @@ impl Workload {
     pub(super) fn finishers(&self, task: usize) -> impl Iterator<Item = usize> {
         (0..self.agents.len()).filter(move |&index| {
             let agent = self.agents[index];
-            self.would_bid(index, task) && !agent.is_broken && agent.dies_at.is_none() && agent.leaves_at.is_none()
+            self.would_bid(index, task)
+                && !agent.is_broken
+                && agent.dies_at.is_none()
+                && agent.leaves_at.is_none()
         })
     }
 }
@@ -73,14 +76,30 @@ impl Workload {
 impl Agent {
     /// A healthy agent without skills, with one slot.
     pub(super) fn at(cost: u64) -> Self {
-        Self { skills: 0, capacity: 1, cost, millis_to_bid: 0, is_broken: false, dies_at: None, leaves_at: None }
+        Self {
+            skills: 0,
+            capacity: 1,
+            cost,
+            millis_to_bid: 0,
+            is_broken: false,
+            dies_at: None,
+            leaves_at: None,
+        }
     }
 }
 
 impl Task {
     /// A task with the default terms, which exists from the start.
     pub(super) fn of(millis: u64) -> Self {
-        Self { created_at: 0, millis, needs: 0, passers: 0, touches: Vec::new(), rounds: u32::MAX, cancelled_at: None }
+        Self {
+            created_at: 0,
+            millis,
+            needs: 0,
+            passers: 0,
+            touches: Vec::new(),
+            rounds: u32::MAX,
+            cancelled_at: None,
+        }
     }
 
     pub(super) fn terms(&self) -> Terms {

@@ -35,7 +35,8 @@ fn a_backlog_takes_about_the_ideal_time_and_three_writes_for_each_task() {
 fn one_round_is_enough_behind_busy_workers_also_with_windows() {
     for windows in [false, true] {
         let tasks = vec![Task { rounds: 1, ..Task::of(SECOND) }; 100];
-        let workload = Workload { windows, restarts: vec![(2_500, 0), (7_100, 0)], ..Workload::new(team(5), tasks) };
+        let workload =
+            Workload { windows, restarts: vec![(2_500, 0), (7_100, 0)], ..Workload::new(team(5), tasks) };
 
         assert_eq!(Host::run(&workload, HOUR).count_done(), 100, "windows: {windows}");
     }
@@ -81,7 +82,8 @@ fn the_second_award_passes_over_a_broken_low_bidder() {
 #[test]
 fn a_task_backs_off_if_all_that_want_it_fail() {
     let broken = Agent { is_broken: true, ..Agent::at(1) };
-    let workload = Workload::new(vec![broken, broken, Agent::at(2)], vec![Task { passers: 0b100, ..Task::of(SECOND) }]);
+    let workload =
+        Workload::new(vec![broken, broken, Agent::at(2)], vec![Task { passers: 0b100, ..Task::of(SECOND) }]);
     let attempts = Host::run(&workload, HOUR).shifts.len();
 
     assert!((400..470).contains(&attempts), "one attempt in about eight seconds, not {attempts} in an hour");
@@ -99,7 +101,8 @@ fn the_task_of_a_dead_worker_starts_again_within_two_seconds() {
         let workload = Workload { seed, ..Workload::new(agents, tasks) };
 
         let host = Host::run(&workload, HOUR);
-        let starts: Vec<_> = host.shifts.iter().filter(|shift| shift.task == 0).map(|shift| shift.start).collect();
+        let starts: Vec<_> =
+            host.shifts.iter().filter(|shift| shift.task == 0).map(|shift| shift.start).collect();
         assert_eq!(starts.len(), 2);
         assert!(starts[1] <= death + 2 * SECOND, "seed {seed}: after {} ms", starts[1] - death);
     }
@@ -116,8 +119,34 @@ fn dead_members_do_not_keep_the_oldest_task_from_the_living_one() {
 }
 
 #[test]
+fn a_dead_member_delays_the_team_once() {
+    let agents = vec![Agent { dies_at: Some(0), ..Agent::at(1) }, Agent::at(2)];
+    let workload = Workload::new(agents, vec![Task::of(10); 100]);
+    let host = Host::run(&workload, HOUR);
+
+    assert_eq!(host.count_done(), 100);
+    assert!(
+        last_end(&host) <= 4 * SECOND,
+        "waiting for it each time would take 25 s, and this took {}",
+        last_end(&host)
+    );
+}
+
+#[test]
+fn a_slow_low_bidder_wins_again_after_it_was_silent() {
+    let agents = vec![Agent { millis_to_bid: 200, ..Agent::at(1) }, Agent::at(2)];
+    let tasks = (0..4).map(|index| Task { created_at: index * SECOND, ..Task::of(10) }).collect();
+    // The restart makes it forget the first announcement.
+    let workload = Workload { restarts: vec![(100, 1)], ..Workload::new(agents, tasks) };
+    let host = Host::run(&workload, HOUR);
+
+    assert_eq!(host.shifts.iter().map(|shift| shift.agent).collect::<Vec<_>>(), [1, 1, 0, 0]);
+}
+
+#[test]
 fn a_bidder_that_is_slower_than_the_time_for_bids_still_wins() {
-    let workload = Workload::new(vec![Agent { millis_to_bid: 2 * SECOND, ..Agent::at(1) }], vec![Task::of(SECOND); 3]);
+    let workload =
+        Workload::new(vec![Agent { millis_to_bid: 2 * SECOND, ..Agent::at(1) }], vec![Task::of(SECOND); 3]);
 
     assert_eq!(Host::run(&workload, 60 * SECOND).count_done(), 3);
 }
@@ -135,7 +164,8 @@ fn a_queued_task_ends_when_its_only_able_contractor_leaves() {
 #[test]
 fn younger_tasks_do_not_keep_taking_the_things_of_an_older_one() {
     // Two streams overlap, so things 0 and 1 are never free together unless the old task keeps them.
-    let stream = |index: u64| Task { touches: vec![(index % 2) as u8], ..Task::of(SECOND + 70 * (index % 2)) };
+    let stream =
+        |index: u64| Task { touches: vec![(index % 2) as u8], ..Task::of(SECOND + 70 * (index % 2)) };
     let mut tasks = vec![stream(0), stream(1), Task { touches: vec![0, 1], ..Task::of(SECOND) }];
     tasks.extend((0..100).map(stream));
     let workload = Workload::new(team(3), tasks);

@@ -35,7 +35,7 @@ pub(crate) fn job(spec: &Arc<Spec>, walks: u64) -> Job<'_> {
         let [published, broken] = [spec; 2].map(Monitor::new);
         let mut seeds = 0..walks * RUNS_PER_WALK;
         seeds.clone().all(|seed| run(Published, seed, &published));
-        let steps = published.conclude(&["forget", "revive"])?;
+        let steps = published.conclude(&["revive"])?;
         seeds.all(|seed| run(Truncating, seed, &broken));
         ensure!(broken.violation()?.is_some(), "epochs of 16 bits go unnoticed");
         Ok(format!("{steps} random steps with huge numbers, which would notice epochs of 16 bits"))
@@ -124,7 +124,7 @@ impl Draw {
         let round = known.map_or(Round::default(), |it| it.round);
         let number = huge(random);
         let claim = Claim::default();
-        let message = match random.u8(..24) {
+        let message = match random.u8(..28) {
             0..6 => Message::Bid {
                 task,
                 round,
@@ -150,6 +150,9 @@ impl Draw {
             }
             20 => return Event::Input(Input::Cancel(task).into()),
             21 => return Event::Input(Input::Leave(from).into()),
+            22 => return Event::Input(Input::Forget(task).into()),
+            23 | 24 => return Event::Timer(Timer::Backoff(task, random.u8(..2)).into()),
+            25 => return Event::Timer(Timer::Pause(from).into()),
             _ => {
                 return Event::Input(
                     Input::Join {

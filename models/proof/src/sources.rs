@@ -10,6 +10,7 @@ use syn::visit::{self, Visit};
 use syn::{Attribute, Block, Expr, FnArg, ImplItem, Item, Signature, Visibility};
 
 use crate::job::Job;
+use crate::queue::QUEUE;
 use crate::specs::read;
 
 /// A proved machine. Its fields are private, so only the code in its folder can change it.
@@ -81,14 +82,18 @@ const MACHINES: [Machine; 5] = [
         name: "Manager",
         folder: "src/contract_net/manager",
         harness: "models/proof/harness/src/one_worker/manager.rs",
-        entries: "Manager::restart Manager::step Config::new Config::with_award Config::with_windows Config::with_rules \
-                  Manager::config",
+        entries: "Manager::restart Manager::step Manager::serve_queue Config::new Config::with_award Config::with_windows \
+                  Config::without_queue Config::with_rules Manager::config",
         // `step` and `restart` call these. The last one is outside the proof, and only `jobs` calls it.
-        others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::commit Manager::announce \
-                 Manager::invite Manager::leave Manager::receive_answer Manager::end_bidding Manager::award_choice \
-                 Manager::reject_bidders Manager::send_award Manager::resend Manager::answer_claim Manager::begin_lease \
-                 Manager::answer_decline Manager::lease_ran_out Manager::answer_report Manager::release Manager::cancel \
-                 Manager::clear Auction::invite Auction::remove Auction::answer Manager::forget_agent",
+        others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::commit Manager::begin_round \
+                 Manager::announce Manager::leave Manager::end_bidding Manager::end_backoff Manager::stop_bidding \
+                 Manager::count_down_if_unwanted Manager::reject_bidders Manager::receive_answer Manager::put_back \
+                 Manager::award_best_bid Manager::award_choice Manager::send_award Manager::resend Manager::answer_claim \
+                 Manager::begin_lease Manager::stop_timers Manager::answer_decline Manager::lease_ran_out \
+                 Manager::answer_report Manager::release Manager::clear Manager::cancel Manager::keep_things \
+                 Manager::worker_has_stopped Manager::forget Manager::forget_if_unneeded Manager::raise_floor \
+                 Manager::send_floor Auction::ask Auction::start Auction::stop Auction::end_backoff Auction::lapse \
+                 Auction::remove Auction::answer Manager::forget_agent",
     },
 ];
 
@@ -107,7 +112,8 @@ impl Machine {
         let mut found = Vec::new();
         for path in files("src")? {
             let source = read(&path)?;
-            let is_inside = Path::new(&path).starts_with(self.folder);
+            // The harness replaces the manager's queue, which has a check of its own.
+            let is_inside = Path::new(&path).starts_with(self.folder) && !Path::new(&path).starts_with(QUEUE);
             let hiding = ["PartialEq for", "debug_assert", "#[path", "include!"]
                 .into_iter()
                 .find(|it| source.contains(it));
@@ -334,12 +340,12 @@ fn is_test(attributes: &[Attribute]) -> bool {
 }
 
 /// The tokens, with spaces between them.
-fn text(code: &impl ToTokens) -> String {
+pub(crate) fn text(code: &impl ToTokens) -> String {
     code.to_token_stream().to_string()
 }
 
 /// The names and keywords outside of strings.
-fn words(code: &impl ToTokens) -> BTreeSet<String> {
+pub(crate) fn words(code: &impl ToTokens) -> BTreeSet<String> {
     let text = text(code);
     let words = text
         .split('"')
@@ -349,7 +355,7 @@ fn words(code: &impl ToTokens) -> BTreeSet<String> {
 }
 
 /// The Rust files in a folder and below it.
-fn files(folder: &str) -> Result<BTreeSet<String>> {
+pub(crate) fn files(folder: &str) -> Result<BTreeSet<String>> {
     let mut all = BTreeSet::new();
     for entry in
         fs::read_dir(folder).with_context(|| format!("cannot read {folder} in the current directory"))?

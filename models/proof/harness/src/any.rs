@@ -8,6 +8,14 @@ use crate::ties::Recorder;
 pub(crate) type Input = fn(&str, u32, &mut u128);
 pub(crate) type Record = fn(&str, &str, &[u128]);
 
+/// An input with this name is a new one each time that it is read. Any other may be read only once.
+pub(crate) const ANSWER: &str = "answer";
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[allow(
+    unpredictable_function_pointer_comparisons,
+    reason = "a machine must be comparable, but none is compared"
+)]
 pub(crate) struct Any {
     pub(crate) input: Input,
     pub(crate) record: Record,
@@ -57,7 +65,11 @@ impl Any {
     }
 
     pub(crate) fn choice(&self, name: &str) -> usize {
-        self.bits(name, u8::BITS) as usize
+        self.byte(name).into()
+    }
+
+    pub(crate) fn byte(&self, name: &str) -> u8 {
+        self.bits(name, u8::BITS) as u8
     }
 
     pub(crate) fn small_number(&self, name: &str) -> u32 {

@@ -29,11 +29,12 @@ struct Witness {
     is_met: fn(&Step<'_, Node>) -> bool,
 }
 
-const WITNESSES: [Witness; 4] = [
+const WITNESSES: [Witness; 5] = [
     Witness { name: "a contractor with three awards renews a lease", is_met: renews_one_of_three },
     Witness { name: "one agent has three awards while another is idle", is_met: is_unbalanced },
     Witness { name: "a task with a dependency is awarded", is_met: awards_dependent_task },
-    Witness { name: "the manager restarts with a task that can be forgotten", is_met: may_forget },
+    Witness { name: "the manager forgets a task", is_met: forgets_task },
+    Witness { name: "a contractor drops a promise", is_met: drops_promise },
 ];
 
 pub(super) fn check(spec: &Arc<Spec>, walks: u64) -> Result<String> {
@@ -92,8 +93,10 @@ fn awards_dependent_task(step: &Step<'_, Node>) -> bool {
     })
 }
 
-fn may_forget(step: &Step<'_, Node>) -> bool {
-    let ledger = &step.disk.ledger;
-    matches!(step.cause, Cause::Restart)
-        && ledger.tasks().any(|(task, _)| ledger.decide(Published, &Command::Forget { task }).is_ok())
+fn forgets_task(step: &Step<'_, Node>) -> bool {
+    step.performed.iter().any(|op| matches!(op, Op::Write(Write::Manager(Command::Forget { .. }))))
+}
+
+fn drops_promise(step: &Step<'_, Node>) -> bool {
+    step.performed.iter().any(|op| matches!(op, Op::Write(Write::Contractor(contractor::Write::Floor(_)))))
 }

@@ -252,6 +252,8 @@ impl<'a, O: Recorder> Tie<'a, O> {
             Message::Cancel { epoch, .. } => self.claim_cancellation(Some(tenure(epoch))),
             // The specification has no bids.
             Message::Reject { .. } => {}
+            // It has no contractors either, so their promises do not matter.
+            Message::Floor { .. } => {}
             // Only a manager acts on these.
             Message::Bid { .. } | Message::Refuse { .. } => {}
             Message::Claim { .. } | Message::Decline { .. } | Message::Report { .. } => {}

@@ -1,4 +1,4 @@
-//! Any step or restart of a `Contractor` that has any state of two tasks.
+//! Any step or restart of a `Contractor` that has any state of two tasks, and any floor.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub(crate) fn run(any: &Any) -> Option<()> {
     let task = TaskId::new(any.number("task"));
     let other = Some(TaskId::new(any.number("other-task"))).filter(|other| *other != task)?;
     let tasks = [(task, Part(any, "")), (other, Part(any, "other-"))];
-    let mut disk = Promises { tasks: BTreeMap::new() };
+    let mut disk = Promises { tasks: BTreeMap::new(), floor: TaskId::new(any.number("floor")) };
     for (task, any) in tasks.iter().filter(|(_, any)| any.flag("has-promise")) {
         disk.tasks.insert(*task, promise(any)?);
     }

@@ -1,17 +1,19 @@
 //! Any step or restart of a small `Manager`. It loops over its tasks and agents, so a manager of any size has infinitely
-//! many paths.
+//! many paths. Its queue gives [arbitrary answers](super::queue).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::capabilities::Capabilities;
-use althing::contract_net::ledger::{Command, Task};
+use althing::contract_net::ledger::Task;
 use althing::contract_net::manager::auction::Reply;
+use althing::contract_net::manager::cancelled::Kept;
 use althing::contract_net::manager::{Auction, Config, Input, Timer};
-use althing::contract_net::{Epoch, Ledger, Manager, Message, Phase, Published, Round, TaskId};
+use althing::contract_net::{Bid, Epoch, Ledger, Manager, Message, Phase, Published, TaskId};
 use althing::outbox::Persistent;
 use althing::{Event, Machine, Outbox};
 
 use super::message::{bid, claim, message};
+use super::queue::{Proposal, Queue};
 use super::winners::AnyWinners;
 use crate::any::{Any, Part, any_of, one_of};
 use crate::ledger::{account, any_task, forgotten, positive, terms};
@@ -47,14 +49,20 @@ pub(crate) fn with_two_tasks(any: &Any) -> Option<()> {
     run(&tasks, Ledger::of(records, agents, forgotten(any)), any)
 }
 
-fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
+fn run(tasks: &[TaskId], ledger: Ledger, any: &Any) -> Option<()> {
     let id = any.node("id");
-    let config =
-        Config { id, award: AnyWinners::new(any), rules: Published, windows: any.flag("has-windows") };
+    let config = Config {
+        id,
+        award: AnyWinners::new(any),
+        rules: Published,
+        windows: any.flag("has-windows"),
+        has_queue: any.flag("has-queue"),
+    };
     if any.flag("configures") {
         // The constructors only set those fields.
         let built = Config::new(id).with_award(config.award).with_rules(Published);
         assert!(built.id == id && !built.windows && built.with_windows().windows);
+        assert!(built.has_queue && !built.without_queue().has_queue);
         return Some(());
     }
     is_consistent(&ledger).then_some(())?;
@@ -64,19 +72,24 @@ fn run(tasks: &[TaskId], mut ledger: Ledger, any: &Any) -> Option<()> {
     let mut out = Outbox::new();
     let recorder = &mut Any { ..*any };
     let (tie, after) = if any.flag("restarts") {
-        let mut tie = Tie::begin(task, life, ledger.clone(), None, recorder);
-        // `Manager` has no input for this, so a user applies it to the ledger before a restart.
-        let forget = Command::Forget { task: subject };
-        if any.flag("forgets") && ledger.apply(forget.clone()).is_ok() {
-            tie.store(&forget);
-        }
+        let tie = Tie::begin(task, life, ledger.clone(), None, recorder);
         (tie, Manager::restart(config, ledger, &mut out))
+    } else if any.flag("proposes") {
+        let mut manager = manager(config, ledger.clone(), tasks, any);
+        manager.queue.proposal = Some(proposal(subject, &ledger, any));
+        let tie = Tie::begin(task, life, ledger, manager.lease(task), recorder);
+        manager.serve_queue(&mut out);
+        (tie, manager)
     } else {
         let mut manager = manager(config, ledger.clone(), tasks, any);
         let event = event(subject, tasks, any);
         // These events are the same for each subject, so one covers all.
         if subject != task
-            && matches!(event, Event::Input(Input::Clear(_) | Input::Join { .. } | Input::Leave(_)))
+            && matches!(
+                event,
+                Event::Timer(Timer::Pause(_))
+                    | Event::Input(Input::Clear(_) | Input::Join { .. } | Input::Leave(_))
+            )
         {
             return None;
         }
@@ -95,7 +108,7 @@ fn memory_fits_ledger(manager: &Manager<AnyWinners>, task: TaskId) -> bool {
     let record = manager.ledger().task(task);
     let phase = record.map(|record| record.phase);
     let is_sound = |auction: &Auction| {
-        Some(auction.round) == record.map(|record| record.round)
+        Some((auction.round, auction.reserve)) == record.map(|record| (record.round, record.reserve))
             && auction.silent == count_silent(&auction.invited)
             && auction.invited.is_sorted_by(|first, second| first.0 < second.0)
             && auction.invited().all(|node| manager.ledger().agent(node.into()).is_some())
@@ -103,6 +116,15 @@ fn memory_fits_ledger(manager: &Manager<AnyWinners>, task: TaskId) -> bool {
     manager.leases.contains_key(&task) == (phase == Some(Phase::Awarded))
         && manager.auctions.contains_key(&task) == (phase == Some(Phase::Bidding))
         && manager.auctions.get(&task).is_none_or(is_sound)
+        && (!manager.to_forget.contains(&task) || is_only_dependency(manager.ledger(), task))
+        // No task touches anything.
+        && manager.kept == Kept::default()
+}
+
+/// Whether the task has ended, and stays in the ledger for those that depend on it.
+fn is_only_dependency(ledger: &Ledger, task: TaskId) -> bool {
+    ledger.dependents(task).next().is_some()
+        && ledger.task(task).is_some_and(|record| record.phase.is_terminal())
 }
 
 fn records(tasks: &[TaskId], any: &Any) -> BTreeMap<TaskId, Task> {
@@ -123,20 +145,33 @@ fn records(tasks: &[TaskId], any: &Any) -> BTreeMap<TaskId, Task> {
 fn manager(config: Config<AnyWinners>, ledger: Ledger, tasks: &[TaskId], any: &Any) -> Manager<AnyWinners> {
     let mut auctions = BTreeMap::new();
     let mut leases = BTreeMap::new();
+    let mut to_forget = BTreeSet::new();
     for (task, prefix) in tasks.iter().zip(TASKS) {
         let any = &Part(any, prefix);
         let Some(record) = ledger.task(*task) else { continue };
         if record.phase == Phase::Bidding {
-            auctions.insert(*task, auction(&ledger, record.round, any));
+            auctions.insert(*task, auction(&ledger, record, any));
         } else if record.phase == Phase::Awarded {
             leases.insert(*task, claim(any, "running"));
+        } else if is_only_dependency(&ledger, *task) && any.flag("is-to-forget") {
+            to_forget.insert(*task);
         }
     }
-    Manager { config, ledger: Persistent::restored(ledger), auctions, leases }
+
+    Manager {
+        config,
+        ledger: Persistent::restored(ledger),
+        auctions,
+        leases,
+        queue: Queue::of(&config.award),
+        kept: Kept::default(),
+        to_forget,
+        floor: TaskId::new(any.number("floor")),
+    }
 }
 
 /// Any agents are invited, and each has any answer or none.
-fn auction(ledger: &Ledger, round: Round, any: &Part<'_>) -> Auction {
+fn auction(ledger: &Ledger, record: &Task, any: &Part<'_>) -> Auction {
     let mut invited = Vec::new();
     for ((agent, _), prefix) in ledger.agents().zip(AGENTS) {
         let prefix = String::from(any.1) + prefix;
@@ -145,17 +180,44 @@ fn auction(ledger: &Ledger, round: Round, any: &Part<'_>) -> Auction {
             invited.push((agent.node(), reply(any)));
         }
     }
-    Auction { round, silent: count_silent(&invited), invited, busy: any.flag("busy") }
+
+    Auction {
+        round: record.round,
+        reserve: record.reserve,
+        silent: count_silent(&invited),
+        invited,
+        has_lacked_room: any.flag("has-lacked-room"),
+        is_running: any.flag("is-running"),
+        backoff: any.flag("backs-off").then_some(any.get(Any::byte, "doublings")),
+    }
 }
 
 #[inline(never)]
 fn reply(any: &Part<'_>) -> Reply {
-    let bid = bid(any);
-    any_of!(any.small_number("reply"), [(Reply::Silent), (Reply::Refused), (Reply::Bid(bid))])
+    let bid @ Bid { id, .. } = bid(any);
+    any_of!(
+        any.small_number("reply"),
+        [(Reply::Silent), (Reply::Busy), (Reply::Passed), (Reply::Bid(bid)), (Reply::Lapsed(id))]
+    )
 }
 
 fn count_silent<T>(invited: &[(T, Reply)]) -> u64 {
     invited.iter().map(|(_, reply)| u64::from(matches!(reply, Reply::Silent))).sum()
+}
+
+/// Any pause, or an announcement to any agents of the ledger, with any sponsor.
+fn proposal(task: TaskId, ledger: &Ledger, any: &Any) -> Proposal {
+    let node = any.node("proposed");
+    let sponsor = any.flag("has-sponsor").then_some(node);
+    let nodes = Vec::new();
+    let mut proposal =
+        one_of!(any.choice("proposal"), [(Proposal::Ask { task, nodes, sponsor }), (Proposal::Pause(node))]);
+
+    if let Proposal::Ask { nodes, .. } = &mut proposal {
+        let asked = ledger.agents().zip(AGENTS).filter(|(_, prefix)| Part(any, prefix).flag("is-asked"));
+        nodes.extend(asked.map(|((agent, _), _)| agent.node()));
+    }
+    proposal
 }
 
 fn event(task: TaskId, tasks: &[TaskId], any: &Any) -> Event<Manager<AnyWinners>> {
@@ -163,6 +225,7 @@ fn event(task: TaskId, tasks: &[TaskId], any: &Any) -> Event<Manager<AnyWinners>
     let part = &Part(any, "event-");
     let epoch = Epoch::new(part.number("epoch"));
     let claim = claim(part, "claim");
+    let doublings = part.get(Any::byte, "doublings");
     let terms = terms(part);
     let capabilities = Capabilities::from_bits(part.number("capabilities"));
     let capacity = part.get(positive, "capacity");
@@ -175,11 +238,15 @@ fn event(task: TaskId, tasks: &[TaskId], any: &Any) -> Event<Manager<AnyWinners>
             (Event::Timer(Timer::Bids(task))),
             (Event::Timer(Timer::Resend(task))),
             (Event::Timer(Timer::Lease(task, epoch, claim))),
+            (Event::Timer(Timer::Backoff(task, doublings))),
+            (Event::Timer(Timer::Pause(node))),
+            (Event::Timer(Timer::Stopping(task))),
             (Event::Input(Input::Create { task, terms })),
             (Event::Input(Input::Cancel(task))),
             (Event::Input(Input::Clear(window))),
             (Event::Input(Input::Join { node, capabilities, capacity })),
             (Event::Input(Input::Leave(node))),
+            (Event::Input(Input::Forget(task))),
         ]
     );
     // Choosing these earlier would multiply the paths of the other events.

@@ -23,6 +23,7 @@ pub(super) fn message(task: TaskId, any: &Any) -> Message {
         idempotent: any.flag("idempotent"),
     };
     let outcome = outcome(any);
+    let floor = TaskId::new(any.number("floor"));
     let ack = any_of!(any.small_number("ack"), [(Ack::Accepted), (Ack::Stale)]);
     one_of!(
         any.get(Any::choice, "kind"),
@@ -38,6 +39,7 @@ pub(super) fn message(task: TaskId, any: &Any) -> Message {
             (Message::Report { task, epoch, outcome }),
             (Message::ReportAck { task, epoch, ack }),
             (Message::Cancel { task, epoch }),
+            (Message::Floor { task: floor }),
         ]
     )
 }

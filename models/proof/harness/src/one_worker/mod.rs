@@ -7,4 +7,5 @@
 pub(crate) mod contractor;
 pub(crate) mod manager;
 mod message;
+pub(crate) mod queue;
 pub(crate) mod winners;

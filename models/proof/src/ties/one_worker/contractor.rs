@@ -12,6 +12,10 @@ use althing::{Durable, Event, Machine, NodeId, Op};
 use super::{Locals, message_facts, rank};
 use crate::ties::{Mode, Recorder, node};
 
+/// The fence of a task below the floor. The contractor takes no award of it, as if it had declined one with an epoch above all
+/// others. So any floor is safe, and the manager need not justify the one that it announces.
+const ABOVE_ALL_EPOCHS: u128 = 1 << u64::BITS;
+
 /// One step or restart.
 pub(crate) struct Tie<'a, O> {
     id: NodeId,
@@ -95,7 +99,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
             out,
         };
         let promise = tie.disk.get(task).copied();
-        locals(promise, work).record(Mode::Know, node(id), tie.out);
+        locals(&tie.disk, task, work).record(Mode::Know, node(id), tie.out);
         if promise.is_none() {
             tie.out.initial();
         }
@@ -135,7 +139,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
             let promise = disk.get(self.task).copied();
             assert!(promise.is_some() == self.disk.get(self.task).is_some());
             self.facts(Mode::Claim, promise, work);
-            locals(promise, work).record(Mode::Claim, node(self.id), self.out);
+            locals(disk, self.task, work).record(Mode::Claim, node(self.id), self.out);
         }
     }
 
@@ -181,7 +185,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
     fn store(&mut self, write: &Write) {
         self.disk.apply(write);
         let promise = self.disk.get(self.task).copied();
-        let Locals { fence, limit, is_open, .. } = locals(promise, None);
+        let Locals { fence, limit, is_open, .. } = locals(&self.disk, self.task, None);
         assert!(promise.is_none() || fence > 0);
         self.out.act("store", &[fence, limit, is_open.into()]);
         self.facts(Mode::Claim, promise, None);
@@ -213,10 +217,12 @@ pub(crate) fn is_open(promise: &Promise) -> bool {
 }
 
 /// Without a `work`, the locals are as the fault `crash` leaves them.
-fn locals(promise: Option<Promise>, work: Option<Work>) -> Locals {
+fn locals(disk: &Promises, task: TaskId, work: Option<Work>) -> Locals {
+    let promise = disk.get(task).copied();
+    let without_promise = u128::from(task < disk.floor()) * ABOVE_ALL_EPOCHS;
     let limit = rank(promise.map(|promise| Claim { start: promise.start, number: u32::MAX }));
     Locals {
-        fence: promise.map_or(0, |promise| promise.fence.get().into()),
+        fence: promise.map_or(without_promise, |promise| promise.fence.get().into()),
         limit,
         is_open: promise.as_ref().is_some_and(is_open),
         latest: work.filter(|work| !work.stopping).map_or(limit, |work| rank(work.latest)),

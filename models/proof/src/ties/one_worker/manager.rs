@@ -5,7 +5,7 @@ use std::mem::take;
 use althing::contract_net::ledger::Command;
 use althing::contract_net::manager::Timer;
 use althing::contract_net::{
-    AwardRule, Claim, Ledger, Manager, Message, Participant, Phase, Published, TaskId, participant,
+    AwardRule, Claim, Ledger, Manager, Message, Participant, Phase, TaskId, participant,
 };
 use althing::observe::{Cause, Step};
 use althing::{Durable, Event, Machine, NodeId, Op};
@@ -45,19 +45,11 @@ pub(super) fn step<A: AwardRule>(
 ) {
     // `life` counts restarts. Each step is judged by itself and contains none, so any value will do.
     let life = 0;
-    let disk = &step.disk.ledger;
-
-    // `Manager` has no input that forgets a task, so no model does. But a user may do that before any restart.
-    let forget = Command::Forget { task };
-    if matches!(step.cause, Cause::Restart) && disk.decide(Published, &forget).is_ok() {
-        Tie::begin(task, life, disk.clone(), None, out).store(&forget);
-    }
-
     let running = match step.cause {
         Cause::Event(_) => before.lease(task),
         Cause::Restart => None,
     };
-    let mut tie = Tie::begin(task, life, disk.clone(), running, out);
+    let mut tie = Tie::begin(task, life, step.disk.ledger.clone(), running, out);
 
     match step.cause {
         Cause::Event(&Event::Message { from, message }) => {
@@ -141,7 +133,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
     }
 
     /// A crash can leave any write as the last one, so the disk must match the specification after each.
-    pub(crate) fn store(&mut self, command: &Command) {
+    fn store(&mut self, command: &Command) {
         let before = Standing::of(self.task, &self.disk);
         Durable::apply(&mut self.disk, command);
         assert!(

@@ -4,6 +4,8 @@
 
 work=src/contract_net/contractor/work.rs
 tenure=src/contract_net/manager/tenure.rs
+rounds=src/contract_net/manager/rounds.rs
+queue=src/contract_net/manager/queue/mod.rs
 net_rules=src/contract_net/rules.rs
 
 # A contractor works only under a running lease of its own award.
@@ -19,16 +21,22 @@ notices failure-reported-before-stop one-worker/contractor 'nothing justifies `e
             self.stop_work(task, out);" "} else if work.granted == Some(claim) {
             self.stop_work(task, out); if claim.start > 100 { self.record_outcome(task, Outcome::Failed, out); }"
 
+# A contractor takes no award of a task whose promise it has dropped, and drops none that it could take again.
+notices award-below-the-floor one-worker/contractor store/fence-never-falls $net_rules "task >= floor" \
+    "task.get().saturating_add(1) >= floor.get()"
+notices floor-drops-its-own-task one-worker/contractor store/fence-never-falls src/contract_net/promises/mod.rs \
+    "*oldest.key() < floor" "*oldest.key() < floor || *oldest.key() == floor && oldest.get().settled"
+
 # The manager's lease begins after each claim that it grants, and the task stays with the holder until that lease ends.
 notices claims-compared-without-restarts one-worker/manager grant/lease-has-restarted $tenure "*running < claim" \
     "*running < claim && running.number < claim.number"
 notices expiries-alias one-worker/manager release/work-has-stopped $net_rules "expired == running" \
     "expired.0.get() as u32 == running.0.get() as u32 && expired.1 == running.1"
-notices leaving-releases-award one-worker/manager release/work-has-stopped src/contract_net/manager/bidding.rs \
-    "let capabilities = self.ledger.agent(agent)" \
+notices leaving-releases-award one-worker/manager release/work-has-stopped $rounds \
+    "let Some(known) = self.ledger.agent(agent)" \
     "let held = self.ledger.tasks().find_map(|(task, known)| Some((task, known.tenure()?)));
         if let Some((task, tenure)) = held.filter(|(_, tenure)| tenure.agent == agent) { self.answer_decline(task, tenure, out); }
-        let capabilities = self.ledger.agent(agent)"
+        let Some(known) = self.ledger.agent(agent)"
 notices leaver-loses-all-awards one-worker/neighbour release/work-has-stopped $tenure \
     "self.release(task, said, ReleaseReason::Declined, out);" "self.release(task, said, ReleaseReason::Declined, out);
         let other = self.leases.keys().find(|other| **other != task).and_then(|other| Some((*other, self.in_force(*other)?.0)));
@@ -42,6 +50,16 @@ notices expiry-of-another-task one-worker/neighbour release/work-has-stopped $te
 # Cancellation is final, even after the task is forgotten. The tie takes a task that opens again for a released one.
 notices cancelled-task-opens-again one-worker/manager release/work-has-stopped src/contract_net/ledger/decide.rs \
     "self.forgotten >= Some(task)" "self.forgotten > Some(task)"
+
+# The harness replaces the queue. So the queue may change nothing else, and the proof must cover what it proposes.
+notices queue-changes-the-ledger one-worker/methods/queue "lets the queue change something" $queue "&'a Ledger" "&'a mut Ledger"
+notices queue-served-too-early one-worker/methods/queue "in the middle of a step" $tenure "let released =" \
+    "self.serve_queue(out); let released ="
+notices proposal-releases-award one-worker/manager release/work-has-stopped $rounds "Proposal::Pause(node) => out.arm(Timer::Pause(node))," \
+    "Proposal::Pause(_) => {
+        let held = self.ledger.tasks().find_map(|(task, known)| Some((task, known.tenure()?)));
+        if let Some((task, tenure)) = held { self.answer_decline(task, tenure, out); }
+    }"
 
 # These need three tasks, so they pass the proof. Only the explored steps show them.
 # The manager does not restart its lease for a repeated claim, so the contractor must not either.

@@ -93,7 +93,7 @@ const MACHINES: [Machine; 5] = [
                  Manager::answer_report Manager::release Manager::clear Manager::cancel Manager::keep_things \
                  Manager::worker_has_stopped Manager::forget Manager::forget_if_unneeded Manager::raise_floor \
                  Manager::send_floor Auction::ask Auction::start Auction::stop Auction::end_backoff Auction::lapse \
-                 Auction::remove Auction::answer Manager::forget_agent",
+                 Auction::renew_backoff Auction::remove Auction::answer Manager::forget_agent",
     },
 ];
 

@@ -182,6 +182,11 @@ impl Auction {
         replace(&mut self.is_running, false)
     }
 
+    /// Begins this backoff unless one runs, and returns the doublings of the one that runs now.
+    pub(super) fn renew_backoff(&mut self, doublings: u8) -> u8 {
+        *self.backoff.get_or_insert(doublings)
+    }
+
     /// Returns `false` if this backoff does not run, because its timer has expired late.
     pub(super) fn end_backoff(&mut self, doublings: u8) -> bool {
         self.backoff.take_if(|running| *running == doublings).is_some()

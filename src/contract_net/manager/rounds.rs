@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::contract_net::award::AwardRule;
-use crate::contract_net::ids::{AgentId, Money, TaskId};
+use crate::contract_net::ids::{AgentId, Money, Round, TaskId};
 use crate::contract_net::ledger::{Command, Event, NoAward};
 use crate::contract_net::manager::auction::Auction;
 use crate::contract_net::manager::queue::Proposal;
@@ -70,6 +70,14 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         // Two dead contractors could otherwise take turns at prolonging the auction.
         let is_new = |node: NodeId| !self.queue.is_silent(node) && !auction.has_just_asked(node);
         let needs_time = !auction.is_running() || sponsor.is_some_and(is_new);
+
+        // These contractors may only be slow. The backoff keeps the round open for their bids, so it must not pass in the queue.
+        if let Some(doublings) = backoff_of(known.round).filter(|_| self.config.rules.backs_off())
+            && auction.invited().next().is_none()
+            && nodes.iter().all(|node| self.queue.is_silent(*node))
+        {
+            out.arm(Timer::Backoff(task, auction.renew_backoff(doublings)));
+        }
 
         auction.ask(nodes, |node| out.send(node, Message::Announce { task, round: known.round, offer }));
         if needs_time {
@@ -158,12 +166,10 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         let old_reserve = auction.reserve();
         let (why, lowest) = self.why_no_award(auction);
 
-        let next = self.try_commit(Command::Reannounce { task, round, why }, out);
-        if let Ok(Event::Reannounced { reserve, .. }) = next {
+        let reannounced = self.try_commit(Command::Reannounce { task, round, why }, out);
+        if let Ok(Event::Reannounced { round: next, reserve, .. }) = reannounced {
             // A higher reserve may change the answers, so it is offered at once.
-            let setbacks =
-                (round.get() + 1).checked_sub(ROUNDS_WITHOUT_BACKOFF).filter(|setbacks| *setbacks > 0);
-            let backoff = setbacks.filter(|_| reserve == old_reserve).map(doublings);
+            let backoff = backoff_of(next).filter(|_| reserve == old_reserve);
             self.reject_bidders(task, None, out);
             self.begin_round(task, backoff, out);
         } else if self.commit(Command::GiveUp { task, round, why, lowest }, out).is_some() {
@@ -201,4 +207,9 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             out.send(bidder, Message::Reject { task, round: auction.round() });
         }
     }
+}
+
+/// The doublings of the backoff in this round of a task that nobody has wanted so far.
+fn backoff_of(round: Round) -> Option<u8> {
+    (round.get() > ROUNDS_WITHOUT_BACKOFF).then(|| doublings(round.get() - ROUNDS_WITHOUT_BACKOFF))
 }

@@ -145,10 +145,12 @@ fn a_slow_low_bidder_wins_again_after_it_was_silent() {
 
 #[test]
 fn a_bidder_that_is_slower_than_the_time_for_bids_still_wins() {
-    let workload =
-        Workload::new(vec![Agent { millis_to_bid: 2 * SECOND, ..Agent::at(1) }], vec![Task::of(SECOND); 3]);
+    for (millis_to_bid, tasks) in [(400, 3), (400, 32), (400, 300), (2 * SECOND, 3), (2 * SECOND, 100)] {
+        let workload =
+            Workload::new(vec![Agent { millis_to_bid, ..Agent::at(1) }], vec![Task::of(SECOND); tasks]);
 
-    assert_eq!(Host::run(&workload, 60 * SECOND).count_done(), 3);
+        assert_eq!(Host::run(&workload, HOUR).count_done(), tasks, "bids of {millis_to_bid} ms");
+    }
 }
 
 #[test]

@@ -25,7 +25,8 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
 
         self.auctions.insert(task, Auction::new(known.round, known.reserve, backoff));
         if self.config.has_queue {
-            self.queue.enter(task, known, backoff.is_some());
+            let (queue, view) = self.queue_and_view();
+            queue.enter(task, backoff.is_some(), view);
         }
         if let Some(doublings) = backoff {
             out.arm(Timer::Backoff(task, doublings));
@@ -44,6 +45,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
     }
 
+    #[inline]
     fn next_proposal(&mut self) -> Option<Proposal> {
         let (queue, view) = self.queue_and_view();
         queue.propose(view)

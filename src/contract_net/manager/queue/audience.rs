@@ -1,6 +1,7 @@
 //! Who may take a task in its current round.
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 
 use crate::capabilities::Capabilities;
 use crate::contract_net::ids::AgentId;
@@ -30,10 +31,6 @@ impl Audience {
         Self { needs, passed: BTreeSet::new(), failures, is_backing_off }
     }
 
-    pub(super) fn needs(&self) -> Capabilities {
-        self.needs
-    }
-
     pub(super) fn set_passed(&mut self, node: NodeId, has_passed: bool) {
         if has_passed {
             self.passed.insert(node);
@@ -55,6 +52,20 @@ impl Audience {
     /// The contractors to ask now.
     pub(super) fn with_room(&self, team: &Team, view: View<'_, impl Rules>) -> impl Iterator<Item = NodeId> {
         self.candidates(view).filter(move |node| team.has_room(*node) && self.is_turn_of(*node, team, view))
+    }
+
+    /// The same contractors, in ascending order. Most tasks exclude nobody, and then this needs no check for each contractor.
+    pub(super) fn to_ask(&self, team: &Team, view: View<'_, impl Rules>) -> Vec<NodeId> {
+        let mut nodes = Vec::with_capacity(view.ledger.count_able(self.needs));
+        if self.passed.is_empty() && self.failures.0.is_empty() && team.is_idle() {
+            view.ledger.able(self.needs).for_each(|agent| nodes.push(agent.node()));
+            nodes.retain(|node| *node != view.manager);
+        } else {
+            nodes.extend(self.with_room(team, view));
+        }
+
+        nodes.sort_unstable();
+        nodes
     }
 
     /// Whether this member may be asked once it has room.

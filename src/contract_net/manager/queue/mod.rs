@@ -49,6 +49,8 @@ pub(super) struct Queue {
     things: Things,
     /// What [`Queue::propose`] has yet to look at. It is empty between two steps.
     leads: Vec<Lead>,
+    /// A task that has entered the empty queue in this step, with the contractor that holds it. It is announced before all others.
+    first: Option<(TaskId, NodeId)>,
 }
 
 /// What the queue reads of its manager.
@@ -125,13 +127,19 @@ impl Queue {
     }
 
     /// Puts a task whose round begins at the end of the queue.
-    pub(super) fn enter(&mut self, task: TaskId, known: &Task, is_backing_off: bool) {
+    pub(super) fn enter(&mut self, task: TaskId, is_backing_off: bool, view: View<'_, impl Rules>) {
+        let Some(known) = view.ledger.task(task) else { return };
         self.issued = self.issued.saturating_add(1);
         let place = Place { number: self.issued, task };
         let failures = self.failures.get(&task).cloned().unwrap_or_default();
         let audience = Audience::new(known.terms.needs, failures, is_backing_off);
 
-        self.file(Ticket { place, audience, spot: Spot::Waiting });
+        // Without a backlog, `propose` would only take the task out of its group again.
+        let is_alone =
+            self.tickets.is_empty() && known.terms.touches.is_empty() && self.team.count_silent() == 0;
+        let sponsor = if is_alone { self.find_sponsor(&audience, view) } else { None };
+        self.first = self.first.or(sponsor.map(|node| (task, node)));
+        self.file(Ticket { place, audience, spot: sponsor.map_or(Spot::Waiting, Spot::Held) });
     }
 
     /// Follows a change of the ledger.
@@ -261,15 +269,27 @@ impl Queue {
     /// The next thing to do. The manager asks at the end of each step, until there is none.
     #[inline]
     pub(super) fn propose(&mut self, view: View<'_, impl Rules>) -> Option<Proposal> {
+        if self.first.is_none() && self.leads.is_empty() { None } else { self.follow_leads(view) }
+    }
+
+    fn follow_leads(&mut self, view: View<'_, impl Rules>) -> Option<Proposal> {
+        if let Some((task, node)) = self.first.take() {
+            return Some(self.ask(task, Some(node), view));
+        }
+
         while let Some(lead) = self.leads.pop() {
             let node = match &lead {
                 Lead::Room(node) => Some(*node),
-                Lead::Work(audience) => self.find_sponsor(audience, view),
+                Lead::Work(audience) if self.waiting.contains_key(audience) => {
+                    self.find_sponsor(audience, view)
+                }
+                Lead::Work(_) => None,
                 Lead::Newcomer(task) => return Some(self.ask(*task, None, view)),
                 Lead::Pause(node) => return Some(Proposal::Pause(*node)),
             };
 
-            if let Some(node) = node.filter(|node| self.team.wants_task(*node, view))
+            if let Some(node) =
+                node.filter(|node| !self.waiting.is_empty() && self.team.wants_task(*node, view))
                 && let Some(place) = self.oldest_for(node, view)
             {
                 // The contractor may have further slots, and the audience further tasks.
@@ -311,6 +331,9 @@ impl Queue {
     pub(super) fn is_awaited(&self, task: TaskId, auction: &Auction, view: View<'_, impl Rules>) -> bool {
         let is_gone = |node: NodeId| self.team.is_silent(node) && auction.is_silent(node);
         self.tickets.get(&task).is_some_and(|ticket| {
+            if matches!(ticket.spot, Spot::Held(_)) {
+                return true;
+            }
             let mut left = ticket.audience.candidates(view).filter(|node| !is_gone(*node));
             left.any(|node| view.rules.waits_for(self.team.has_room(node)))
         })
@@ -339,11 +362,8 @@ impl Queue {
 
 /// Matching tasks and slots.
 impl Queue {
-    /// A contractor in this audience that has a free slot, if a task waits for one.
+    /// A contractor in this audience that has a free slot.
     fn find_sponsor(&self, audience: &Audience, view: View<'_, impl Rules>) -> Option<NodeId> {
-        if !self.waiting.contains_key(audience) {
-            return None;
-        }
         audience.with_room(&self.team, view).find(|node| self.team.wants_task(*node, view))
     }
 
@@ -390,13 +410,8 @@ impl Queue {
 
     /// Proposes to announce the task to all of its audience that have room.
     fn ask(&mut self, task: TaskId, sponsor: Option<NodeId>, view: View<'_, impl Rules>) -> Proposal {
-        let mut nodes = Vec::new();
-        if let Some(ticket) = self.tickets.get(&task) {
-            nodes.reserve(view.ledger.count_able(ticket.audience.needs()));
-            ticket.audience.with_room(&self.team, view).for_each(|node| nodes.push(node));
-        }
-
-        nodes.sort_unstable();
+        let nodes =
+            self.tickets.get(&task).map_or_else(Vec::new, |ticket| ticket.audience.to_ask(&self.team, view));
 
         // The auction will not wait for the silent ones. So each gets a timer of its own, within which its answer counts as a sign of life.
         if self.team.count_silent() > 0 {
@@ -439,7 +454,9 @@ impl Queue {
     /// The slot may have been held for a younger task, which then needs another one.
     fn fill_slot(&mut self, node: NodeId, view: View<'_, impl Rules>) {
         self.team.update(node, view);
-        while let Some(task) = self.team.held_in_vain(node).filter(|_| !view.windows) {
+        while !self.tickets.is_empty()
+            && let Some(task) = self.team.held_in_vain(node).filter(|_| !view.windows)
+        {
             self.put_back(task, &[], &[]);
         }
     }

@@ -9,12 +9,12 @@ use crate::contract_net::rules::Rules;
 use crate::node::NodeId;
 use crate::relabel::Relabel;
 
-/// The members. The sets list exceptions, so that an announcement to an idle team needs no search for each contractor.
+/// The members. All fields but `seats` list exceptions, so that an idle team needs no search for each contractor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
 pub(super) struct Team {
     seats: BTreeMap<NodeId, Seat>,
-    /// The members without a free slot in the ledger.
-    full: BTreeSet<NodeId>,
+    /// How many seats have no free slot.
+    full: usize,
     /// The members that have let the time for bids pass, and have not answered since.
     silent: BTreeSet<NodeId>,
     /// The members on whose account no task is announced until their timer expires. They still hear other announcements.
@@ -25,7 +25,7 @@ pub(super) struct Team {
     lookahead: BTreeMap<NodeId, usize>,
 }
 
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 struct Seat {
     /// The number of free slots in the ledger.
     free: u32,
@@ -42,13 +42,17 @@ impl Team {
         // Under other rules, a contractor can have room beyond its capacity.
         let capacity = agent.capacity.get();
         let has_room = view.rules.has_room(agent.load, capacity);
-        self.seats.entry(node).or_default().free = capacity.saturating_sub(agent.load).max(has_room.into());
-        set_member(&mut self.full, node, !has_room);
+        let free = capacity.saturating_sub(agent.load).max(has_room.into());
+
+        let seat = self.seats.entry(node).or_insert_with(|| Seat { free: capacity, held: VecDeque::new() });
+        self.full = self.full + usize::from(free == 0) - usize::from(seat.free == 0);
+        seat.free = free;
     }
 
     fn remove(&mut self, node: NodeId) {
-        self.seats.remove(&node);
-        self.full.remove(&node);
+        if self.seats.remove(&node).is_some_and(|seat| seat.free == 0) {
+            self.full -= 1;
+        }
         self.silent.remove(&node);
         self.paused.remove(&node);
         self.lookahead.remove(&node);
@@ -57,7 +61,12 @@ impl Team {
     /// Whether this member has a free slot in the ledger.
     #[inline]
     pub(super) fn has_room(&self, node: NodeId) -> bool {
-        !self.full.contains(&node)
+        self.is_idle() || self.free_slots(node) > 0
+    }
+
+    /// Whether every member has a free slot.
+    pub(super) fn is_idle(&self) -> bool {
+        self.full == 0
     }
 
     /// Whether another task should be announced on this contractor's account. A window needs bids for all tasks.
@@ -118,7 +127,11 @@ impl Team {
     /// Returns whether this is a change.
     #[inline]
     pub(super) fn set_silent(&mut self, node: NodeId, is_silent: bool) -> bool {
-        set_member(&mut self.silent, node, is_silent)
+        if is_silent {
+            self.silent.insert(node)
+        } else {
+            !self.silent.is_empty() && self.silent.remove(&node)
+        }
     }
 
     pub(super) fn is_paused(&self, node: NodeId) -> bool {
@@ -160,10 +173,4 @@ impl Team {
             self.lookahead.remove(&node);
         }
     }
-}
-
-/// Adds or removes the node, and returns whether the set has changed.
-#[inline]
-fn set_member(set: &mut BTreeSet<NodeId>, node: NodeId, is_member: bool) -> bool {
-    if is_member { set.insert(node) } else { !set.is_empty() && set.remove(&node) }
 }

@@ -90,7 +90,7 @@ impl Queue {
 
 /// What the manager tells the queue.
 impl Queue {
-    pub(crate) fn enter(&mut self, _: TaskId, _: &Task, _: bool) {}
+    pub(crate) fn enter<R>(&mut self, _: TaskId, _: bool, _: View<'_, R>) {}
     pub(crate) fn observe<R>(&mut self, _: Event, _: View<'_, R>) {}
     pub(crate) fn note_bid(&mut self, _: NodeId) {}
     pub(crate) fn note_pass(&mut self, _: TaskId, _: NodeId) {}

@@ -20,7 +20,7 @@ use crate::any::{ANSWER, Any};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Queue {
-    any: Any,
+    pub(crate) any: Any,
     pub(super) proposal: Option<Proposal>,
 }
 

@@ -1,6 +1,7 @@
 //! The messages of a step follow from the difference between the states before and after it.
 
-use althing::contract_net::ledger::{Award, Task};
+use althing::Capabilities;
+use althing::contract_net::ledger::{Award, Command, Task};
 use althing::contract_net::manager::Timer;
 use althing::contract_net::{Ack, AgentId, Message, Offer, Phase, Tenure};
 
@@ -12,7 +13,9 @@ use crate::laws::sorted;
 type Letter = (AgentId, Message);
 
 pub(super) fn each_contractor_is_told_what_concerns_it(run: &Run) {
-    let mut expected = news(run);
+    let mut expected = announcements(run);
+    expected.extend(news(run));
+    expected.extend(floors(run));
     expected.extend(endings(run));
     expected.extend(reply(run));
 
@@ -20,28 +23,29 @@ pub(super) fn each_contractor_is_told_what_concerns_it(run: &Run) {
     assert_eq!(sorted(sent), sorted(expected));
 }
 
-/// Each announcement and award is sent when it is new, and after a restart. The resend timer repeats an award.
+fn announcements(run: &Run) -> Vec<Letter> {
+    let mut letters = Vec::new();
+    for (&task, agents) in &run.announced {
+        let Task { ref terms, round, reserve, .. } = run.after.ledger.tasks[&task];
+        let offer =
+            Offer { needs: terms.needs, reserve, pricing: run.after.pricing, idempotent: terms.idempotent };
+        letters.extend(agents.iter().map(|agent| (*agent, Message::Announce { task, round, offer })));
+    }
+    letters
+}
+
+/// Each award is sent when it is new, and after a restart. The resend timer repeats an award.
 fn news(run: &Run) -> Vec<Letter> {
-    let mut known = if run.event.is_some() { standing_offers(&run.before) } else { Vec::new() };
+    let mut known = if run.event.is_some() { awards_in_force(&run.before) } else { Vec::new() };
     if let Some(Event::Timer(Timer::Resend(due))) = run.event {
         known.retain(|(_, message)| !matches!(message, Message::Award { task, .. } if *task == due));
     }
 
-    standing_offers(&run.after).into_iter().filter(|letter| !known.contains(letter)).collect()
+    awards_in_force(&run.after).into_iter().filter(|letter| !known.contains(letter)).collect()
 }
 
-/// An announcement of each open task to each member that can do it, and each award in force.
-fn standing_offers(twin: &ManagerTwin) -> Vec<Letter> {
+fn awards_in_force(twin: &ManagerTwin) -> Vec<Letter> {
     let mut letters = Vec::new();
-
-    for (task, &Task { ref terms, round, reserve, .. }) in twin.ledger.in_phase(Phase::Bidding) {
-        let offer =
-            Offer { needs: terms.needs, reserve, pricing: twin.pricing, idempotent: terms.idempotent };
-        for agent in twin.invited(task) {
-            letters.push((agent, Message::Announce { task, round, offer }));
-        }
-    }
-
     for (task, record) in twin.ledger.in_phase(Phase::Awarded) {
         let Award { agent, round, bid, price, .. } = record.award.expect("the task is awarded");
         letters.push((agent, Message::Award { task, epoch: record.epoch, round, bid, price }));
@@ -49,16 +53,33 @@ fn standing_offers(twin: &ManagerTwin) -> Vec<Letter> {
     letters
 }
 
-/// When a task is no longer open, its bidders are rejected, except the winner. A cancelled task's worker is told to stop.
+/// The floor follows each new award. When the last task is forgotten, all members hear it.
+fn floors(run: &Run) -> Vec<Letter> {
+    let twin = &run.after;
+    let mut agents = Vec::new();
+    for write in &twin.writes {
+        if let Command::Award { agent, .. } = *write {
+            agents.push(agent);
+        }
+    }
+    if twin.ledger.tasks.is_empty() && !run.before.ledger.tasks.is_empty() {
+        agents.extend(twin.ledger.able(Capabilities::NONE));
+    }
+
+    agents.retain(|_| twin.floor.get() > 0);
+    agents.into_iter().map(|agent| (agent, Message::Floor { task: twin.floor })).collect()
+}
+
+/// When a round ends, its bidders are rejected, except the winner. A cancelled task's worker is told to stop.
 fn endings(run: &Run) -> Vec<Letter> {
     let mut letters = Vec::new();
 
     for (&task, before) in &run.before.ledger.tasks {
-        let phase = run.after.ledger.tasks[&task].phase;
-        if before.phase == Phase::Bidding && phase != Phase::Bidding {
+        let Some(&Task { phase, round, .. }) = run.after.ledger.tasks.get(&task) else { continue };
+        if before.phase == Phase::Bidding && (phase, round) != (Phase::Bidding, before.round) {
             let winner = run.after.ledger.tenure(task).map(|tenure| tenure.agent);
-            let losers = run.before.bids(task).into_iter().filter(|(agent, _)| Some(*agent) != winner);
-            letters.extend(losers.map(|(agent, _)| (agent, Message::Reject { task, round: before.round })));
+            let losers = run.before.round(task).bidders().filter(|agent| Some(*agent) != winner);
+            letters.extend(losers.map(|agent| (agent, Message::Reject { task, round: before.round })));
         }
 
         if phase == Phase::Cancelled
@@ -72,7 +93,7 @@ fn endings(run: &Run) -> Vec<Letter> {
 
 /// A current claim is granted. Any other claim, and every report, learns whether its award has led to the accepted result.
 fn reply(run: &Run) -> Option<Letter> {
-    let event = run.event.as_ref().filter(|event| run.before.refusal(event).is_none())?;
+    let event = run.event.as_ref().filter(|_| run.refusal.is_none())?;
     let &Event::Message { from, message } = event else { return None };
     let agent = AgentId::from(from);
 

@@ -1,6 +1,8 @@
 //! The laws of a manager's steps.
 
+mod bidding;
 mod messages;
+mod queue;
 mod runs;
 mod twin;
 mod window;
@@ -8,16 +10,20 @@ mod window;
 use std::collections::BTreeSet;
 
 use althing::Op;
-use althing::contract_net::ledger::{self, Command, CommandError};
-use althing::contract_net::manager::{Input, Output, Timer};
+use althing::contract_net::ledger::{self, CommandError};
+use althing::contract_net::manager::{Output, Timer};
 use althing::contract_net::{AgentId, Phase, Refusal};
 use althing_test_support::sized;
 
-use super::Witnesses;
 use super::ledger::records_and_accounts_are_those_of_the_twin;
+use super::{Witnesses, sorted};
+use bidding::OpenRound;
 use messages::each_contractor_is_told_what_concerns_it;
+use queue::{
+    a_silent_contractor_can_show_that_it_is_alive, no_task_waits_beside_an_idle_contractor,
+    only_silent_or_unexpectedly_busy_contractors_pause, the_oldest_task_is_announced_first,
+};
 use runs::Run;
-use twin::Event;
 use window::{Window, a_window_gains_the_most};
 
 #[test]
@@ -27,7 +33,7 @@ fn a_manager_keeps_its_laws() {
 
 #[test]
 fn a_manager_with_windows_keeps_its_laws() {
-    judge_runs(true).assert_seen("Scored Touched");
+    judge_runs(true).assert_seen("Scored");
 }
 
 fn judge_runs(has_windows: bool) -> Witnesses {
@@ -38,20 +44,28 @@ fn judge_runs(has_windows: bool) -> Witnesses {
         for _ in 0..150 {
             run.step();
             run.boss.told().iter().for_each(|output| witnesses.note(output));
+            run.timers.running.iter().for_each(|timer| witnesses.note(timer));
+            run.boss.sent().iter().for_each(|(_, message)| witnesses.note(message));
 
             an_event_is_refused_exactly_if_the_docs_say_so(&run);
             a_refused_or_stale_event_changes_nothing(&run);
             the_writes_are_those_of_the_state_table(&run);
+            a_window_gains_the_most(&run);
             each_change_is_reported_once_after_its_sync(&run);
             each_contractor_is_told_what_concerns_it(&run);
             exactly_the_awaited_timers_are_running(&run);
-            only_a_new_round_postpones_a_timer(&run);
+            only_a_new_announcement_postpones_a_timer(&run);
+            no_task_waits_beside_an_idle_contractor(&run);
+            the_oldest_task_is_announced_first(&run);
+            only_silent_or_unexpectedly_busy_contractors_pause(&run);
+            a_silent_contractor_can_show_that_it_is_alive(&run);
             the_manager_shows_its_rounds_and_leases(&run);
             records_and_accounts_are_those_of_the_twin(run.boss.machine.ledger(), &run.after.ledger);
         }
     }
 
     witnesses.assert_seen("Created Joined Left Reannounced Awarded Released Accepted Cancelled Unallocated");
+    witnesses.assert_seen("Forgotten StillNeeded Floor Backoff Pause Stopping");
     witnesses.assert_seen("Declined Failed Expired NobodyCapable NoBid NoRoom ReserveTooLow Dependency");
     witnesses
         .assert_seen("Stranger Misdirected ManagerItself Round NotInvited TaskExists WrongPhase WrongTenure");
@@ -73,8 +87,7 @@ fn an_event_is_refused_exactly_if_the_docs_say_so(run: &Run) {
         }
     }
 
-    let expected = run.event.as_ref().and_then(|event| run.before.refusal(event));
-    assert_eq!(refusals, expected.as_slice());
+    assert_eq!(refusals, run.refusal.as_slice());
 }
 
 /// In particular, it arms and disarms no timer.
@@ -88,17 +101,12 @@ fn a_refused_or_stale_event_changes_nothing(run: &Run) {
 }
 
 fn is_void(run: &Run) -> bool {
-    run.event.as_ref().is_some_and(|event| run.before.refusal(event).is_some() || run.before.is_stale(event))
+    run.refusal.is_some() || run.event.as_ref().is_some_and(|event| run.before.is_stale(event))
 }
 
+/// A step that forgets several tasks may do so in any order.
 fn the_writes_are_those_of_the_state_table(run: &Run) {
-    let writes = run.boss.written();
-    match &run.event {
-        Some(_) if is_void(run) => assert_eq!(writes, []),
-        Some(Event::Input(Input::Clear(_))) => a_window_gains_the_most(run),
-        Some(event) => assert_eq!(writes, run.before.decision(event).as_slice()),
-        None => assert_eq!(writes, run.before.decisions_at_restart()),
-    }
+    assert_eq!(sorted(run.boss.written()), sorted(run.after.writes.clone()));
 }
 
 /// A host acts on `Happened`, so no crash may undo such a change. One write can change several tasks, because
@@ -125,14 +133,13 @@ fn each_change_is_reported_once_after_its_sync(run: &Run) {
     assert!(durable.is_empty(), "these changes were not reported: {durable:?}");
 }
 
-/// This is the table of timers in the manager's docs.
+/// This is the table of timers in the manager's docs. The pauses have a law of their own.
 fn exactly_the_awaited_timers_are_running(run: &Run) {
     let twin = &run.after;
     let mut awaited = BTreeSet::new();
 
-    for (task, _) in twin.ledger.in_phase(Phase::Bidding) {
-        awaited.insert(Timer::Bids(task));
-    }
+    awaited.extend(twin.rounds.iter().flat_map(OpenRound::timers));
+    awaited.extend(twin.stopping.iter().copied().map(Timer::Stopping));
     for (task, _) in twin.ledger.in_phase(Phase::Awarded) {
         awaited.extend(twin.lease(task));
         if !twin.claimed.contains(&task) {
@@ -140,29 +147,34 @@ fn exactly_the_awaited_timers_are_running(run: &Run) {
         }
     }
 
-    assert_eq!(run.timers.running, awaited);
+    let running = run.timers.running.iter().copied().filter(|timer| !matches!(timer, Timer::Pause(_)));
+    assert_eq!(BTreeSet::from_iter(running), awaited);
 }
 
-/// Otherwise, repeated messages could keep a round or a lease from ever ending.
-fn only_a_new_round_postpones_a_timer(run: &Run) {
-    let mut postponed = BTreeSet::new();
-    if let Some(window) = Window::of(run) {
-        if window.has_rivals() {
-            return; // A task that loses to its rival may get more time, too.
-        }
-        for write in run.boss.written() {
-            if let Command::Reannounce { task, .. } = write {
-                postponed.insert(Timer::Bids(task));
+/// Otherwise, repeated messages or dead contractors could keep a round or a lease from ever ending.
+fn only_a_new_announcement_postpones_a_timer(run: &Run) {
+    for timer in &run.timers.postponed {
+        let is_justified = match timer {
+            Timer::Bids(task) => {
+                run.announced.get(task).into_iter().flatten().any(|agent| !run.after.silent.contains(agent))
             }
-        }
+            // The end of an award ends its holder's pause early, and leaves the timer running.
+            Timer::Pause(_) => true,
+            Timer::Resend(_) | Timer::Lease(..) | Timer::Backoff(..) | Timer::Stopping(_) => false,
+        };
+        assert!(is_justified, "{timer:?} is postponed");
     }
-
-    assert_eq!(run.timers.postponed, postponed);
 }
 
 fn the_manager_shows_its_rounds_and_leases(run: &Run) {
     let twin = &run.after;
+    for &agent in twin.ledger.agents.keys() {
+        assert_eq!(run.boss.machine.is_silent(agent.node()), twin.silent.contains(&agent));
+    }
+
     for (&task, record) in &twin.ledger.tasks {
+        assert_eq!(run.boss.machine.is_stopping(task), twin.stopping.contains(&task));
+
         let claim = twin.lease(task).map(|_| twin.highest_claim(task));
         assert_eq!(run.boss.machine.lease(task), claim);
 
@@ -175,6 +187,8 @@ fn the_manager_shows_its_rounds_and_leases(run: &Run) {
             assert_eq!(Vec::from_iter(auction.invited().map(AgentId::from)), twin.invited(task));
             assert_eq!(Vec::from_iter(auction.answered().map(AgentId::from)), twin.answered(task));
             assert_eq!(auction.is_complete(), twin.answered(task) == twin.invited(task));
+            assert_eq!(auction.is_running(), twin.is_running(task));
+            assert_eq!(auction.backoff(), twin.round(task).backoff);
         }
     }
 }

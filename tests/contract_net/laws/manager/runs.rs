@@ -1,10 +1,15 @@
 //! Generates the runs of a manager, and follows them with a twin.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use althing::auction::Scale;
 use althing::contract_net::award::Pricing;
-use althing::contract_net::ledger::{self, Command};
+use althing::contract_net::ledger;
 use althing::contract_net::manager::{Config, Input, Timer};
-use althing::contract_net::{Bid, BidId, Claim, Digest, Ledger, Manager, Message, Outcome, Phase, Tenure};
+use althing::contract_net::{
+    AgentId, Bid, BidId, Claim, Digest, Ledger, Manager, Message, Outcome, Phase, Refusal, Round, TaskId,
+    Tenure,
+};
 
 use super::twin::{Event, ManagerTwin};
 use crate::laws::ledger::runs::{agent, amount, capabilities, new_task, open_round, task, tenure};
@@ -17,14 +22,20 @@ use crate::subject::{Subject, count};
 pub(super) struct Run {
     /// The cause of the step, or `None` if that was a restart.
     pub(super) event: Option<Event>,
+    /// Why the twin refuses the event.
+    pub(super) refusal: Option<Refusal>,
+    /// Whether the event is neither refused nor stale, nor a late or repeated answer.
+    pub(super) is_news: bool,
     pub(super) boss: Subject<Manager<Pricing>>,
     pub(super) timers: Timers<Timer>,
     pub(super) boss_before: Manager<Pricing>,
-    /// The twin when it has heard the event, but not yet seen the writes.
+    /// The twin when it has heard the event, but not yet acted on it.
     pub(super) before: ManagerTwin,
     pub(super) after: ManagerTwin,
     /// For each write of the step, how it has changed the twin's ledger.
     pub(super) changes: Vec<Vec<ledger::Event>>,
+    /// The tasks that the step has announced, each with the contractors that the twin would ask.
+    pub(super) announced: BTreeMap<TaskId, Vec<AgentId>>,
     random: Random,
     story: Story<Option<Event>>,
 }
@@ -40,16 +51,19 @@ impl Run {
         let config = Config::new(MANAGER);
         let config = if has_windows { config.with_windows() } else { config };
         let boss: Subject<Manager<Pricing>> = Subject::restart(config.with_award(pricing), Ledger::default());
-        let twin = ManagerTwin::new(pricing, has_windows, LedgerTwin::default());
+        let twin = ManagerTwin::new(pricing, has_windows);
 
         Self {
             event: None,
+            refusal: None,
+            is_news: false,
             boss_before: boss.machine.clone(),
             boss,
             timers: Timers::new(),
             before: twin.clone(),
             after: twin,
             changes: Vec::new(),
+            announced: BTreeMap::new(),
             random,
             story: Story::new(seed),
         }
@@ -59,59 +73,67 @@ impl Run {
         self.event = self.random.percent(98).then(|| event(&mut self.random, &self.after));
         self.story.causes.push(self.event.clone());
         self.boss_before = self.boss.machine.clone();
+        self.refusal = self.event.as_ref().and_then(|event| self.after.refusal(event));
 
-        match &self.event {
-            Some(event) => {
-                self.boss.step(event.clone());
-                self.after.hear(event);
-            }
-            None => self.forget_tasks_and_restart(),
+        if let Some(event) = &self.event {
+            self.boss.step(event.clone());
+            self.is_news = self.after.hear(event);
+        } else {
+            self.boss = Subject::restart(self.boss.config, self.boss.disk.clone());
+            self.after = self.after.restarted();
         }
+        self.timers.follow(self.event.as_ref(), &self.boss.ops);
 
         self.before = self.after.clone();
-        self.changes = self.boss.written().iter().map(|command| self.after.write(command)).collect();
-        self.timers.follow(self.event.as_ref(), &self.boss.ops);
-    }
-
-    /// Does what "Run for a long time" tells a host to do.
-    fn forget_tasks_and_restart(&mut self) {
-        let mut disk = self.boss.disk.clone();
-        let mut ledger = self.after.ledger.clone();
-        for &task in self.after.ledger.tasks.keys().rev() {
-            let forget = Command::Forget { task };
-            if self.random.percent(70) && ledger.check(&forget).is_ok() {
-                ledger.apply(&forget);
-                disk.apply(forget).expect("the task is no longer needed");
-            }
+        if let Some(event) = self.event.as_ref().filter(|_| self.is_news) {
+            self.after.decide(event, &self.boss.ops);
         }
 
-        self.boss = Subject::restart(self.boss.config, disk);
-        self.after = ManagerTwin::new(self.after.pricing, self.after.has_windows, ledger);
+        let mut ledger = self.before.ledger.clone();
+        self.changes = self.boss.written().iter().map(|command| ledger.apply(command)).collect();
+        self.follow_queue();
+    }
+
+    /// Tells the twin which tasks the step has announced, and with which announcement each pause has begun.
+    fn follow_queue(&mut self) {
+        let announcements =
+            self.boss.sent().into_iter().filter(|(_, message)| matches!(message, Message::Announce { .. }));
+        let tasks = BTreeSet::from_iter(announcements.map(|(_, message)| message.task()));
+        self.announced = tasks.into_iter().map(|task| (task, self.after.announce(task))).collect();
+
+        for &agent in &self.after.silent {
+            if self.boss.armed(Timer::Pause(agent.node())) {
+                let mut open =
+                    self.after.ledger.in_phase(Phase::Bidding).map(|(task, record)| (task, record.round));
+                let probe =
+                    open.find(|(task, round)| self.boss.machine.expects_answer(agent.node(), *task, *round));
+                self.after.probes.insert(agent, probe.expect("a silent contractor pauses when it is asked"));
+            }
+        }
     }
 }
 
 fn event(random: &mut Random, twin: &ManagerTwin) -> Event {
     // A window is a hard case only if its tasks compete for the same agents, so it usually waits for bids for several.
-    let bids: usize = twin.ledger.tasks.keys().map(|task| twin.bids(*task).len().min(2)).sum();
+    let bids: usize = twin.rounds.iter().map(|round| twin.bids(round.task).len().min(2)).sum();
     if twin.has_windows && random.percent(if bids >= 4 { 20 } else { 1 }) {
         let tasks = twin.ledger.tasks.keys().copied().filter(|_| random.percent(90));
         return Event::Input(Input::Clear(tasks.collect()));
     }
 
-    match random.below(20) {
-        0..=3 => Event::Input(input(random, &twin.ledger)),
-        4..=5 => Event::Timer(timer(random, twin)),
-        6..=15 if twin.ledger.in_phase(Phase::Bidding).count() < 2 && random.percent(50) => {
-            Event::Input(input(random, &twin.ledger))
-        }
-        6..=15 => answer(random, twin),
-        16..=18 => message_about_an_award(random, &twin.ledger),
+    let announced = twin.rounds.iter().filter(|round| round.is_running).count();
+    match random.below(24) {
+        0..=2 => Event::Input(input(random, &twin.ledger)),
+        3..=7 => Event::Timer(timer(random, twin)),
+        8..=17 if announced < 2 && random.percent(30) => Event::Input(input(random, &twin.ledger)),
+        8..=17 => answer(random, twin),
+        18..=22 => message_about_an_award(random, &twin.ledger),
         _ => any_message(random),
     }
 }
 
 fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
-    match random.below(12) {
+    match random.below(15) {
         0..=6 => {
             let (task, terms) = new_task(random, ledger);
             Input::Create { task, terms }
@@ -126,27 +148,50 @@ fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
             }
         }
         10 => Input::Leave(agent(random, |agent| ledger.is_member(agent)).node()),
-        _ => Input::Cancel(task(random, ledger, |task| !has_ended(task))),
+        11 => Input::Cancel(task(random, ledger, |task| !has_ended(task))),
+        12 => Input::Cancel(task(random, ledger, |task| task.phase == Phase::Awarded)),
+        _ => Input::Forget(task(random, ledger, has_ended)),
     }
 }
 
 /// A timer that is running, or one that expires late.
 fn timer(random: &mut Random, twin: &ManagerTwin) -> Timer {
     let (awarded, Tenure { epoch, .. }) = tenure(random, &twin.ledger);
-    match random.below(5) {
-        0 => Timer::Resend(awarded),
-        1 if random.percent(70) => Timer::Lease(awarded, epoch, twin.highest_claim(awarded)),
-        1 => Timer::Lease(awarded, epoch, claim(random)),
-        2 => Timer::Bids(awarded),
-        _ => Timer::Bids(task(random, &twin.ledger, |task| task.phase == Phase::Bidding)),
+    let backoff = random.pick(twin.rounds.iter().filter_map(|round| Some((round.task, round.backoff?))));
+    let announced = random.pick(twin.rounds.iter().filter(|round| round.is_running));
+
+    match (random.below(12), backoff, announced) {
+        (0, ..) => Timer::Resend(awarded),
+        (1, ..) if random.percent(70) => Timer::Lease(awarded, epoch, twin.highest_claim(awarded)),
+        (1, ..) => Timer::Lease(awarded, epoch, claim(random)),
+        (2, ..) => Timer::Stopping(task(random, &twin.ledger, |task| task.phase == Phase::Cancelled)),
+        (3..=4, ..) => Timer::Pause(agent(random, |agent| twin.ledger.is_member(agent)).node()),
+        (5..=6, Some((task, doublings)), _) => Timer::Backoff(task, random.near(doublings.into()) as u8),
+        (5..=10, _, Some(round)) => Timer::Bids(round.task),
+        _ => Timer::Bids(task(random, &twin.ledger, |_| true)),
     }
 }
 
+/// Usually an answer that the manager waits for. Otherwise a second, late or uninvited one.
 fn answer(random: &mut Random, twin: &ManagerTwin) -> Event {
-    let (task, round) = open_round(random, &twin.ledger);
-    let invited = if twin.ledger.open(task).is_ok() { twin.invited(task) } else { Vec::new() };
+    if let Some((agent, &(task, round))) = random.pick(&twin.probes).filter(|_| random.percent(15)) {
+        return Event::Message { from: agent.node(), message: Message::Refuse { task, round, busy: true } };
+    }
+
+    let (task, round) = match random.pick(twin.rounds.iter().filter(|round| round.is_running)) {
+        Some(open) if random.percent(75) => {
+            (open.task, Round::new(random.near(twin.ledger.tasks[&open.task].round.get().into()) as u32))
+        }
+        Some(_) | None => open_round(random, &twin.ledger),
+    };
+    let mut invited = Vec::new();
+    if twin.ledger.open(task).is_ok() {
+        let awaited = twin.unanswered(task);
+        invited = if !awaited.is_empty() && random.percent(60) { awaited } else { twin.invited(task) };
+    }
+
     let from = agent(random, |agent| invited.contains(&agent)).node();
-    if random.percent(15) {
+    if random.percent(20) {
         return Event::Message { from, message: Message::Refuse { task, round, busy: random.percent(50) } };
     }
 

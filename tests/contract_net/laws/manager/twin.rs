@@ -1,19 +1,27 @@
 //! What a manager must do, according to the state table and the docs of `Refusal`.
+//!
+//! The twin does not know for which tasks the queue holds a slot or a thing. So it takes these from the real manager:
+//!
+//! - the moments at which tasks are announced, and the pauses of contractors. [`queue`](super::queue) bounds both;
+//! - whether a bidder loses because its room is held for older tasks that are announced too;
+//! - whether a task waits for an older one that touches the same thing.
+//!
+//! It predicts everything else, including who hears each announcement.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::NodeId;
-use althing::contract_net::award::{Pricing, digest};
-use althing::contract_net::ledger::{self, Command, NoAward, ReleaseReason, Task};
+use althing::contract_net::award::Pricing;
+use althing::contract_net::ledger::{self, Command, ReleaseReason};
 use althing::contract_net::manager::{Input, Timer};
 use althing::contract_net::window::ClearError;
 use althing::contract_net::{
-    AgentId, Bid, Claim, Epoch, Manager, Message, Money, Outcome, Phase, Refusal, Round, TaskId, Tenure,
+    AgentId, Claim, Manager, Message, Outcome, Phase, Refusal, Round, TaskId, Tenure,
 };
 
+use super::bidding::{OpenRound, Performed};
 use crate::laws::MANAGER;
-use crate::laws::ledger::twin::{LedgerTwin, is_in_last_round};
+use crate::laws::ledger::twin::{LedgerTwin, has_ended};
 
 pub(super) type Event = althing::Event<Manager<Pricing>>;
 
@@ -22,48 +30,87 @@ pub(super) struct ManagerTwin {
     pub(super) pricing: Pricing,
     pub(super) has_windows: bool,
     pub(super) ledger: LedgerTwin,
-    /// The answers in the current round of each open task. A refusal is `None`.
-    answers: BTreeMap<(TaskId, AgentId), Option<Bid>>,
-    /// The open tasks that an agent has refused in this round for lack of room.
-    found_busy: BTreeSet<TaskId>,
+    /// The writes that the latest event calls for.
+    pub(super) writes: Vec<Command>,
+    /// One for each open task, the oldest first.
+    pub(super) rounds: Vec<OpenRound>,
+    /// One entry for each released award.
+    releases: Vec<(TaskId, AgentId)>,
+    /// The members that have let the time for bids pass, and have not answered since.
+    pub(super) silent: BTreeSet<AgentId>,
+    /// For each member that was silent when its pause began, the announcement with which it began.
+    pub(super) probes: BTreeMap<AgentId, (TaskId, Round)>,
     /// The highest claim of each award in force.
     claims: BTreeMap<TaskId, Claim>,
     /// The awards that were claimed since the manager last sent them.
     pub(super) claimed: BTreeSet<TaskId>,
+    /// The tasks in the ledger that touch something, and were cancelled while they were awarded.
+    interrupted: BTreeSet<TaskId>,
+    /// Those of them whose workers may still run.
+    pub(super) stopping: BTreeSet<TaskId>,
+    to_forget: BTreeSet<TaskId>,
+    pub(super) floor: TaskId,
 }
 
 /// Follows a run.
 impl ManagerTwin {
-    pub(super) fn new(pricing: Pricing, has_windows: bool, ledger: LedgerTwin) -> Self {
+    pub(super) fn new(pricing: Pricing, has_windows: bool) -> Self {
         Self {
             pricing,
             has_windows,
-            ledger,
-            answers: BTreeMap::new(),
-            found_busy: BTreeSet::new(),
+            ledger: LedgerTwin::default(),
+            writes: Vec::new(),
+            rounds: Vec::new(),
+            releases: Vec::new(),
+            silent: BTreeSet::new(),
+            probes: BTreeMap::new(),
             claims: BTreeMap::new(),
             claimed: BTreeSet::new(),
+            interrupted: BTreeSet::new(),
+            stopping: BTreeSet::new(),
+            to_forget: BTreeSet::new(),
+            floor: TaskId::new(0),
         }
     }
 
-    /// Notes what the manager keeps only in memory.
-    pub(super) fn hear(&mut self, event: &Event) {
+    /// A restart keeps the latest failure at each open task. Cancelled tasks keep their things for another lease.
+    pub(super) fn restarted(&self) -> Self {
+        let open = self.ledger.in_phase(Phase::Bidding);
+        let mut twin = Self {
+            ledger: self.ledger.clone(),
+            releases: open.filter_map(|(task, record)| Some((task, record.award?.agent))).collect(),
+            interrupted: self.interrupted.clone(),
+            stopping: self.interrupted.clone(),
+            ..Self::new(self.pricing, self.has_windows)
+        };
+        twin.begin_rounds(None);
+        twin.raise_floor();
+        twin
+    }
+
+    /// Notes what the manager keeps only in memory. Returns `false` if the event is refused, stale, or a late or repeated answer.
+    pub(super) fn hear(&mut self, event: &Event) -> bool {
+        self.writes.clear();
         if self.refusal(event).is_some() || self.is_stale(event) {
-            return;
+            return false;
         }
 
         match *event {
+            Event::Message {
+                from,
+                message: Message::Bid { task, round, .. } | Message::Refuse { task, round, .. },
+            } if self.check_answer(from, task, round).is_err() => {
+                self.silent.remove(&from.into());
+                return false;
+            }
+            Event::Timer(Timer::Pause(node)) => {
+                self.probes.remove(&node.into());
+            }
             Event::Message { from, message: Message::Bid { task, bid, .. } } => {
-                let answer = self.answers.entry((task, from.into())).or_default();
-                if answer.is_none_or(|earlier| earlier.id < bid.id) {
-                    *answer = Some(bid);
-                }
+                return self.hear_bid(task, from.into(), bid);
             }
             Event::Message { from, message: Message::Refuse { task, busy, .. } } => {
-                self.answers.entry((task, from.into())).or_default();
-                if busy {
-                    self.found_busy.insert(task);
-                }
+                return self.hear_refusal(task, from.into(), busy);
             }
             Event::Message { message: Message::Claim { task, claim, .. }, .. } => {
                 self.claims.insert(task, claim.max(self.highest_claim(task)));
@@ -74,27 +121,119 @@ impl ManagerTwin {
             }
             Event::Message { .. } | Event::Timer(_) | Event::Input(_) => {}
         }
+        true
     }
 
-    /// Applies a write, and returns the changes of the ledger.
-    pub(super) fn write(&mut self, command: &Command) -> Vec<ledger::Event> {
-        assert_eq!(self.ledger.check(command), Ok(()), "the manager has written {command:?}");
-
-        if let Command::Leave { agent } = *command {
-            self.answers.retain(|(_, bidder), _| *bidder != agent);
+    /// Does what the state table says about an event that it has heard.
+    pub(super) fn decide(&mut self, event: &Event, performed: Performed<'_>) {
+        match *event {
+            Event::Input(Input::Clear(ref tasks)) => self.clear(tasks, performed),
+            Event::Input(Input::Forget(task)) => {
+                self.to_forget.insert(task);
+            }
+            Event::Input(ref input) => self.write(requested(input).expect("the input is a command")),
+            Event::Timer(Timer::Bids(task)) => self.close(task, performed),
+            Event::Timer(Timer::Lease(task, ..)) => self.release(task, ReleaseReason::Expired),
+            Event::Timer(Timer::Backoff(task, _)) => {
+                self.round_mut(task).backoff = None;
+                self.count_down_if_unwanted(task);
+            }
+            Event::Timer(Timer::Stopping(task)) => {
+                self.stopping.remove(&task);
+            }
+            Event::Message { message: Message::Bid { task, .. } | Message::Refuse { task, .. }, .. } => {
+                self.weigh_answers(task, performed);
+            }
+            Event::Message { message: Message::Decline { task, .. }, .. } => {
+                self.release(task, ReleaseReason::Declined);
+            }
+            Event::Message { message: Message::Report { task, outcome, .. }, .. } => match outcome {
+                Outcome::Done(result) => {
+                    self.write(Command::Accept { task, tenure: self.tenure(task), result })
+                }
+                Outcome::Failed => self.release(task, ReleaseReason::Failed),
+            },
+            Event::Message { .. } | Event::Timer(Timer::Resend(_) | Timer::Pause(_)) => {}
         }
+
+        while let Some(task) = self.to_forget.iter().copied().find(|task| self.is_unneeded(*task)) {
+            self.to_forget.remove(&task);
+            self.interrupted.remove(&task);
+            self.write(Command::Forget { task });
+            self.raise_floor();
+        }
+    }
+
+    fn release(&mut self, task: TaskId, cause: ReleaseReason) {
+        self.write(Command::Release { task, tenure: self.tenure(task), cause });
+    }
+
+    pub(super) fn write(&mut self, command: Command) {
+        assert_eq!(self.ledger.check(&command), Ok(()), "the manager has written {command:?}");
+        let old_reserve = subject(&command).and_then(|task| Some(self.ledger.tasks.get(&task)?.reserve));
+
         // Each command about a task ends its round or its award.
-        if let Some(task) = subject(command) {
-            self.answers.retain(|(other, _), _| *other != task);
-            self.found_busy.remove(&task);
+        if let Some(task) = subject(&command) {
+            self.rounds.retain(|round| round.task != task);
             self.claims.remove(&task);
             self.claimed.remove(&task);
+            if let Some(holder) = self.ledger.tenure(task) {
+                self.probes.remove(&holder.agent); // The pause ends with the award.
+            }
         }
-        self.ledger.apply(command)
+
+        let mut doublings = None;
+        match self.ledger.apply(&command)[0] {
+            ledger::Event::Left { agent } => self.leave(agent),
+            ledger::Event::Released { task, tenure, .. } => {
+                doublings = Some(self.failures(task, tenure.agent) as u8);
+                self.releases.push((task, tenure.agent));
+            }
+            ledger::Event::Reannounced { round, reserve, .. }
+                if round.get() >= 3 && Some(reserve) == old_reserve =>
+            {
+                doublings = Some(round.get() as u8 - 2);
+            }
+            ledger::Event::Cancelled { task, tenure: Some(_) }
+                if !self.ledger.tasks[&task].terms.touches.is_empty() =>
+            {
+                self.interrupted.insert(task);
+                self.stopping.insert(task);
+            }
+            _ => {}
+        }
+        self.begin_rounds(doublings);
+        self.writes.push(command);
+    }
+
+    fn begin_rounds(&mut self, backoff: Option<u8>) {
+        for task in Vec::from_iter(self.ledger.in_phase(Phase::Bidding).map(|(task, _)| task)) {
+            if self.rounds.iter().all(|round| round.task != task) {
+                self.begin_round(task, backoff);
+            }
+        }
+    }
+
+    fn leave(&mut self, agent: AgentId) {
+        self.silent.remove(&agent);
+        self.probes.remove(&agent);
+        for task in Vec::from_iter(self.rounds.iter().map(|round| round.task)) {
+            if self.ledger.agents[&agent].capabilities.covers(self.ledger.tasks[&task].terms.needs) {
+                self.round_mut(task).replies.remove(&agent);
+                self.count_down_if_unwanted(task);
+            }
+        }
+    }
+
+    /// The floor is the lowest task that has not ended, or that may still be created.
+    fn raise_floor(&mut self) {
+        let first_new = self.ledger.forgotten.iter().map(|task| task.get() + 1).max().unwrap_or(0);
+        let unended = self.ledger.tasks.iter().filter(|(_, record)| !has_ended(record));
+        self.floor = unended.map(|(task, _)| *task).fold(TaskId::new(first_new), TaskId::min);
     }
 }
 
-pub(super) fn subject(command: &Command) -> Option<TaskId> {
+fn subject(command: &Command) -> Option<TaskId> {
     match *command {
         Command::Join { .. } | Command::Leave { .. } => None,
         Command::Create { task, .. }
@@ -117,6 +256,8 @@ impl ManagerTwin {
             Event::Input(Input::Clear(_)) if matches!(self.pricing, Pricing::SecondScore(_)) => {
                 Some(Refusal::Window(ClearError::Scored))
             }
+            // An ended task that is still needed is forgotten later.
+            Event::Input(Input::Forget(task)) if self.ledger.tasks.get(&task).is_some_and(has_ended) => None,
             Event::Input(ref input) => self.ledger.check(&requested(input)?).err().map(Refusal::Ledger),
             Event::Timer(_) => None,
         }
@@ -126,6 +267,12 @@ impl ManagerTwin {
         let agent = AgentId::from(from);
         match message {
             _ if from == MANAGER => Err(Refusal::ManagerItself(from)),
+            // A late answer may still show that a silent member is alive.
+            Message::Bid { task, round, .. } | Message::Refuse { task, round, .. }
+                if self.expects_answer(agent, task, round) =>
+            {
+                Ok(())
+            }
             Message::Bid { task, round, .. } | Message::Refuse { task, round, .. } => {
                 self.check_answer(from, task, round)
             }
@@ -168,91 +315,15 @@ impl ManagerTwin {
                 from,
                 message: Message::Claim { task, epoch, .. } | Message::Report { task, epoch, .. },
             } => self.ledger.tenure(task) != Some(Tenure { epoch, agent: from.into() }),
-            Event::Timer(Timer::Bids(task)) => self.ledger.open(task).is_err(),
+            Event::Timer(Timer::Bids(task)) => !self.is_running(task),
+            Event::Timer(Timer::Backoff(task, doublings)) => {
+                !self.rounds.iter().any(|round| round.task == task && round.backoff == Some(doublings))
+            }
+            Event::Timer(Timer::Stopping(task)) => !self.stopping.contains(&task),
             Event::Timer(Timer::Resend(task)) => self.ledger.tenure(task).is_none(),
             Event::Timer(lease @ Timer::Lease(task, ..)) => self.lease(task) != Some(lease),
-            Event::Message { .. } | Event::Timer(_) | Event::Input(_) => false,
+            Event::Message { .. } | Event::Timer(Timer::Pause(_)) | Event::Input(_) => false,
         }
-    }
-
-    /// The state table's write for an event that is neither refused nor stale, nor the end of a window.
-    pub(super) fn decision(&self, event: &Event) -> Option<Command> {
-        let release = |task, cause| Some(Command::Release { task, tenure: self.ledger.tenure(task)?, cause });
-        match *event {
-            Event::Input(ref input) => requested(input),
-            Event::Timer(Timer::Bids(task)) => self.close(task),
-            Event::Timer(Timer::Lease(task, ..)) => release(task, ReleaseReason::Expired),
-            Event::Message { message: Message::Bid { task, .. } | Message::Refuse { task, .. }, .. } => {
-                let is_complete = self.answered(task) == self.invited(task);
-                if is_complete && !self.has_windows { self.best_award(task) } else { None }
-            }
-            Event::Message { message: Message::Decline { task, .. }, .. } => {
-                release(task, ReleaseReason::Declined)
-            }
-            Event::Message { message: Message::Report { task, outcome, .. }, .. } => match outcome {
-                Outcome::Done(result) => {
-                    Some(Command::Accept { task, tenure: self.ledger.tenure(task)?, result })
-                }
-                Outcome::Failed => release(task, ReleaseReason::Failed),
-            },
-            Event::Message { .. } | Event::Timer(_) => None,
-        }
-    }
-
-    /// A restart begins the next round of each open task that has one left.
-    pub(super) fn decisions_at_restart(&self) -> Vec<Command> {
-        let open = self.ledger.in_phase(Phase::Bidding).filter(|(_, record)| !is_in_last_round(record));
-        open.map(|(task, record)| Command::Reannounce { task, round: record.round, why: NoAward::Restart })
-            .collect()
-    }
-
-    /// The write when the time for bids is over. A blocked task stays in its round.
-    pub(super) fn close(&self, task: TaskId) -> Option<Command> {
-        if self.ledger.blocker(task).is_some() {
-            return None;
-        }
-        if let Some(award) = self.best_award(task) {
-            return Some(award);
-        }
-
-        let record @ &Task { round, reserve, .. } = &self.ledger.tasks[&task];
-        let lowest = self.bids(task).iter().map(|(_, bid)| bid.cost).min();
-        let lacked_room = self.found_busy.contains(&task) || lowest.is_some_and(|cost| cost <= reserve);
-        let (why, lowest) = if lacked_room { (NoAward::NoRoom, None) } else { (NoAward::NoBid, lowest) };
-
-        if is_in_last_round(record) {
-            Some(Command::GiveUp { task, round, why, lowest })
-        } else {
-            Some(Command::Reannounce { task, round, why })
-        }
-    }
-
-    fn best_award(&self, task: TaskId) -> Option<Command> {
-        let reserve = self.ledger.tasks[&task].reserve;
-        let mut bids = self.bids(task);
-        bids.retain(|(agent, bid)| self.ledger.room(*agent) > 0 && bid.cost <= reserve);
-        if bids.is_empty() || self.ledger.blocker(task).is_some() {
-            return None;
-        }
-
-        let price = if self.pricing == Pricing::AsBid {
-            bids.sort_by_key(|(agent, bid)| {
-                (bid.cost, Reverse(bid.capability_match), bid.time_estimate, *agent)
-            });
-            bids[0].1.cost
-        } else {
-            bids.sort_by_key(|(agent, bid)| (bid.cost, *agent));
-            bids.get(1).map_or(reserve, |(_, second)| second.cost)
-        };
-        Some(self.award(task, bids[0].0, price))
-    }
-
-    /// The command that awards the task to this agent. The twin checks which bids enter the digest, but not the hash function.
-    pub(super) fn award(&self, task: TaskId, agent: AgentId, price: Money) -> Command {
-        let Task { round, epoch, .. } = self.ledger.tasks[&task];
-        let bid = self.bid(task, agent).id;
-        let bids = digest(self.bids(task).iter().map(|(agent, bid)| (*agent, bid)));
-        Command::Award { task, round, epoch: Epoch::new(epoch.get() + 1), agent, bid, price, bids }
     }
 }
 
@@ -271,21 +342,21 @@ fn requested(input: &Input) -> Option<Command> {
 
 /// Questions.
 impl ManagerTwin {
-    pub(super) fn invited(&self, task: TaskId) -> Vec<AgentId> {
-        self.ledger.able(self.ledger.tasks[&task].terms.needs)
+    /// How many awards of the task this agent has failed at, declined or let expire.
+    pub(super) fn failures(&self, task: TaskId, agent: AgentId) -> usize {
+        self.releases.iter().filter(|release| **release == (task, agent)).count()
     }
 
-    pub(super) fn answered(&self, task: TaskId) -> Vec<AgentId> {
-        self.answers.keys().filter(|(other, _)| *other == task).map(|(_, agent)| *agent).collect()
+    pub(super) fn expects_answer(&self, agent: AgentId, task: TaskId, round: Round) -> bool {
+        self.silent.contains(&agent) && self.probes.get(&agent) == Some(&(task, round))
     }
 
-    pub(super) fn bids(&self, task: TaskId) -> Vec<(AgentId, Bid)> {
-        let answers = self.answers.iter().filter(|((other, _), _)| *other == task);
-        answers.filter_map(|((_, agent), bid)| Some((*agent, (*bid)?))).collect()
+    fn is_unneeded(&self, task: TaskId) -> bool {
+        !self.stopping.contains(&task) && self.ledger.dependents(task).is_empty()
     }
 
-    pub(super) fn bid(&self, task: TaskId, agent: AgentId) -> Bid {
-        self.answers[&(task, agent)].expect("the agent has bid")
+    fn tenure(&self, task: TaskId) -> Tenure {
+        self.ledger.tenure(task).expect("the task is awarded")
     }
 
     pub(super) fn highest_claim(&self, task: TaskId) -> Claim {

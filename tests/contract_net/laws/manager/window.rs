@@ -1,49 +1,56 @@
 //! Judges the end of a window. Several assignments may be optimal, so the twin does not predict the winners.
 
-use althing::contract_net::award::Pricing;
-use althing::contract_net::ledger::Command;
-use althing::contract_net::manager::Input;
-use althing::contract_net::{AgentId, TaskId};
+use std::collections::BTreeSet;
 
+use althing::Op;
+use althing::contract_net::award::Pricing;
+use althing::contract_net::manager::{Input, Timer};
+use althing::contract_net::{AgentId, Money, TaskId};
+
+use super::bidding::{Performed, awards};
 use super::runs::Run;
-use super::twin::{Event, ManagerTwin, subject};
+use super::twin::{Event, ManagerTwin};
 
 pub(super) struct Window<'a> {
-    /// The tasks that the host has named, except those that are not open or are blocked by an awarded task.
+    /// The tasks that the host has named, except those that are not announced or whose things are taken.
     pub(super) tasks: Vec<TaskId>,
     twin: &'a ManagerTwin,
 }
 
-/// Each award matches a bid, and no other assignment saves more of the reserves. For the other tasks, the time for bids is over.
+/// Each award matches a bid, and no other assignment saves more of the reserves.
 pub(super) fn a_window_gains_the_most(run: &Run) {
-    let window = Window::of(run).expect("the step ends a window");
-    let mut after_awards = run.before.clone();
+    let Some(window) = Window::of(run) else { return };
     let mut gain = 0;
-    let mut other_writes = Vec::new();
 
-    for write in run.boss.written() {
-        assert!(subject(&write).is_some_and(|task| window.tasks.contains(&task)), "{write:?}");
-        let Command::Award { task, agent, price, .. } = write else {
-            other_writes.push(write);
-            continue;
-        };
-
+    for (task, agent, price) in window.winners(&run.boss.ops) {
         let cost = run.before.bid(task, agent).cost;
-        assert_eq!(write, run.before.award(task, agent, price));
-        assert!(
-            if run.before.pricing == Pricing::AsBid { price == cost } else { price >= cost },
-            "{write:?}"
-        );
+        let is_fair = if run.before.pricing == Pricing::AsBid { price == cost } else { price >= cost };
+        assert!(is_fair, "task {task} goes for {price} to a bid of {cost}");
         gain += run.before.ledger.tasks[&task].reserve.get() - cost.get();
-        after_awards.write(&write);
     }
 
     // The solver does not know what tasks touch, so a window with rivals promises no optimum.
-    if !window.has_rivals() {
+    if !window.tasks.iter().any(|task| run.before.has_rival(*task)) {
         assert_eq!(gain, window.greatest_gain(&window.tasks, &[]));
+    }
+}
 
-        let left = window.tasks.iter().filter(|task| after_awards.ledger.open(**task).is_ok());
-        assert_eq!(other_writes, Vec::from_iter(left.filter_map(|task| after_awards.close(*task))));
+impl ManagerTwin {
+    /// Follows the awards of a window. For its other tasks, the time for bids is over.
+    pub(super) fn clear(&mut self, named: &BTreeSet<TaskId>, performed: Performed<'_>) {
+        let before = self.clone();
+        let window = Window::new(&before, named);
+        for (task, agent, price) in window.winners(performed) {
+            self.write(before.award(task, agent, price));
+        }
+
+        for task in window.tasks {
+            // A task that has lost a thing to its rival may go on.
+            let is_closed = !before.has_rival(task) || performed.contains(&Op::Disarm(Timer::Bids(task)));
+            if self.is_running(task) && is_closed {
+                self.close(task, performed);
+            }
+        }
     }
 }
 
@@ -51,17 +58,18 @@ impl<'a> Window<'a> {
     /// The window that the latest step has ended, if there is one.
     pub(super) fn of(run: &'a Run) -> Option<Self> {
         let Some(Event::Input(Input::Clear(named))) = &run.event else { return None };
-        let ledger = &run.before.ledger;
-        let can_start = |task: &TaskId| ledger.open(*task).is_ok() && ledger.blocker(*task).is_none();
-        Some(Self { tasks: named.iter().copied().filter(can_start).collect(), twin: &run.before })
+        run.is_news.then(|| Self::new(&run.before, named))
     }
 
-    /// Whether two of its tasks touch the same thing.
-    pub(super) fn has_rivals(&self) -> bool {
-        let touches = |task| &self.twin.ledger.tasks[task].terms.touches;
-        let has_rival =
-            |task| self.tasks.iter().any(|other| other != task && !touches(other).is_disjoint(touches(task)));
-        self.tasks.iter().any(has_rival)
+    fn new(twin: &'a ManagerTwin, named: &BTreeSet<TaskId>) -> Self {
+        let can_start = |task: &TaskId| twin.is_running(*task) && !twin.is_disturbed(*task);
+        Self { tasks: named.iter().copied().filter(can_start).collect(), twin }
+    }
+
+    /// The awards that the solver may have chosen. Others can follow, once the closing has shown a preferred rival to be silent.
+    fn winners(&self, performed: Performed<'_>) -> Vec<(TaskId, AgentId, Money)> {
+        let is_eligible = |task, agent| self.tasks.contains(&task) && self.twin.may_win(task, agent);
+        awards(performed).filter(|(task, agent, _)| is_eligible(*task, *agent)).collect()
     }
 
     /// Tries every assignment of these tasks. `winners` has the agents of the tasks before them.
@@ -70,9 +78,9 @@ impl<'a> Window<'a> {
         let reserve = self.twin.ledger.tasks[task].reserve;
         let mut greatest = self.greatest_gain(rest, winners);
 
-        for (agent, bid) in self.twin.bids(*task) {
+        for (agent, bid) in self.twin.eligible_bids(*task) {
             let won = winners.iter().filter(|winner| **winner == agent).count();
-            if bid.cost <= reserve && won < self.twin.ledger.room(agent) as usize {
+            if won < self.twin.ledger.room(agent) as usize {
                 let later = self.greatest_gain(rest, &[winners, &[agent]].concat());
                 greatest = greatest.max(reserve.get() - bid.cost.get() + later);
             }

@@ -5,10 +5,6 @@ use althing::contract_net::{Ack, Epoch, Message, Refusal, Round, TaskId};
 
 use crate::subject::*;
 
-fn refuse(round: u32) -> Message {
-    Message::Refuse { task: TASK, round: Round::new(round), busy: false }
-}
-
 fn lease(claim: u32) -> Timer {
     Timer::Lease(TASK, number(0, claim))
 }
@@ -30,7 +26,7 @@ fn a_host_may_pass() {
     let mut worker = Worker::new(1);
     worker.hear(BOSS, announce(1));
     worker.ask(Input::Pass { task: TASK, round: Round::new(1) });
-    assert_eq!(worker.sent(), [(BOSS, refuse(1))]);
+    assert_eq!(worker.sent(), [(BOSS, pass(1))]);
     worker.bid(1, bid(1, 40));
     assert_eq!(worker.refused(), Some(Refusal::NotAsked { task: TASK, round: Round::new(1) }));
 }
@@ -64,6 +60,7 @@ fn a_repeated_announcement_is_answered_again() {
     let mut worker = Worker::bidder(1);
     worker.hear(BOSS, announce(1));
     assert_eq!((worker.sent(), worker.told()), (vec![(BOSS, bids(1, bid(1, 40)))], vec![]));
+    assert!(worker.armed(Timer::Bid(TASK)), "the bid is renewed, because the task may have waited for long");
     worker.hear(BOSS, announce(2));
     assert!(worker.disarmed(Timer::Bid(TASK)) && worker.told().len() == 1);
     worker.hear(BOSS, announce(1));

@@ -22,6 +22,7 @@ fn values_survive_serialisation() {
     for message in [decline(1), done(2), failed(3), ack(4, althing::contract_net::Ack::Stale), cancel(5)] {
         survives(&message);
     }
+    survives(&Message::Floor { task: TASK });
     let create = Command::Create { task: TASK, terms: terms().after([TaskId::new(1)]).idempotent() };
     let reannounce = Command::Reannounce { task: TASK, round: Round::new(1), why: NoAward::Restart };
     let hold = contractor::Write::Hold { task: TASK, epoch: Epoch::new(1), idempotent: true };
@@ -34,6 +35,13 @@ fn values_survive_serialisation() {
     }
     survives(&Write::from(create));
     survives(&Input::from(manager::Input::Leave(node(3))));
+    survives(&Write::from(contractor::Write::Floor(TASK)));
+    survives(&Input::from(manager::Input::Forget(TASK)));
+    for timer in
+        [manager::Timer::Backoff(TASK, 2), manager::Timer::Pause(node(3)), manager::Timer::Stopping(TASK)]
+    {
+        survives(&Timer::from(timer));
+    }
     survives(&Input::from(contractor::Input::Failed { task: TASK, epoch: Epoch::new(1) }));
     survives(&Timer::from(manager::Timer::Lease(TASK, Epoch::new(2), Claim { start: 1, number: 2 })));
     survives(&Timer::from(contractor::Timer::Lease(TASK, Claim { start: 1, number: 2 })));

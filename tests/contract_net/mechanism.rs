@@ -41,8 +41,9 @@ fn a_choice_that_matches_no_bid_is_not_awarded() {
             boss.ask(Input::Join { node, capabilities, capacity: count(1) });
         }
         boss.ask(Input::Create { task: TASK, terms: terms() });
-        boss.hear(1, bids(1, bid(1, 40)));
         for round in 1..=ROUNDS {
+            boss.expire(Timer::Backoff(TASK, 1));
+            boss.hear(2, pass(round));
             boss.hear(1, bids(round, bid(1, 40)));
             boss.expire(Timer::Bids(TASK));
 

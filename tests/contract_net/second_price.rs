@@ -1,9 +1,10 @@
 //! Under second prices, no lie pays at a manager, even if other bidders are full or have left.
 
+use althing::Capabilities;
 use althing::auction::Scale;
 use althing::contract_net::award::Pricing;
 use althing::contract_net::manager::{self, Input, Timer};
-use althing::contract_net::{Ledger, Manager, Message, Money, Round, TaskId, Terms};
+use althing::contract_net::{Ledger, Manager, Message, Money, Phase, Round, TaskId, Terms};
 use althing_test_support::sized;
 
 use crate::random::Random;
@@ -57,7 +58,13 @@ impl Auction {
         // One more contractor keeps the auction open by staying silent.
         let last = self.bids.len() as u8 + 1;
         for number in 1..=last {
-            boss.ask(Input::Join { node: node(number), capabilities: terms().needs, capacity: count(1) });
+            let capabilities = Capabilities::of([number]).expect("below 128");
+            boss.ask(Input::Join { node: node(number), capabilities, capacity: count(1) });
+
+            // Only an older task can fill a bidder's room.
+            if self.bids.get(usize::from(number) - 1).is_some_and(|(_, status)| *status == Status::Full) {
+                boss.ask(Input::Create { task: filler(number), terms: terms().needing(capabilities) });
+            }
         }
         boss.ask(Input::Create { task: TASK, terms: Terms::new(Money::new(self.reserve)) });
 
@@ -66,10 +73,9 @@ impl Auction {
             match status {
                 Status::Free => {}
                 Status::Full => {
-                    let task = TaskId::new(100 + u64::from(number));
-                    boss.ask(Input::Create { task, terms: terms() });
+                    let task = filler(number);
                     boss.hear(number, Message::Bid { task, round: Round::new(1), bid: bid(2, 1) });
-                    boss.expire(Timer::Bids(task));
+                    assert_eq!(boss.machine.ledger().task(task).map(|task| task.phase), Some(Phase::Awarded));
                 }
                 Status::Departed => boss.ask(Input::Leave(node(number))),
             }
@@ -91,6 +97,11 @@ impl Auction {
         let won = changed.run().filter(|(winner, _)| *winner == bidder);
         won.map_or(0, |(_, price)| i128::from(price) - i128::from(self.bids[bidder].0))
     }
+}
+
+/// The task that only this bidder can do.
+fn filler(bidder: u8) -> TaskId {
+    TaskId::new(100 + u64::from(bidder))
 }
 
 #[test]

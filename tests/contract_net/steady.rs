@@ -1,5 +1,5 @@
-//! Once the host's buffers have grown, messages allocate memory only for bids that a manager stores and for
-//! records that are kept for ever.
+//! Once the host's buffers have grown, messages allocate memory only for answers that a manager stores and for
+//! records that are kept until they are forgotten.
 
 use std::num::NonZeroU32;
 use std::ops::Range;
@@ -50,18 +50,19 @@ fn run(net: &mut Net<impl Fn(u32, TaskId) -> Option<Bid>>, tasks: Range<u64>) ->
     costs
 }
 
-/// A manager allocates once per task, to make room for the bids of the round. A contractor keeps a record of
-/// each task for ever, so an award sometimes allocates a tree node. No timer expires in this test, so the
+/// A manager allocates to note a pass in its queue. A contractor keeps a record of each task that is not
+/// forgotten, so an award sometimes allocates a tree node. No timer expires in this test, so the
 /// winning bids stay valid, and a contractor makes room for them once or twice. Nothing else allocates.
 #[test]
-fn only_bids_and_permanent_records_allocate() {
+fn only_answers_and_permanent_records_allocate() {
     for contractors in [5, 20, sized(30, 100)] {
         let mut net = Net::new(contractors, NonZeroU32::MIN.saturating_add(3), bid);
         run(&mut net, 0..200);
         let costs = run(&mut net, 200..1_200);
         let [announce, bid, refuse, award, reject, claim, go, _, report, acked, ..] = costs;
         assert_eq!((bid.0, refuse.0, award.0), (1_000 * (u64::from(contractors) - 1), 1_000, 1_000));
-        assert_eq!((reject.1, refuse.1, claim.1, report.1, acked.1), (0, 0, 0, 0, 0));
+        assert_eq!((reject.1, claim.1, report.1, acked.1), (0, 0, 0, 0));
+        assert!(refuse.1 <= 7 * refuse.0, "{costs:?}");
         assert!(
             announce.1 <= 2 * u64::from(contractors) + 5 && bid.1 <= 1_000 && award.1 <= 250 && go.1 == 0,
             "{costs:?}"

@@ -49,6 +49,10 @@ pub(crate) fn bids(round: u32, bid: Bid) -> Message {
     Message::Bid { task: TASK, round: Round::new(round), bid }
 }
 
+pub(crate) fn pass(round: u32) -> Message {
+    Message::Refuse { task: TASK, round: Round::new(round), busy: false }
+}
+
 pub(crate) fn award(epoch: u64, round: u32, bid: Bid) -> Message {
     Message::Award {
         task: TASK,
@@ -149,12 +153,13 @@ pub(crate) impl Boss {
         boss
     }
 
-    /// The award of epoch 1 was released, and contractor 1 won the task again.
+    /// The award of epoch 1 was released. Contractor 2 has passed, so contractor 1 won the task again after the backoff.
     fn awarded_again() -> Self {
         let mut boss = Self::awarded();
         boss.expire(manager::Timer::Lease(TASK, Epoch::new(1), Claim::default()));
+        boss.hear(2, pass(2));
+        boss.expire(manager::Timer::Backoff(TASK, 0));
         boss.hear(1, bids(2, bid(2, 41)));
-        boss.hear(2, bids(2, bid(2, 45)));
         assert_eq!((boss.phase(), boss.epoch()), (Phase::Awarded, 2));
         boss
     }

@@ -1,6 +1,5 @@
 //! The manager honours the terms of a task.
 
-use althing::Op;
 use althing::contract_net::manager::Timer;
 use althing::contract_net::{Message, Offer, Phase, Published, Round, Rules, TaskId};
 
@@ -19,23 +18,20 @@ fn an_announcement_says_whether_the_task_is_idempotent() {
     }
 }
 
-/// While an awarded task touches the same thing, a task keeps its round and its bids.
+/// While an awarded task touches the same thing, a task keeps its round, and needs no timer.
 #[test]
 fn a_task_waits_for_another_that_touches_the_same_thing() {
     let mut boss = Boss::new();
     for task in [TASK, OTHER] {
         boss.create(task, terms().touching(["file".into()]));
     }
+    assert_eq!(boss.sent(), []);
     boss.hear(1, bids(1, bid(1, 40)));
-    boss.expire(Timer::Bids(TASK));
-    boss.hear(2, Message::Bid { task: OTHER, round: Round::new(1), bid: bid(1, 45) });
-
-    for _ in 0..=ROUNDS {
-        boss.expire(Timer::Bids(OTHER));
-        assert_eq!(boss.ops, [Op::Arm(Timer::Bids(OTHER))]);
-    }
+    boss.hear(2, pass(1));
+    assert!(!boss.armed(Timer::Bids(OTHER)));
 
     boss.hear(1, done(1));
+    boss.hear(2, Message::Bid { task: OTHER, round: Round::new(1), bid: bid(1, 45) });
     boss.expire(Timer::Bids(OTHER));
     assert_eq!(boss.phase_of(OTHER), Phase::Awarded);
 }

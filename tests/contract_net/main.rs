@@ -3,6 +3,8 @@
 //! | module | the question it answers |
 //! |---|---|
 //! | [`manager`], [`contractor`] | does each side follow its state table? One test for each row |
+//! | [`scenes`] | does each rule of the queue, of forgetting and of the timers' durations hold in a small example? |
+//! | [`stored`] | do the disks of earlier releases open, and do the machines go on? |
 //! | [`laws`] | does every step of a generated run agree with the docs, and with a naive twin? |
 //! | [`ledger`] | can the history of the manager's disk be replayed, reordered and stored? |
 //! | [`runs`], [`mutants`] | do all guarantees hold in simulations of many tasks, and fail without their rules? |
@@ -36,8 +38,10 @@ mod mutants;
 mod queue;
 mod random;
 mod runs;
+mod scenes;
 mod second_price;
 mod steady;
+mod stored;
 mod subject;
 mod terms;
 mod timed;

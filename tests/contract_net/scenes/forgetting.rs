@@ -1,0 +1,140 @@
+//! The manager forgets an ended task as soon as nothing needs it, and announces a floor.
+
+use althing::Capabilities;
+use althing::contract_net::ledger::{Command, CommandError, Event as Entry};
+use althing::contract_net::manager::{Config, Input, Timer};
+use althing::contract_net::{AgentId, Ledger, Message};
+
+use super::things::with_a_cancelled_task;
+use super::{Scene, id, plain};
+use crate::subject::{BOSS, Boss, BossExt, count, node};
+
+/// Contractor 1 does this new task.
+fn complete(scene: &mut Scene, task: u64) {
+    scene.create_all([task]);
+    scene.win(1, task);
+    scene.finish(task);
+}
+
+fn forgotten<const N: usize>(tasks: [u64; N]) -> [Entry; N] {
+    tasks.map(|task| Entry::Forgotten { task: id(task) })
+}
+
+/// The floors that the latest step has sent, each with its receiver.
+fn floors(scene: &Scene) -> Vec<(u64, u8)> {
+    scene.sent(|message| matches!(message, Message::Floor { .. }))
+}
+
+#[test]
+fn an_ended_task_is_forgotten_and_its_number_stays_taken() {
+    let mut scene = Scene::new([1, 1]);
+    complete(&mut scene, 5);
+    scene.ask(Input::Forget(id(5)));
+    assert_eq!(scene.boss.entries(), forgotten([5]));
+    assert_eq!(scene.boss.disk.tasks().count(), 0);
+    assert_eq!(floors(&scene), [(6, 1), (6, 2)], "no award is left that would bring the floor");
+
+    for task in [4, 5] {
+        scene.create(task, plain(1));
+        assert_eq!(scene.boss.refused_by_ledger(), Some(CommandError::TaskExists(id(task))));
+    }
+}
+
+#[test]
+fn a_task_that_is_unknown_or_has_not_ended_is_not_forgotten_later_either() {
+    let mut scene = Scene::new([1]);
+    scene.ask(Input::Forget(id(1)));
+    assert_eq!(scene.boss.refused_by_ledger(), Some(CommandError::UnknownTask(id(1))));
+    scene.create_all([1]);
+    scene.ask(Input::Forget(id(1)));
+    assert_eq!(scene.boss.refused_by_ledger(), Some(CommandError::StillNeeded(id(1))));
+
+    scene.win(1, 1);
+    scene.finish(1);
+    scene.create(2, plain(1).after([id(1)]));
+    scene.ask(Input::Cancel(id(2)));
+    scene.ask(Input::Forget(id(2)));
+    assert_eq!(scene.boss.entries(), forgotten([2]));
+}
+
+#[test]
+fn a_task_stays_until_its_dependents_are_forgotten() {
+    let mut scene = Scene::new([1]);
+    scene.create(1, plain(1));
+    scene.create(2, plain(1).after([id(1)]));
+    scene.create(3, plain(1).after([id(2)]));
+    scene.ask(Input::Cancel(id(1)));
+
+    for task in [1, 2] {
+        scene.ask(Input::Forget(id(task)));
+        assert_eq!(scene.boss.ops, []);
+    }
+    scene.ask(Input::Forget(id(3)));
+    assert_eq!(scene.boss.entries(), forgotten([3, 2, 1]));
+    assert_eq!(floors(&scene), [(4, 1)]);
+}
+
+#[test]
+fn a_cancelled_task_stays_until_its_things_are_free() {
+    let mut scene = with_a_cancelled_task();
+    scene.ask(Input::Forget(id(1)));
+    assert_eq!(scene.boss.ops, []);
+    scene.expire(Timer::Stopping(id(1)));
+    assert_eq!(scene.boss.entries(), forgotten([1]));
+}
+
+#[test]
+fn a_restart_drops_the_requests_that_wait() {
+    let mut scene = with_a_cancelled_task();
+    scene.ask(Input::Forget(id(1)));
+    scene.restart();
+    scene.expire(Timer::Stopping(id(1)));
+    assert_eq!(scene.boss.entries(), []);
+
+    scene.ask(Input::Forget(id(1)));
+    assert_eq!(scene.boss.entries(), forgotten([1]));
+}
+
+#[test]
+fn each_award_brings_the_floor_which_stays_below_every_task_that_has_not_ended() {
+    let mut scene = Scene::new([2]);
+    complete(&mut scene, 1);
+    scene.create_all([2]);
+    scene.win(1, 2);
+    assert_eq!(floors(&scene), [], "nothing is forgotten yet");
+
+    complete(&mut scene, 3);
+    scene.ask(Input::Forget(id(3)));
+    assert_eq!(floors(&scene), []);
+    scene.create_all([7]);
+    scene.win(1, 7);
+    assert_eq!(floors(&scene), [(2, 1)]);
+
+    scene.finish(2);
+    scene.restart();
+    scene.create_all([5]);
+    scene.win(1, 5);
+    assert_eq!(floors(&scene), [(4, 1)], "task 4 can still be created");
+}
+
+#[test]
+fn the_highest_number_can_be_forgotten() {
+    let mut scene = Scene::new([1]);
+    complete(&mut scene, u64::MAX);
+    scene.ask(Input::Forget(id(u64::MAX)));
+    assert_eq!(floors(&scene), [(u64::MAX, 1)]);
+}
+
+#[test]
+fn a_manager_whose_disk_lists_it_as_an_agent_sends_itself_no_floor() {
+    let mut ledger = Ledger::default();
+    for agent in [0, 1].map(AgentId::new) {
+        let join = Command::Join { agent, capabilities: Capabilities::NONE, capacity: count(1) };
+        ledger.apply(join).expect("the agent is new");
+    }
+
+    let mut scene = Scene { boss: Boss::restart(Config::new(node(BOSS)), ledger), ..Scene::new([]) };
+    complete(&mut scene, 1);
+    scene.ask(Input::Forget(id(1)));
+    assert_eq!(floors(&scene), [(2, 1)]);
+}

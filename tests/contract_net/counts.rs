@@ -17,6 +17,7 @@ pub(crate) struct Counts {
     pub(crate) no_room: u32,
     pub(crate) dependency: u32,
     pub(crate) reannounced: u32,
+    pub(crate) forgotten: u32,
     pub(crate) stopped: u32,
     pub(crate) crashes: u32,
     pub(crate) refused: u32,
@@ -30,7 +31,7 @@ impl Counts {
     pub(crate) fn add(&mut self, entry: Entry) {
         let count = match entry {
             Entry::Created { .. } | Entry::Joined { .. } | Entry::Left { .. } => return,
-            Entry::Forgotten { .. } => return,
+            Entry::Forgotten { .. } => &mut self.forgotten,
             Entry::Awarded { .. } => &mut self.awarded,
             Entry::Released { cause: ReleaseReason::Declined, .. } => &mut self.declined,
             Entry::Released { cause: ReleaseReason::Failed, .. } => &mut self.failed,
@@ -53,7 +54,7 @@ impl Counts {
         self.each_mut().into_iter().zip(other.each_mut()).for_each(|(sum, other)| *sum += *other);
     }
 
-    pub(crate) fn each_mut(&mut self) -> [&mut u32; 18] {
+    pub(crate) fn each_mut(&mut self) -> [&mut u32; 19] {
         [
             &mut self.awarded,
             &mut self.declined,
@@ -67,6 +68,7 @@ impl Counts {
             &mut self.no_room,
             &mut self.dependency,
             &mut self.reannounced,
+            &mut self.forgotten,
             &mut self.stopped,
             &mut self.crashes,
             &mut self.refused,

@@ -1,5 +1,5 @@
 //! Long random runs with every kind of fault: messages are lost, repeated and reordered, nodes crash between
-//! any two effects, timers expire at any moment, tasks are cancelled, and agents come and go.
+//! any two effects, timers expire at any moment, tasks are cancelled and forgotten, and agents come and go.
 
 use std::cell::Cell;
 
@@ -42,11 +42,15 @@ fn the_guarantees_hold_and_every_task_ends() {
     );
 }
 
-/// If a manager crashes before it writes that a result was accepted, it has not paid for it. This happens
-/// with this seed.
+/// If a manager crashes before it writes that a result was accepted, it has not paid for it.
 #[test]
 fn a_payment_that_is_lost_in_a_crash_never_happened() {
-    World::new(Plan::new(158, 2, 4, 150)).run().expect("all guarantees hold");
+    let loses_a_payment = |seed| {
+        let mut world = World::new(Plan::new(seed, 2, 8, 500));
+        world.run().expect("all guarantees hold");
+        world.has_lost_a_payment
+    };
+    assert!((0..2_000).any(loses_a_payment), "no run has such a crash");
 }
 
 /// A contractor that forgets its numbers in a crash uses one again, for a bid above the reserve. Its earlier bid was

@@ -82,6 +82,8 @@ pub(crate) struct World<R: Rules> {
     chronicle: Chronicle,
     created: u64,
     pub(crate) counts: Counts,
+    /// Whether the manager has crashed right before it would have written that a result was accepted.
+    pub(crate) has_lost_a_payment: bool,
 }
 
 fn id(number: u8) -> NodeId {
@@ -93,7 +95,7 @@ impl<R: Rules> World<R> {
         let mut random = Random::new(plan.seed);
         let seats = (0..=plan.contractors).map(|number| Seat::new(number, &plan, &mut random)).collect();
         let (network, chronicle) = (Vec::new(), Chronicle::default());
-        Self { random, plan, seats, network, chronicle, created: 0, counts: Counts::default() }
+        Self { random, plan, seats, network, chronicle, created: 0, counts: Counts::default(), has_lost_a_payment: false }
     }
 
     /// Runs with all kinds of faults first. Then the faults end, and every task must end.
@@ -111,7 +113,8 @@ impl<R: Rules> World<R> {
         match self.random.below(100) {
             55..=69 => self.expire_any(),
             70..=84 => self.work_any(),
-            85..=91 => self.create(),
+            85..=90 => self.create(),
+            91 => self.forget(),
             92..=93 => self.manager_is_asked(),
             94..=96 => self.crash_any(),
             _ => self.deliver_any(),
@@ -125,7 +128,7 @@ impl<R: Rules> World<R> {
         let place = self.random.index(self.network.len());
         let (from, to, message) = self.network[place];
         let forgets = self.plan.host == Host::ForgetsPromises;
-        if !self.random.percent(if forgets { 70 } else { 15 }) || self.network.len() > 2_000 {
+        if !self.random.percent(if forgets { 85 } else { 15 }) || self.network.len() > 2_000 {
             self.network.swap_remove(place); // Otherwise, the message will arrive again.
         }
         if self.random.percent(10) {
@@ -199,7 +202,7 @@ impl<R: Rules> World<R> {
         let needs = Capabilities::of(needs).expect("below 128");
         let reserve = Money::new(10 + random.below(60));
         let escalation = (3, 2).try_into().expect("more than one");
-        let rounds = NonZeroU32::MIN.saturating_add(1 + random.below(6) as u32);
+        let rounds = NonZeroU32::MIN.saturating_add(random.below(7) as u32);
         let mut after = BTreeSet::new();
         if random.percent(40) {
             after.extend((0..random.below(3)).map(|_| TaskId::new(random.below(self.created))));
@@ -207,8 +210,18 @@ impl<R: Rules> World<R> {
         let mut terms = Terms::new(Money::new(100)).needing(needs).offered(reserve, escalation, rounds);
         terms.idempotent = random.percent(30);
         terms.after = after;
+        if random.percent(20) {
+            terms.touches.insert("a.txt".into());
+        }
         let task = TaskId::new(self.created - 1);
         self.step(id(0), Event::Input(manager::Input::Create { task, terms }.into()))
+    }
+
+    fn forget(&mut self) -> Result<(), String> {
+        let manager = self.seats[0].node.manager().expect("node 0 is the manager");
+        let ended = manager.ledger().tasks().filter(|(_, task)| task.phase.is_terminal());
+        let Some((task, _)) = self.random.pick(ended) else { return Ok(()) };
+        self.step(id(0), Event::Input(manager::Input::Forget(task).into()))
     }
 
     fn manager_is_asked(&mut self) -> Result<(), String> {
@@ -269,7 +282,8 @@ impl<R: Rules> World<R> {
         }
         let fatal = !self.is_calm() && self.random.percent(1);
         if fatal {
-            ops.truncate(self.random.index(ops.len() + 1));
+            let lost = ops.split_off(self.random.index(ops.len() + 1));
+            self.has_lost_a_payment |= lost.iter().any(|op| matches!(op, Op::Write(Write::Manager(Command::Accept { .. }))));
         }
         self.perform(node, Cause::Event(&event), before, &ops, fatal)?;
         if fatal { self.crash(node) } else { Ok(()) }

@@ -3,6 +3,7 @@
 // The simulated disk follows Unix where systems differ, as for open files that are replaced.
 #[cfg(unix)]
 mod conformance;
+mod contract_net;
 mod damage;
 mod failures;
 mod folder;

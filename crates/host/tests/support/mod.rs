@@ -5,17 +5,29 @@ mod log;
 #[cfg(any(feature = "operator", all(unix, feature = "jobs")))]
 pub(crate) mod process;
 
-use std::thread;
+use std::path::Path;
 use std::time::Duration;
+use std::{fs, thread};
 
 pub(crate) use althing_test_support::process::Port;
 pub(crate) use log::Log;
+use tempfile::TempDir;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio::time::{advance, pause};
 
 /// Only ends tests that would hang.
 pub(crate) const LONG: Duration = Duration::from_secs(60);
+
+/// A copy of this folder in `tests/data`, which a test may change.
+pub(crate) fn copy_of(fixture: &str) -> TempDir {
+    let copy = tempfile::tempdir().expect("there is room");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data").join(fixture);
+    for file in fs::read_dir(folder).expect("it exists").flatten() {
+        fs::copy(file.path(), copy.path().join(file.file_name())).expect("there is room");
+    }
+    copy
+}
 
 /// From now on, tokio's clock moves only while this test's thread runs. A stall of any length counts as a tick or two, so
 /// it expires no timeout. Unlike a clock that is merely paused, this one does not jump ahead of bytes in a socket.

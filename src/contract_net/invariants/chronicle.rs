@@ -63,6 +63,8 @@ struct Story {
     is_result_told: bool,
     /// Whether the task was cancelled or given up.
     failed: bool,
+    /// Whether the manager has removed the task from its ledger.
+    is_forgotten: bool,
     /// The first node to which the award of each epoch was sent.
     sent: BTreeMap<Epoch, NodeId>,
     /// The bids for this and later rounds, and the declines of current and later awards.
@@ -149,7 +151,8 @@ impl Chronicle {
     fn writes<A: AwardRule, R: Rules>(&mut self, step: &Step<'_, Participant<A, R>>, command: &Command) {
         match command {
             Command::Create { task, terms } => drop(self.tasks.insert(*task, Story::of(terms))),
-            Command::Join { .. } | Command::Forget { .. } => {}
+            Command::Join { .. } => {}
+            Command::Forget { task } => self.of(*task).is_forgotten = true,
             Command::Leave { agent } => {
                 for story in self.tasks.values_mut() {
                     story.heard.remove(agent);
@@ -302,7 +305,8 @@ impl Chronicle {
             Message::Refuse { .. } | Message::Claim { .. } => {}
             Message::ReportAck { task, epoch, ack } => {
                 let own = Tenure { epoch, agent: AgentId::from(to) };
-                let was_accepted = self.of(task).accepted == Some(own);
+                let story = self.of(task);
+                let was_accepted = story.accepted == Some(own) && !story.is_forgotten;
                 self.broken.accepted_current |= was_accepted != (ack == Ack::Accepted);
             }
             Message::Report { .. } | Message::Cancel { .. } | Message::Floor { .. } => {}

@@ -33,6 +33,8 @@
 //! | [`timers_run`]: every timer runs that the tables of the machines list | one node and its timers |
 //! | [`tells_ends`]: the application is told when a task ends | one step |
 //! | [`stops_with_reason`]: a host must stop its work only when the award or its lease is over | one step |
+//! | [`floor_is_final`]: no task below the manager's floor can be awarded again | one step |
+//! | [`drops_only_settled`]: a contractor drops only promises that are settled | one step |
 //! | [`sound`]: the fields of a machine are consistent | one node |
 //!
 //! # In a test of your own
@@ -47,17 +49,21 @@
 //! - **[`fenced`] tests a gate of its own,** so it passes even if your resource has none.
 
 mod chronicle;
+mod floor;
 mod hosts;
 mod resource;
+mod timers;
 
 pub use chronicle::Chronicle;
+pub use floor::{drops_only_settled, floor_is_final};
 pub use hosts::Hosts;
+pub use timers::timers_run;
 
 use alloc::collections::BTreeSet;
 
 use crate::contract_net::award::AwardRule;
 use crate::contract_net::contractor::{self, Contractor};
-use crate::contract_net::ids::{AgentId, Claim, Digest, Epoch, Round, TaskId, Tenure};
+use crate::contract_net::ids::{AgentId, Digest, Epoch, Round, TaskId, Tenure};
 use crate::contract_net::ledger::{Agent, Command, Event, NoAward, Phase, ReleaseReason, Task};
 use crate::contract_net::manager::{self, Manager};
 use crate::contract_net::message::Message;
@@ -94,7 +100,7 @@ pub fn paid_once<'a, A: AwardRule, R: Rules>(
 }
 
 /// A result is accepted only from the agent and in the epoch of the award that is in force. And an agent is told
-/// that its result was accepted if, and only if, it was.
+/// that its result was accepted if, and only if, it was. The manager cannot tell that of a task that it has forgotten.
 pub fn accepted_current(chronicle: &Chronicle) -> bool {
     !chronicle.broken().accepted_current
 }
@@ -249,46 +255,6 @@ pub fn compare_and_set<A: AwardRule, R: Rules>(participant: &Participant<A, R>) 
                     && refuses(Command::Release { task, tenure, cause: ReleaseReason::Expired })
             })
     })
-}
-
-/// Every timer runs that a participant needs, according to the tables of the [manager](super::manager#timers) and
-/// the [`contractor`]. Otherwise, it would wait forever for something that is lost.
-pub fn timers_run<A: AwardRule, R: Rules>(participant: &Participant<A, R>, running: &[Timer]) -> bool {
-    let runs = |timer: Timer| running.contains(&timer);
-    match participant {
-        Participant::Manager(manager) => {
-            manager.ledger().tasks().all(|(id, task)| match task.phase {
-                Phase::Bidding => manager.auction(id).is_some_and(|auction| {
-                    let backoff = auction.backoff().map(|doublings| manager::Timer::Backoff(id, doublings));
-                    let may_rest = backoff.is_some() || manager.is_awaited(id);
-                    backoff.is_none_or(|backoff| runs(backoff.into()))
-                        && if auction.is_running() { runs(manager::Timer::Bids(id).into()) } else { may_rest }
-                }),
-                Phase::Cancelled => !manager.is_stopping(id) || runs(manager::Timer::Stopping(id).into()),
-                Phase::Awarded => manager.lease(id).is_some_and(|claim| {
-                    let claimed = claim != Claim::default();
-                    let repeats = claimed || runs(manager::Timer::Resend(id).into());
-                    repeats && runs(manager::Timer::Lease(id, task.epoch, claim).into())
-                }),
-                Phase::Waiting { .. } | Phase::Done | Phase::Unallocated(_) => true,
-            }) && manager.ledger().agents().all(|(agent, _)| {
-                !manager.is_paused(agent.node()) || runs(manager::Timer::Pause(agent.node()).into())
-            })
-        }
-        Participant::Contractor(it) => {
-            let reports = |promise: &contractor::Promise| promise.outcome.is_some() && !promise.settled;
-            it.calls().all(|(task, call)| call.bid.is_none() || runs(contractor::Timer::Bid(task).into()))
-                && it.works().filter(|(_, work)| !work.stopping).all(|(task, work)| {
-                    let mut leases = work.pending.into_iter().chain(work.granted);
-                    runs(contractor::Timer::Claim(task).into())
-                        && leases.all(|claim| runs(contractor::Timer::Lease(task, claim).into()))
-                })
-                && it
-                    .promises()
-                    .iter()
-                    .all(|(task, promise)| !reports(promise) || runs(contractor::Timer::Report(task).into()))
-        }
-    }
 }
 
 /// The winner of a task is a member, can do the task and has room for it, the price is at most the reserve, and no other

@@ -175,13 +175,13 @@ fn a_reserve_below_all_costs_is_the_reason() {
     }
 }
 
-/// A waiting task is not announced again whenever an agent finishes another task.
+/// A task that waits for a busy agent uses no round.
 #[test]
-fn many_tasks_are_announced_about_twice() {
+fn many_tasks_need_one_round_each() {
     let count = sized(500, 5_000);
     let tasks: Vec<_> = (0..count).map(|number| task(&number.to_string(), json!({}))).collect();
     let tasks = lines(&auction(&market(ada(), &tasks), &["--json"]), "task");
-    assert_eq!((tasks.len(), tasks.iter().map(|task| number(task, "round")).max()), (count, Some(2)));
+    assert_eq!((tasks.len(), tasks.iter().map(|task| number(task, "round")).max()), (count, Some(1)));
     for (place, task) in tasks.iter().enumerate() {
         assert_eq!(number(task, "start"), 2 * place as i64, "tasks are done in the order of the file");
     }

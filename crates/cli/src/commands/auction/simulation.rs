@@ -3,28 +3,20 @@
 //!
 //! No message is lost and no node crashes. Leases are longer than the total work, so they never expire.
 //!
-//! Agents bid at once, so a round of bids could end immediately. But if a round finds no winner, the next one is
-//! only useful when something has changed. So the simulation waits:
-//!
-//! - If some agents would do the task for the reserve, until one of them has room.
-//! - If no agent would, until all who can do the task have room, so that the manager learns all their costs.
-//!
-//! So a task is announced when it is created, again when it can be awarded, and otherwise only when its reserve has
-//! to grow.
+//! Agents answer at once, so the time for bids and a backoff take no time. The manager's queue lets a task wait for an agent with room.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::num::NonZeroU32;
 
 use althing::contract_net::bidder::{self, CostModel};
-use althing::contract_net::ledger::{self, Event as Happened};
+use althing::contract_net::ledger::Event as Happened;
 use althing::contract_net::{
-    AwardRule, BidId, Contractor, Digest, Epoch, Ledger, Manager, Message, Money, Offer, Phase, Promises,
-    Round, TaskId, contractor, manager,
+    AwardRule, BidId, Contractor, Digest, Epoch, Ledger, Manager, Message, Money, Offer, Promises, Round,
+    TaskId, contractor, manager,
 };
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
 use althing::outbox::{Op, Outbox};
-use fixedbitset::FixedBitSet;
 
 use super::market::{Agent, Market, Task};
 use super::outcome::{MarketOutcome, Seen};
@@ -60,22 +52,6 @@ enum Timer {
     Contractor(contractor::Timer),
 }
 
-/// Which agents must have room before another round of bids is useful.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Awaited {
-    AnyOf(FixedBitSet),
-    AllOf(FixedBitSet),
-}
-
-impl Awaited {
-    fn is_ready(&self, free: &FixedBitSet) -> bool {
-        match self {
-            Self::AnyOf(who) => !who.is_disjoint(free),
-            Self::AllOf(who) => who.is_subset(free),
-        }
-    }
-}
-
 struct Simulation<'a, A: AwardRule> {
     market: &'a Market,
     manager: Manager<A>,
@@ -88,14 +64,6 @@ struct Simulation<'a, A: AwardRule> {
     count: u64,
     queue: BTreeMap<Key, Due>,
     timers: BTreeMap<(Option<usize>, Timer), Key>,
-    /// The number of tasks that each agent is working on.
-    busy: Vec<u32>,
-    /// Agents with room for another task.
-    free: FixedBitSet,
-    /// Tasks whose last round of bids may have found no winner.
-    asked: Vec<TaskId>,
-    /// Tasks that wait for another round of bids, in the order in which they started to wait.
-    waiting: BTreeMap<Awaited, BTreeMap<u64, TaskId>>,
     next_bid: u64,
     /// For each task, its latest round and the number of bids within the reserve.
     bids: Vec<(Round, usize)>,
@@ -136,10 +104,6 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
             count: 0,
             queue: BTreeMap::new(),
             timers: BTreeMap::new(),
-            busy: vec![0; market.agents.len()],
-            free: (0..market.agents.len()).collect(),
-            asked: Vec::new(),
-            waiting: BTreeMap::new(),
             next_bid: 0,
             bids: vec![(Round::default(), 0); market.tasks.len()],
             open: market.tasks.len(),
@@ -163,27 +127,8 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
         }
     }
 
-    /// Performs the next event. Returns false if there is none. Work that ends now comes first, so that the agent
-    /// has room again in the next round of bids.
+    /// Performs the next event. Returns false if there is none.
     fn advance(&mut self) -> bool {
-        let work = (self.now, Class::Work, u64::MAX);
-        if self.queue.first_key_value().is_some_and(|(next, _)| *next <= work) {
-            return self.let_time_pass();
-        }
-        for task in std::mem::take(&mut self.asked) {
-            self.wait_if_open(task);
-        }
-        let tasks = self.next_waiting();
-        if tasks.is_empty() {
-            return self.let_time_pass();
-        }
-        for task in tasks {
-            self.tell_manager(Event::Timer(manager::Timer::Bids(task)));
-        }
-        true
-    }
-
-    fn let_time_pass(&mut self) -> bool {
         let Some((key, due)) = self.queue.pop_first() else { return false };
         self.now = key.0;
         match due {
@@ -200,50 +145,14 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
         true
     }
 
-    /// If the latest round found no winner, lets the task wait until another round is useful.
-    fn wait_if_open(&mut self, task: TaskId) {
-        let is_open = |known: &&ledger::Task| known.phase == Phase::Bidding;
-        let Some(known) = self.manager.ledger().task(task).filter(is_open) else { return };
-        let costs = self.market.agents.iter().map(|agent| agent.costs[place(task)]).zip(0..);
-        let able = costs.filter_map(|(cost, agent)| Some((cost?, agent)));
-        let willing: FixedBitSet =
-            able.clone().filter(|(cost, _)| *cost <= known.reserve).map(|(_, agent)| agent).collect();
-        let awaited = if willing.is_clear() {
-            Awaited::AllOf(able.map(|(_, agent)| agent).collect())
-        } else {
-            Awaited::AnyOf(willing)
-        };
-        self.count += 1;
-        self.waiting.entry(awaited).or_default().insert(self.count, task);
-    }
-
-    /// Of the tasks for which another round is useful now, the one that has waited longest. If it has waited until
-    /// all agents in a set have room, this also returns other tasks that have waited for the same set. Otherwise the
-    /// first award would make them wait again.
-    fn next_waiting(&mut self) -> Vec<TaskId> {
-        /// More tasks at once would only fill the queue of messages.
-        const AT_ONCE: usize = 1_000;
-        let ready = self.waiting.iter().filter(|(awaited, _)| awaited.is_ready(&self.free));
-        let firsts = ready.filter_map(|(awaited, tasks)| Some((*tasks.first_key_value()?.0, awaited)));
-        let Some(awaited) = firsts.min().map(|(_, awaited)| awaited.clone()) else { return Vec::new() };
-        let Some(tasks) = self.waiting.get_mut(&awaited) else { return Vec::new() };
-        let most = if matches!(awaited, Awaited::AllOf(_)) { AT_ONCE } else { 1 };
-        let next = std::iter::from_fn(|| tasks.pop_first()).take(most).map(|(_, task)| task).collect();
-        if tasks.is_empty() {
-            self.waiting.remove(&awaited);
-        }
-        next
-    }
-
-    /// The highest useful number of rounds. If the reserve can never reach the lowest cost, two are enough: in the
-    /// first, some agents may have no room; in the second, all of them state their cost.
+    /// The highest useful number of rounds. If the reserve can never reach the lowest cost, all agents state their cost in the first.
     fn useful_rounds(&self, number: usize, task: &Task) -> NonZeroU32 {
         let least = self.market.agents.iter().filter_map(|agent| agent.costs[number]).min();
         let reserve = task.terms.reserve;
         let grows = task.terms.escalation.raise(reserve) > reserve;
         match least {
             None => NonZeroU32::MIN,
-            Some(least) if least > reserve && !grows => NonZeroU32::MIN.saturating_add(1),
+            Some(least) if least > reserve && !grows => NonZeroU32::MIN,
             Some(_) => NonZeroU32::MAX,
         }
     }
@@ -266,12 +175,11 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
                 Op::Send { to, message } => {
                     self.post.push_back((Direction::ToAgent, to.index() - 1, message))
                 }
-                Op::Arm(manager::Timer::Bids(task)) => self.asked.push(task),
                 Op::Arm(timer) => {
-                    let at = self.now.saturating_add(self.lease);
+                    let is_instant = matches!(timer, manager::Timer::Bids(_) | manager::Timer::Backoff(..));
+                    let at = if is_instant { self.now } else { self.now.saturating_add(self.lease) };
                     self.arm((None, Timer::Manager(timer)), at, Due::Manager(timer));
                 }
-                Op::Disarm(manager::Timer::Bids(_)) => {} // The task was awarded or given up.
                 Op::Disarm(timer) => self.disarm((None, Timer::Manager(timer))),
                 Op::Output(manager::Output::Happened(happened)) => self.happened(happened),
                 // For example, a bid that arrived after the award.
@@ -349,20 +257,13 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
         let (number, speed) = (place(task), self.market.agents[agent].speed);
         let end = self.now.saturating_add(self.market.tasks[number].work.div_ceil(u64::from(speed.get())));
         (self.seen[number].start, self.seen[number].end) = (self.now, end);
-        self.set_busy(agent, self.busy[agent] + 1);
         self.count += 1;
         self.queue.insert((end, Class::Work, self.count), Due::Finished(agent, task, epoch));
     }
 
     fn finish_work(&mut self, agent: usize, task: TaskId, epoch: Epoch) {
-        self.set_busy(agent, self.busy[agent] - 1);
         let result = Digest::new(task.get());
         self.tell(agent, Event::Input(contractor::Input::Finished { task, epoch, result }));
-    }
-
-    fn set_busy(&mut self, agent: usize, tasks: u32) {
-        self.busy[agent] = tasks;
-        self.free.set(agent, tasks < self.market.agents[agent].capacity.get());
     }
 
     fn arm(&mut self, timer: (Option<usize>, Timer), at: u64, due: Due) {

@@ -1,23 +1,35 @@
 //! The properties of the contract net: invariants, witnesses, and recovery once faults end.
 
-use std::cmp::Reverse;
-
-use althing::contract_net::award::Pricing;
 use althing::contract_net::invariants::{self, Chronicle};
-use althing::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
-use althing::contract_net::participant::{Input, Participant, Timer, Write};
-use althing::contract_net::{AgentId, Bid, Epoch, Message, Rules, TaskId, contractor, manager};
-use althing::machine::Event;
+use althing::contract_net::ledger::{Phase, ReleaseReason, UnallocatedReason};
+use althing::contract_net::participant::{Input, Participant, Timer};
+use althing::contract_net::{Epoch, Message, Rules, TaskId, contractor, manager};
 use althing::node::NodeSet;
-use althing::observe::{Cause, Step};
-use althing::outbox::Op;
+use althing::observe::{History, Step};
 
 use althing_check::{Cluster, Recovery, Scene};
 
+use super::queueing::{self, Queueing};
 use super::{Bids, Bounds, MANAGER, MAX_ROUNDS, MAX_TASKS, Node, RESULT, tasks};
 
-type Model<R> = Cluster<Node<R>, Chronicle>;
-type Look<'a, R> = Scene<'a, Node<R>, Chronicle>;
+type Model<R> = Cluster<Node<R>, Past>;
+type Look<'a, R> = Scene<'a, Node<R>, Past>;
+
+/// What the invariants remember.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct Past {
+    /// The awards, their work and their results.
+    pub chronicle: Chronicle,
+    /// The manager's queue.
+    pub queue: Queueing,
+}
+
+impl<R: Rules> History<Node<R>> for Past {
+    fn observe(&mut self, step: &Step<'_, Node<R>>) {
+        self.chronicle.observe(step);
+        self.queue.observe(step);
+    }
+}
 
 /// What must hold of the past.
 pub(crate) const OF_PAST: [(&str, fn(&Chronicle) -> bool); 15] = [
@@ -41,14 +53,13 @@ pub(crate) const OF_PAST: [(&str, fn(&Chronicle) -> bool); 15] = [
 type OfStep<R> = fn(&Step<'_, Node<R>>) -> bool;
 
 /// What must hold of each step.
-pub(crate) fn of_steps<R: Rules>() -> [(&'static str, OfStep<R>); 6] {
+pub(crate) fn of_steps<R: Rules>() -> [(&'static str, OfStep<R>); 5] {
     [
         ("DurableBeforeAward", invariants::durable_before_award),
         ("DurableBeforeReport", invariants::durable_before_report),
         ("TellsEnds", invariants::tells_ends),
         ("StopsWithReason", invariants::stops_with_reason),
         ("AwardFits", invariants::award_fits),
-        ("BestWins", best_wins),
     ]
 }
 
@@ -59,44 +70,25 @@ pub(crate) fn is_sound<R: Rules>(node: &Node<R>) -> bool {
 
 pub(super) fn invariants<R: Rules>(mut cluster: Model<R>) -> Model<R> {
     for (name, holds) in OF_PAST {
-        cluster = cluster.always(name, move |view| holds(view.history()));
+        cluster = cluster.always(name, move |view| holds(&view.history().chronicle));
+    }
+    for (name, holds) in queueing::INVARIANTS {
+        cluster = cluster.always(name, move |view| holds(&view.history().queue));
     }
     for (name, holds) in of_steps() {
         cluster = cluster.each_step(name, holds);
     }
     cluster
-        .always("PaidOnce", |view| invariants::paid_once(view.machines(), view.history()))
-        .always("DependenciesFirst", |view| invariants::dependencies_first(view.machines(), view.history()))
+        .each_step("FloorIsFinal", invariants::floor_is_final)
+        .each_step("DropsOnlySettled", invariants::drops_only_settled)
+        .always("PaidOnce", |view| invariants::paid_once(view.machines(), &view.history().chronicle))
+        .always("DependenciesFirst", |view| {
+            invariants::dependencies_first(view.machines(), &view.history().chronicle)
+        })
         .each_node("Sound", |node| is_sound(&node.machine))
         .each_node("CompareAndSet", |node| invariants::compare_and_set(&node.machine))
         .each_node("TimersRun", |node| invariants::timers_run(&node.machine, &node.timers))
         .recoverable("Recoverability", recovery())
-}
-
-/// Nobody who has room has made a better bid than the winner: a cheaper one, or one as cheap that suits the task better.
-/// At the end of a window several tasks are awarded together, so a single one may go to somebody else.
-fn best_wins<R: Rules>(step: &Step<'_, Node<R>>) -> bool {
-    let Some(manager) = step.before.manager() else { return true };
-    let heard_now = match step.cause {
-        Cause::Event(Event::Message { from, message: Message::Bid { bid, .. } }) => Some((*from, bid)),
-        Cause::Event(Event::Input(Input::Manager(manager::Input::Clear(_)))) => return true,
-        Cause::Event(_) | Cause::Restart => None,
-    };
-    // With the second price, nothing in a bid may break a tie.
-    let matches_count = *manager.config() == manager.config().with_award(Pricing::AsBid);
-    let has_room = |agent| manager.ledger().agent(agent).is_some_and(|it| it.load < it.capacity.get());
-    let rank = |bid: &Bid| (bid.cost, Reverse(if matches_count { bid.capability_match } else { 0 }));
-    step.performed.iter().all(|op| match op {
-        Op::Write(Write::Manager(Command::Award { task, agent, .. })) => {
-            let heard =
-                manager.auction(*task).into_iter().flat_map(|auction| auction.bids()).chain(heard_now);
-            let best = heard
-                .filter(|(node, _)| has_room(AgentId::from(*node)))
-                .min_by_key(|(node, bid)| (rank(bid), *node));
-            best.is_some_and(|(node, _)| AgentId::from(node) == *agent)
-        }
-        _ => true,
-    })
 }
 
 /// Adds the witnesses: situations that must occur within these bounds. Otherwise, an invariant might hold only because
@@ -110,7 +102,10 @@ pub(super) fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Mod
     cluster = cluster
         .sometimes("an award is sent", each(|view, task| awarded(view, task, 1)))
         .sometimes("a contractor works", |view| executing(view).next().is_some())
-        .sometimes("a result is accepted", each(|view, task| view.history().accepted(task).is_some()))
+        .sometimes(
+            "a result is accepted",
+            each(|view, task| view.history().chronicle.accepted(task).is_some()),
+        )
         .sometimes("a result is reported", |view| {
             view.messages().any(|message| matches!(message, Message::Report { .. }))
         });
@@ -121,14 +116,14 @@ pub(super) fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Mod
         cluster = cluster.sometimes(
             "awards to two contractors",
             each(|view, task| {
-                let to = |epoch| view.history().awarded(task, Epoch::new(epoch));
+                let to = |epoch| view.history().chronicle.awarded(task, Epoch::new(epoch));
                 to(2).is_some() && to(1) != to(2)
             }),
         );
     }
     if bounds.rounds > 1 && bounds.contractors > 1 && bounds.expiries {
         cluster = cluster.sometimes("two agents work on one task, because there are no clocks", |view| {
-            !invariants::exclusive_execution(view.history().hosts())
+            !invariants::exclusive_execution(view.history().chronicle.hosts())
         });
     }
     if bounds.has_too_much() {
@@ -155,7 +150,80 @@ pub(super) fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Mod
             executing(view).any(cancelled)
         });
     }
-    releases(cluster, bounds)
+    floors(queue(releases(cluster, bounds), bounds), bounds)
+}
+
+/// Witnesses for the invariants of the queue.
+fn queue<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
+    let slots = u64::from(bounds.contractors) * u64::from(bounds.capacity);
+    if bounds.open_at_once() > slots || bounds.open_at_once() > 1 && bounds.touches {
+        cluster = cluster.sometimes("a task waits for room or a thing, without a timer", |view| {
+            auctions(view).any(|auction| !auction.is_running() && auction.backoff().is_none())
+        });
+    }
+    if bounds.open_at_once() > 1 {
+        cluster = cluster.sometimes("an older task has its turn", |view| view.history().queue.has_rivals());
+    }
+
+    if bounds.cancels > 0 && bounds.touches {
+        cluster = cluster.sometimes("a cancelled task keeps its things", |view| {
+            view.machines()
+                .filter_map(Participant::manager)
+                .any(|manager| manager.is_stopping(TaskId::new(1)))
+        });
+    }
+
+    if bounds.rounds > 1 && bounds.releases() {
+        cluster = cluster
+            .sometimes("a task backs off", |view| auctions(view).any(|auction| auction.backoff().is_some()));
+    }
+    if bounds.rounds > 1 && bounds.releases() && bounds.contractors > 1 {
+        cluster = cluster.sometimes("a task waits for a contractor that has failed less often", |view| {
+            let mut managers = view.machines().filter_map(Participant::manager);
+            managers.any(|manager| view.history().queue.prefers_a_contractor(manager.ledger()))
+        });
+    }
+    cluster
+}
+
+/// Witnesses for the invariants of forgetting.
+fn floors<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
+    if !bounds.forgets {
+        return cluster;
+    }
+
+    cluster = cluster.sometimes("a floor is sent above a promise that is not settled", |view| {
+        let promises =
+            || view.machines().filter_map(Participant::contractor).flat_map(|node| node.promises().iter());
+        sent_floors(view).any(|floor| promises().any(|(task, promise)| task < floor && !promise.settled))
+    });
+    if bounds.outlives_floor() {
+        cluster = cluster.sometimes("an old announcement, award and grant are below the floor", |view| {
+            let contractors = view.machines().filter_map(Participant::contractor);
+            let floor = contractors.map(|contractor| contractor.promises().floor()).max();
+            let old = || view.messages().filter(|message| Some(message.task()) < floor);
+
+            old().any(|message| matches!(message, Message::Announce { .. }))
+                && old().any(|message| matches!(message, Message::Award { .. }))
+                && old().any(|message| matches!(message, Message::Go { .. }))
+        });
+    }
+    if bounds.open_at_once() > 1 && bounds.capacity > 1 && !bounds.touches {
+        cluster = cluster.sometimes("an older task holds the floor down", |view| {
+            sent_floors(view)
+                .any(|floor| phase(view, floor) == Some(Phase::Awarded) && floor == TaskId::new(1))
+        });
+    }
+    cluster
+}
+
+fn sent_floors<'a, R: Rules>(view: &Look<'a, R>) -> impl Iterator<Item = TaskId> + use<'a, R> {
+    view.messages().filter(|message| matches!(message, Message::Floor { .. })).map(Message::task)
+}
+
+fn auctions<'a, R: Rules>(view: &Look<'a, R>) -> impl Iterator<Item = &'a manager::Auction> + use<'a, R> {
+    let managers = view.machines().filter_map(Participant::manager);
+    managers.flat_map(|manager| manager.ledger().tasks().filter_map(|(task, _)| manager.auction(task)))
 }
 
 /// Witnesses for each reason to release an award.
@@ -183,7 +251,7 @@ fn is_released<R: Rules>(view: &Look<'_, R>, why: ReleaseReason) -> bool {
 }
 
 fn awarded<R: Rules>(view: &Look<'_, R>, task: TaskId, epoch: u64) -> bool {
-    view.history().awarded(task, Epoch::new(epoch)).is_some()
+    view.history().chronicle.awarded(task, Epoch::new(epoch)).is_some()
 }
 
 fn executing<'a, R: Rules>(view: &Look<'a, R>) -> impl Iterator<Item = TaskId> + use<'a, R> {
@@ -206,37 +274,29 @@ fn recovery<R: Rules>() -> Recovery<Node<R>> {
     Recovery {
         // Each task may have to wait for the one before, and then ends within its own rounds.
         rounds: (MAX_TASKS * (MAX_ROUNDS + 2)) as usize,
-        schedule: |_, nodes| {
-            let tasks = (1..=MAX_TASKS).map(TaskId::new);
-            let at = |timer: Timer, manages: bool| {
-                (
-                    timer,
-                    nodes
-                        .iter()
-                        .filter(|node| (node.get() == u32::from(MANAGER)) == manages)
-                        .collect::<NodeSet>(),
-                )
-            };
-            let timers = tasks.flat_map(|task| {
-                [
-                    at(contractor::Timer::Report(task).into(), false),
-                    at(contractor::Timer::Claim(task).into(), false),
-                    at(manager::Timer::Resend(task).into(), true),
-                    at(manager::Timer::Bids(task).into(), true),
-                    at(manager::Timer::Stopping(task).into(), true),
-                ]
-                .into_iter()
-                .chain(
-                    (0..=MAX_DOUBLINGS)
-                        .map(move |doublings| at(manager::Timer::Backoff(task, doublings).into(), true)),
-                )
-            });
-            let pauses = nodes.iter().map(|node| at(manager::Timer::Pause(node).into(), true));
-            pauses.chain(timers).collect()
-        },
+        schedule: |_, nodes| schedule(nodes),
         answers: answer,
         goal: has_ended,
     }
+}
+
+/// The timers that expire in each round of the recovery, and where.
+fn schedule(nodes: NodeSet) -> Vec<(Timer, NodeSet)> {
+    let managers = NodeSet::first(MANAGER + 1);
+    let contractors: NodeSet = nodes.iter().filter(|node| !managers.contains(*node)).collect();
+
+    let mut timers: Vec<_> =
+        contractors.iter().map(|node| (manager::Timer::Pause(node).into(), managers)).collect();
+    for task in (1..=MAX_TASKS).map(TaskId::new) {
+        let of_contractors = [contractor::Timer::Report(task), contractor::Timer::Claim(task)];
+        timers.extend(of_contractors.map(|timer| (timer.into(), contractors)));
+
+        let backoffs = (0..=MAX_DOUBLINGS).map(|doublings| manager::Timer::Backoff(task, doublings));
+        let others =
+            [manager::Timer::Resend(task), manager::Timer::Stopping(task), manager::Timer::Bids(task)];
+        timers.extend(backoffs.chain(others).map(|timer| (timer.into(), managers)));
+    }
+    timers
 }
 
 /// What a contractor's host says: that its work is done or stopped, or else its first bid, if it was asked.

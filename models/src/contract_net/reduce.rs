@@ -1,7 +1,7 @@
 //! Dead messages: those that can no longer change anything, so that the checker may forget them.
 //!
-//! Claims and reports are never dead, because even stale ones are answered. Announcements are never dead
-//! either: a contractor whose bid has expired, or was lost in a crash, is asked again by a late announcement
+//! Claims and reports are never dead, because even stale ones are answered. Announcements are dead only below
+//! the floor: a contractor whose bid has expired, or was lost in a crash, is asked again by a late announcement
 //! of any round.
 
 use althing::contract_net::award::Pricing;
@@ -23,11 +23,18 @@ pub(crate) fn is_dead<R: Rules>(message: &Message, from: NodeId, receiver: &Node
 }
 
 fn is_dead_to_manager<R: Rules>(message: &Message, from: AgentId, manager: &Manager<Pricing, R>) -> bool {
-    let Some(task) = manager.ledger().task(message.task()) else { return false };
+    if let Message::Bid { task, round, .. } | Message::Refuse { task, round, .. } = *message
+        && manager.expects_answer(from.node(), task, round)
+    {
+        return false;
+    }
+    let Some(task) = manager.ledger().task(message.task()) else {
+        // The task is forgotten.
+        return matches!(message, Message::Bid { .. } | Message::Refuse { .. } | Message::Decline { .. });
+    };
+
     match message {
-        Message::Bid { round, .. } | Message::Refuse { round, .. } => {
-            is_over(*round, task) && !manager.expects_answer(from.node(), message.task(), *round)
-        }
+        Message::Bid { round, .. } | Message::Refuse { round, .. } => is_over(*round, task),
         // An award is released at most once in its epoch. After that, a decline changes nothing.
         Message::Decline { epoch, .. } => {
             let current = task.tenure().is_some_and(|it| it.epoch == *epoch && it.agent == from);
@@ -52,7 +59,10 @@ fn is_over(round: Round, task: &Task) -> bool {
 
 fn is_dead_to_contractor<R: Rules>(message: &Message, contractor: &Contractor<R>) -> bool {
     let fence = contractor.promises().fence(message.task());
+    let floor = contractor.promises().floor();
     match *message {
+        Message::Floor { task } => task <= floor,
+        _ if message.task() < floor => true,
         // The latest award is not dead: the contractor answers it with its decline or report.
         Message::Award { epoch, .. } => epoch < fence,
         Message::Go { task, epoch, claim } => {
@@ -61,7 +71,7 @@ fn is_dead_to_contractor<R: Rules>(message: &Message, contractor: &Contractor<R>
         Message::ReportAck { task, epoch, .. } | Message::Cancel { task, epoch } => {
             epoch < fence || epoch == fence && contractor.promises().get(task).is_some_and(|it| it.settled)
         }
-        Message::Announce { .. } | Message::Reject { .. } | Message::Floor { .. } => false,
+        Message::Announce { .. } | Message::Reject { .. } => false,
         Message::Bid { .. } | Message::Refuse { .. } | Message::Claim { .. } => false,
         Message::Decline { .. } | Message::Report { .. } => false,
     }

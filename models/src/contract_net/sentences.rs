@@ -85,8 +85,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "TimersRun",
-        "Every open auction, bid, lease and unacknowledged award or report has its timer running, so that \
-         no node waits for ever for a lost message.",
+        "Every auction, backoff, bid, lease and unacknowledged award or report has its timer running, and a \
+         queued task waits only for a busy or paused contractor or for another task.",
     ),
     (
         "Sound",
@@ -100,12 +100,38 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "BestWins",
-        "Among bidders with a free slot, the cheapest wins, and ties go to the better match or the lower \
-         id; tasks that are awarded as a batch are exempt.",
+        "The cheapest bidder wins, unless it has failed at the task more often than another member or has no \
+         slot to spare for older tasks; ties go to the better match or the lower id, and batches are exempt.",
+    ),
+    (
+        "WaitingIsFree",
+        "A round ends without an award only if each capable member has passed, bid above the price limit or \
+         left its announcement unanswered, and never because one is busy.",
+    ),
+    (
+        "OldestFirst",
+        "A task takes neither a resource nor the last free slot from an older task that is announced, unless \
+         a pass, a silent or departed contractor or a still older task has cost that one its turn.",
+    ),
+    (
+        "LeastFailedWins",
+        "A task does not go to a contractor while a member that has failed at it less often may still want it \
+         and is not silent.",
+    ),
+    (
+        "BacksOff",
+        "After an award is taken back, no contractor that has failed at the task is asked again before the \
+         backoff expires.",
     ),
 ];
 
 pub(super) const OWN: &[(&str, &str)] = &[
+    (
+        "FloorIsFinal",
+        "The manager lets contractors drop their promises only for tasks that have ended on its disk and \
+         cannot be created again.",
+    ),
+    ("DropsOnlySettled", "A contractor drops a promise only if it is settled and its work has stopped."),
     (
         "Recoverability",
         "From every reachable state, a bounded run without faults or lease expiries ends every task, and \

@@ -13,6 +13,8 @@ use althing::outbox::Op;
 use super::{Bounds, Node};
 
 /// Each transition, and the bounds that allow it. A check that allows one but never takes it fails.
+///
+/// The checker follows at most 64 at once, so the queue and the floor have witnesses instead.
 static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("create", |b| !b.created),
     ("join", |b| !b.created),
@@ -46,7 +48,6 @@ static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("lease ran out: stale", |b| b.expiries && b.late_timers > 0),
     ("cancel: open for bids", |b| b.cancels > 0),
     ("cancel: awarded", |b| b.cancels > 0),
-    ("backoff ends", |b| b.rounds >= 2 && (b.expiries || b.declines() || b.failing())),
     ("manager restarts: announces", |b| b.manager_crashes > 0),
     ("manager restarts: awarded", |b| b.manager_crashes > 0),
     ("manager restarts: nothing to do", |b| b.manager_crashes > 0),
@@ -54,6 +55,7 @@ static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("announcement: no slot", |b| b.has_too_much()),
     ("announcement: bid again", |b| b.lossy()),
     ("announcement: of an earlier round", |b| b.rounds >= 2 && b.lossy()),
+    ("floor: drops promises", |b| b.forgets),
     ("bids", |_| true),
     ("passes", |b| b.passes),
     ("bid lapses", |b| b.lapses),
@@ -103,6 +105,16 @@ impl Bounds {
 
     fn declines(&self) -> bool {
         self.lapses || self.has_too_much() && self.expiries || self.contractor_crashes > 0
+    }
+
+    /// Whether an award may be taken back.
+    pub(super) fn releases(&self) -> bool {
+        self.expiries || self.declines() || self.failing()
+    }
+
+    /// Whether a message may arrive after the floor has risen above its task. With `reduce`, it is dropped as dead.
+    pub(super) fn outlives_floor(&self) -> bool {
+        self.forgets && !self.reduce && self.lossy()
     }
 
     pub(super) fn failing(&self) -> bool {
@@ -323,6 +335,7 @@ fn of_order<R: Rules>(
     match message {
         Message::Floor { .. } if before == after => "floor: nothing to drop",
         Message::Floor { .. } => "floor: drops promises",
+        _ if message.task() < before.promises().floor() => "below the floor",
         Message::Announce { .. } => of_announcement(step),
         Message::Reject { .. } if before == after => "rejected: without a bid",
         Message::Reject { .. } => "rejected",

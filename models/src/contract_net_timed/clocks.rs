@@ -8,7 +8,7 @@
 //! | lease | in units | expires, in ticks after it begins |
 //! |---|---|---|
 //! | a contractor's | `L_c`, and its host stops up to `slack` later | between `L_c * fast` and `(L_c + slack) * slow` |
-//! | the manager's | at least `L_m` | at `L_m * fast` or later |
+//! | the manager's, also for the things of a cancelled task | at least `L_m` | at `L_m * fast` or later |
 //!
 //! This covers clocks of any rate within the limits, even if the rate changes all the time. The bounds
 //! `manager_clock` and `contractor_clock` can fix a clock at the slowest or the fastest rate instead, for the
@@ -142,14 +142,12 @@ impl Clocks {
         match timer {
             Timer::Contractor(contractor::Timer::Lease(..)) => self.contractor,
             Timer::Manager(manager::Timer::Lease(..) | manager::Timer::Stopping(_)) => self.manager,
+            Timer::Manager(manager::Timer::Backoff(..)) => Window::between(0, 0),
             Timer::Contractor(
                 contractor::Timer::Bid(_) | contractor::Timer::Claim(_) | contractor::Timer::Report(_),
             )
             | Timer::Manager(
-                manager::Timer::Bids(_)
-                | manager::Timer::Resend(_)
-                | manager::Timer::Backoff(..)
-                | manager::Timer::Pause(_),
+                manager::Timer::Bids(_) | manager::Timer::Resend(_) | manager::Timer::Pause(_),
             ) => Window::ANY,
         }
     }

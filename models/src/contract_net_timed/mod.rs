@@ -2,8 +2,12 @@
 //! with clocks. It checks `ExclusiveExecution`: at most one agent works on a task at any time, if the leases are as long as
 //! [`lease`](althing::contract_net::lease) says.
 //!
-//! Only the leases of the manager and the contractors have durations, and [`clocks`] says which. All other
-//! timers may expire at any moment, and messages may take any time, get lost or be repeated.
+//! With `successor=1`, the task may be cancelled and forgotten, and a second one then touches the same thing. `ExclusiveTouch`
+//! says that at most one agent works on either.
+//!
+//! Only the leases have durations, and so does the time for which a cancelled task keeps its things: see [`clocks`]. A backoff
+//! ends at once, and a pause only with `pauses=1`. All other timers may expire at any moment, and messages may take any time,
+//! get lost or be repeated.
 //!
 //! # The shortest safe lease
 //!
@@ -23,9 +27,9 @@
 //!
 //! | not covered | why |
 //! |---|---|
-//! | several tasks, and dependencies between them | each lease belongs to one task |
+//! | several tasks that are open at once, and dependencies | each lease belongs to one task |
 //! | contractors that decline to bid, join late or leave | a bid that never arrives has the same effect on a lease |
-//! | cancelled tasks | they are never awarded again |
+//! | backoffs that take time | a backoff only delays announcements, which the network may do anyway |
 //! | limits on lost and repeated messages | any message may be lost or repeated |
 //! | most other guarantees | the [untimed model](crate::contract_net) checks them for all durations |
 
@@ -76,13 +80,18 @@ bounds! {
         expiry: bool = Key::new("1: bids may expire", 0, 1, 0),
         failures: bool = Key::new("1: work may fail", 0, 1, 0),
         idempotent: bool = Key::new("1: a contractor may start the task again after a crash", 0, 1, 0),
+        pauses: bool = Key::new("1: the manager may ask a silent or busy contractor again after a pause", 0, 1, 0),
+        successor: bool = Key::new("1: the task may be cancelled, and a second one then touches the same thing", 0, 1, 0),
         crashes: u8 = surroundings::CRASHES,
         late_timers: u8 = surroundings::LATE_TIMERS,
     }
 }
 
-/// The only task.
+/// The first task.
 const TASK: TaskId = TaskId::new(1);
+
+/// The task that touches the same thing after the first one is cancelled.
+const SUCCESSOR: TaskId = TaskId::new(2);
 
 /// All bids are equal, so the bidder with the lowest number wins. Any contractor can win, because not all of
 /// them have to bid.
@@ -98,6 +107,7 @@ pub fn cluster<R: Rules>(
     tamper: Tamper<Agent<R>>,
 ) -> Result<Cluster<Agent<R>, Hosts>, BoundsError> {
     let (clocks, contractors) = (Clocks::new(bounds, rules)?, bounds.contractors);
+    let pauses = bounds.pauses;
     let limits =
         Limits { claims: u32::from(bounds.claims), expiry: bounds.expiry, failures: bounds.failures };
     let cluster = Cluster::new(configs(contractors, rules))
@@ -106,13 +116,14 @@ pub fn cluster<R: Rules>(
         .timed(move |_, timer| clocks.window(*timer))
         .inputs(inputs(bounds))
         .environment(move |agent, event| match agent {
+            Participant::Manager(_) if is_end_of_pause(event) => pauses,
             Participant::Manager(manager) => may_manage(manager, event, contractors),
             Participant::Contractor(contractor) => may_work(contractor, event, limits),
         })
         .transitions(transitions::expected(bounds), transitions::name)
         .describe(describe)
         .traceable();
-    Ok(witnesses::add(invariants(cluster), bounds))
+    Ok(witnesses::add(invariants(cluster, bounds), bounds))
 }
 
 fn node(number: u8) -> NodeId {
@@ -135,43 +146,60 @@ fn inputs(bounds: &Bounds) -> Vec<Input> {
     let rounds = u32::from(bounds.rounds);
     let terms = Terms {
         idempotent: bounds.idempotent,
-        ..Terms::new(COST).offered(COST, Ratio::ONE, NonZeroU32::MIN.saturating_add(rounds - 1))
+        ..Terms::new(COST)
+            .offered(COST, Ratio::ONE, NonZeroU32::MIN.saturating_add(rounds - 1))
+            .touching(bounds.successor.then(|| "thing".into()))
     };
     let (capabilities, capacity) = (Capabilities::NONE, NonZeroU32::MIN);
     let join = |number| manager::Input::Join { node: node(number), capabilities, capacity };
-    let joins = (1..=bounds.contractors).map(join);
-    let manager = joins.chain([manager::Input::Create { task: TASK, terms }]).map(Input::Manager);
-    let of_round = |round: u32| {
+
+    let mut manager: Vec<_> = (1..=bounds.contractors).map(join).collect();
+    manager.push(manager::Input::Create { task: TASK, terms: terms.clone() });
+    if bounds.successor {
+        let create = manager::Input::Create { task: SUCCESSOR, terms };
+        manager.extend([manager::Input::Cancel(TASK), manager::Input::Forget(TASK), create]);
+    }
+
+    let of_round = |task: TaskId, round: u32| {
         let id = BidId::new(u64::from(round));
         let bid = Bid { id, cost: COST, capability_match: 0, time_estimate: 0 };
         let (epoch, result) = (Epoch::new(u64::from(round)), Digest::new(0));
         [
-            contractor::Input::Bid { task: TASK, round: Round::new(round), bid },
-            contractor::Input::Finished { task: TASK, epoch, result },
-            contractor::Input::Failed { task: TASK, epoch },
+            contractor::Input::Bid { task, round: Round::new(round), bid },
+            contractor::Input::Finished { task, epoch, result },
+            contractor::Input::Failed { task, epoch },
         ]
     };
-    manager.chain((1..=rounds).flat_map(of_round).map(Input::Contractor)).collect()
+    let tasks = if bounds.successor { &[TASK, SUCCESSOR][..] } else { &[TASK] };
+    let answers = tasks.iter().flat_map(|task| (1..=rounds).flat_map(move |round| of_round(*task, round)));
+
+    manager.into_iter().map(Input::Manager).chain(answers.map(Input::Contractor)).collect()
 }
 
 /// Whether this may happen to the manager now. The contractors join in a fixed order, and then the task is
-/// created: other orders make no difference to leases.
+/// created: other orders make no difference to leases. Only an awarded task is cancelled, because no other has a worker.
 fn may_manage<R: Rules>(manager: &Manager<LowestCost, R>, event: &Event<Agent<R>>, contractors: u8) -> bool {
     let joined = manager.ledger().agents().count();
+    let phase = |task| manager.ledger().task(task).map(|known| known.phase);
+    let is_cancelled = phase(TASK) == Some(Phase::Cancelled);
     match event {
         Event::Input(Input::Manager(manager::Input::Join { node, .. })) => node.index() == joined + 1,
-        Event::Input(Input::Manager(manager::Input::Create { task, .. })) => {
-            joined == usize::from(contractors) && manager.ledger().task(*task).is_none()
+        Event::Input(Input::Manager(manager::Input::Create { task: SUCCESSOR, .. })) => {
+            is_cancelled && phase(SUCCESSOR).is_none()
         }
-        Event::Input(Input::Manager(
-            manager::Input::Cancel(_)
-            | manager::Input::Leave(_)
-            | manager::Input::Clear(_)
-            | manager::Input::Forget(_),
-        )) => false,
+        Event::Input(Input::Manager(manager::Input::Create { .. })) => {
+            joined == usize::from(contractors) && manager.ledger().tasks().next().is_none()
+        }
+        Event::Input(Input::Manager(manager::Input::Cancel(task))) => phase(*task) == Some(Phase::Awarded),
+        Event::Input(Input::Manager(manager::Input::Forget(_))) => is_cancelled && phase(SUCCESSOR).is_some(),
+        Event::Input(Input::Manager(manager::Input::Leave(_) | manager::Input::Clear(_))) => false,
         Event::Input(Input::Contractor(_)) => false,
         Event::Timer(_) | Event::Message { .. } => true,
     }
+}
+
+fn is_end_of_pause<R: Rules>(event: &Event<Agent<R>>) -> bool {
+    matches!(event, Event::Timer(Timer::Manager(manager::Timer::Pause(_))))
 }
 
 /// The bounds that concern contractors.
@@ -209,7 +237,12 @@ fn may_work<R: Rules>(contractor: &Contractor<R>, event: &Event<Agent<R>>, limit
     }
 }
 
-fn invariants<R: Rules>(cluster: Cluster<Agent<R>, Hosts>) -> Cluster<Agent<R>, Hosts> {
+fn invariants<R: Rules>(mut cluster: Cluster<Agent<R>, Hosts>, bounds: &Bounds) -> Cluster<Agent<R>, Hosts> {
+    if bounds.successor {
+        cluster = cluster.always("ExclusiveTouch", |view| {
+            view.history().working_on(TASK).chain(view.history().working_on(SUCCESSOR)).count() <= 1
+        });
+    }
     cluster
         .always("ExclusiveExecution", |view| invariants::exclusive_execution(view.history()))
         .always("WithinCapacity", |view| invariants::within_capacity(view.history()))
@@ -223,14 +256,25 @@ fn invariants<R: Rules>(cluster: Cluster<Agent<R>, Hosts>) -> Cluster<Agent<R>, 
 }
 
 fn describe<R: Rules>(agent: &Agent<R>) -> String {
-    match agent {
-        Participant::Manager(manager) => describe_manager(manager),
-        Participant::Contractor(contractor) => describe_contractor(contractor),
+    let of_task = |task| match agent {
+        Participant::Manager(manager) => describe_manager(manager, task),
+        Participant::Contractor(contractor) => describe_contractor(contractor, task),
+    };
+    let knows_successor = match agent {
+        Participant::Manager(manager) => manager.ledger().task(SUCCESSOR).is_some(),
+        Participant::Contractor(contractor) => {
+            contractor.call(SUCCESSOR).is_some() || contractor.promises().get(SUCCESSOR).is_some()
+        }
+    };
+    if knows_successor {
+        format!("{}; second task: {}", of_task(TASK), of_task(SUCCESSOR))
+    } else {
+        of_task(TASK)
     }
 }
 
-fn describe_manager<R: Rules>(manager: &Manager<LowestCost, R>) -> String {
-    let Some(task) = manager.ledger().task(TASK) else {
+fn describe_manager<R: Rules>(manager: &Manager<LowestCost, R>, task: TaskId) -> String {
+    let Some(task) = manager.ledger().task(task) else {
         return format!("{} contractors, no task", manager.ledger().agents().count());
     };
     let words = format!("round {}: {}", task.round, task.phase);
@@ -245,13 +289,13 @@ fn describe_manager<R: Rules>(manager: &Manager<LowestCost, R>) -> String {
     }
 }
 
-fn describe_contractor<R: Rules>(contractor: &Contractor<R>) -> String {
+fn describe_contractor<R: Rules>(contractor: &Contractor<R>, task: TaskId) -> String {
     let mut words = Vec::new();
-    if let Some(call) = contractor.call(TASK) {
+    if let Some(call) = contractor.call(task) {
         let verb = if call.bid.is_some() { "has bid" } else { "is asked" };
         words.push(format!("{verb} in round {}", call.round));
     }
-    if let Some(work) = contractor.work(TASK) {
+    if let Some(work) = contractor.work(task) {
         let verb = if work.executing { "WORKS" } else { "holds the award" };
         words.push(format!("{verb}, epoch {}", work.epoch));
         if let Some(granted) = work.granted {
@@ -262,7 +306,7 @@ fn describe_contractor<R: Rules>(contractor: &Contractor<R>) -> String {
         }
     }
     if let Some((promise, outcome)) =
-        contractor.promises().get(TASK).and_then(|promise| Some((promise, promise.outcome?)))
+        contractor.promises().get(task).and_then(|promise| Some((promise, promise.outcome?)))
     {
         let told = if promise.settled { ", and told" } else { "" };
         words.push(format!("epoch {}: {outcome:?}{told}", promise.fence));

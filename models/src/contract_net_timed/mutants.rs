@@ -1,5 +1,5 @@
 //! Deliberate bugs in the leases: each breaks one rule, or the host, and names the invariant that must catch
-//! it. That is `ExclusiveExecution` for all but one.
+//! it. That is `ExclusiveExecution` for most.
 //!
 //! See also the [table of mutants](althing::contract_net#mutants).
 
@@ -30,15 +30,18 @@ pub enum Broken {
     GoCounts,
     /// The expiry of a lease ends the award, even if the lease was renewed.
     ExpiryCounts,
+    /// A cancelled task frees its things at once.
+    KeepsThings,
+    /// A cancelled task is forgotten while it keeps its things.
+    KeepsRecord,
 }
 
 impl Rules for Broken {
     fn manager_lease(&self, contractor: u64, slack: u64, drift: Drift) -> Result<u64, LeaseTooLong> {
-        match self {
-            Self::ManagerLease => Ok(contractor),
-            Self::Nothing | Self::LeaseBegins | Self::Starts | Self::GoCounts | Self::ExpiryCounts => {
-                lease::manager_minimum(contractor, slack, drift)
-            }
+        if *self == Self::ManagerLease {
+            Ok(contractor)
+        } else {
+            lease::manager_minimum(contractor, slack, drift)
         }
     }
 
@@ -57,6 +60,14 @@ impl Rules for Broken {
     fn expiry_counts(&self, expired: (Epoch, Claim), running: (Epoch, Claim)) -> bool {
         *self == Self::ExpiryCounts || Published.expiry_counts(expired, running)
     }
+
+    fn keeps_things(&self, was_in_force: bool) -> bool {
+        *self != Self::KeepsThings && Published.keeps_things(was_in_force)
+    }
+
+    fn keeps_record(&self, is_stopping: bool) -> bool {
+        *self != Self::KeepsRecord && Published.keeps_record(is_stopping)
+    }
 }
 
 impl Missing for Broken {
@@ -70,7 +81,7 @@ pub type Mutant = Mutation<Bounds, Broken, Agent<Broken>>;
 const EXACT: Bounds = Bounds { contractor_lease: 1, drift: 0, claims: 1, ..Bounds::DEFAULT };
 
 /// The mutants that an invariant must catch.
-pub static MUTANTS: [Mutant; 9] = [
+pub static MUTANTS: [Mutant; 11] = [
     Mutant::of_rules(
         "no-margin",
         "the manager's lease has no margin (manager_lease)",
@@ -133,6 +144,20 @@ pub static MUTANTS: [Mutant; 9] = [
         || Tamper { performs: forgets_declines, ..Tamper::default() },
         "DurableBeforeReport",
         Bounds { contractor_lease: 1, drift: 0, claims: 1, expiry: true, ..Bounds::DEFAULT },
+    ),
+    Mutant::of_rules(
+        "cancel-frees-things",
+        "a cancelled task frees its things while its worker goes on (keeps_things)",
+        Broken::KeepsThings,
+        "ExclusiveTouch",
+        Bounds { rounds: 1, successor: true, ..EXACT },
+    ),
+    Mutant::of_rules(
+        "forgotten-while-stopping",
+        "a cancelled task is forgotten at once, so a restart frees its things (keeps_record)",
+        Broken::KeepsRecord,
+        "ExclusiveTouch",
+        Bounds { rounds: 1, successor: true, crashes: 1, ..EXACT },
     ),
 ];
 

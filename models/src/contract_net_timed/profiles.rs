@@ -28,6 +28,7 @@ pub fn model() -> Model {
     .explains(crate::sentences::OF_CHECKER)
     .explains(crate::contract_net::sentences::SHARED)
     .explains(sentences::SHARED)
+    .explains(sentences::OWN)
 }
 
 type Profiles = &'static [(&'static str, Bounds)];
@@ -42,14 +43,28 @@ const QUICK: Profiles = &[
     ("drift-slack", Bounds { contractor_lease: 1, slack: 1, drift_of: 3, claims: 1, ..Bounds::DEFAULT }),
     ("fine", Bounds { contractor_lease: 1, grain: 2, claims: 1, ..Bounds::DEFAULT }),
     // The shortest leases, with exact clocks and one more feature each: renewals, failures, declined awards,
-    // and crashes after which the work is lost or starts again.
+    // pauses that end, and crashes after which the work is lost or starts again.
     ("renewals", Bounds { contractor_lease: 1, drift: 0, ..Bounds::DEFAULT }),
     ("failures", Bounds { contractor_lease: 1, drift: 0, claims: 1, failures: true, ..Bounds::DEFAULT }),
     ("declines", Bounds { contractor_lease: 1, drift: 0, claims: 1, expiry: true, ..Bounds::DEFAULT }),
+    ("pauses", Bounds { contractor_lease: 1, drift: 0, claims: 1, pauses: true, ..Bounds::DEFAULT }),
     ("crash", Bounds { contractor_lease: 1, drift: 0, claims: 1, crashes: 1, ..Bounds::DEFAULT }),
     (
         "crash-resume",
         Bounds { contractor_lease: 1, drift: 0, claims: 1, crashes: 1, idempotent: true, ..Bounds::DEFAULT },
+    ),
+    // The task is cancelled and forgotten, a second one touches the same thing, and any node may crash. One round.
+    (
+        "cancel-crash",
+        Bounds {
+            contractor_lease: 1,
+            drift: 0,
+            claims: 1,
+            rounds: 1,
+            successor: true,
+            crashes: 1,
+            ..Bounds::DEFAULT
+        },
     ),
 ];
 

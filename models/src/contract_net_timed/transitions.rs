@@ -28,6 +28,9 @@ pub fn expected(bounds: &Bounds) -> Vec<&'static str> {
             "go: begins under a later claim",
         ]);
     }
+    if bounds.successor {
+        expected.push("a cancelled task frees its thing");
+    }
     if bounds.crashes > 0 {
         expected.push("restart");
         if bounds.idempotent {
@@ -37,9 +40,12 @@ pub fn expected(bounds: &Bounds) -> Vec<&'static str> {
     expected
 }
 
-/// The name of the transition that the step takes, or `""` if it does not concern a lease.
+/// The name of the transition that the step takes, or `""` if it does not concern a lease of the first task.
 pub fn name<R: Rules>(step: &Step<'_, Agent<R>>) -> &'static str {
     let Cause::Event(event) = &step.cause else { return "restart" };
+    if matches!(event, Event::Message { message, .. } if message.task() != TASK) {
+        return "";
+    }
     match (step.before, step.after) {
         (Participant::Manager(before), Participant::Manager(after)) => of_manager(before, after, event),
         (Participant::Contractor(before), Participant::Contractor(after)) => {
@@ -64,6 +70,7 @@ fn of_manager<R: Rules>(
                 awarded(before).is_some_and(|tenure| tenure.epoch == *epoch && tenure.agent.node() == *from);
             if in_force { "claim: granted" } else { "claim: not in force any more" }
         }
+        Event::Timer(Timer::Manager(manager::Timer::Stopping(_))) => "a cancelled task frees its thing",
         Event::Timer(Timer::Manager(manager::Timer::Lease(..))) if awarded(after) != awarded(before) => {
             "lease of the award runs out: released"
         }
@@ -90,7 +97,7 @@ fn of_contractor<R: Rules>(
                 Work { .. } => "go: too late",
             }
         }
-        Event::Timer(Timer::Contractor(contractor::Timer::Lease(_, claim))) => match was {
+        Event::Timer(Timer::Contractor(contractor::Timer::Lease(TASK, claim))) => match was {
             Some(work) if work.granted == Some(*claim) => "lease of the work runs out: stop",
             Some(_) | None => "lease of a claim that was not granted runs out",
         },

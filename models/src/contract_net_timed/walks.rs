@@ -22,6 +22,8 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         expiry: draw.within(0..=1),
         failures: draw.within(0..=1),
         idempotent: draw.within(0..=1),
+        pauses: !draw.one_in(4),
+        successor: draw.one_in(3),
         short: 0,
         grain: draw.one_of([1, 1, 1, 2, 3]),
         crashes: usually(draw, Faults::ENDLESS, 0..=3),

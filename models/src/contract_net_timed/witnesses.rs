@@ -10,7 +10,7 @@ use althing::node::NodeId;
 
 use althing_check::{Cell, Cluster, Scene, Stimulus};
 
-use super::{Agent, Bounds, TASK};
+use super::{Agent, Bounds, SUCCESSOR, TASK};
 
 /// Adds the witnesses that these bounds allow.
 pub(super) fn add<R: Rules>(
@@ -32,6 +32,17 @@ pub(super) fn add<R: Rules>(
             let was_done = |it: &Contractor<R>| it.promises().get(TASK).is_some_and(done);
             contractors(view).any(|(_, it)| is_at_work(it)) && contractors(view).any(|(_, it)| was_done(it))
         });
+    }
+    if bounds.successor {
+        cluster = cluster
+            .sometimes("an agent works on a cancelled task, while the second one waits", |view| {
+                let mut managers = view.machines().filter_map(Participant::manager);
+                managers.any(|manager| manager.auction(SUCCESSOR).is_some())
+                    && view.history().working_on(TASK).next().is_some()
+            })
+            .sometimes("an agent works on the second task", |view| {
+                view.history().working_on(SUCCESSOR).next().is_some()
+            });
     }
     if bounds.claims > 1 {
         cluster = cluster.sometimes("an agent works under one lease, and has claimed the next", |view| {

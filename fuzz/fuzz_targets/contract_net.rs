@@ -1,5 +1,5 @@
-//! Takes random runs of bids, results, deliveries, timeouts and crashes through contract nets.
-//! It looks for a double assignment, work without a lease, and a double payment.
+//! Takes random runs of bids, results, cancellations, deliveries, timeouts and crashes through contract nets.
+//! It looks for a double assignment, work without a lease, a double payment, and two workers that touch one thing.
 #![no_main]
 
 use std::sync::LazyLock;

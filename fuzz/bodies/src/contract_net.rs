@@ -127,7 +127,7 @@ fn any_participant(u: &mut Unstructured<'_>) -> Result<()> {
 fn write(u: &mut Unstructured<'_>, disk: &Disk) -> Result<Write> {
     let task = task(u)?;
     let fence = disk.promises.fence(task);
-    Ok(match u.int_in_range(0..=7)? {
+    Ok(match u.int_in_range(0..=8)? {
         0 => Promised::Hold { task, epoch: epoch(u, fence)?, idempotent: u.arbitrary()? }.into(),
         1 => Promised::Finish { task, outcome: outcome(u)? }.into(),
         2 => Promised::Settle(task).into(),
@@ -135,7 +135,8 @@ fn write(u: &mut Unstructured<'_>, disk: &Disk) -> Result<Write> {
         4 => u.arbitrary::<Command>()?.into(),
         5 => Command::Join { agent: agent(u)?, capabilities: Capabilities::NONE, capacity: NonZeroU32::MIN }
             .into(),
-        6 => Command::Create { task, terms: Terms::new(money(u)?) }.into(),
+        6 => Command::Create { task, terms: terms(u)? }.into(),
+        7 => Promised::Floor(task).into(),
         _ => {
             let latest = disk.ledger.task(task).map_or(Epoch::default(), |task| task.epoch);
             let (round, epoch) = (Round::new(1), epoch(u, latest)?);
@@ -166,9 +167,12 @@ fn event(u: &mut Unstructured<'_>, it: &Node) -> Result<Event<Node>> {
         (0, Participant::Contractor(_)) => {
             Event::Input(Input::Contractor(of_contractor(u, task, round, epoch)?))
         }
-        (1, Participant::Manager(_)) => Event::Timer(Timer::Manager(match u.int_in_range(0..=2)? {
+        (1, Participant::Manager(_)) => Event::Timer(Timer::Manager(match u.int_in_range(0..=5)? {
             0 => manager::Timer::Bids(task),
             1 => manager::Timer::Resend(task),
+            2 => manager::Timer::Backoff(task, u.int_in_range(0..=2)?),
+            3 => manager::Timer::Pause(node(u.int_in_range(0..=4)?)),
+            4 => manager::Timer::Stopping(task),
             _ => manager::Timer::Lease(task, epoch, claim),
         })),
         (1, Participant::Contractor(_)) => Event::Timer(Timer::Contractor(match u.int_in_range(0..=3)? {
@@ -186,15 +190,13 @@ fn event(u: &mut Unstructured<'_>, it: &Node) -> Result<Event<Node>> {
 
 fn of_manager(u: &mut Unstructured<'_>, task: TaskId) -> Result<manager::Input> {
     let node = node(u.int_in_range(1..=4)?);
-    Ok(match u.int_in_range(0..=5)? {
+    Ok(match u.int_in_range(0..=6)? {
         0 => manager::Input::Cancel(task),
-        5 => manager::Input::Clear((1..=u.int_in_range(0..=3)?).map(TaskId::new).collect()),
         1 => manager::Input::Leave(node),
         2 => manager::Input::Create { task, terms: u.arbitrary()? },
-        3 => {
-            let terms = Terms::new(money(u)?);
-            manager::Input::Create { task, terms }
-        }
+        3 => manager::Input::Create { task, terms: terms(u)? },
+        4 => manager::Input::Forget(task),
+        5 => manager::Input::Clear((1..=u.int_in_range(0..=3)?).map(TaskId::new).collect()),
         _ => {
             let capabilities = Capabilities::from_bits(u.int_in_range(0..=3)?);
             manager::Input::Join { node, capabilities, capacity: NonZeroU32::MIN }
@@ -223,7 +225,7 @@ fn message(
     epoch: Epoch,
     claim: Claim,
 ) -> Result<Message> {
-    Ok(match u.int_in_range(0..=12)? {
+    Ok(match u.int_in_range(0..=13)? {
         0 | 1 => {
             let (reserve, idempotent) = (money(u)?, u.arbitrary()?);
             let offer =
@@ -242,7 +244,8 @@ fn message(
             let ack = if u.arbitrary()? { Ack::Accepted } else { Ack::Stale };
             Message::ReportAck { task, epoch, ack }
         }
-        _ => Message::Cancel { task, epoch },
+        12 => Message::Cancel { task, epoch },
+        _ => Message::Floor { task },
     })
 }
 
@@ -266,6 +269,12 @@ fn epoch(u: &mut Unstructured<'_>, latest: Epoch) -> Result<Epoch> {
         4..=15 => latest,
         _ => Epoch::new(latest.get().saturating_add(1)),
     })
+}
+
+/// Half of these tasks touch the same thing. Arbitrary terms would hardly ever share one.
+fn terms(u: &mut Unstructured<'_>) -> Result<Terms> {
+    let terms = Terms::new(money(u)?);
+    Ok(if u.arbitrary()? { terms.touching(["file".into()]) } else { terms })
 }
 
 fn money(u: &mut Unstructured<'_>) -> Result<Money> {

@@ -26,7 +26,7 @@ pub fn election<R: election::Rules>(rules: R) -> Vec<System<Servers<R>>> {
     clusters
 }
 
-/// Contract nets with up to three contractors and three tasks.
+/// Contract nets with up to three contractors and five tasks.
 pub fn contract_net<R: contract_net::Rules>(rules: R) -> Vec<System<VariedMarket<R>>> {
     let mut clusters = Vec::new();
 
@@ -39,6 +39,13 @@ pub fn contract_net<R: contract_net::Rules>(rules: R) -> Vec<System<VariedMarket
                 clusters.push(System { scenario, max_crashes: 3, max_timeouts: None, duplicates });
             }
         }
+    }
+
+    // Here the tasks outnumber the slots, share things, and are cancelled.
+    for (contractors, duplicates) in [(2, false), (2, true), (3, false), (3, true)] {
+        let market = Market { contractors, tasks: 5, rounds: u32::MAX, awards_only: false, rules };
+        let scenario = VariedMarket::new(market).sharing_things();
+        clusters.push(System { scenario, max_crashes: 3, max_timeouts: None, duplicates });
     }
 
     // Here the manager gives tasks up.

@@ -1,6 +1,7 @@
 //! What the hosts of a contract net have seen: which awards are in force, who works under them, and which tasks are paid for.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use althing::contract_net::participant::{Disk, Input, Output, Participant, Timer};
 use althing::contract_net::{Claim, Epoch, LowestCost, Message, Outcome, Phase, Rules, TaskId, Tenure};
@@ -17,6 +18,8 @@ pub struct History {
     /// The work that a contractor has told its host to start, and that has not finished, failed or crashed.
     running: BTreeMap<Award, Order>,
     leases: Leases,
+    /// The things that each task touches, according to the host that created it.
+    touches: BTreeSet<(TaskId, Arc<str>)>,
     /// The tasks whose result the manager has passed to its host.
     pub(super) paid: BTreeSet<TaskId>,
     pub(super) paid_twice: bool,
@@ -40,8 +43,10 @@ struct Status {
     is_granted: bool,
     /// The holder has sent `Decline` or `Report`.
     is_returned: bool,
-    /// The manager has told the holder that the task is cancelled. Only a scenario that wraps ours cancels tasks.
+    /// The manager has told the holder that the task is cancelled.
     is_cancelled: bool,
+    /// The manager's latest lease is its timer `Stopping`, so the award ends when that expires.
+    is_stopping: bool,
 }
 
 /// What a contractor has last told its host about some work.
@@ -59,6 +64,22 @@ impl History {
 
     pub(super) fn in_force(&self) -> impl Iterator<Item = &Award> + Clone {
         self.awards.iter().filter(|(_, status)| status.lease.is_some()).map(|(award, _)| award)
+    }
+
+    /// The awards under which a worker may still touch its task's things. A holder that returns its award has stopped,
+    /// unless the task is cancelled: it then declines a repeated award while its work is still stopping.
+    pub(super) fn using_things(&self) -> impl Iterator<Item = &Award> + Clone {
+        self.in_force().filter(|award| !self.awards[award].is_returned || self.is_cancelled(award))
+    }
+
+    pub(super) fn share_a_thing(&self, task: TaskId, other: TaskId) -> bool {
+        self.touches
+            .iter()
+            .any(|(user, thing)| *user == task && self.touches.contains(&(other, thing.clone())))
+    }
+
+    pub(super) fn is_cancelled(&self, award: &Award) -> bool {
+        self.awards[award].is_cancelled
     }
 
     pub(super) fn running(&self) -> impl Iterator<Item = &Award> {
@@ -111,6 +132,11 @@ impl History {
                     self.leases.back(Lease { holder: award.holder, task, claim });
                 }
             }
+            Op::Arm(Timer::Manager(manager::Timer::Stopping(task))) => {
+                for (award, status) in &mut self.awards {
+                    status.is_stopping |= award.task == task;
+                }
+            }
             Op::Output(Output::Manager(manager::Output::Happened(change))) => self.observe_change(change),
 
             Op::Arm(Timer::Contractor(contractor::Timer::Lease(task, claim))) => {
@@ -139,6 +165,9 @@ impl History {
 
     pub(super) fn observe_event<R: Rules>(&mut self, id: NodeId, event: &Event<Participant<LowestCost, R>>) {
         match *event {
+            Event::Input(Input::Manager(manager::Input::Create { task, ref terms })) => {
+                self.touches.extend(terms.touches.iter().map(|thing| (task, thing.clone())));
+            }
             Event::Timer(Timer::Manager(manager::Timer::Lease(task, epoch, claim))) => {
                 for (_, status) in in_force_under(&mut self.awards, task, epoch) {
                     if status.lease == Some(claim) {
@@ -146,9 +175,18 @@ impl History {
                     }
                 }
             }
+            Event::Timer(Timer::Manager(manager::Timer::Stopping(task))) => {
+                for (award, status) in &mut self.awards {
+                    if award.task == task && status.is_stopping {
+                        status.lease = None;
+                    }
+                }
+            }
             Event::Message { from, message: Message::Decline { task, epoch } }
             | Event::Message { from, message: Message::Report { task, epoch, outcome: Outcome::Failed } } => {
-                if let Some(status) = self.awards.get_mut(&Award { task, epoch, holder: from }) {
+                if let Some(status) = self.awards.get_mut(&Award { task, epoch, holder: from })
+                    && !status.is_cancelled
+                {
                     status.lease = None;
                 }
             }
@@ -192,6 +230,8 @@ impl History {
         // The answer to an old claim does not shorten the lease of a newer one.
         let status = self.awards.entry(award).or_default();
         status.lease = status.lease.max(Some(claim));
+        // The holder's lease may now outlast a timer `Stopping` that already runs.
+        status.is_stopping = false;
         status
     }
 

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
+use std::sync::Arc;
 
 use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
-use althing::contract_net::{LowestCost, Rules, contractor, manager};
+use althing::contract_net::{Claim, LowestCost, Manager, Rules, TaskId, contractor, manager};
 use althing::{Event, NodeId, Op};
 use stateright::Property;
 
@@ -18,16 +19,22 @@ const LARGE_CAPACITY: NonZeroU32 = NonZeroU32::new(2).expect("it is not 0");
 ///
 /// - The first contractor has two slots.
 /// - Every second task is idempotent, so its work resumes after a crash.
-/// - Once all tasks have ended, the manager's host tries to create them again.
+/// - Once all tasks have ended, the manager's host tries to create them again, also those that it has forgotten.
 #[derive(Clone, Copy, Debug)]
 pub struct VariedMarket<R> {
     market: Market<R>,
+    shares_things: bool,
 }
 
 impl<R> VariedMarket<R> {
     /// Wraps this market. Work can resume only if the market has at least two tasks, and is not `awards_only`.
     pub fn new(market: Market<R>) -> Self {
-        Self { market }
+        Self { market, shares_things: false }
+    }
+
+    /// Lets the tasks compete for two things that they touch, and lets the host cancel those with odd numbers.
+    pub fn sharing_things(self) -> Self {
+        Self { shares_things: true, ..self }
     }
 }
 
@@ -55,6 +62,9 @@ impl<R: Rules> Scenario for VariedMarket<R> {
                 }
                 Input::Manager(manager::Input::Create { task, terms }) => {
                     terms.idempotent = task.get().is_multiple_of(2);
+                    if self.shares_things {
+                        terms.touches = things_of(*task);
+                    }
                 }
                 _ => {}
             }
@@ -64,23 +74,30 @@ impl<R: Rules> Scenario for VariedMarket<R> {
 
     fn inputs(&self, node: &Self::Node) -> Vec<Input> {
         let mut inputs = self.market.inputs(node);
+        let Participant::Manager(manager) = node else { return inputs };
+
+        if self.shares_things {
+            inputs.extend(cancellations(manager));
+        }
 
         // If the host did not wait for all tasks, its refused requests would fill a random run.
-        if let Participant::Manager(manager) = node
-            && manager.ledger().tasks().all(|(_, record)| record.phase.is_terminal())
-        {
-            for (task, record) in manager.ledger().tasks() {
-                inputs.push(manager::Input::Create { task, terms: record.terms.clone() }.into());
+        if manager.ledger().tasks().all(|(_, record)| record.phase.is_terminal()) {
+            for (_, input) in self.setup() {
+                if matches!(input, Input::Manager(manager::Input::Create { .. })) {
+                    inputs.push(input);
+                }
             }
         }
         inputs
     }
 
-    // The rest is the same as in `Market`.
-
     fn properties() -> Vec<Property<System<Self>>> {
-        super::properties()
+        let mut properties = super::properties();
+        properties.push(super::one_worker_per_thing());
+        properties
     }
+
+    // The rest is the same as in `Market`.
 
     fn observe_op(history: &mut History, id: NodeId, op: &Op<Self::Node>, disk: &Disk) {
         Market::observe_op(history, id, op, disk);
@@ -105,4 +122,30 @@ impl<R: Rules> Scenario for VariedMarket<R> {
     fn may_crash(&self, id: NodeId) -> bool {
         self.market.may_crash(id)
     }
+}
+
+/// The first two tasks can run together, and the third waits for both.
+fn things_of(task: TaskId) -> BTreeSet<Arc<str>> {
+    let things: &[&str] = match task.get() % 5 {
+        1 | 4 => &["left"],
+        2 => &["right"],
+        3 => &["left", "right"],
+        _ => &[],
+    };
+    things.iter().copied().map(Arc::from).collect()
+}
+
+/// The host cancels tasks only while some claim is granted. Otherwise most random runs would lose them before any work.
+fn cancellations<R: Rules>(manager: &Manager<LowestCost, R>) -> Vec<Input> {
+    let is_granted = |task| manager.lease(task).is_some_and(|claim| claim > Claim::default());
+    let mut inputs = Vec::new();
+
+    if manager.ledger().tasks().any(|(task, _)| is_granted(task)) {
+        for (task, record) in manager.ledger().tasks() {
+            if !task.get().is_multiple_of(2) && !record.phase.is_terminal() {
+                inputs.push(manager::Input::Cancel(task).into());
+            }
+        }
+    }
+    inputs
 }

@@ -1,18 +1,21 @@
-//! The contract net, with forged bids, refusals and rejections.
+//! The contract net, with forged announcements, bids, refusals and rejections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use althing::contract_net::message::Pricing;
 use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
-use althing::contract_net::{LowestCost, Message, Round, Rules, TaskId, contractor, manager};
-use althing::{Event, NodeId, Op};
+use althing::contract_net::{LowestCost, Message, Offer, Round, Rules, TaskId, manager};
+use althing::{Capabilities, Event, NodeId, Op};
 use stateright::Property;
 
-use crate::contract_net::{self, History, MANAGER, Market, bid_of};
+use crate::contract_net::{self, History, MANAGER, Market, RESERVE, bid_of, is_renewal};
 use crate::system::{Envelope, Scenario, System};
 
-/// A [`Market`] with one task, on a network that forges bids, refusals and rejections.
+static K: std::sync::LazyLock<u8> =
+    std::sync::LazyLock::new(|| std::env::var("K").map_or(0, |t| t.parse().unwrap())); //K
+/// A [`Market`] with one task, on a network that forges announcements, bids, refusals and rejections.
 ///
-/// Work finishes or fails, and leases expire. No lease is renewed, and no contractor leaves.
+/// Work finishes or fails, and leases expire. No lease is renewed, no contractor leaves, and no task is forgotten.
 #[derive(Clone, Debug)]
 pub struct ForgingMarket<R> {
     market: Market<R>,
@@ -24,12 +27,18 @@ impl<R: Rules> ForgingMarket<R> {
     pub fn system(contractors: u8, rounds: u8, rules: R) -> System<Self> {
         let market = Market { contractors, tasks: 1, rounds: rounds.into(), awards_only: false, rules };
         let task = TaskId::new(1);
+        let offer =
+            Offer { needs: Capabilities::NONE, reserve: RESERVE, pricing: Pricing::AsBid, idempotent: false };
         let mut forged = Vec::new();
 
         // These messages decide who gets an award. Safety depends only on what follows the award.
         for id in market.contractor_ids() {
             for round in (1..=market.rounds).map(Round::new) {
-                forged.push(Envelope::new(id, MANAGER, Message::Bid { task, round, bid: bid_of(id) }));
+                forged.push(Envelope::new(MANAGER, id, Message::Announce { task, round, offer }));
+                if !(*K & 2 != 0 && id.get() == 2 && round.get() == 1) {
+                    //K
+                    forged.push(Envelope::new(id, MANAGER, Message::Bid { task, round, bid: bid_of(id) }));
+                } //K
                 forged.push(Envelope::new(id, MANAGER, Message::Refuse { task, round, busy: true }));
                 forged.push(Envelope::new(MANAGER, id, Message::Reject { task, round }));
             }
@@ -47,14 +56,34 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
         &self.forged
     }
 
+    /// The network repeats messages, so an award stays in flight once it is sent.
+    fn holds_back(&self, forged: &Envelope<Message>, in_flight: &[Envelope<Message>]) -> bool {
+        let rounds_won_by = |contractor: NodeId| {
+            in_flight.iter().filter_map(move |sent| match sent.message {
+                Message::Award { round, .. } if sent.to == contractor => Some(round),
+                _ => None,
+            })
+        };
+
+        match forged.message {
+            // The manager can get the forged bid at any time, so the contractor's own bid matters only once it has won.
+            Message::Announce { round, .. } => !rounds_won_by(forged.to).any(|won| won == round),
+            // A contractor that has won nothing cannot be busy.
+            Message::Refuse { .. } => rounds_won_by(forged.from).next().is_none(),
+            _ => false,
+        }
+    }
+
     fn counts_crashes(&self) -> bool {
         false
     }
 
-    /// No lease is renewed, because each renewal has a new number, and so a search would never end.
     fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
         let mut timers = self.market.timeouts(node, armed);
-        timers.retain(|timer| !matches!(timer, Timer::Contractor(contractor::Timer::Claim(_))));
+        timers.retain(|timer| !is_renewal(timer));
+        if *K & 1 != 0 {
+            timers.retain(|t| !matches!(t, Timer::Manager(manager::Timer::Pause(_))));
+        } //K
         timers
     }
 
@@ -65,10 +94,15 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
         properties
     }
 
-    /// No contractor leaves.
+    /// This names the inputs to leave out, so that an input that a fork adds is still offered.
     fn inputs(&self, node: &Self::Node) -> Vec<Input> {
+        use manager::Input::{Forget, Leave};
+
         let mut inputs = self.market.inputs(node);
-        inputs.retain(|input| !matches!(input, Input::Manager(manager::Input::Leave(_))));
+        inputs.retain(|input| !matches!(input, Input::Manager(Leave(_) | Forget(_))));
+        if *K & 2 != 0 && node.id().get() == 2 {
+            inputs.retain(|i| !matches!(i, Input::Contractor(althing::contract_net::contractor::Input::Bid{round,..}) if round.get() == 1));
+        } //K
         inputs
     }
 

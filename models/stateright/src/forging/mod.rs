@@ -5,6 +5,9 @@
 //! forging hides no violation. It could cause a false alarm, so the network forges only messages on which safety does
 //! not depend. Every other message, such as one that a fork adds, arrives only after a node has sent it.
 //!
+//! The contract net also [holds back](crate::system::Scenario::holds_back) some forged messages, until they can matter.
+//! That leaves out the states of contractors that bid and lose, but no history that the properties judge.
+//!
 //! These systems have any number of crashes and timeouts, and lost, reordered and repeated messages.
 
 mod contract_net;

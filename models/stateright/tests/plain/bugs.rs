@@ -222,3 +222,30 @@ pub(crate) fn leaving_releases_awards(
 
     events.into_iter().flat_map(|event| real_step(node, event)).collect()
 }
+
+/// The manager still renews the lease of a cancelled task, so its worker can outlast the timer `Stopping`.
+pub(crate) fn grants_claim_of_cancelled_task(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    if let Event::Message { from, message: Message::Claim { task, epoch, claim } } = event
+        && let Some(manager) = node.manager().filter(|manager| manager.is_stopping(task))
+        && manager.ledger().task(task).is_some_and(|record| record.epoch == epoch)
+    {
+        return vec![Op::Send { to: from, message: Message::Go { task, epoch, claim } }];
+    }
+    real_step(node, event)
+}
+
+/// The manager takes the decline of a cancelled task as proof that the work has stopped.
+pub(crate) fn decline_frees_things(
+    node: &mut Participant,
+    event: Event<Participant>,
+) -> Vec<Op<Participant>> {
+    let mut ops = real_step(node, event.clone());
+
+    if let Event::Message { message: Message::Decline { task, .. }, .. } = event {
+        ops.extend(real_step(node, Event::Timer(manager::Timer::Stopping(task).into())));
+    }
+    ops
+}

@@ -1,6 +1,8 @@
 //! Forging loses no run, a counterexample marks what was forged, and the screen's searches catch their mutants.
 
 use std::collections::{HashSet, VecDeque};
+use std::fmt::Debug;
+use std::hash::Hash;
 use std::iter;
 
 use althing::contract_net;
@@ -16,21 +18,35 @@ use althing_stateright::system::{Action, Scenario, StateOf, System};
 use stateright::{Expectation, Model};
 
 use crate::bugs;
-use crate::mutated::{NAMED_INVARIANT, with_bug};
+use crate::mutated::{Mutated, NAMED_INVARIANT, with_bug};
 use crate::searches::steps_to_violate;
 use crate::size::sized;
 
 #[test]
 fn forging_loses_no_combination_of_servers() {
     for servers in [servers(2, 1), basic_servers(2, 2), basic_servers(3, 1)] {
-        assert_forging_only_adds(ForgingServers::system(servers), ONE_LEADER_PER_TERM);
+        assert_forging_only_adds(ForgingServers::system(servers), ONE_LEADER_PER_TERM, |state| {
+            state.machines().cloned().collect::<Vec<_>>()
+        });
     }
 }
 
+/// Announcements are held back, so this compares all but the contractors' open calls for bids.
 #[test]
-fn forging_loses_no_combination_of_manager_and_contractors() {
-    assert_forging_only_adds(ForgingMarket::system(2, 1, contract_net::Published), NO_DOUBLE_ASSIGNMENT);
-    assert_forging_only_adds(ForgingMarket::system(1, 2, contract_net::Published), NO_DOUBLE_ASSIGNMENT);
+fn forging_loses_no_combination_of_history_manager_promises_and_work() {
+    for (contractors, rounds) in [(2, 1), (1, 2)] {
+        let system = ForgingMarket::system(contractors, rounds, contract_net::Published);
+
+        assert_forging_only_adds(system, NO_DOUBLE_ASSIGNMENT, |state| {
+            let manager = state.machines().find_map(|node| node.machine.manager()).cloned();
+            let mut contractors = Vec::new();
+            for contractor in state.machines().filter_map(|node| node.machine.contractor()) {
+                let works: Vec<_> = contractor.works().map(|(task, work)| (task, *work)).collect();
+                contractors.push((contractor.promises().clone(), works));
+            }
+            (state.history.clone(), manager, contractors)
+        });
+    }
 }
 
 #[test]
@@ -124,7 +140,10 @@ fn a_counterexample_marks_exactly_the_messages_that_nobody_has_sent() {
                 assert_eq!(is_marked, !was_sent, "step {index} of {steps:#?}");
                 marks_of_bids.insert(is_marked);
             } else if is_marked {
-                assert!(step.contains(": Refuse") || step.contains(": Reject"), "{step}");
+                assert!(
+                    [": Announce", ": Refuse", ": Reject"].iter().any(|kind| step.contains(kind)),
+                    "{step}"
+                );
             }
         }
     }
@@ -161,7 +180,15 @@ fn basic_servers(count: u8, terms: u64) -> Servers<election::Published> {
 }
 
 #[track_caller]
-fn assert_forging_only_adds<S: Scenario + Clone>(system: System<S>, invariant: &'static str) {
+fn assert_forging_only_adds<S: Scenario + Clone, Combination: Eq + Hash + Debug>(
+    system: System<S>,
+    invariant: &'static str,
+    combination: impl Fn(&StateOf<Mutated<S>>) -> Combination,
+) {
+    let combinations = |system: &System<Mutated<S>>| {
+        reachable(system).map(|state| combination(&state)).collect::<HashSet<_>>()
+    };
+
     let mut system = with_bug(system, bugs::real_step, invariant);
     let with_forging = combinations(&system);
 
@@ -170,11 +197,6 @@ fn assert_forging_only_adds<S: Scenario + Clone>(system: System<S>, invariant: &
 
     assert_eq!(without_forging.difference(&with_forging).next(), None);
     assert!(without_forging.len() < with_forging.len(), "forged messages must lead to further combinations");
-}
-
-/// The combinations of machines in all reachable states.
-fn combinations<S: Scenario>(system: &System<S>) -> HashSet<Vec<S::Node>> {
-    reachable(system).map(|state| state.machines().cloned().collect()).collect()
 }
 
 /// All reachable states, the nearest first.

@@ -1,46 +1,18 @@
 //! The searches and the random runs catch work without a lease and a second payment.
 
-use althing::contract_net::rules::Moment;
-use althing::contract_net::{Claim, Phase, Published, Rules};
+use althing::contract_net::Published;
 use althing_stateright::check::search;
 use althing_stateright::contract_net::{Market, ONE_HOLDER_PER_EPOCH, PAID_ONCE, WORK_HAS_A_LEASE};
 use althing_stateright::forging::ForgingMarket;
 use althing_stateright::system::System;
 
+use crate::broken_rules::Mutant;
 use crate::bugs;
 use crate::mutated::{NAMED_INVARIANT, with_bug};
 use crate::properties::markets;
 use crate::random_mutants::{assert_caught, assert_violates};
 use crate::searches::steps_to_violate;
 use crate::size::sized;
-
-/// Adding these to the public enum `ContractNetMutant` would break users' programs.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-enum Mutant {
-    AcceptedAgain,
-    LeaseBeginsAtGo,
-    LateGoCounts,
-    /// After a crash, a contractor mistakes an old grant for the answer to its new claim.
-    GoSurvivesCrash,
-}
-
-impl Rules for Mutant {
-    fn awaits_report(&self, phase: Phase) -> bool {
-        *self == Self::AcceptedAgain && phase == Phase::Done || Published.awaits_report(phase)
-    }
-
-    fn lease_begins(&self, at: Moment) -> bool {
-        if *self == Self::LeaseBeginsAtGo { at == Moment::Go } else { Published.lease_begins(at) }
-    }
-
-    fn go_counts(&self, granted: Claim, running: Option<Claim>) -> bool {
-        match self {
-            Self::LateGoCounts => true,
-            Self::GoSurvivesCrash => running.is_some_and(|running| running.number == granted.number),
-            Self::AcceptedAgain | Self::LeaseBeginsAtGo => Published.go_counts(granted, running),
-        }
-    }
-}
 
 #[test]
 fn one_contractor_and_one_round_show_each_mutant() {

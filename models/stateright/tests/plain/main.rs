@@ -5,6 +5,7 @@
 //! | [`searches`] | does any order of events violate a guarantee, and does the same search catch each mutant? |
 //! | [`forging`] | does forging keep every run, and do the screen's searches catch their mutants? |
 //! | [`leases_and_payments`] | do the checks catch work without a lease and a second payment? |
+//! | [`forgetting`] | can a cancelled or forgotten task put two workers on one thing, or start its work again? |
 //! | [`majorities`] | can a candidate win without a majority of its own term? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
@@ -16,10 +17,12 @@
 //! | [`wrapped`] | does a scenario that wraps a `Market` get a false alarm? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
-//! [`bugs`] has further mutants, which [`mutated`] puts into a scenario.
+//! [`broken_rules`] and [`bugs`] have further mutants. [`mutated`] puts the latter into a scenario.
 
+mod broken_rules;
 mod bugs;
 mod faults;
+mod forgetting;
 mod forging;
 mod fuzzed;
 mod leases_and_payments;

@@ -42,6 +42,7 @@ pub(crate) struct Mutated<S: Scenario> {
 }
 
 type Timer<S> = <<S as Scenario>::Node as Machine>::Timer;
+type Message<S> = <<S as Scenario>::Node as Machine>::Message;
 type Input<S> = <<S as Scenario>::Node as Machine>::Input;
 
 impl<S: Scenario> Scenario for Mutated<S> {
@@ -99,15 +100,19 @@ impl<S: Scenario> Scenario for Mutated<S> {
         self.original.scenario.counts_crashes()
     }
 
-    fn forged(&self) -> &[Envelope<<S::Node as Machine>::Message>] {
+    fn forged(&self) -> &[Envelope<Message<S>>] {
         if self.forges { self.original.scenario.forged() } else { &[] }
+    }
+
+    fn holds_back(&self, forged: &Envelope<Message<S>>, in_flight: &[Envelope<Message<S>>]) -> bool {
+        self.original.scenario.holds_back(forged, in_flight)
     }
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[allow(unpredictable_function_pointer_comparisons, reason = "all nodes have a copy of one pointer")]
 pub(crate) struct BadNode<M: Machine> {
-    machine: M,
+    pub(crate) machine: M,
     bug: Bug<M>,
 }
 

@@ -24,6 +24,11 @@ proptest! {
     fn no_double_assignment(system in markets(contract_net::Published), seed in seeds()) {
         fuzz(&system, &seed)?;
     }
+
+    #[test]
+    fn no_two_workers_touch_one_thing(system in backlogs(contract_net::Published), seed in seeds()) {
+        fuzz(&system, &seed)?;
+    }
 }
 
 /// A run has few terms, so that its candidates compete for the same ones.
@@ -40,6 +45,15 @@ pub(crate) fn markets<R: contract_net::Rules>(rules: R) -> impl Strategy<Value =
     (2..=3_u8, 1..=3_u8, any::<bool>()).prop_map(move |(contractors, tasks, duplicates)| {
         let market = Market { contractors, tasks, rounds: u32::MAX, awards_only: false, rules };
         System { scenario: VariedMarket::new(market), max_crashes: 3, max_timeouts: None, duplicates }
+    })
+}
+
+/// Five tasks compete for three or four slots and for two things, and the host cancels some of them.
+pub(crate) fn backlogs<R: contract_net::Rules>(rules: R) -> impl Strategy<Value = System<VariedMarket<R>>> {
+    (2..=3_u8, any::<bool>()).prop_map(move |(contractors, duplicates)| {
+        let market = Market { contractors, tasks: 5, rounds: u32::MAX, awards_only: false, rules };
+        let scenario = VariedMarket::new(market).sharing_things();
+        System { scenario, max_crashes: 3, max_timeouts: None, duplicates }
     })
 }
 

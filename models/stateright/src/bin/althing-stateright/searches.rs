@@ -88,8 +88,8 @@ fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
         guarantee: NO_DOUBLE_ASSIGNMENT,
         cluster: describe_market(contractors, rounds.into()),
         scope: &[
-            "Work finishes or fails, and leases expire. Forged: bids, refusals, rejections.",
-            "Left out: clocks, renewed leases, resumed work, leaving and cancelling.",
+            "Work finishes or fails, and leases expire. Forged: the messages about bidding.",
+            "Left out: clocks, renewals, resumed work, leaving, cancelling and forgetting.",
         ],
         bug: "a manager that awards a task twice",
         run: Box::new(move || search(ForgingMarket::system(contractors, rounds, PublishedContractNet))),

@@ -43,6 +43,18 @@ pub(super) fn are_counted(turn: &Turn<'_>) -> bool {
     })
 }
 
+/// A last attempt avoids the agents that have failed at it, while another one works or asks. An agent between two tasks counts,
+/// too, unless the bounds let agents go without leaving the ledger.
+pub(super) fn last_is_protected(turn: &Turn<'_>, may_depart: bool) -> bool {
+    let askers = turn.effects().askers_after();
+    turn.each_award(|tasks, task, agent| {
+        let is_present = |other| {
+            !may_depart || tasks.held_by(other) > 0 || askers.iter().any(|(asker, ..)| *asker == other)
+        };
+        !task.preferred_to(agent).any(is_present)
+    })
+}
+
 /// Each setback starts the delay that is due: the first one, doubled for each earlier setback of its kind.
 pub(super) fn delays_grow(turn: &Turn<'_>) -> bool {
     let doubled = |times: u32| (RETRY_DELAY * (1 << times.min(9))).min(Duration::from_secs(300));

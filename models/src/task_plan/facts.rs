@@ -151,6 +151,33 @@ impl<'a> Task<'a> {
         self.status() == Status::Open && !self.is_delayed_for(agent) && self.suits(agent)
     }
 
+    /// The agents of its recorded attempts that have ended in one of these ways, the latest first.
+    fn agents_with(self, outcomes: [Outcome; 2]) -> impl Iterator<Item = Option<AgentId>> {
+        let attempts =
+            self.details.attempts.iter().rev().filter(move |attempt| outcomes.contains(&attempt.outcome));
+        attempts.map(move |attempt| self.tasks.0.list().agent(&attempt.agent))
+    }
+
+    /// Whether the agent has used up one of its attempts since the latest retry.
+    fn has_failed_with(self, agent: AgentId) -> bool {
+        let failures = self.used().saturating_sub(self.details.used_before_retry) as usize;
+        self.agents_with([Outcome::Failed, Outcome::Expired]).take(failures).any(|other| other == Some(agent))
+    }
+
+    fn was_put_off_by(self, agent: AgentId) -> bool {
+        self.agents_with([Outcome::Declined, Outcome::Postponed]).any(|other| other == Some(agent))
+    }
+
+    /// If the agent has failed at it and one attempt is left: the agents for which that attempt waits while they are present.
+    pub(super) fn preferred_to(self, agent: AgentId) -> impl Iterator<Item = AgentId> {
+        let is_at_risk = self.used() + 1 == self.known.terms.rounds.get() && self.has_failed_with(agent);
+        let known = self.tasks.0.list().ledger().agents();
+        let members = known.filter(move |(_, record)| is_at_risk && (record.is_member || record.load > 0));
+        members.map(|(other, _)| other).filter(move |other| {
+            self.suits(*other) && !self.has_failed_with(*other) && !self.was_put_off_by(*other)
+        })
+    }
+
     pub(super) fn suits(self, agent: AgentId) -> bool {
         self.tasks.0.list().can(agent).is_some_and(|can| self.entry.needs.is_subset(can))
     }

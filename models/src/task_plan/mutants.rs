@@ -9,7 +9,8 @@ use althing_check::{Mutation, Tamper};
 use super::Bounds;
 use super::broken::Broken;
 use super::profiles::{
-    BACKOFF, CANCELS, DECLINES, FAILS, FULL_LIST, LAPSES, MERGES, RESERVES, RETRIES, SPLITS, WIDE,
+    BACKOFF, CANCELS, DECLINES, FAILS, FULL_LIST, LAPSES, LAST_ATTEMPT, MERGES, RESERVES, RETRIES, SPLITS,
+    WIDE,
 };
 
 type Mutant = Mutation<Bounds, Broken, TaskServer<Broken>>;
@@ -106,6 +107,13 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::MayOfferAgain,
         "DelayKept",
         DECLINES,
+    ),
+    Mutant::of_rules(
+        "plan-wastes-last-attempt",
+        "a broken agent uses up all attempts while a healthy one is busy (is_protected)",
+        Broken::IsProtected,
+        "LastAttemptWaits",
+        LAST_ATTEMPT,
     ),
     Mutant::of_rules(
         "plan-merges-on-old-base",

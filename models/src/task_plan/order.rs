@@ -41,7 +41,9 @@ pub(super) fn awards_in_order(turn: &Turn<'_>) -> bool {
 
 /// Whether only a reservation could keep the agent from this task.
 fn is_free_for(task: Task<'_>, agent: AgentId) -> bool {
-    task.is_open_for(agent) && !task.rivals().any(Task::is_leased)
+    task.is_open_for(agent)
+        && !task.rivals().any(Task::is_leased)
+        && task.preferred_to(agent).next().is_none()
 }
 
 /// The tasks whose reservations would hold this one back.

@@ -17,6 +17,11 @@ pub(super) const OWN: &[(&str, &str)] = &[
          exactly when none is left.",
     ),
     (
+        "LastAttemptWaits",
+        "A task's last attempt goes to no agent that has failed at it, while an able agent is present that has \
+         not failed at it or put it off.",
+    ),
+    (
         "DelaysGrow",
         "Each failure, decline or postponement starts a retry delay for its task, which doubles each time \
          up to a limit, unless a postponing agent names the delay.",

@@ -31,13 +31,22 @@ pub(super) fn add<R: Rules>(mut cluster: Plan<R>, bounds: &Bounds) -> Plan<R> {
         .transitions(names.collect(), |step| Turn::of(step).and_then(|turn| label(&turn)).unwrap_or_default())
 }
 
-fn situations(bounds: &Bounds) -> [(&'static str, bool, OfTask); 13] {
+fn situations(bounds: &Bounds) -> [(&'static str, bool, OfTask); 14] {
     let Bounds { setbacks, attempts, failures, declines, later, agents, tasks, shape, skills, .. } = *bounds;
     let can_fail = (failures || bounds.expiries) && setbacks >= attempts;
     let is_split = bounds.subtasks > 0 && setbacks > 0 && !skills;
     [
         ("a task is done", !skills, |it| it.is_done()),
         ("a task has used up its attempts", can_fail, |it| it.has_no_attempts()),
+        (
+            "a last attempt waits for another agent",
+            bounds.dated && failures && agents > 1 && attempts > 1 && setbacks >= attempts - 1 && !skills,
+            |it| {
+                it.status() == Status::Open
+                    && !it.is_delayed()
+                    && it.last_agent().is_some_and(|agent| it.preferred_to(agent).next().is_some())
+            },
+        ),
         ("a delay has grown", setbacks > 1 && (failures && attempts > 2 || declines), |it| {
             it.details.pause.as_ref().and_then(Pause::delay).is_some_and(|delay| delay.length > RETRY_DELAY)
         }),

@@ -6,6 +6,7 @@ pub(super) mod choosing;
 pub(super) mod delaying;
 pub(super) mod explaining;
 pub(super) mod forecast;
+pub(super) mod last_attempt;
 pub(super) mod learning;
 pub(super) mod leases;
 pub(super) mod queue;

@@ -68,7 +68,8 @@ impl<R: Rules> TaskServer<R> {
         let bid = bids.map(|bids| bids.of(kind)).or_else(|| self.state.experience(agent, kind)?.bid)?;
         let could_have = rules.is_capable(has, known.terms.needs)
             && rules.is_affordable(bid.cost, known.reserve)
-            && !Self::has_declined(&self.state, rules, task, agent);
+            && !Self::has_declined(&self.state, rules, task, agent)
+            && !self.last_attempts().avoid(agent, (task, known), &self.state, rules);
         could_have.then_some(bid)
     }
 

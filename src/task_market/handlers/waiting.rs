@@ -65,8 +65,14 @@ impl<R: Rules> TaskServer<R> {
                 return self.deny(request, Denial::Exceeded(Exceeded::Results), out);
             }
             let mut answer = server::Answer::from(Answer::NoWork);
-            answer.more.is_pending =
-                asking.is_some_and(|asking| self.outlook(&asking) == Some(Outlook::Work));
+            if let Some(asking) = asking
+                && let Some(outlook) = self.outlook(&asking)
+            {
+                answer.more.is_pending = outlook == Outlook::Work;
+                if !answer.more.is_pending {
+                    self.note_departure(asking.agent);
+                }
+            }
             self.answer(request, answer, out);
         } else if self.waiters.unwatch(request) {
             self.answer(request, self.changes(self.list().version(), &mut Effort::default()), out);

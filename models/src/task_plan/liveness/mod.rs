@@ -28,6 +28,8 @@ const TEAM: Bounds = Bounds { team: 1, ..Bounds::DEFAULT };
 const REFUSERS: Bounds = Bounds { agents: 3, refusers: true, dated: true, ..TEAM };
 const EXPECTED_COST: Bounds = Bounds { award: 1, later: true, setbacks: 1, ..REFUSERS };
 const BACKOFF: Bounds = Bounds { failures: true, attempts: 2, setbacks: 1, ..TEAM };
+/// The willing agent may fail once, and then only a refuser has not.
+const LAST_ATTEMPT: Bounds = Bounds { agents: 2, failures: true, attempts: 2, setbacks: 1, ..REFUSERS };
 const CANCELS: Bounds = Bounds { agents: 2, cancels: true, changes: 1, expiries: true, ..TEAM };
 const DEPENDENTS_FIRST: Bounds = Bounds { tasks: 3, shape: 2, ..TEAM };
 /// Only an agent that may vanish can do the task that reserves the folder.
@@ -40,6 +42,8 @@ pub(super) const PROFILES: &[(&str, Bounds)] = &[
     ("refusers-by-expected-cost", EXPECTED_COST),
     ("refusers-in-windows", Bounds { award: 2, ..EXPECTED_COST }),
     ("delays-end", Bounds { later: true, setbacks: 2, crashes: 1, ..BACKOFF }),
+    ("last-attempt-and-refuser", LAST_ATTEMPT),
+    ("last-attempt-agent-vanishes", Bounds { refusers: false, expiries: true, setbacks: 2, ..LAST_ATTEMPT }),
     ("leases-end", Bounds { tasks: 2, paths: 1, attempts: 2, crashes: 1, ..CANCELS }),
     ("reservations-end", RESERVES),
     ("dependents-first", Bounds { cancels: true, changes: 1, tidy: 1, crashes: 1, ..DEPENDENTS_FIRST }),
@@ -60,6 +64,13 @@ pub(super) const MUTANTS: &[Mutant] = &[
         Broken::WaitsForBetter,
         "TasksEnd",
         Bounds { agents: 2, ..EXPECTED_COST },
+    ),
+    Mutant::of_rules(
+        "plan-saves-last-attempt-for-refuser",
+        "a last attempt waits for an agent that keeps postponing it (last_attempt_awaits)",
+        Broken::LastAttemptAwaits,
+        "TasksEnd",
+        LAST_ATTEMPT,
     ),
     Mutant::of_host(
         "plan-delays-for-ever",
@@ -163,6 +174,7 @@ fn is_possible<R: Rules>(bounds: &Bounds, team: &Team<R>, event: &Event<Team<R>>
         Event::Input(Input::Vanish(agent)) => is_working(agent) || *team.agent(agent) == Agent::Idle,
         Event::Timer(_) if bounds.team == 2 => true,
         Event::Timer(Timer::Agent(agent)) => has_setbacks || !(is_working(agent) && team.is_refuser(agent)),
+        Event::Timer(Timer::Server(timer)) if team::is_presence(&timer) => true,
         Event::Timer(Timer::Server(timer)) => requests::may_expire(bounds, team.tasks(), timer.purpose()),
         Event::Input(Input::Post | Input::Cancel(_)) | Event::Message { .. } => true,
     }

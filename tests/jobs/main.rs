@@ -1,5 +1,6 @@
 //! What jobs cost, and that they all end. The model `jobs` checks their promises.
 
+mod broken;
 mod delays;
 mod elected_auction;
 mod interface;

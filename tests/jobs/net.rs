@@ -163,6 +163,14 @@ impl Net {
         self.step(node, Event::Input(Node::Session(input)));
     }
 
+    /// Ends running work without a result.
+    pub(crate) fn fail(&mut self, node: usize, attempt: TaskId) {
+        let input = ContractorInput::Ended(attempt, None);
+        let has_session = self.nodes[node].as_session().is_some();
+        let input = if has_session { Node::Session(Input::Answer(input)) } else { Node::Contractor(input) };
+        self.step(node, Event::Input(input));
+    }
+
     pub(crate) fn result(&self, task: u64) -> Option<&str> {
         self.manager().job(&task.to_string())?.result.as_deref()
     }

@@ -13,6 +13,12 @@ fn silent() -> Net {
     net
 }
 
+/// Makes the contractors take turns even while few jobs wait.
+pub(crate) fn take_turns(net: &mut Net) {
+    net.reconfigure(|config| config.with_broadcast_limit(0));
+    net.run(1_000);
+}
+
 #[test]
 fn a_window_has_32_slots_per_job_of_capacity_and_an_offer_takes_one_more_slot_per_kibibyte() {
     let cases = [
@@ -53,7 +59,7 @@ fn prefetching_widens_a_window() {
 }
 
 #[test]
-fn a_large_team_gets_four_offers_of_a_job_or_two_if_it_prefetches() {
+fn from_the_fifth_job_on_a_large_team_gets_four_offers_of_each_or_two_if_it_prefetches() {
     for (prefetch, offers) in [(0, 4), (8, 2)] {
         let mut net = silent();
         for _ in 0..17 {
@@ -61,14 +67,33 @@ fn a_large_team_gets_four_offers_of_a_job_or_two_if_it_prefetches() {
             net.tell(node, Input::Prefetch(prefetch));
         }
         net.run(10);
-        net.submit(1);
-        assert_eq!(net.offers, offers, "a prefetch of {prefetch}");
+        net.submit(6);
+        assert_eq!(net.offers, 4 * 17 + 2 * offers, "a prefetch of {prefetch}");
     }
 }
 
 #[test]
-fn in_a_large_team_a_busy_contractor_with_room_gets_no_turn_while_others_are_idle() {
+fn a_large_team_is_asked_as_a_whole_only_if_that_takes_at_most_1024_small_offers() {
+    let cases = [
+        (128, 1, 8 * 1_024 - 1, 128),
+        (128, 1, 8 * 1_024, 4),
+        (128, 2, 4 * 1_024, 128 + 4),
+        (300, 4, 0, 3 * 300 + 4),
+    ];
+    for (contractors, jobs, bytes, offers) in cases {
+        let mut net = silent();
+        (0..contractors).for_each(|_| _ = net.add(Node::Session, 1));
+        net.run(10);
+
+        (0..jobs).for_each(|key| net.submit_one(&key.to_string(), &"x".repeat(bytes)));
+        assert_eq!(net.offers, offers, "{contractors} contractors, and {jobs} tasks of {bytes} bytes");
+    }
+}
+
+#[test]
+fn a_busy_contractor_with_room_gets_no_turn_while_others_are_idle() {
     let mut net = Net::with_sessions(20, 2, |_, task| Some(if task == "long" { HOUR } else { 1 }));
+    take_turns(&mut net);
     net.submit_one("long", "long");
     net.run(100);
     let (_, busy, _) = net.starts[0];

@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use althing::clock::Timing;
 use althing::contract_net::jobs::session::{self, Order};
 use althing::contract_net::jobs::{ContractorInput, ManagerInput, Message, Timer};
 use althing::contract_net::{Money, TaskId, contractor, manager};
@@ -77,6 +78,29 @@ pub(super) fn prologue(bounds: Bounds) -> Vec<(NodeId, Input)> {
         inputs.extend(bounds.contractors().map(|node| (node, early_bid(bounds, number, node))));
     }
     inputs
+}
+
+/// The events after the prologue's inputs, with which the first session's lease ends on both sides.
+pub(super) fn death(bounds: Bounds) -> Vec<(NodeId, Event<Node>)> {
+    if !bounds.dies {
+        return Vec::new();
+    }
+
+    let first = NodeId::outside(1);
+    let timing = first_timing(bounds);
+    // The first renewal has the number 2.
+    let lease = Timer::Session(session::Timer::Lease(2), timing);
+    let expiry = Timer::Session(session::Timer::Expiry(first, 2), timing);
+    vec![
+        (first, Event::Timer(Node::Session(lease))),
+        (NodeId::default(), Event::Timer(Node::Manager(expiry))),
+    ]
+}
+
+/// The manager's timing until it restarts.
+pub(super) fn first_timing(bounds: Bounds) -> Timing {
+    let leases = if bounds.shortens { 2 } else { 1 };
+    Timing::new(Timing::default().lease() * leases).expect("it is in range")
 }
 
 pub(super) fn submit(bounds: Bounds, task: &str) -> Input {

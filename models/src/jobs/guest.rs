@@ -78,7 +78,8 @@ impl Machine for Guest {
         let mut ops = Outbox::new();
         guest.inner = Some(Inner::restart(config.with_rules(rules), (), &mut ops));
         // The prologue would deliver a newcomer's first request.
-        let is_late = bounds.newcomer && id.get() > 1;
+        let is_last = id.get() == u32::from(bounds.contractors);
+        let is_late = bounds.newcomer && id.get() > 1 && (is_last || !bounds.dies);
         guest.perform(ops.drain().filter(|op| !is_late || matches!(op, Op::Arm(_))), out);
         guest
     }

@@ -9,6 +9,7 @@ use althing::contract_net::{Ledger, TaskId};
 use althing::{Event, Machine, NodeId, Outbox, role};
 
 use super::Bounds;
+use super::environment::first_timing;
 use super::mutants::Broken;
 
 type Inner = JobManager<Broken>;
@@ -32,12 +33,12 @@ impl Machine for Manager {
     type Output = ManagerOutput;
 
     fn restart((bounds, rules): Self::Config, disk: Self::Durable, out: &mut Outbox<Self>) -> Self {
-        let leases = if disk == Self::Durable::default() && bounds.shortens { 2 } else { 1 };
-        let timing = Timing::new(Timing::default().lease() * leases).expect("it is in range");
+        let timing = if disk == Self::Durable::default() { first_timing(bounds) } else { Timing::default() };
         // Stored traces without these bounds lack the reports, and must still replay.
         let logs = bounds.lingers || bounds.reliable || bounds.sessions > 0 || bounds.limit > 0;
         let config = ManagerConfig::new(NodeId::default(), timing);
         let config = if logs { config.with_setback_reports(true) } else { config };
+        let config = if bounds.large { config.with_broadcast_limit(1) } else { config };
         let inner = role::run::<Inner, _, _>(out, (|it| it, |it| it, |it| it), |out| {
             Inner::restart(config.with_rules(rules), disk, out)
         });

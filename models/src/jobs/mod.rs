@@ -16,7 +16,7 @@
 //! # What it leaves out
 //!
 //! - **Long backlogs.** Three jobs hardly ever fill a window of offers, so `tests/jobs/laws` judges the scheduler on generated
-//!   workloads. It also judges who wins while a last attempt is protected.
+//!   workloads. It also judges the prices while a last attempt is protected, and the turns of a large team.
 //! - **Panics, JSON and data folders.** They belong to the host, and its simulation checks them.
 //!
 //! # Liveness
@@ -43,7 +43,7 @@ use althing_check::bounds::{BoundsError, Key};
 use althing_check::{Cluster, Faults, Model, Network, Space, Tamper, bounds, surroundings};
 use serde::{Deserialize, Serialize};
 
-use environment::{allows, choices, exceeds_attempts, exceeds_links, prologue, window};
+use environment::{allows, choices, death, exceeds_attempts, exceeds_links, prologue, window};
 use guest::Guest;
 use manager::Manager;
 use mutants::Broken;
@@ -84,6 +84,8 @@ bounds! {
         losses: u8 = Key::new("messages that are lost although the network is `reliable`", 0, 2, 0),
         busy: bool = Key::new("1: with `working`, sessions have bid for all jobs; with `prefetches`, the first one queues the rest", 0, 1, 0),
         retries: bool = Key::new("1: the work of a session may ask for another attempt", 0, 1, 0),
+        large: bool = Key::new("1: the broadcast limit is 1, so two contractors are a large team", 0, 1, 0),
+        dies: bool = Key::new("1: with `working`, the first session has expired; only the last one is a `newcomer`", 0, 1, 0),
         goals: bool = Key::new("for liveness: 1: once faults end, contractors bid, and work for longer than a lease", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: no bound stops a timer or an attempt", 0, 1, 0),
     }
@@ -145,12 +147,23 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
     if bounds.busy && (!bounds.working || bounds.sessions < bounds.contractors) {
         return Err(BoundsError::Contradiction("busy needs working=1, and a session for each contractor"));
     }
+    if bounds.large && bounds.jobs > 1 {
+        return Err(BoundsError::Contradiction(
+            "large needs jobs=1, because the model does not follow turns",
+        ));
+    }
+    if bounds.dies && !(bounds.working && bounds.reliable && bounds.sessions == bounds.contractors) {
+        return Err(BoundsError::Contradiction(
+            "dies needs working=1, reliable=1, and a session for each contractor",
+        ));
+    }
+    let inputs = prologue(bounds).into_iter().map(|(node, input)| (node, Event::Input(input)));
     let role =
         |node| if bounds.has_session(node) { Node::Session } else { Node::Contractor }((node, bounds, rules));
     let configs = bounds.contractors().map(role);
     let mut cluster = Cluster::new([Node::Manager((bounds, rules))].into_iter().chain(configs))
         .tamper(tamper)
-        .prologue(prologue(bounds).into_iter().map(|(node, input)| (node, Event::Input(input))))
+        .prologue(inputs.chain(death(bounds)))
         .choices(
             move |node| if bounds.goals { liveness::willing(bounds, node) } else { choices(bounds, node) },
         )

@@ -31,6 +31,27 @@ pub(super) const CHECKS_BID: Bounds =
 pub(super) const BUSY: Bounds =
     Bounds { busy: true, jobs: 2, capacity: 2, attempts: 2, questions: 3, results: false, ..SESSION };
 const RECONNECTS: Bounds = Bounds { reliable: true, disconnects: true, links: 2, results: true, ..BUSY };
+/// The cheaper of two sessions can fail twice.
+pub(super) const FAILURES: Bounds =
+    Bounds { setbacks: true, working: true, results: false, jobs: 1, attempts: 3, questions: 3, ..MARKET };
+/// The first of three sessions has died at a job that has one attempt left.
+const AFTER_DEATH: Bounds =
+    Bounds { contractors: 3, sessions: 3, working: true, dies: true, limit: 2, results: false, ..MARKET };
+pub(super) const RESTARTED_RIVAL: Bounds = Bounds { newcomer: true, prices: true, jobs: 1, ..AFTER_DEATH };
+/// Another session can fail twice at the second job.
+pub(super) const BROKEN_RIVAL: Bounds = Bounds { retries: true, attempts: 4, questions: 4, ..AFTER_DEATH };
+/// If contractors prefetch, a large team that takes turns asks only two of them.
+pub(super) const LARGE_TEAM: Bounds = Bounds {
+    large: true,
+    prefetches: true,
+    contractors: 3,
+    sessions: 3,
+    jobs: 1,
+    working: true,
+    retries: true,
+    results: false,
+    ..MARKET
+};
 
 pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("from-the-start", FROM_THE_START),
@@ -98,6 +119,11 @@ pub(super) const QUICK: &[(&str, Bounds)] = &[
     ("market-prices", Bounds { prices: true, passes: true, results: false, questions: 3, ..MARKET }),
     ("market-slow-bidders", Bounds { setbacks: true, results: false, jobs: 1, attempts: 1, ..MARKET }),
     ("market-retry", Bounds { retries: true, results: false, jobs: 1, attempts: 4, questions: 4, ..MARKET }),
+    ("market-failures", FAILURES),
+    ("market-large-team", LARGE_TEAM),
+    ("last-attempt", Bounds { limit: 2, attempts: 2, ..FAILURES }),
+    ("last-attempt-newcomer", RESTARTED_RIVAL),
+    ("last-attempt-broken-rival", BROKEN_RIVAL),
     ("market-loads", BY_LOAD),
     ("market-leaves", Bounds { leaves: true, attempts: 3, questions: 3, ..MARKET }),
     ("market-leaves-passes", Bounds { leaves: true, passes: true, results: false, jobs: 1, ..MARKET }),

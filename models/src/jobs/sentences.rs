@@ -57,7 +57,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "LowestBidWins",
         "An auction waits for every responsive contractor with a free slot, and the lowest bid wins; ties \
-         go to the least loaded, then the least recent winner; a retry first prefers whoever has failed at it least, \
+         go to the least loaded, then the least recent winner; a job first prefers whoever has failed at it least, \
          not counting the first failure.",
     ),
     (
@@ -81,6 +81,11 @@ pub(super) const OWN: &[(&str, &str)] = &[
         "LimitsHold",
         "A job is abandoned exactly when it has lost as many attempts as its limit allows; attempts that a \
          contractor declines or gives back do not count.",
+    ),
+    (
+        "LastAttemptIsProtected",
+        "While a contractor is there that has never failed, passed or bid late, the last attempt at a job that has \
+         failed goes to none that has failed at it, has joined since a session died at it, or has failed twice in a row.",
     ),
     (
         "SessionsEndForCause",

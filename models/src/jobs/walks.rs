@@ -51,6 +51,9 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         busy: working && sessions == contractors && draw.one_in(3),
         goals: false,
         endless: draw.one_in(RARELY),
+        large: false,
+        dies: working && reliable && sessions == contractors && draw.one_in(2),
     };
-    or_liveness_profile(draw, drawn, liveness::PROFILES)
+    let large = drawn.jobs == 1 && draw.one_in(2);
+    or_liveness_profile(draw, Bounds { large, ..drawn }, liveness::PROFILES)
 }

@@ -31,9 +31,7 @@ pub enum ContractorInput {
     Bid(TaskId, Option<Money>),
     /// The work has ended, with this result or without one. A result after [`ContractorOutput::Stop`] does not count.
     ///
-    /// **If the work has failed, send [`Input::Retry`](super::session::Input::Retry) instead.** The manager does not count `Ended`
-    /// against a contractor, so a broken one with the lowest bid can win the job again and again while healthy ones are idle.
-    /// A [`JobContractor`] has no such input, so let it pass on a job at which it has failed.
+    /// Without a result, the job backs off, and the attempt [counts against this contractor](super#failures).
     ///
     /// With a result, all of the work must have stopped. Without one, it has a quarter of a lease from now, from `Stop` or
     /// from the deadline of its [lease](JobContractor::lease), whichever came first.

@@ -25,8 +25,9 @@ impl ManagerConfig {
         Self { id, timing, reports_setbacks: false, broadcast_limit: 16, rules: Published }
     }
 
-    /// Sets the size of the largest team in which every contractor with room is asked about each job. The default is 16. In a
-    /// larger team, the contractors take turns, and [about four are asked](super#who-wins) about each job.
+    /// Sets the size of the largest team in which every contractor with room is asked about each job. The default is 16. A
+    /// larger team is asked as a whole only while [few jobs wait](super#who-wins). Otherwise, about four contractors are asked
+    /// about each job. With a limit of 0, that is always so.
     ///
     /// Raise the limit if a good bid saves more than it costs to send each job to the whole team. The limit is not stored,
     /// so it may change at any restart.

@@ -4,6 +4,7 @@ use core::cmp::Ordering;
 use core::num::NonZeroU32;
 
 use crate::clock::Timing;
+use crate::contract_net::ledger::ReleaseReason;
 use crate::contract_net::{self, Money, Published, TaskId};
 
 /// The rules of jobs. Use [`Published`]; mutants replace one rule each.
@@ -69,6 +70,27 @@ pub trait Rules: contract_net::Rules {
     /// Smith 1980, 3: the manager decides whether to announce a task again. It does not once the limit of attempts is lost.
     fn is_below_limit(&self, lost: u32, limit: NonZeroU32) -> bool {
         lost < limit.get()
+    }
+
+    /// [Who wins](super#who-wins): an attempt without a result counts against its contractor, unless the work never began.
+    fn is_failure(&self, cause: ReleaseReason) -> bool {
+        cause != ReleaseReason::Declined
+    }
+
+    /// [Who wins](super#who-wins): a session may be the restart of a dead contractor if it has joined since the award at
+    /// which that one died.
+    fn may_be_restart(&self, joined_after: Option<TaskId>, fatal_attempt: TaskId) -> bool {
+        joined_after >= Some(fatal_attempt)
+    }
+
+    /// [Who wins](super#who-wins): one failure may be the job's fault, but two in a row cast doubt on the contractor.
+    fn is_broken(&self, failures_in_a_row: u32) -> bool {
+        failures_in_a_row >= 2
+    }
+
+    /// [Who wins](super#who-wins): while at most this many jobs wait, even a large team is asked as a whole.
+    fn few_jobs(&self) -> usize {
+        4
     }
 }
 

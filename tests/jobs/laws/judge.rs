@@ -44,11 +44,11 @@ pub(super) enum Law {
     OnlyDeathsKeepJobsApart,
     /// No retry starts before its delay has passed, even if the manager restarts.
     DelaysAreKept,
-    /// In an idle large team, the mean winning bid is closer to the best of four bids than to a random one.
+    /// If an idle team takes turns, the mean winning bid is closer to the best of four bids than to a random one.
     BidsCount,
-    /// In an idle large team of which half passes, a job has at most 12 offers on average, whatever the size of the team.
+    /// If an idle team takes turns and half of it passes, a job has at most 12 offers on average, whatever the size of the team.
     OffersAreFew,
-    /// In an idle large team, all contractors are asked about equally often.
+    /// If an idle team takes turns, all contractors are asked about equally often.
     AllTakeTurns,
 }
 

@@ -9,8 +9,54 @@ use super::failures::judge_failures;
 use super::judge::{Breaches, Law, judge};
 use super::run::{Event, Record, run};
 use super::workload::{Contractor, DEFAULT_BROADCAST_LIMIT, Failures, Job, Pricing, Workload};
-use super::{assert_laws, starts};
+use super::{assert_laws, backlog, end, starts};
 use crate::net::Seen;
+
+#[test]
+fn while_few_jobs_wait_the_cheapest_of_a_large_team_wins_them_all() {
+    for seed in 0..sized(4, 200) {
+        let passing = [Passing::Nobody, Passing::Half][seed as usize % 2];
+        let mut workload = Workload { broadcast_limit: None, ..idle_team(seed, passing, Joining::AtRandom) };
+        // Up to four jobs arrive together, and the cheapest contractor has room for them.
+        let together = 1 + seed as usize / 2 % 4;
+        workload.contractors.iter_mut().for_each(|contractor| contractor.capacity = 4);
+        for (number, job) in workload.jobs.iter_mut().enumerate() {
+            job.submitted_at = 100 + 50 * (number / together) as u64;
+        }
+
+        let record = run(&workload);
+        assert_eq!(judge(&workload, &record), Breaches::new(), "seed {seed}");
+        assert_eq!(wins_of_cheapest(&workload, &record), workload.jobs.len(), "seed {seed}");
+    }
+}
+
+#[test]
+fn the_cheapest_of_17_or_of_100_idle_contractors_wins_all_of_100_jobs() {
+    for team in [17, 100] {
+        let mut workload = backlog(team, 1, Pricing::Fixed, 5);
+        workload.jobs.truncate(100);
+        for (number, job) in (0..).zip(&mut workload.jobs) {
+            job.submitted_at += 20 * number;
+        }
+
+        assert_eq!(wins_of_cheapest(&workload, &run(&workload)), 100, "a team of {team}");
+    }
+}
+
+/// Only the first four jobs of a burst go to the whole team.
+#[test]
+fn a_burst_costs_about_as_much_as_in_a_team_that_always_takes_turns() {
+    for (team, capacity, millis) in [(17, 1, 5), (17, 4, 100), (40, 1, 0), (100, 1, 5)] {
+        let [default, in_turns] = [None, Some(0)].map(|broadcast_limit| {
+            let workload = Workload { broadcast_limit, ..backlog(team, capacity, Pricing::Fixed, millis) };
+            let record = run(&workload);
+            (offers_by_contractor(&workload, &record).iter().sum::<usize>(), end(&record))
+        });
+
+        assert!(default.0 <= in_turns.0 + 4 * team as usize, "{team}: {default:?} against {in_turns:?}");
+        assert!(default.1 <= in_turns.1 + 5, "{team}: {default:?} against {in_turns:?}");
+    }
+}
 
 #[test]
 fn in_an_idle_large_team_bids_count_and_offers_are_few() {
@@ -42,19 +88,19 @@ fn a_job_goes_to_the_best_of_four_and_takes_at_most_seven_offers_if_half_pass() 
 }
 
 #[test]
-fn the_cheapest_wins_every_job_up_to_exactly_the_broadcast_limit() {
+fn the_cheapest_wins_every_job_of_a_burst_up_to_exactly_the_broadcast_limit() {
     for seed in 0..sized(2, 100) {
         let mut workload = idle_team(seed, Passing::Nobody, Joining::AtRandom);
-        workload.jobs.truncate(10);
+        workload.jobs = vec![workload.jobs[0]; 30];
+        workload.contractors.iter_mut().for_each(|contractor| contractor.capacity = 30);
         let team = workload.contractors.len();
-        let lowest_bid = bids(&workload).min();
 
         for (limit, is_within_limit) in [(team - 1, false), (team, true), (usize::MAX, true)] {
             workload.broadcast_limit = Some(limit);
-            let winning_bids = winning_bids(&workload, &run(&workload));
+            let record = run(&workload);
 
-            assert_eq!(winning_bids.len(), 10);
-            let lowest_always_wins = winning_bids.iter().all(|bid| Some(*bid as u64) == lowest_bid);
+            assert_eq!(starts(&record).count(), 30);
+            let lowest_always_wins = wins_of_cheapest(&workload, &record) == 30;
             assert_eq!(lowest_always_wins, is_within_limit, "seed {seed}, a limit of {limit}");
         }
     }
@@ -101,7 +147,8 @@ enum Joining {
     AlikeTogether,
 }
 
-/// A large team with random prices, and jobs that each end before the next one comes.
+/// A large team with random prices, and jobs that each end before the next one comes. Its broadcast limit of 0
+/// makes it take turns all the same, as it does by default when more jobs wait.
 fn idle_team(seed: u64, passing: Passing, joining: Joining) -> Workload {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let team = random.random_range(DEFAULT_BROADCAST_LIMIT + 1..=sized(40, 120));
@@ -141,7 +188,7 @@ fn idle_team(seed: u64, passing: Passing, joining: Joining) -> Workload {
         contractors,
         jobs: (0..2 * team).map(job).collect(),
         failures: Failures::default(),
-        broadcast_limit: None,
+        broadcast_limit: Some(0),
     }
 }
 
@@ -178,6 +225,11 @@ fn bids(workload: &Workload) -> impl Iterator<Item = u64> {
 
 fn winning_bids(workload: &Workload, record: &Record) -> Vec<f64> {
     starts(record).map(|(node, _)| workload.contractors[node - 1].price as f64).collect()
+}
+
+fn wins_of_cheapest(workload: &Workload, record: &Record) -> usize {
+    let lowest_bid = bids(workload).min();
+    starts(record).filter(|(node, _)| Some(workload.contractors[node - 1].price) == lowest_bid).count()
 }
 
 fn offers_by_contractor(workload: &Workload, record: &Record) -> Vec<usize> {

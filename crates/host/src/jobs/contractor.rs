@@ -144,9 +144,8 @@ impl Contractor {
     /// Like [`run_until`](Self::run_until), but the work can return a [`Retry`] to ask for another attempt. A panic is still
     /// final. To stay for ever, pass `std::future::pending::<()>()` as `leave`.
     ///
-    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). A contractor that has asked twice to
-    /// retry a job loses it to any bidder with spare capacity that has asked less often. The last attempt waits for a contractor
-    /// that has never asked, unless all of those pass or are slow to bid.
+    /// Each retry counts towards the job's [limit](super::Manager::submit_with_limit). It also counts as a
+    /// [failure](althing::contract_net::jobs#failures) of this contractor, so a job that it keeps retrying goes to another one.
     ///
     /// # Errors
     /// The same.

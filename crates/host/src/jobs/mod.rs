@@ -1,5 +1,6 @@
 //! Runs a contract net: a [`Manager`] gives each task to the [`Contractor`] that bids least, and keeps its result. In a team of
-//! more than 16, it asks only a few contractors for bids, unless you [raise that limit](Manager::start_with_broadcast_limit).
+//! more than 16, it asks only a few contractors for bids while many jobs wait, unless you
+//! [raise that limit](Manager::start_with_broadcast_limit).
 //!
 //! ```
 //! use althing_host::jobs::{Contractor, Manager};

@@ -9,6 +9,7 @@ use althing::contract_net::jobs::session;
 use althing::contract_net::jobs::{
     ContractorInput, JobContractor, JobManager, ManagerInput, Message, Rules, Timer,
 };
+use althing::contract_net::ledger::ReleaseReason;
 use althing::contract_net::{self, Bid, Money, Published, TaskId, manager};
 use althing::{Event, NodeId};
 use althing_check::Missing;
@@ -32,6 +33,10 @@ pub(in crate::jobs) enum Broken {
     IsTrueBid,
     IsSetback,
     IsBelowLimit,
+    IsFailure,
+    MayBeRestart,
+    IsBroken,
+    FewJobs,
     /// A contractor without a disk keeps its node.
     Identity,
     // These have a wrong duration.
@@ -110,6 +115,22 @@ impl Rules for Broken {
 
     fn is_below_limit(&self, lost: u32, limit: NonZeroU32) -> bool {
         *self == Self::IsBelowLimit || Published.is_below_limit(lost, limit)
+    }
+
+    fn is_failure(&self, cause: ReleaseReason) -> bool {
+        *self != Self::IsFailure && Published.is_failure(cause)
+    }
+
+    fn may_be_restart(&self, joined_after: Option<TaskId>, fatal_attempt: TaskId) -> bool {
+        *self != Self::MayBeRestart && Published.may_be_restart(joined_after, fatal_attempt)
+    }
+
+    fn is_broken(&self, failures_in_a_row: u32) -> bool {
+        *self != Self::IsBroken && Published.is_broken(failures_in_a_row)
+    }
+
+    fn few_jobs(&self) -> usize {
+        if *self == Self::FewJobs { 0 } else { Published.few_jobs() }
     }
 }
 

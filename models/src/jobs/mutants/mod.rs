@@ -2,6 +2,7 @@
 
 mod broken;
 mod hosts;
+mod market;
 mod sessions;
 
 use althing::contract_net::jobs::{ContractorOutput, ManagerOutput, Timer};
@@ -18,7 +19,7 @@ pub(super) use broken::Broken;
 pub(super) type Mutant = Mutation<Bounds, Broken, Node>;
 
 pub(super) fn all() -> Vec<Mutant> {
-    MUTANTS.into_iter().chain(sessions::MUTANTS).collect()
+    MUTANTS.into_iter().chain(sessions::MUTANTS).chain(market::MUTANTS).collect()
 }
 
 const MUTANTS: [Mutant; 32] = [

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use althing::NodeId;
 use althing::contract_net::{Money, TaskId};
 
+use super::failures::Failures;
 use super::queue::{Job, Queue};
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -13,12 +14,13 @@ pub(super) struct Auctions {
     pub(super) bidders: BTreeMap<NodeId, Bidder>,
     /// The offers that are open, and on which nobody has passed.
     pub(super) offers: BTreeMap<(&'static str, NodeId), Offer>,
-    /// How often each contractor has asked to retry each task.
-    pub(super) retries: BTreeMap<(&'static str, NodeId), u32>,
+    pub(super) failures: Failures,
     /// The task of the job that has a limit of attempts.
     pub(super) limited: Option<&'static str>,
-    /// Whether the manager may disregard bids to protect that job's last attempt. Only the tests judge who wins then.
+    /// Whether the manager may disregard bids to protect that job's last attempt. Only the tests judge its prices then.
     pub(super) may_protect: bool,
+    /// A large team is asked as a whole only until the first bid.
+    pub(super) is_large_team: bool,
     /// The job on which somebody has passed in this step.
     pub(super) just_passed: Option<&'static str>,
 }
@@ -26,6 +28,13 @@ pub(super) struct Auctions {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Bidder {
     pub(super) has_session: bool,
+    /// Whether it has joined since the manager's start.
+    pub(super) has_joined: bool,
+    /// The latest attempt that had begun when its link was opened.
+    pub(super) joined_after: TaskId,
+    pub(super) failures_in_a_row: u32,
+    /// Whether it has ever passed, bid late or ended an attempt without a result.
+    pub(super) has_lapsed: bool,
     /// Its session is new, and it has not told its capacity yet.
     pub(super) is_newcomer: bool,
     /// 0 while it takes no jobs.
@@ -50,6 +59,18 @@ pub(super) struct Offer {
     pub(super) load: u32,
     /// The bid from before it was asked again.
     pub(super) earlier: Option<Money>,
+}
+
+/// The lowest one wins.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    /// It would only queue the job.
+    is_busy: bool,
+    failures_after_first: u32,
+    /// When it joined, if it answers for several deaths.
+    joined_after: Option<TaskId>,
+    pub(super) price: Money,
+    tie_break: (u32, TaskId, NodeId),
 }
 
 impl Bidder {
@@ -103,15 +124,8 @@ impl Auctions {
             self.offers.remove(&(task, node));
             queue.pass(task, node, load_at_pass);
             self.just_passed = Some(task);
+            self.note_lapse(node);
         }
-    }
-
-    /// This also forgets the retries of disconnected contractors, unless the job has a limit.
-    pub(super) fn note_retry(&mut self, task: &'static str, node: NodeId) {
-        if self.limited != Some(task) {
-            self.retries.retain(|(retried, other), _| *retried != task || self.bidders.contains_key(other));
-        }
-        *self.retries.entry((task, node)).or_default() += 1;
     }
 
     /// Whether every contractor has declined this job at a load of zero.
@@ -119,25 +133,27 @@ impl Auctions {
         self.members().next().is_some() && self.members().all(|(node, _)| job.has_pass(node, 0))
     }
 
-    /// Whether all who are awaited have answered, and all of them with a session were asked.
+    /// Whether all who are awaited have answered, and in a small team all of them with a session were asked.
     pub(super) fn is_complete(&self, job: &Job) -> bool {
         self.members().filter(|(_, bidder)| bidder.is_awaited()).all(|(node, bidder)| {
-            let is_exempt =
-                !bidder.has_session || job.has_pass(node, bidder.load) || !self.can_take(bidder, job.task);
+            let is_exempt = self.is_large_team
+                || !bidder.has_session
+                || job.has_pass(node, bidder.load)
+                || !self.can_take(bidder, job.task);
             self.offers.get(&(job.task, node)).map_or(is_exempt, |offer| offer.bid.is_some())
         })
     }
 
-    /// The fewest retries after the first win, and then the lowest bid. But a contractor that would only queue the job comes last.
-    pub(super) fn rank(
-        &self,
-        task: &'static str,
-        node: NodeId,
-    ) -> Option<(bool, u32, Money, u32, TaskId, NodeId)> {
+    /// `None` unless the contractor has bid, and has room.
+    pub(super) fn rank(&self, task: &'static str, node: NodeId) -> Option<Rank> {
         let bidder = self.bidders.get(&node).filter(|bidder| self.can_take(bidder, task))?;
-        let retries = self.retries.get(&(task, node)).map_or(0, |count| count - 1);
-        let price = self.offers.get(&(task, node))?.bid?;
-        Some((bidder.is_busy(), retries, price, bidder.load, bidder.latest_award, node))
+        Some(Rank {
+            is_busy: bidder.is_busy(),
+            failures_after_first: self.failures.of(task, node, bidder).saturating_sub(1),
+            joined_after: (self.failures.inherited(task, bidder) > 1).then_some(bidder.joined_after),
+            price: self.offers.get(&(task, node))?.bid?,
+            tie_break: (bidder.load, bidder.latest_award, node),
+        })
     }
 
     /// Whether a session's load has grown since it has bid for this job.

@@ -38,6 +38,9 @@ impl Schedule {
             if !self.auctions.may_protect {
                 self.judge_award(task, winner);
             }
+            if self.auctions.limited == Some(task) && self.lost + 1 == after.bounds.limit {
+                self.require(Promise::LastAttemptIsProtected, self.auctions.is_protected(task, winner));
+            }
             pending.retain(|(_, order)| !matches!(order, Order::Award(_, attempt) if *attempt == id));
             self.mark(id, |it| it.winner = Some(winner));
             self.queue.award(task);
@@ -143,7 +146,7 @@ impl Schedule {
         // It could have had an older job, for which the same contractors have bid, and none less.
         let nodes = |task| auctions.parties(task).map(|(node, ..)| node);
         let is_preferable = |job: &Job| {
-            let price = auctions.rank(job.task, winner).map(|(_, _, price, ..)| price);
+            let price = auctions.rank(job.task, winner).map(|rank| rank.price);
             wins(job)
                 && nodes(job.task).eq(nodes(task))
                 && auctions
@@ -160,8 +163,11 @@ impl Schedule {
     fn is_everybody_asked(&self) -> bool {
         self.auctions.members().filter(|(_, bidder)| bidder.has_room()).all(|(node, bidder)| {
             let has_offer = |job: &Job| self.auctions.offers.contains_key(&(job.task, node));
-            let mut unseen =
-                self.queue.waiting().filter(|job| !job.has_pass(node, bidder.load) && !has_offer(job));
+            let has_bid = |job: &Job| {
+                self.auctions.parties(job.task).any(|(_, offer, _)| offer.bid.or(offer.earlier).is_some())
+            };
+            let for_all = self.queue.waiting().filter(|job| !self.auctions.is_large_team || !has_bid(job));
+            let mut unseen = for_all.filter(|job| !job.has_pass(node, bidder.load) && !has_offer(job));
             if bidder.has_session {
                 // A job that keeps failing gets a new number each time, so its offers can pile up at a silent contractor.
                 let bids = self

@@ -88,6 +88,7 @@ impl Schedule {
                 let bidder = self.auctions.bidders.entry(node).or_default();
                 bidder.is_slow = true;
                 late = bidder.has_room().then_some(node);
+                self.auctions.note_lapse(node);
             }
             _ => {}
         }
@@ -237,7 +238,10 @@ impl Schedule {
         self.links.latest_link = link;
         self.links.leases.entry(node).or_insert(number);
         self.links.open.insert(node, Link { id: link, join: number, received: 0, timing, is_timed: false });
-        self.auctions.bidders.insert(node, Bidder { has_session: true, is_newcomer, ..Bidder::default() });
+        let joined_after = self.begun;
+        let bidder =
+            Bidder { has_session: true, has_joined: true, joined_after, is_newcomer, ..Bidder::default() };
+        self.auctions.bidders.insert(node, bidder);
     }
 
     /// Returns the award that the reply ends.
@@ -288,7 +292,6 @@ impl Schedule {
                 self.mark(id, |it| it.is_returned |= matches!(report, Report::Returned { .. }));
                 if let Report::Retry { delay } = *report {
                     self.delays.insert(attempt.task, delay);
-                    self.auctions.note_retry(attempt.task, node);
                 }
                 return Some(id);
             }

@@ -3,6 +3,7 @@
 mod auctions;
 mod awards;
 mod contractor;
+mod failures;
 mod guest;
 mod links;
 mod manager;
@@ -26,7 +27,7 @@ use super::mutants::Broken;
 use super::{Bounds, Node};
 use schedule::{Promise, Schedule, timers};
 
-const PROMISES: [(&str, Promise); 15] = [
+const PROMISES: [(&str, Promise); 16] = [
     ("TokensGrow", Promise::TokensGrow),
     ("OnlyOpenJobsRun", Promise::OnlyOpenJobsRun),
     ("OfferedInOrder", Promise::OfferedInOrder),
@@ -34,6 +35,7 @@ const PROMISES: [(&str, Promise); 15] = [
     ("BidsAreCurrent", Promise::BidsAreCurrent),
     ("NobodyIsDelayed", Promise::NobodyIsDelayed),
     ("LimitsHold", Promise::LimitsHold),
+    ("LastAttemptIsProtected", Promise::LastAttemptIsProtected),
     ("SessionsEndForCause", Promise::SessionsEndForCause),
     ("SessionsAreForgotten", Promise::SessionsAreForgotten),
     ("IdentitiesAreNew", Promise::IdentitiesAreNew),

@@ -31,6 +31,7 @@ pub(super) enum Promise {
     NobodyIsDelayed,
     BacksOff,
     LimitsHold,
+    LastAttemptIsProtected,
     RenewedUntilRemoved,
     ResultsAreTaken,
     AsAnnounced,
@@ -48,8 +49,10 @@ pub(super) struct Schedule {
     /// The attempts that are in the ledger, oldest first.
     attempts: Vec<Attempt>,
     pub(super) latest: TaskId,
+    /// The latest attempt that had begun before this step, even if a crash has lost its messages.
+    pub(super) begun: TaskId,
     /// The attempts at the job with a limit that have ended without a result.
-    lost: u8,
+    pub(super) lost: u8,
     /// The delay that the work on each task has asked for, less the stages that have passed. A restart must not change it.
     pub(super) delays: BTreeMap<&'static str, Duration>,
     pub(super) broken: BTreeSet<Promise>,
@@ -62,7 +65,8 @@ pub(super) struct Attempt {
     pub(super) timing: Timing,
     pub(super) winner: Option<NodeId>,
     pub(super) is_returned: bool,
-    is_declined: bool,
+    /// Why its award has ended without a result.
+    release: Option<ReleaseReason>,
 }
 
 /// A line for the manager's log.
@@ -93,9 +97,17 @@ impl Schedule {
     pub(super) fn observe(&mut self, step: &Step<'_, Node>) {
         let (Node::Manager(before), Node::Manager(after)) = (step.before, step.after) else { return };
         self.follow_writes(step, after);
-        if step.crashed {
-            return;
+        if !step.crashed {
+            self.follow_step(step, [before, after]);
         }
+        for write in writes(step) {
+            if let Write::Begin { attempt, .. } = write {
+                self.begun = *attempt;
+            }
+        }
+    }
+
+    fn follow_step(&mut self, step: &Step<'_, Node>, [before, after]: [&Manager; 2]) {
         let mut log = Vec::new();
         match event(step) {
             None => self.restart(step, after),
@@ -106,12 +118,14 @@ impl Schedule {
         }
         self.follow_members(after);
         self.auctions.limited = (after.bounds.limit > 0).then_some(TASKS[0]);
+        self.auctions.is_large_team = after.bounds.large;
         let mut alarms = timers(step).filter(|timer| matches!(timer, Timer::Backoff(..) | Timer::Delay(..)));
         let still_delayed = self.end_stage(step);
         for task in still_delayed.into_iter().chain(self.end_attempts(step, after, &mut log)) {
             let delay = self.delays.get(task).copied();
             self.sleep(task, alarms.next(), delay, false, after);
-            self.auctions.may_protect |= after.bounds.limit > 0 && (task != TASKS[0] || delay.is_some());
+            let has_rivals = after.bounds.contractors > 1;
+            self.auctions.may_protect |= after.bounds.limit > 0 && (task != TASKS[0] || has_rivals);
         }
         self.follow_awards(step, after);
         self.follow_unwanted(step, alarms.next(), after, &mut log);
@@ -133,22 +147,22 @@ impl Schedule {
             match *write {
                 Write::Begin { attempt: id, ref key, timing } => {
                     let task = tasks().find(|task| task.starts_with(&**key) && after.is_open(task));
-                    let attempt = |task| Attempt {
-                        id,
-                        task,
-                        timing,
-                        winner: None,
-                        is_returned: false,
-                        is_declined: false,
-                    };
+                    let attempt =
+                        |task| Attempt { id, task, timing, winner: None, is_returned: false, release: None };
                     self.require(Promise::OnlyOpenJobsRun, task.is_some());
                     self.attempts.extend(task.map(attempt));
                 }
                 Write::Ledger(Command::Award { task, agent, .. }) if step.crashed => {
                     self.mark(task, |it| it.winner = Some(agent.node()));
                 }
-                Write::Ledger(Command::Release { task, cause: ReleaseReason::Declined, .. }) => {
-                    self.mark(task, |it| it.is_declined = true);
+                Write::Ledger(Command::Release { task, cause, .. }) => {
+                    self.mark(task, |it| it.release = Some(cause));
+                }
+                Write::Ledger(Command::Accept { tenure, .. }) => {
+                    self.auctions
+                        .bidders
+                        .entry(tenure.agent.node())
+                        .and_modify(|bidder| bidder.failures_in_a_row = 0);
                 }
                 Write::Return(attempt) if step.crashed => self.mark(attempt, |it| it.is_returned = true),
                 Write::Delay(ref key, delay) if step.crashed => {
@@ -242,8 +256,9 @@ impl Schedule {
     /// `MembersAreCurrent` checks that the ledger has the right contractors with disks.
     fn follow_members(&mut self, after: &Manager) {
         for (id, agent) in after.ledger().agents().filter(|(id, _)| !after.bounds.has_session(id.node())) {
-            self.auctions.bidders.entry(id.node()).or_default().capacity =
-                if agent.is_member { agent.capacity.get() } else { 0 };
+            let bidder = self.auctions.bidders.entry(id.node()).or_default();
+            bidder.capacity = if agent.is_member { agent.capacity.get() } else { 0 };
+            bidder.has_joined |= agent.is_member;
             if !agent.is_member {
                 self.auctions.withdraw(id.node());
             }
@@ -274,6 +289,7 @@ impl Schedule {
             }
             let Some(winner) = winner else { continue };
             self.count_loss(attempt, after);
+            self.count_failure(attempt, winner, after);
             if after.is_open(task) && !is_returned {
                 log.push(Setback::Retried(&task[..1], id, winner));
                 tired.push(task);
@@ -298,9 +314,28 @@ impl Schedule {
     }
 
     fn count_loss(&mut self, attempt: Attempt, after: &Manager) {
-        let counts = attempt.winner.is_some() && !attempt.is_returned && !attempt.is_declined;
+        let counts = attempt.winner.is_some()
+            && !attempt.is_returned
+            && attempt.release != Some(ReleaseReason::Declined);
         let has_no_result = after.is_open(attempt.task) || after.is_abandoned(attempt.task);
         self.lost += u8::from(counts && has_no_result && after.bounds.limit > 0 && attempt.task == TASKS[0]);
+    }
+
+    fn count_failure(&mut self, attempt: Attempt, winner: NodeId, after: &Manager) {
+        let Some(cause) = attempt.release else { return };
+        self.auctions.note_lapse(winner);
+        if cause == ReleaseReason::Declined || attempt.is_returned || !after.is_open(attempt.task) {
+            return;
+        }
+
+        self.auctions.note_failure(attempt.task, winner);
+        if cause == ReleaseReason::Expired {
+            let is_another_job = self.auctions.limited.is_some_and(|limited| limited != attempt.task);
+            self.auctions.failures.has_suspect |= is_another_job;
+            if after.bounds.has_session(winner) {
+                self.auctions.failures.note_death(attempt.task, attempt.id);
+            }
+        }
     }
 
     /// A job must back off at its last pass, unless the manager may have forgotten the earlier ones.
@@ -344,7 +379,9 @@ impl Schedule {
         is_unwanted: bool,
         after: &Manager,
     ) {
-        self.auctions.retries.retain(|(retried, _), _| !is_unwanted || *retried != task);
+        if is_unwanted {
+            self.auctions.failures.forget(task);
+        }
         let backoff = backoff(after.timing, self.queue.sleep(task, timer, is_unwanted));
         let is_right = match delay {
             Some(rest) => matches!(timer, Some(Timer::Delay(_, stage)) if !stage.is_zero() && stage <= rest),

@@ -6,7 +6,7 @@ use core::time::Duration;
 use super::JobManager;
 use crate::clock::Timing;
 use crate::contract_net::jobs::disk::{Attempt, ManagerWrite};
-use crate::contract_net::jobs::market::{Place, Proposal, Sleep};
+use crate::contract_net::jobs::market::{Failure, Place, Proposal, Sleep};
 use crate::contract_net::jobs::message::STILL_STOPPING;
 use crate::contract_net::jobs::{ManagerOutput, Rules, Text, Timer};
 use crate::contract_net::ledger::{Command, Phase, ReleaseReason, UnallocatedReason};
@@ -95,15 +95,8 @@ impl<R: Rules> JobManager<R> {
     }
 
     /// Stores the delay before the ledger ends the award, so that a crash between the two cannot lose it.
-    pub(super) fn note_retry(
-        &mut self,
-        attempt: TaskId,
-        node: NodeId,
-        delay: Duration,
-        out: &mut Outbox<Self>,
-    ) {
+    pub(super) fn store_delay(&mut self, attempt: TaskId, delay: Duration, out: &mut Outbox<Self>) {
         if let Some(Attempt { key, is_withdrawn: false, .. }) = self.jobs.attempts.get(&attempt) {
-            self.market.note_retry(key, node);
             self.jobs.record(ManagerWrite::Delay(key.clone(), delay), out);
         }
     }
@@ -125,6 +118,7 @@ impl<R: Rules> JobManager<R> {
         {
             self.jobs.record(ManagerWrite::Finish { key: key.clone(), result }, out);
             self.market.remove(&key);
+            self.market.note_result(from);
             self.news.push(ManagerOutput::Ended(key));
         }
     }
@@ -161,10 +155,8 @@ impl<R: Rules> JobManager<R> {
         let is_returned = self.jobs.extension.returned.contains(&attempt);
         let is_setback = winner.is_some() && !is_withdrawn && self.rules().is_setback(is_returned);
         if is_setback {
+            self.note_failure(attempt, &key);
             self.count_loss(attempt, &key, out);
-        }
-        if is_setback && self.phase(attempt) == Some(released(ReleaseReason::Expired)) {
-            self.market.suspect(&key);
         }
         self.commit(Command::Forget { task: attempt }, out);
         self.jobs.record(ManagerWrite::End(attempt), out);
@@ -177,6 +169,18 @@ impl<R: Rules> JobManager<R> {
             self.news.push(ManagerOutput::Retried { key, attempt, contractor });
         } else {
             self.enqueue(&key, out);
+        }
+    }
+
+    /// Tells the market if the attempt counts against its contractor.
+    fn note_failure(&mut self, attempt: TaskId, key: &str) {
+        if let Some(Phase::Unallocated(UnallocatedReason::Released(cause))) = self.phase(attempt)
+            && self.rules().is_failure(cause)
+            && let Some(contractor) = self.winner(attempt)
+        {
+            let has_expired = cause == ReleaseReason::Expired;
+            let has_session = self.has_session(contractor);
+            self.market.note_failure(key, Failure { attempt, contractor, has_expired, has_session });
         }
     }
 

@@ -36,7 +36,7 @@ impl<R: Rules> JobManager<R> {
             Event::Input(manager::Input::Join { node, capabilities: Capabilities::NONE, capacity }),
             out,
         );
-        self.market.add(node, known.is_none());
+        self.market.add(node, known.is_none(), None);
         self.market.resume(node, capacity.get(), None, self.load(node));
     }
 
@@ -79,9 +79,9 @@ impl<R: Rules> JobManager<R> {
         }
         self.drive(Event::Message { from, message }, out);
         if let Some(bid) = self.bid(attempt, from) {
-            self.market.answer(from, call.place, Some(bid.cost));
+            self.market.answer(from, call.place, Some(bid.cost), self.rules());
         } else if matches!(message, net::Message::Refuse { .. }) {
-            self.market.answer(from, call.place, None);
+            self.market.answer(from, call.place, None, self.rules());
             self.end_call(from, out);
         }
     }
@@ -95,7 +95,7 @@ impl<R: Rules> JobManager<R> {
             .filter(|(node, it)| it.attempt == attempt && self.bid(attempt, **node).is_none());
         for (node, place) in calls.map(|(node, call)| (*node, call.place)).collect::<Vec<_>>() {
             self.news.push(ManagerOutput::Unanswered(node));
-            self.market.answer(node, place, None);
+            self.market.answer(node, place, None, self.rules());
             self.dismiss(node, out);
             self.end_call(node, out);
         }

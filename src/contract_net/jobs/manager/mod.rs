@@ -104,7 +104,7 @@ impl<R: Rules> Machine for JobManager<R> {
             reports_setbacks,
             inner,
             jobs: Persistent::restored(disk.jobs),
-            market: Market::new(broadcast_limit),
+            market: Market::new(broadcast_limit, rules),
             workers: Workers::default(),
             calls: BTreeMap::new(),
             sessions: BTreeMap::new(),

@@ -141,7 +141,7 @@ impl<R: Rules> JobManager<R> {
             if session.lease.is_none() {
                 session.begin_lease(node, number, out);
             }
-            self.market.add(node, is_newcomer);
+            self.market.add(node, is_newcomer, Some(self.jobs.latest_attempt));
         }
         if let Some(Session { timing, attempts, link: Some(link), .. }) = self.sessions.get(&node) {
             let attempts =
@@ -303,7 +303,7 @@ impl<R: Rules> JobManager<R> {
                 out.arm(timer);
             }
         }
-        self.market.answer(node, place, cost);
+        self.market.answer(node, place, cost, self.rules());
     }
 
     /// Returns the attempt, unless the award is refused.
@@ -354,7 +354,7 @@ impl<R: Rules> JobManager<R> {
             }
             Report::Failed => failure,
             Report::Retry { delay } => {
-                self.note_retry(task, from, delay, out);
+                self.store_delay(task, delay, out);
                 failure
             }
             Report::Returned { is_stopping } => {

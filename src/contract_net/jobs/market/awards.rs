@@ -101,7 +101,7 @@ impl Market {
 
     /// Asks for the bids that an auction still needs.
     fn advance_auction(&mut self, place: Place, rules: impl Rules) -> Standing {
-        self.bar_conflicting_bids(place);
+        self.bar_risky_bids(place, rules);
         let is_incomplete = self.invite_the_missing(place);
         let Some(job) = self.backlog.waiting.get(&place) else { return Standing::NoBid };
         if is_incomplete || self.awaits_answer(job) {
@@ -111,13 +111,12 @@ impl Market {
         // If there are jobs enough to fill everybody, a contractor that is pricing its next job need not hold up the others.
         let is_excused =
             |bid: &Bid<'_>| bid.is_outdated(rules) && bid.bidder.is_rebidding() && self.is_saturated();
-        // A broken contractor may bid lowest, so its retries of this job count before its price. The first is
-        // forgiven, because one passing error should not take a job from its specialist.
-        let retries = |bid: &Bid<'_>| job.retried_by.get(&bid.node).map_or(0, |count| count - 1);
+        // A broken contractor may bid lowest, so its failures at this job count before its price.
+        let failures = |bid: &Bid<'_>| job.failures.rank(bid.node, bid.bidder, rules);
         // A contractor that would only queue the job comes last, because its running job may be a long one.
         let rank = |bid: &Bid<'_>| {
             let tie_break = (bid.bidder.load, bid.bidder.latest_award, bid.node);
-            (bid.bidder.is_busy(), retries(bid), is_excused(bid), bid.price, tie_break)
+            (bid.bidder.is_busy(), failures(bid), is_excused(bid), bid.price, tie_break)
         };
         let Some(best) = rivals().min_by_key(rank) else { return Standing::NoBid };
         if best.is_outdated(rules) {
@@ -129,7 +128,7 @@ impl Market {
         let proposal = Proposal { place, winner: best.node, price: best.price };
         // With a costly offer, the winner has no later job that it could take instead.
         let may_skip = best.bidder.may_skip(place) && !best.bidder.is_costly(job);
-        let is_better = |bid: &Bid<'_>| bid.price < best.price && retries(bid) <= retries(&best);
+        let is_better = |bid: &Bid<'_>| bid.price < best.price && failures(bid) <= failures(&best);
         if may_skip && self.bids(job).any(|bid| is_better(&bid) && bid.bidder.is_busy()) {
             Standing::Outbid(proposal)
         } else {

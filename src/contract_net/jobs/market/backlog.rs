@@ -3,7 +3,7 @@
 use alloc::collections::BTreeMap;
 use core::time::Duration;
 
-use super::{MAX_DOUBLINGS, Offer, Text};
+use super::{Failures, MAX_DOUBLINGS, Offer, Text};
 use crate::node::NodeId;
 
 /// A job's position in the backlog. No other job ever gets it, so it also names the job's offers.
@@ -46,8 +46,7 @@ pub(super) struct Job {
     was_lost: bool,
     /// A contractor has died during an attempt at it, so it may be a poison job.
     pub(super) is_suspect: bool,
-    /// The contractors whose work on it has asked for another attempt, and how often.
-    pub(super) retried_by: BTreeMap<NodeId, u64>,
+    pub(super) failures: Failures,
 }
 
 /// A job has one while it waits.
@@ -150,8 +149,8 @@ impl Backlog {
             return Some(place);
         }
         if cause == Sleep::Unwanted {
-            // Nobody else wants it, so even its last attempt may go to those that have asked for a retry.
-            job.retried_by.clear();
+            // Nobody else wants it, so even its last attempt may go to those that have failed at it.
+            job.failures = Failures::default();
         }
         let job = self.parked.remove(&place)?;
         self.append(job);

@@ -19,6 +19,10 @@ pub(super) struct Bidder {
     /// Its awards that are in force.
     pub(super) load: u32,
     pub(super) latest_award: TaskId,
+    /// The manager's latest attempt when this contractor joined. One with a disk keeps its node at a restart, and has `None`.
+    pub(super) joined_after: Option<TaskId>,
+    /// Its failures at any jobs since its latest result.
+    pub(super) failures_in_a_row: u32,
     /// The value of `Market::turns` at its latest offer in a large team.
     pub(super) latest_turn: u64,
     /// The highest place of a job that it has won in a session.

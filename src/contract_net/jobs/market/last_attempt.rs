@@ -2,7 +2,7 @@
 //!
 //! 1. It does not share a contractor with a *suspect*: a job whose earlier contractor has died. Otherwise, the jobs that were
 //!    lost with a poison job would be retried with it, until all of them reach their limits.
-//! 2. It does not return to a contractor whose work has asked to retry it, while another one may still want it. A broken
+//! 2. If the job has failed before, it goes to no contractor while one with a lower [`Doubt`] may still want it. A broken
 //!    contractor fails at once, and so is always the one with room.
 
 use alloc::collections::BTreeSet;
@@ -10,7 +10,16 @@ use alloc::vec::Vec;
 
 use super::{Bidder, Job, Market, Place};
 use crate::contract_net::TaskId;
+use crate::contract_net::jobs::Rules;
 use crate::node::NodeId;
+
+/// The reasons to keep a last attempt from a contractor, with the stronger one first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+struct Doubt {
+    /// It fails at whatever it gets. Two such contractors could otherwise use up a job's attempts between them.
+    is_broken: bool,
+    has_failed_at_job: bool,
+}
 
 /// The awards in force that rule 1 is about, by contractor. A restart of the manager forgets them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -41,23 +50,37 @@ impl Risks {
 
 impl Market {
     /// Whether either rule forbids this contractor to get this job.
-    pub(super) fn is_barred(&self, node: NodeId, place: Place) -> bool {
+    pub(super) fn is_barred(&self, node: NodeId, place: Place, rules: impl Rules) -> bool {
         let Some(job) = self.backlog.waiting.get(&place) else { return false };
-        let may_want = |(other, bidder): (&NodeId, &Bidder)| {
-            bidder.capacity > 0
-                && !bidder.is_slow
-                && !bidder.has_passed(place)
-                && !job.retried_by.contains_key(other)
-        };
-        self.risks.conflict(node, job)
-            || is_last_attempt(job) && job.retried_by.contains_key(&node) && self.bidders.iter().any(may_want)
+        self.risks.conflict(node, job) || self.has_safer_rival(node, place, job, rules)
     }
 
-    /// A contractor may have won a risky job since it has bid for this one.
-    pub(super) fn bar_conflicting_bids(&mut self, place: Place) {
+    /// Whether rule 2 keeps this job away from this contractor.
+    fn has_safer_rival(&self, node: NodeId, place: Place, job: &Job, rules: impl Rules) -> bool {
+        // With a limit of 1, every attempt is a last one. A contractor that seems broken could then never prove otherwise.
+        if !is_last_attempt(job) || job.failures.is_empty() {
+            return false;
+        }
+
+        let doubt = |node: NodeId, bidder: &Bidder| Doubt {
+            is_broken: rules.is_broken(bidder.failures_in_a_row),
+            has_failed_at_job: job.failures.of(node, bidder, rules) > 0,
+        };
+        let own_doubt = self.bidders.get(&node).map(|bidder| doubt(node, bidder)).unwrap_or_default();
+        let may_want = |rival: &Bidder| rival.capacity > 0 && !rival.is_slow && !rival.has_passed(place);
+
+        // The first clause spares a healthy contractor the search through the team.
+        own_doubt > Doubt::default()
+            && self.bidders.iter().any(|(other, rival)| may_want(rival) && doubt(*other, rival) < own_doubt)
+    }
+
+    /// Since a contractor has bid for this job, it may have won a risky job, or failed at others.
+    pub(super) fn bar_risky_bids(&mut self, place: Place, rules: impl Rules) {
         let Some(job) = self.backlog.waiting.get(&place) else { return };
         let bidders = job.auction.offers.iter().filter(|(_, offer)| !offer.is_pending).map(|(node, _)| *node);
-        let barred: Vec<_> = bidders.filter(|node| self.risks.conflict(*node, job)).collect();
+        let is_barred =
+            |node: &NodeId| self.risks.conflict(*node, job) || self.has_safer_rival(*node, place, job, rules);
+        let barred: Vec<_> = bidders.filter(is_barred).collect();
         barred.into_iter().for_each(|node| self.bar(node, place));
     }
 

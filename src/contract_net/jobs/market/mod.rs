@@ -9,6 +9,7 @@
 //! | knows a contractor's load, offers and passes | `bidder`, `passes` |
 //! | chooses the jobs that a contractor is asked about | `offers` |
 //! | chooses the winners | `awards` |
+//! | remembers who has failed at a job | `failures` |
 //! | keeps a job from failing for the faults of others | `last_attempt` |
 //!
 //! # A worked trace
@@ -28,6 +29,7 @@
 mod awards;
 mod backlog;
 mod bidder;
+mod failures;
 mod last_attempt;
 mod offers;
 mod passes;
@@ -36,8 +38,8 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::mem::take;
 
-use super::Text;
 use super::message::MAX_DOUBLINGS;
+use super::{Rules, Text};
 use crate::contract_net::{Money, TaskId};
 use crate::node::NodeId;
 
@@ -45,6 +47,8 @@ pub(super) use awards::Proposal;
 pub(super) use backlog::{Alarm, Lot, Place, Sleep};
 use backlog::{Backlog, Job};
 use bidder::{Bidder, Pricing, Slot};
+pub(super) use failures::Failure;
+use failures::Failures;
 use last_attempt::Risks;
 use passes::Passes;
 
@@ -52,6 +56,8 @@ use passes::Passes;
 pub(super) struct Market {
     /// A team with more bidders than this is *large*.
     broadcast_limit: usize,
+    /// While at most this many jobs wait, even a large team is asked as a whole.
+    few_jobs: usize,
     backlog: Backlog,
     bidders: BTreeMap<NodeId, Bidder>,
     /// The bidders that have room.
@@ -101,8 +107,8 @@ struct Offer {
 }
 
 impl Market {
-    pub(super) fn new(broadcast_limit: usize) -> Self {
-        Self { broadcast_limit, ..Self::default() }
+    pub(super) fn new(broadcast_limit: usize, rules: impl Rules) -> Self {
+        Self { broadcast_limit, few_jobs: rules.few_jobs(), ..Self::default() }
     }
 }
 
@@ -135,19 +141,6 @@ impl Market {
         let place = self.backlog.wake(timer)?;
         self.open(place);
         self.key(place)
-    }
-
-    /// Notes that a contractor has died during an attempt at this job.
-    pub(super) fn suspect(&mut self, key: &str) {
-        self.backlog.parked_mut(key).into_iter().for_each(|job| job.is_suspect = true);
-    }
-
-    /// Notes that this contractor's work has asked for another attempt.
-    pub(super) fn note_retry(&mut self, key: &str, node: NodeId) {
-        let Some(job) = self.backlog.parked_mut(key) else { return };
-        // A job without a limit can outlive any number of contractors.
-        job.retried_by.retain(|other, _| job.lot.attempts_left.is_some() || self.bidders.contains_key(other));
-        *job.retried_by.entry(node).or_default() += 1;
     }
 
     /// How many jobs still need a result.
@@ -200,9 +193,11 @@ impl Market {
 
 /// The contractors.
 impl Market {
-    /// Adds a contractor, which takes no jobs yet.
-    pub(super) fn add(&mut self, node: NodeId, is_newcomer: bool) {
-        self.bidders.entry(node).or_default().is_newcomer = is_newcomer;
+    /// Adds a contractor, which takes no jobs yet. One with a session has joined after the attempt `joined_after`.
+    pub(super) fn add(&mut self, node: NodeId, is_newcomer: bool, joined_after: Option<TaskId>) {
+        let bidder = self.bidders.entry(node).or_default();
+        bidder.is_newcomer = is_newcomer;
+        bidder.joined_after = joined_after;
     }
 
     /// Lets a contractor take jobs. Only one with a session has a `prefetch`.
@@ -258,8 +253,8 @@ impl Market {
     }
 
     /// Takes a bid, or a pass.
-    pub(super) fn answer(&mut self, node: NodeId, place: Place, bid: Option<Money>) {
-        let is_barred = self.is_barred(node, place);
+    pub(super) fn answer(&mut self, node: NodeId, place: Place, bid: Option<Money>, rules: impl Rules) {
+        let is_barred = self.is_barred(node, place, rules);
         let Some(bidder) = self.bidders.get_mut(&node) else { return };
         let Some(slot) = bidder.slots.get_mut(&place).filter(|slot| !slot.is_answered) else {
             // An answer that nobody has asked for means that the contractor's bid had changed by the time of its award.

@@ -15,10 +15,11 @@
 //! contractors with room, and any of them may win it. So only as many tasks are announced at a time as the team has free slots.
 
 mod audience;
+mod matching;
 mod team;
 mod things;
+mod tickets;
 
-use alloc::collections::btree_map::Entry;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
@@ -31,8 +32,10 @@ use crate::node::NodeId;
 use crate::relabel::Relabel;
 
 use audience::{Audience, Failures};
+use matching::Lead;
 use team::Team;
 use things::Things;
+use tickets::{Place, Spot, Ticket};
 
 /// The tasks that are open for bids, in the order in which their rounds began.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
@@ -68,44 +71,6 @@ pub(super) enum Proposal {
     /// Asks these contractors to bid, in ascending order. The `sponsor` is among them, and must get the full time for its bid.
     Ask { task: TaskId, nodes: Vec<NodeId>, sponsor: Option<NodeId> },
     /// Starts the timer that ends this contractor's pause.
-    Pause(NodeId),
-}
-
-/// A task's part in the queue, for one round.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
-struct Ticket {
-    place: Place,
-    audience: Audience,
-    spot: Spot,
-}
-
-/// A place in the queue. Older tasks have lower places.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
-struct Place {
-    number: u64,
-    task: TaskId,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
-enum Spot {
-    /// The task waits for a contractor with room.
-    Waiting,
-    /// The task waits for a thing that it touches.
-    Blocked,
-    /// The task is announced, and a slot of this contractor is held for it.
-    Held(NodeId),
-}
-
-/// A change that may call for a proposal.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
-enum Lead {
-    /// This contractor may have a free slot.
-    Room(NodeId),
-    /// A contractor with a free slot may belong to this audience.
-    Work(Audience),
-    /// A contractor has joined while this task is announced.
-    Newcomer(TaskId),
-    /// This contractor has just been paused.
     Pause(NodeId),
 }
 
@@ -266,44 +231,6 @@ impl Queue {
 
 /// What the manager asks the queue.
 impl Queue {
-    /// The next thing to do. The manager asks at the end of each step, until there is none.
-    #[inline]
-    pub(super) fn propose(&mut self, view: View<'_, impl Rules>) -> Option<Proposal> {
-        if self.first.is_none() && self.leads.is_empty() { None } else { self.follow_leads(view) }
-    }
-
-    fn follow_leads(&mut self, view: View<'_, impl Rules>) -> Option<Proposal> {
-        if let Some((task, node)) = self.first.take() {
-            return Some(self.ask(task, Some(node), view));
-        }
-
-        while let Some(lead) = self.leads.pop() {
-            let node = match &lead {
-                Lead::Room(node) => Some(*node),
-                Lead::Work(audience) if self.waiting.contains_key(audience) => {
-                    self.find_sponsor(audience, view)
-                }
-                Lead::Work(_) => None,
-                Lead::Newcomer(task) => return Some(self.ask(*task, None, view)),
-                Lead::Pause(node) => return Some(Proposal::Pause(*node)),
-            };
-
-            if let Some(node) =
-                node.filter(|node| !self.waiting.is_empty() && self.team.wants_task(*node, view))
-                && let Some(place) = self.oldest_for(node, view)
-            {
-                // The contractor may have further slots, and the audience further tasks.
-                self.leads.push(lead);
-                if self.offer(place, node, view) {
-                    return Some(self.ask(place.task, Some(node), view));
-                }
-            } else if let Lead::Room(node) = lead {
-                self.team.reset_lookahead_if_idle(node);
-            }
-        }
-        None
-    }
-
     /// Whether the task may start now: no other task has one of its things, and no older one waits for them.
     pub(super) fn may_start(&self, task: TaskId, known: &Task, view: View<'_, impl Rules>) -> bool {
         known.terms.touches.is_empty()
@@ -357,72 +284,6 @@ impl Queue {
     /// Whether the contractor waits for its [`Timer::Pause`](super::Timer::Pause).
     pub(super) fn is_paused(&self, node: NodeId) -> bool {
         self.team.is_paused(node)
-    }
-}
-
-/// Matching tasks and slots.
-impl Queue {
-    /// A contractor in this audience that has a free slot.
-    fn find_sponsor(&self, audience: &Audience, view: View<'_, impl Rules>) -> Option<NodeId> {
-        audience.with_room(&self.team, view).find(|node| self.team.wants_task(*node, view))
-    }
-
-    /// The groups of waiting tasks that this contractor may take.
-    fn groups_for(&self, node: NodeId, view: View<'_, impl Rules>) -> impl Iterator<Item = &BTreeSet<Place>> {
-        let groups =
-            self.waiting.iter().filter(move |(audience, _)| audience.includes(node, &self.team, view));
-        groups.map(|(_, places)| places)
-    }
-
-    fn oldest_for(&self, node: NodeId, view: View<'_, impl Rules>) -> Option<Place> {
-        self.groups_for(node, view).filter_map(BTreeSet::first).min().copied()
-    }
-
-    /// Whether the contractor has more free slots than there are older tasks that hold one or wait for one.
-    fn has_room_for(&self, place: Place, node: NodeId, view: View<'_, impl Rules>) -> bool {
-        let free = self.team.free_slots(node);
-        let waiting = self.groups_for(node, view).flat_map(|places| places.range(..place));
-        let older = self.team.count_held_before(place, node) + waiting.take(free as usize).count();
-
-        view.rules.leaves_room(u32::try_from(older).unwrap_or(u32::MAX), free)
-    }
-
-    fn has_things(&self, place: Place, known: &Task, view: View<'_, impl Rules>) -> bool {
-        !view.kept.is_disturbed(known, view.ledger, view.rules)
-            && self.things.is_first(place, &known.terms.touches, view.rules)
-    }
-
-    /// Gives the task a slot of this contractor. Returns `false` if the task turns out to be blocked.
-    fn offer(&mut self, place: Place, node: NodeId, view: View<'_, impl Rules>) -> bool {
-        // A silent contractor may be dead. It is asked now and then, but the task stays available to the others.
-        if self.team.is_silent(node) {
-            return true;
-        }
-
-        let Some(ticket) = self.take(place.task) else { return false };
-        let Some(known) = view.ledger.task(place.task) else { return false };
-        self.things.line_up(place, &known.terms.touches);
-
-        let may_start = self.has_things(place, known, view);
-        self.file(Ticket { spot: if may_start { Spot::Held(node) } else { Spot::Blocked }, ..ticket });
-        may_start
-    }
-
-    /// Proposes to announce the task to all of its audience that have room.
-    fn ask(&mut self, task: TaskId, sponsor: Option<NodeId>, view: View<'_, impl Rules>) -> Proposal {
-        let nodes =
-            self.tickets.get(&task).map_or_else(Vec::new, |ticket| ticket.audience.to_ask(&self.team, view));
-
-        // The auction will not wait for the silent ones. So each gets a timer of its own, within which its answer counts as a sign of life.
-        if self.team.count_silent() > 0 {
-            let probe = view.ledger.task(task).map(|known| (task, known.round));
-            for &node in &nodes {
-                if self.team.is_silent(node) {
-                    self.pause(node, probe);
-                }
-            }
-        }
-        Proposal::Ask { task, nodes, sponsor }
     }
 }
 
@@ -498,43 +359,5 @@ impl Queue {
         if self.tickets.get(&task).is_some_and(|ticket| ticket.spot == Spot::Blocked) {
             self.put_back(task, &[], &[]);
         }
-    }
-
-    /// Stores a ticket, and lists its task in its spot.
-    fn file(&mut self, ticket: Ticket) {
-        match ticket.spot {
-            Spot::Waiting => {
-                let group = self.waiting.entry(ticket.audience.clone()).or_default();
-                // A contractor with a free slot would have taken the earlier tasks of the group.
-                if group.is_empty() {
-                    self.leads.push(Lead::Work(ticket.audience.clone()));
-                }
-                group.insert(ticket.place);
-            }
-            Spot::Held(node) => self.team.hold(node, ticket.place),
-            Spot::Blocked => {}
-        }
-        self.tickets.insert(ticket.place.task, ticket);
-    }
-
-    /// Undoes [`Queue::file`].
-    fn take(&mut self, task: TaskId) -> Option<Ticket> {
-        let ticket = self.tickets.remove(&task)?;
-        match ticket.spot {
-            Spot::Waiting => {
-                if let Entry::Occupied(mut group) = self.waiting.entry(ticket.audience.clone()) {
-                    group.get_mut().remove(&ticket.place);
-                    if group.get().is_empty() {
-                        group.remove();
-                    }
-                }
-            }
-            Spot::Held(node) => {
-                self.team.let_go(node, ticket.place);
-                self.leads.push(Lead::Room(node));
-            }
-            Spot::Blocked => {}
-        }
-        Some(ticket)
     }
 }

@@ -1,0 +1,73 @@
+//! Keeps each open task listed in exactly one spot.
+
+use alloc::collections::btree_map::Entry;
+
+use crate::contract_net::ids::TaskId;
+use crate::contract_net::manager::queue::{Audience, Lead, Queue};
+use crate::node::NodeId;
+use crate::relabel::Relabel;
+
+/// A task's part in the queue, for one round.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
+pub(super) struct Ticket {
+    pub(super) place: Place,
+    pub(super) audience: Audience,
+    pub(super) spot: Spot,
+}
+
+/// A place in the queue. Older tasks have lower places.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
+pub(super) struct Place {
+    pub(super) number: u64,
+    pub(super) task: TaskId,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
+pub(super) enum Spot {
+    /// The task waits for a contractor with room.
+    Waiting,
+    /// The task waits for a thing that it touches.
+    Blocked,
+    /// The task is announced, and a slot of this contractor is held for it.
+    Held(NodeId),
+}
+
+impl Queue {
+    /// Stores a ticket, and lists its task in its spot.
+    pub(super) fn file(&mut self, ticket: Ticket) {
+        match ticket.spot {
+            Spot::Waiting => {
+                let group = self.waiting.entry(ticket.audience.clone()).or_default();
+                // A contractor with a free slot would have taken the earlier tasks of the group.
+                if group.is_empty() {
+                    self.leads.push(Lead::Work(ticket.audience.clone()));
+                }
+                group.insert(ticket.place);
+            }
+            Spot::Held(node) => self.team.hold(node, ticket.place),
+            Spot::Blocked => {}
+        }
+        self.tickets.insert(ticket.place.task, ticket);
+    }
+
+    /// Undoes [`Queue::file`].
+    pub(super) fn take(&mut self, task: TaskId) -> Option<Ticket> {
+        let ticket = self.tickets.remove(&task)?;
+        match ticket.spot {
+            Spot::Waiting => {
+                if let Entry::Occupied(mut group) = self.waiting.entry(ticket.audience.clone()) {
+                    group.get_mut().remove(&ticket.place);
+                    if group.get().is_empty() {
+                        group.remove();
+                    }
+                }
+            }
+            Spot::Held(node) => {
+                self.team.let_go(node, ticket.place);
+                self.leads.push(Lead::Room(node));
+            }
+            Spot::Blocked => {}
+        }
+        Some(ticket)
+    }
+}

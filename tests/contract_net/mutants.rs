@@ -114,7 +114,7 @@ fn breaks(rules: impl Rules, host: Host, property: &str) {
 /// The same for a rare failure. A quick run begins with the seed `known`, which shows it.
 fn breaks_from(known: u64, rules: impl Rules, host: Host, property: &str) {
     let mut others = std::collections::BTreeMap::new();
-    for seed in sized(known*0, 0)..4_000 {
+    for seed in sized(known * 0, 0)..4_000 {
         let plan = Plan { host, ..Plan::new(seed, 1 + (seed % 3) as u8, 1 + seed % 3, 300) };
         if let Err(broken) = World::new(plan.without(rules)).run() {
             let name = broken.split(" after ").next().unwrap_or_default();

@@ -95,7 +95,16 @@ impl<R: Rules> World<R> {
         let mut random = Random::new(plan.seed);
         let seats = (0..=plan.contractors).map(|number| Seat::new(number, &plan, &mut random)).collect();
         let (network, chronicle) = (Vec::new(), Chronicle::default());
-        Self { random, plan, seats, network, chronicle, created: 0, counts: Counts::default(), has_lost_a_payment: false }
+        Self {
+            random,
+            plan,
+            seats,
+            network,
+            chronicle,
+            created: 0,
+            counts: Counts::default(),
+            has_lost_a_payment: false,
+        }
     }
 
     /// Runs with all kinds of faults first. Then the faults end, and every task must end.
@@ -283,7 +292,8 @@ impl<R: Rules> World<R> {
         let fatal = !self.is_calm() && self.random.percent(1);
         if fatal {
             let lost = ops.split_off(self.random.index(ops.len() + 1));
-            self.has_lost_a_payment |= lost.iter().any(|op| matches!(op, Op::Write(Write::Manager(Command::Accept { .. }))));
+            self.has_lost_a_payment |=
+                lost.iter().any(|op| matches!(op, Op::Write(Write::Manager(Command::Accept { .. }))));
         }
         self.perform(node, Cause::Event(&event), before, &ops, fatal)?;
         if fatal { self.crash(node) } else { Ok(()) }

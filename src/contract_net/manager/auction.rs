@@ -154,22 +154,27 @@ impl Auction {
 
     /// Starts the time for bids, and calls `announce` for those of the contractors that have not just been asked.
     pub(super) fn ask(&mut self, nodes: &[NodeId], mut announce: impl FnMut(NodeId)) {
-        self.invited.reserve(nodes.len());
-        for &node in nodes {
-            // The first announcement of a round needs no search.
-            if self.invited.last().is_none_or(|(last, _)| *last < node) {
-                self.invited.push((node, Reply::Silent));
-            } else if self.has_just_asked(node) {
-                continue;
-            } else {
-                self.remove(node);
-                let place = self.invited.partition_point(|(known, _)| *known < node);
-                self.invited.insert(place, (node, Reply::Silent));
+        // The first announcement of a round needs no search.
+        if self.invited.is_empty() && nodes.is_sorted_by(|first, second| first < second) {
+            self.invited = nodes.iter().map(|node| (*node, Reply::Silent)).collect();
+            self.silent = nodes.len() as u64;
+            nodes.iter().copied().for_each(announce);
+        } else {
+            for &node in nodes {
+                if !self.has_just_asked(node) {
+                    self.invite(node);
+                    announce(node);
+                }
             }
-            self.silent += 1;
-            announce(node);
         }
         self.is_running = true;
+    }
+
+    fn invite(&mut self, node: NodeId) {
+        self.remove(node);
+        let place = self.invited.partition_point(|(known, _)| *known < node);
+        self.invited.insert(place, (node, Reply::Silent));
+        self.silent += 1;
     }
 
     /// Starts the time for bids, and returns whether it was stopped.

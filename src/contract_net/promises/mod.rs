@@ -83,7 +83,11 @@ pub enum Write {
 impl Promises {
     /// What the contractor remembers of a task.
     pub fn get(&self, task: TaskId) -> Option<&Promise> {
-        self.tasks.get(&task)
+        match self.tasks.last_key_value() {
+            // The latest task is asked for most often, and a search would take longest to find it.
+            Some((latest, promise)) if *latest <= task => (*latest == task).then_some(promise),
+            Some(_) | None => self.tasks.get(&task),
+        }
     }
 
     /// The latest epoch of the task that the contractor took or declined; 0 if there is none.
@@ -135,7 +139,12 @@ impl Promises {
     }
 
     fn change(&mut self, task: TaskId, change: impl FnOnce(&mut Promise)) {
-        if let Some(promise) = self.tasks.get_mut(&task) {
+        let promise = match self.tasks.last_entry() {
+            // The same shortcut as in `get`.
+            Some(latest) if *latest.key() == task => Some(latest.into_mut()),
+            Some(_) | None => self.tasks.get_mut(&task),
+        };
+        if let Some(promise) = promise {
             change(promise);
         }
     }

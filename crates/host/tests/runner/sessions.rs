@@ -88,8 +88,8 @@ async fn manage(computer: &Computer) -> Result<Manager<String, String>, Error> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_cheapest_of_20_contractors_wins_every_job_unless_the_broadcast_limit_is_0()
--> Result<(), Error> {
+async fn the_cheapest_of_20_contractors_wins_every_job_unless_the_broadcast_limit_is_0() -> Result<(), Error>
+{
     for (limit, expected_wins) in [(None, 10), (Some(0), 2)] {
         let wires = Wires::new(1);
         let setup = Setup::new("test", 0, "").simulated(Computer::new(&wires, 0));

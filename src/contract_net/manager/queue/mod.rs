@@ -241,7 +241,8 @@ impl Queue {
     pub(super) fn may_win(&self, task: TaskId, node: NodeId, view: View<'_, impl Rules>) -> bool {
         self.tickets.get(&task).is_none_or(|ticket| {
             // A window chooses among its tasks by their costs, not by their age.
-            let has_room = view.windows || self.has_room_for(ticket.place, node, view);
+            let has_rivals = !view.windows && self.tickets.len() > 1;
+            let has_room = !has_rivals || self.has_room_for(ticket.place, node, view);
             has_room && !ticket.audience.prefers_another(node, &self.team, view)
         })
     }

@@ -1,10 +1,12 @@
 //! Simulates a manager, its contractors, their hosts and the network between them.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod seat;
+
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use althing::contract_net::award::LowestCost;
-use althing::contract_net::bidder::{self, CostModel};
+use althing::contract_net::bidder;
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::ledger::Command;
 use althing::contract_net::message::{Ack, Message, Offer};
@@ -17,6 +19,7 @@ use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 
 use crate::counts::Counts;
 use crate::random::Random;
+use seat::Seat;
 
 pub(crate) type Node<R> = Participant<LowestCost, R>;
 
@@ -59,19 +62,6 @@ impl<R> Plan<R> {
         let Self { seed, contractors, tasks, steps, rules: _, host } = self;
         Plan { seed, contractors, tasks, steps, rules, host }
     }
-}
-
-/// A node with its disk, its timers, and the state of its application.
-struct Seat<R: Rules> {
-    config: Config<LowestCost, R>,
-    node: Node<R>,
-    disk: Disk,
-    /// The timers that were armed since the last start, and whether they are still running.
-    timers: BTreeMap<Timer, bool>,
-    asked: Vec<(TaskId, Round, Offer)>,
-    at_work: BTreeMap<TaskId, Epoch>,
-    stopping: Vec<(TaskId, Epoch)>,
-    model: CostModel,
 }
 
 pub(crate) struct World<R: Rules> {
@@ -457,32 +447,5 @@ fn is_slow(timer: &Timer) -> bool {
         ) => true,
         Timer::Contractor(contractor::Timer::Claim(_) | contractor::Timer::Report(_)) => false,
         Timer::Contractor(contractor::Timer::Bid(_) | contractor::Timer::Lease(..)) => true,
-    }
-}
-
-impl<R: Rules> Seat<R> {
-    fn new(number: u8, plan: &Plan<R>, random: &mut Random) -> Self {
-        let capacity = NonZeroU32::MIN.saturating_add(random.below(3) as u32);
-        let config = if number == 0 {
-            let config = manager::Config::new(id(0)).with_rules(plan.rules);
-            Config::Manager(if random.percent(30) { config.with_windows() } else { config })
-        } else {
-            let config = contractor::Config::new(id(number), id(0), capacity).expect("two different nodes");
-            Config::Contractor(config.with_rules(plan.rules))
-        };
-        let model = CostModel {
-            capabilities: Capabilities::from_bits(random.below(64)),
-            fixed: Money::new(random.below(20)),
-            per_unit: Money::new(1 + random.below(3)),
-            speed: NonZeroU32::MIN.saturating_add(random.below(4) as u32),
-        };
-        let node = Participant::restart(config, Disk::default(), &mut Outbox::new());
-        let (disk, timers, at_work) = (Disk::default(), BTreeMap::new(), BTreeMap::new());
-        Self { config, node, disk, timers, asked: Vec::new(), at_work, stopping: Vec::new(), model }
-    }
-
-    /// The timers that are running, or those that were stopped.
-    fn timers(&self, running: bool) -> Vec<Timer> {
-        self.timers.iter().filter(|(_, runs)| **runs == running).map(|(timer, _)| *timer).collect()
     }
 }

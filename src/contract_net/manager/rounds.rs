@@ -24,10 +24,12 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         let backoff = backoff.filter(|_| self.config.rules.backs_off());
 
         self.auctions.insert(task, Auction::new(known.round, known.reserve, backoff));
-        if self.config.has_queue {
-            let (queue, view) = self.queue_and_view();
-            queue.enter(task, backoff.is_some(), view);
+        if !self.config.has_queue {
+            return; // The caller announces the task, or ends its round.
         }
+
+        let (queue, view) = self.queue_and_view();
+        queue.enter(task, backoff.is_some(), view);
         if let Some(doublings) = backoff {
             out.arm(Timer::Backoff(task, doublings));
         }
@@ -106,9 +108,11 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
 
     /// Handles the end of the time for bids: awards the task, lets it wait, or ends its round.
     pub(super) fn end_bidding(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
-        let Some(auction) = self.auctions.get(&task).filter(|auction| auction.is_running()) else {
-            return; // The timer expired late.
-        };
+        let Some(auction) = self.auctions.get(&task) else { return };
+        if self.config.has_queue && !auction.is_running() {
+            return; // The timer expired late, and the task waits in the queue.
+        }
+
         let is_backing_off = auction.backoff().is_some();
         for node in auction.silent().filter(|_| self.config.has_queue) {
             self.queue.note_silence(node);

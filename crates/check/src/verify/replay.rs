@@ -124,8 +124,9 @@ fn conform(
     };
     let done = record::line(space, step, state, action);
     if done.effects != *effects {
-        let (performed, recorded) =
-            (describe_effects(&done.effects, false), describe_effects(effects, false));
+        let differ_in_timers = describe_effects(&done.effects, false) == describe_effects(effects, false);
+        let performed = describe_effects(&done.effects, differ_in_timers);
+        let recorded = describe_effects(effects, differ_in_timers);
         return Err(Nonconformance::Effects { step, node, performed, recorded });
     }
     Ok((action, next))

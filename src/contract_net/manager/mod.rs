@@ -291,7 +291,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         self.queue.is_silent(node)
     }
 
-    /// Whether this silent member's answer to this announcement would count as a sign of life, even after the round has ended.
+    /// Whether this member's answer to this announcement would count as a sign of life, even after the round has ended.
     pub fn expects_answer(&self, node: NodeId, task: TaskId, round: Round) -> bool {
         self.queue.expects_answer(node, task, round)
     }

@@ -272,9 +272,9 @@ impl Queue {
         self.failures.get(&task).map_or(0, |failures| failures.of(node))
     }
 
-    /// Whether an answer to this announcement would show that a silent contractor is alive.
+    /// Whether the contractor was silent when it got this announcement, and its pause has run since.
     pub(super) fn expects_answer(&self, node: NodeId, task: TaskId, round: Round) -> bool {
-        self.team.is_silent(node) && self.team.probe(node) == Some((task, round))
+        self.team.probe(node) == Some((task, round))
     }
 
     /// Whether the contractor has let the time for bids pass, and has not answered since.

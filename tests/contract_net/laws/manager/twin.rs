@@ -348,7 +348,7 @@ impl ManagerTwin {
     }
 
     pub(super) fn expects_answer(&self, agent: AgentId, task: TaskId, round: Round) -> bool {
-        self.silent.contains(&agent) && self.probes.get(&agent) == Some(&(task, round))
+        self.probes.get(&agent) == Some(&(task, round))
     }
 
     fn is_unneeded(&self, task: TaskId) -> bool {

@@ -11,11 +11,9 @@ use stateright::Property;
 use crate::contract_net::{self, History, MANAGER, Market, RESERVE, bid_of, is_renewal};
 use crate::system::{Envelope, Scenario, System};
 
-static K: std::sync::LazyLock<u8> =
-    std::sync::LazyLock::new(|| std::env::var("K").map_or(0, |t| t.parse().unwrap())); //K
 /// A [`Market`] with one task, on a network that forges announcements, bids, refusals and rejections.
 ///
-/// Work finishes or fails, and leases expire. No lease is renewed, no contractor leaves, and no task is forgotten.
+/// Work finishes or fails, and leases expire. No lease is renewed, no pause ends, no contractor leaves, and no task is forgotten.
 #[derive(Clone, Debug)]
 pub struct ForgingMarket<R> {
     market: Market<R>,
@@ -35,10 +33,7 @@ impl<R: Rules> ForgingMarket<R> {
         for id in market.contractor_ids() {
             for round in (1..=market.rounds).map(Round::new) {
                 forged.push(Envelope::new(MANAGER, id, Message::Announce { task, round, offer }));
-                if !(*K & 2 != 0 && id.get() == 2 && round.get() == 1) {
-                    //K
-                    forged.push(Envelope::new(id, MANAGER, Message::Bid { task, round, bid: bid_of(id) }));
-                } //K
+                forged.push(Envelope::new(id, MANAGER, Message::Bid { task, round, bid: bid_of(id) }));
                 forged.push(Envelope::new(id, MANAGER, Message::Refuse { task, round, busy: true }));
                 forged.push(Envelope::new(MANAGER, id, Message::Reject { task, round }));
             }
@@ -81,9 +76,8 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
     fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
         let mut timers = self.market.timeouts(node, armed);
         timers.retain(|timer| !is_renewal(timer));
-        if *K & 1 != 0 {
-            timers.retain(|t| !matches!(t, Timer::Manager(manager::Timer::Pause(_))));
-        } //K
+        // The end of a pause only repeats an announcement, which the network forges anyway. It would double the states.
+        timers.retain(|timer| !matches!(timer, Timer::Manager(manager::Timer::Pause(_))));
         timers
     }
 
@@ -100,9 +94,6 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
 
         let mut inputs = self.market.inputs(node);
         inputs.retain(|input| !matches!(input, Input::Manager(Leave(_) | Forget(_))));
-        if *K & 2 != 0 && node.id().get() == 2 {
-            inputs.retain(|i| !matches!(i, Input::Contractor(althing::contract_net::contractor::Input::Bid{round,..}) if round.get() == 1));
-        } //K
         inputs
     }
 

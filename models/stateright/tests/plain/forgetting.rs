@@ -2,7 +2,9 @@
 
 use althing::contract_net::Published;
 use althing_stateright::check::{Failure, search};
-use althing_stateright::contract_net::{ForgettingMarket, ONE_WORKER_PER_THING, ONLY_HOLDERS_WORK};
+use althing_stateright::contract_net::{
+    ForgettingMarket, ONE_WORKER_PER_THING, ONLY_HOLDERS_WORK, WORK_HAS_A_LEASE,
+};
 
 use crate::broken_rules::Mutant;
 use crate::bugs;
@@ -16,10 +18,9 @@ fn no_order_of_cancelling_forgetting_and_late_messages_violates_a_guarantee() ->
 }
 
 #[test]
-fn without_the_floor_a_late_announcement_award_and_grant_start_the_work_again() {
-    let story =
-        ["Start {", "Forget(", "writes Contractor(Floor(", "n0: Announce", "n0: Award", "n0: Go", "Start {"];
-    assert_story(Mutant::FloorIgnored, ONLY_HOLDERS_WORK, &story);
+fn without_the_floor_a_late_award_and_grant_start_work_on_a_forgotten_task() {
+    let story = ["Forget(", "writes Contractor(Floor(", "n0: Award", "n0: Go", "Start {"];
+    assert_story(Mutant::FloorIgnored, WORK_HAS_A_LEASE, &story);
 }
 
 #[test]

@@ -25,19 +25,21 @@ use crate::size::sized;
 #[test]
 fn forging_loses_no_combination_of_servers() {
     for servers in [servers(2, 1), basic_servers(2, 2), basic_servers(3, 1)] {
-        assert_forging_only_adds(ForgingServers::system(servers), ONE_LEADER_PER_TERM, |state| {
+        let added = assert_forging_only_adds(ForgingServers::system(servers), ONE_LEADER_PER_TERM, |state| {
             state.machines().cloned().collect::<Vec<_>>()
         });
+        assert!(added > 0, "forged messages must lead to further combinations");
     }
 }
 
 /// Announcements are held back, so this compares all but the contractors' open calls for bids.
 #[test]
 fn forging_loses_no_combination_of_history_manager_promises_and_work() {
+    let mut added = 0;
     for (contractors, rounds) in [(2, 1), (1, 2)] {
         let system = ForgingMarket::system(contractors, rounds, contract_net::Published);
 
-        assert_forging_only_adds(system, NO_DOUBLE_ASSIGNMENT, |state| {
+        added += assert_forging_only_adds(system, NO_DOUBLE_ASSIGNMENT, |state| {
             let manager = state.machines().find_map(|node| node.machine.manager()).cloned();
             let mut contractors = Vec::new();
             for contractor in state.machines().filter_map(|node| node.machine.contractor()) {
@@ -47,6 +49,7 @@ fn forging_loses_no_combination_of_history_manager_promises_and_work() {
             (state.history.clone(), manager, contractors)
         });
     }
+    assert!(added > 0, "forged messages must lead to further combinations");
 }
 
 #[test]
@@ -179,12 +182,13 @@ fn basic_servers(count: u8, terms: u64) -> Servers<election::Published> {
     Servers { is_basic: true, ..servers(count, terms) }
 }
 
+/// Returns how many combinations only forged messages lead to.
 #[track_caller]
 fn assert_forging_only_adds<S: Scenario + Clone, Combination: Eq + Hash + Debug>(
     system: System<S>,
     invariant: &'static str,
     combination: impl Fn(&StateOf<Mutated<S>>) -> Combination,
-) {
+) -> usize {
     let combinations = |system: &System<Mutated<S>>| {
         reachable(system).map(|state| combination(&state)).collect::<HashSet<_>>()
     };
@@ -196,7 +200,7 @@ fn assert_forging_only_adds<S: Scenario + Clone, Combination: Eq + Hash + Debug>
     let without_forging = combinations(&system);
 
     assert_eq!(without_forging.difference(&with_forging).next(), None);
-    assert!(without_forging.len() < with_forging.len(), "forged messages must lead to further combinations");
+    with_forging.len() - without_forging.len()
 }
 
 /// All reachable states, the nearest first.

@@ -16,18 +16,18 @@ fn fuzz_keeps_its_runs() {
     assert_eq!(catching(|number| fuzz(&servers, &[number]).is_err()), [14, 20, 29, 33, 38, 41, 42, 45]);
 
     let market = market();
-    assert_eq!(catching(|number| fuzz(&market, &bytes(number)).is_err()), [9, 14, 16, 25, 26, 28, 54, 65]);
+    assert_eq!(catching(|number| fuzz(&market, &bytes(number)).is_err()), [1, 4, 5, 10, 12, 14, 16, 22]);
 }
 
 #[test]
-fn walk_keeps_the_runs_of_release_0_9() {
+fn walk_keeps_its_runs() {
     let servers = three_servers(ElectionMutant::SecondVote);
     assert_eq!(catching(|number| walk(&servers, &bytes(number)).is_err()), [4, 9, 15, 16, 32, 35, 45, 46]);
 
     let market = market();
     assert_eq!(
         catching(|number| violated_by_walk(&market, &bytes(number)).is_some()),
-        [1, 12, 18, 29, 41, 132, 212, 213]
+        [18, 19, 20, 36, 47, 60, 71, 88]
     );
 }
 

@@ -89,7 +89,7 @@ fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
         cluster: describe_market(contractors, rounds.into()),
         scope: &[
             "Work finishes or fails, and leases expire. Forged: the messages about bidding.",
-            "Left out: clocks, renewals, resumed work, leaving, cancelling and forgetting.",
+            "Left out: clocks, renewals, pauses, resuming, leaving, cancelling, forgetting.",
         ],
         bug: "a manager that awards a task twice",
         run: Box::new(move || search(ForgingMarket::system(contractors, rounds, PublishedContractNet))),

@@ -59,6 +59,7 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         "these nodes never crashed",
         "some profiles crash only one side, and `crashes-and-cancel` crashes both",
     ),
+    (&["contract-net-timed"], OTHER_TIMERS, "bids expire only in a profile with one task"),
     (
         &["task-market"],
         "some nodes restarted at once",

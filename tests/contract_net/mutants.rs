@@ -114,12 +114,11 @@ fn breaks(rules: impl Rules, host: Host, property: &str) {
 /// The same for a rare failure. A quick run begins with the seed `known`, which shows it.
 fn breaks_from(known: u64, rules: impl Rules, host: Host, property: &str) {
     let mut others = std::collections::BTreeMap::new();
-    for seed in sized(known * 0, 0)..4_000 {
+    for seed in sized(known, 0)..8_000 {
         let plan = Plan { host, ..Plan::new(seed, 1 + (seed % 3) as u8, 1 + seed % 3, 300) };
         if let Err(broken) = World::new(plan.without(rules)).run() {
             let name = broken.split(" after ").next().unwrap_or_default();
             if name == property {
-                eprintln!("SEED {known} {rules:?} {property} {seed}");
                 return;
             }
             *others.entry(name.to_owned()).or_insert(0) += 1;
@@ -130,7 +129,7 @@ fn breaks_from(known: u64, rules: impl Rules, host: Host, property: &str) {
 
 #[test]
 fn a_contractor_that_ignores_its_capacity_works_on_too_much() {
-    breaks(Mutant::EagerBidder, Host::Honest, "WithinCapacity");
+    breaks_from(1_070, Mutant::EagerBidder, Host::Honest, "WithinCapacity");
 }
 
 #[test]
@@ -151,7 +150,7 @@ fn an_award_in_the_same_epoch_goes_to_two_agents() {
 
 #[test]
 fn a_report_about_an_earlier_award_is_paid() {
-    breaks_from(221, Mutant::Zombie, Host::Honest, "AcceptedCurrent");
+    breaks_from(472, Mutant::Zombie, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
@@ -171,22 +170,22 @@ fn a_manager_that_forgets_an_epoch_uses_it_twice() {
 
 #[test]
 fn a_contractor_that_forgets_its_fence_starts_twice() {
-    breaks_from(983, Published, Host::ForgetsPromises, "StartedOnce");
+    breaks_from(294, Published, Host::ForgetsPromises, "StartedOnce");
 }
 
 #[test]
 fn a_contractor_that_takes_an_award_again_starts_twice() {
-    breaks_from(744, Mutant::AwardTakenTwice, Host::Honest, "StartedOnce");
+    breaks(Mutant::AwardTakenTwice, Host::Honest, "StartedOnce");
 }
 
 #[test]
 fn a_decline_of_an_earlier_award_releases_the_current_one() {
-    breaks_from(571, Mutant::LateDecline, Host::Honest, "ReleaseOnDecline");
+    breaks_from(281, Mutant::LateDecline, Host::Honest, "ReleaseOnDecline");
 }
 
 #[test]
 fn a_late_report_completes_a_cancelled_task() {
-    breaks_from(119, Mutant::Resurrected, Host::Honest, "AcceptedCurrent");
+    breaks_from(158, Mutant::Resurrected, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
@@ -206,12 +205,12 @@ fn the_late_expiry_of_an_old_lease_ends_the_current_award() {
 
 #[test]
 fn a_failure_under_an_earlier_award_ends_the_current_one() {
-    breaks_from(383, Mutant::Zombie, Host::Honest, "ReleaseOnFailure");
+    breaks_from(167, Mutant::Zombie, Host::Honest, "ReleaseOnFailure");
 }
 
 #[test]
 fn a_task_begins_before_another_that_it_depends_on() {
-    breaks_from(866, Mutant::BegunTooEarly, Host::Honest, "DependenciesFirst");
+    breaks_from(5_072, Mutant::BegunTooEarly, Host::Honest, "DependenciesFirst");
 }
 
 /// With the published rules, the same small worlds break nothing. So the missing rule is what breaks them.

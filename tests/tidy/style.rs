@@ -265,6 +265,7 @@ fn every_rule_of_the_contract_net_cites_its_source() {
         "Gray and Cheriton 1989",
         "State table",
         "Guarantee `",
+        "[Who wins]",
         "Task list, ",
     ];
     assert!(rules_that_cite("src/contract_net", &sources) >= 19);

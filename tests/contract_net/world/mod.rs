@@ -10,10 +10,8 @@ use althing::contract_net::bidder;
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::ledger::Command;
 use althing::contract_net::message::{Ack, Message, Offer};
-use althing::contract_net::participant::{Config, Disk, Output, Participant, Timer, Write};
-use althing::contract_net::{
-    BidId, Digest, Epoch, Money, Published, Round, Rules, TaskId, Terms, contractor, manager,
-};
+use althing::contract_net::participant::{Config, Output, Participant, Timer, Write};
+use althing::contract_net::{BidId, Digest, Money, Published, Rules, TaskId, Terms, contractor, manager};
 use althing::observe::{Cause, History, Step};
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 

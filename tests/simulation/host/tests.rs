@@ -69,7 +69,7 @@ fn jobs_keep_the_laws() {
         "a stranger is refused",
         "progress is due",
     ];
-    assert_holds(cheap(Protocol::Jobs).take(sized(8, 500)), &witnesses);
+    assert_holds(cheap(Protocol::Jobs).take(sized(16, 500)), &witnesses);
 }
 
 #[test]

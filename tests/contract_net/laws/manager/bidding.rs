@@ -46,7 +46,13 @@ impl ManagerTwin {
     /// Notes that the task is announced now, and returns the contractors that must hear of it.
     pub(super) fn announce(&mut self, task: TaskId) -> Vec<AgentId> {
         let mut asked = self.audience(task);
+        let number = self.ledger.tasks[&task].round.get();
+        let are_all_silent = asked.iter().all(|agent| self.silent.contains(agent));
+
         let round = self.round_mut(task);
+        if number >= 3 && are_all_silent && round.replies.is_empty() {
+            round.backoff.get_or_insert(number as u8 - 2);
+        }
         asked.retain(|agent| match round.replies.get(agent) {
             Some(Reply::Bid(_)) => false,
             Some(Reply::Awaited) => !round.is_running,

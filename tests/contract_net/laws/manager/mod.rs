@@ -158,9 +158,14 @@ fn only_a_new_announcement_postpones_a_timer(run: &Run) {
             Timer::Bids(task) => {
                 run.announced.get(task).into_iter().flatten().any(|agent| !run.after.silent.contains(agent))
             }
+            // A round stays open for slow bidders, from its first announcement on.
+            Timer::Backoff(task, _) => run
+                .announced
+                .get(task)
+                .is_some_and(|agents| agents.iter().all(|agent| run.after.silent.contains(agent))),
             // The end of an award ends its holder's pause early, and leaves the timer running.
             Timer::Pause(_) => true,
-            Timer::Resend(_) | Timer::Lease(..) | Timer::Backoff(..) | Timer::Stopping(_) => false,
+            Timer::Resend(_) | Timer::Lease(..) | Timer::Stopping(_) => false,
         };
         assert!(is_justified, "{timer:?} is postponed");
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, bail};
 use syn::visit::{self, Visit};
 use syn::{Expr, FnArg, ImplItemFn, Signature, Stmt, Visibility};
 

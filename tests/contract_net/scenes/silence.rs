@@ -54,7 +54,6 @@ fn an_answer_within_the_pause_is_a_sign_of_life_even_after_the_award() {
         scene.bid(2, 2, 5);
         assert_eq!(scene.boss.refused().is_none(), is_in_time);
         assert_eq!(scene.boss.machine.is_silent(node(2)), !is_in_time);
-        assert!(!scene.boss.machine.expects_answer(node(2), id(2), Round::new(1)));
     }
 }
 

@@ -33,7 +33,7 @@ static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("window: awards", |b| b.contractors >= 2 && b.windows && b.several()),
     ("claim: granted", |_| true),
     ("claim: stale", |b| b.expiries),
-    ("decline: next round", |b| b.rounds >= 2 && b.declines_early()),
+    ("decline: next round", |b| b.rounds >= 2 && b.declines()),
     ("decline: given up", |b| b.declines()),
     ("decline: stale", |b| b.declines() && b.expiries && b.lossy()),
     ("result: accepted", |_| true),
@@ -104,13 +104,7 @@ impl Bounds {
     }
 
     fn declines(&self) -> bool {
-        self.lapses || self.has_too_much() && self.expiries || self.contractor_crashes > 0
-    }
-
-    /// Whether a task with a second round may be declined in its first. A lone contractor has room for the oldest task.
-    fn declines_early(&self) -> bool {
-        let is_only_oldest = self.contractors == 1 && self.other_rounds == 1;
-        self.declines() && (!is_only_oldest || self.lapses || self.contractor_crashes > 0)
+        self.lapses || self.contractor_crashes > 0
     }
 
     /// Whether an award may be taken back.
@@ -354,6 +348,7 @@ fn of_order<R: Rules>(
                 () if was < is && before.work(*task).is_some() => "award: of a later epoch",
                 () if was < is => "award: held",
                 () if *epoch < was => "award: of an earlier epoch",
+                () if *epoch > is => "award: waits for a slot",
                 () if says(step, |message| matches!(message, Message::Report { .. })) => {
                     "award: outcome again"
                 }

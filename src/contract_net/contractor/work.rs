@@ -36,8 +36,8 @@ impl Work {
 
 impl<R: Rules> Contractor<R> {
     /// Handles an Award. Takes it if its epoch is above the fence, the bid has not expired, and a slot is
-    /// free. First writes the new fence, then claims the award. Otherwise declines it, or repeats the answer
-    /// to an old award.
+    /// free. First writes the new fence, then claims the award. Without such a bid, declines it. An old award gets
+    /// the old answer again.
     pub(super) fn answer_award(
         &mut self,
         task: TaskId,
@@ -49,11 +49,18 @@ impl<R: Rules> Contractor<R> {
         if !rules.may_hold(epoch, fence) {
             return self.answer_old_award(task, epoch, fence, out);
         }
-        self.settle_earlier_award(task, fence, out);
+
         let call = self.calls.get(task).copied();
+        let bid_stands = rules.bid_stands(call.and_then(|call| call.bid_terms()), award);
+        if bid_stands && !self.has_slot() && self.works.get(task).is_none() {
+            // The manager saw room, so it has ended another award, whose work will soon have stopped. The manager repeats
+            // this award meanwhile. A decline would cost the task a round.
+            return;
+        }
+
+        self.settle_earlier_award(task, fence, out);
         let is_stopping = self.works.get(task).is_some();
-        if is_stopping || !rules.bid_stands(call.and_then(|call| call.bid_terms()), award) || !self.has_slot()
-        {
+        if is_stopping || !bid_stands {
             self.forget_call(task, out);
             return self.decline_award(task, epoch, out);
         }

@@ -114,6 +114,23 @@ fn waiting_for_room_uses_no_round_write_or_timer() {
     assert_eq!(Host::run(&many, END).most_timers, Host::run(&few, END).most_timers);
 }
 
+/// The worker of a cancelled task still fills its slot for a while, and a contractor may be asked late in the time for bids.
+#[test]
+fn one_round_is_enough_beside_cancelled_tasks_and_slow_bidders() {
+    for seed in 0..sized(300, 3_000) {
+        let (mut workload, mut rng) = healthy(seed);
+        for agent in &mut workload.agents {
+            agent.millis_to_bid = rng.u64(0..TIME_FOR_BIDS - 3 * MAX_DELAY);
+        }
+        for task in &mut workload.tasks {
+            task.rounds = 1;
+            task.cancelled_at = (rng.u8(0..4) == 0).then(|| task.created_at + rng.u64(0..8_000));
+        }
+
+        assert_all_done(&workload, &Host::run(&workload, END));
+    }
+}
+
 /// The longest time for which a task is open, while an agent that would finish it has room.
 fn longest_wait_beside_room(workload: &Workload) -> u64 {
     let mut host = Host::new(workload);

@@ -127,7 +127,8 @@ fn nothing_is_sent_or_reported_before_it_is_durable(run: &Run) {
     }
 }
 
-/// It also needs a free slot, and no work on an earlier award that has yet to stop. Any other new award is declined.
+/// It also needs a free slot, and no work on an earlier award that has yet to stop. An award that only lacks a slot changes nothing,
+/// and any other new award is declined.
 fn a_new_award_is_taken_exactly_if_it_matches_a_bid(run: &Run) {
     let Some(Event::Message { from: MANAGER, message }) = run.event else { return };
     let Message::Award { task, epoch, round, bid, price } = message else { return };
@@ -145,6 +146,10 @@ fn a_new_award_is_taken_exactly_if_it_matches_a_bid(run: &Run) {
 
     let expected = match matching_call {
         Some(call) if has_slot && !has_begun => Write::Hold { task, epoch, idempotent: call.idempotent },
+        Some(_) if run.before.work(task).is_none() => {
+            assert_eq!(run.worker.machine, run.before);
+            return assert_eq!(run.worker.ops, []);
+        }
         Some(_) | None => Write::Decline { task, epoch },
     };
     assert_eq!(run.worker.written(), [expected]);

@@ -82,7 +82,8 @@ const MACHINES: [Machine; 5] = [
         name: "Manager",
         folder: "src/contract_net/manager",
         harness: "models/proof/harness/src/one_worker/manager.rs",
-        entries: "Manager::restart Manager::step Manager::serve_queue Config::new Config::with_award Config::with_windows \
+        entries: "Manager::restart Manager::step Manager::serve_queue Manager::award_or_wait Manager::wait_for_others \
+                  Manager::wait_or_end_round Config::new Config::with_award Config::with_windows \
                   Config::without_queue Config::with_rules Manager::config",
         // `step` and `restart` call these. The last one is outside the proof, and only `jobs` calls it.
         others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::commit Manager::begin_round \

@@ -152,10 +152,11 @@ impl Auction {
         }
     }
 
-    /// Starts the time for bids, and calls `announce` for those of the contractors that have not just been asked.
+    /// Starts the time for bids, and calls `announce` for those of the contractors that have not just been asked. No contractor
+    /// may be listed twice.
     pub(super) fn ask(&mut self, nodes: &[NodeId], mut announce: impl FnMut(NodeId)) {
         // The first announcement of a round needs no search.
-        if self.invited.is_empty() && nodes.is_sorted_by(|first, second| first < second) {
+        if self.invited.is_empty() && nodes.is_sorted() {
             self.invited = nodes.iter().map(|node| (*node, Reply::Silent)).collect();
             self.silent = nodes.len() as u64;
             nodes.iter().copied().for_each(announce);

@@ -72,11 +72,14 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         Ok(())
     }
 
-    fn award_or_wait(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
-        if self.award_best_bid(task, out) {
-            return;
+    pub(super) fn award_or_wait(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
+        if !self.award_best_bid(task, out) {
+            self.wait_for_others(task, out);
         }
+    }
 
+    /// Handles a task that none of the answers has won. Its round cannot end before the time for bids is over.
+    pub(super) fn wait_for_others(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
         self.put_back(task);
         if self.is_awaited(task) {
             self.stop_bidding(task, out);

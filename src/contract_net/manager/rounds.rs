@@ -41,7 +41,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
     pub(super) fn serve_queue(&mut self, out: &mut impl Effects<Self>) {
         while let Some(proposal) = self.next_proposal() {
             match proposal {
-                Proposal::Ask { task, nodes, sponsor } => self.announce(task, &nodes, sponsor, out),
+                Proposal::Ask { task, nodes } => self.announce(task, &nodes, out),
                 Proposal::Pause(node) => out.arm(Timer::Pause(node)),
             }
         }
@@ -53,12 +53,11 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         queue.propose(view)
     }
 
-    /// Asks these contractors to bid, unless they have just been asked. The time for bids begins again if the sponsor is new.
+    /// Asks these contractors to bid, unless they have just been asked. Each that is not silent gets the full time for bids.
     pub(in crate::contract_net) fn announce(
         &mut self,
         task: TaskId,
         nodes: &[NodeId],
-        sponsor: Option<NodeId>,
         out: &mut impl Effects<Self>,
     ) {
         let (Some(known), Some(auction)) = (self.ledger.task(task), self.auctions.get_mut(&task)) else {
@@ -72,8 +71,8 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         };
 
         // Two dead contractors could otherwise take turns at prolonging the auction.
-        let is_new = |node: NodeId| !self.queue.is_silent(node) && !auction.has_just_asked(node);
-        let needs_time = !auction.is_running() || sponsor.is_some_and(is_new);
+        let is_new = |node: &NodeId| !self.queue.is_silent(*node) && !auction.has_just_asked(*node);
+        let needs_time = !auction.is_running() || nodes.iter().any(is_new);
 
         // These contractors may only be slow. The backoff keeps the round open for their bids, so it must not pass in the queue.
         if let Some(doublings) = backoff_of(known.round).filter(|_| self.config.rules.backs_off())
@@ -113,16 +112,20 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             return; // The timer expired late, and the task waits in the queue.
         }
 
-        let is_backing_off = auction.backoff().is_some();
         for node in auction.silent().filter(|_| self.config.has_queue) {
             self.queue.note_silence(node);
         }
 
-        if self.award_best_bid(task, out) {
-            return;
+        if !self.award_best_bid(task, out) {
+            self.wait_or_end_round(task, out);
         }
+    }
 
+    /// Handles a task that no bid has won in the time for bids.
+    pub(super) fn wait_or_end_round(&mut self, task: TaskId, out: &mut impl Effects<Self>) {
         self.put_back(task);
+
+        let is_backing_off = self.auctions.get(&task).is_some_and(|auction| auction.backoff().is_some());
         if self.is_awaited(task) || is_backing_off {
             self.stop_bidding(task, out);
             self.count_down_if_unwanted(task, out);

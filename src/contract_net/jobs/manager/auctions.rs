@@ -51,7 +51,7 @@ impl<R: Rules> JobManager<R> {
         let Some(attempt) = self.begin_attempt(place, self.timing, out) else { return };
         self.calls.extend(nodes.iter().map(|node| (*node, Call { attempt, place })));
         self.drive(Event::Input(manager::Input::Create { task: attempt, terms: terms() }), out);
-        self.with_inner(out, |inner, ops| inner.announce(attempt, nodes, None, ops));
+        self.with_inner(out, |inner, ops| inner.announce(attempt, nodes, ops));
     }
 
     pub(super) fn receive(&mut self, from: NodeId, message: net::Message, out: &mut Outbox<Self>) {

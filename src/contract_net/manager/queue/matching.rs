@@ -1,6 +1,7 @@
 //! Matches waiting tasks with free slots.
 //!
-//! Each change leaves a [`Lead`], and only those are followed. So a step looks at neither the whole backlog nor the whole team.
+//! Each change records the task or contractor that it may have unblocked, as a [`Lead`]. Matching looks only at those, and not at
+//! the whole backlog.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -36,18 +37,18 @@ impl Queue {
     }
 
     fn follow_leads(&mut self, view: View<'_, impl Rules>) -> Option<Proposal> {
-        if let Some((task, node)) = self.first.take() {
-            return Some(self.ask(task, Some(node), view));
+        if let Some(task) = self.first.take() {
+            return Some(self.ask(task, view));
         }
 
         while let Some(lead) = self.leads.pop() {
             let node = match &lead {
                 Lead::Room(node) => Some(*node),
                 Lead::Work(audience) if self.waiting.contains_key(audience) => {
-                    self.find_sponsor(audience, view)
+                    self.find_free_slot(audience, view)
                 }
                 Lead::Work(_) => None,
-                Lead::Newcomer(task) => return Some(self.ask(*task, None, view)),
+                Lead::Newcomer(task) => return Some(self.ask(*task, view)),
                 Lead::Pause(node) => return Some(Proposal::Pause(*node)),
             };
 
@@ -58,7 +59,7 @@ impl Queue {
                 // The contractor may have further slots, and the audience further tasks.
                 self.leads.push(lead);
                 if self.offer(place, node, view) {
-                    return Some(self.ask(place.task, Some(node), view));
+                    return Some(self.ask(place.task, view));
                 }
             } else if let Lead::Room(node) = lead {
                 self.team.reset_lookahead_if_idle(node);
@@ -68,7 +69,7 @@ impl Queue {
     }
 
     /// A contractor in this audience that has a free slot.
-    pub(super) fn find_sponsor(&self, audience: &Audience, view: View<'_, impl Rules>) -> Option<NodeId> {
+    pub(super) fn find_free_slot(&self, audience: &Audience, view: View<'_, impl Rules>) -> Option<NodeId> {
         audience.with_room(&self.team, view).find(|node| self.team.wants_task(*node, view))
     }
 
@@ -114,7 +115,7 @@ impl Queue {
     }
 
     /// Proposes to announce the task to all of its audience that have room.
-    fn ask(&mut self, task: TaskId, sponsor: Option<NodeId>, view: View<'_, impl Rules>) -> Proposal {
+    fn ask(&mut self, task: TaskId, view: View<'_, impl Rules>) -> Proposal {
         let nodes =
             self.tickets.get(&task).map_or_else(Vec::new, |ticket| ticket.audience.to_ask(&self.team, view));
 
@@ -127,6 +128,6 @@ impl Queue {
                 }
             }
         }
-        Proposal::Ask { task, nodes, sponsor }
+        Proposal::Ask { task, nodes }
     }
 }

@@ -52,8 +52,8 @@ pub(super) struct Queue {
     things: Things,
     /// What [`Queue::propose`] has yet to look at. It is empty between two steps.
     leads: Vec<Lead>,
-    /// A task that has entered the empty queue in this step, with the contractor that holds it. It is announced before all others.
-    first: Option<(TaskId, NodeId)>,
+    /// A task that has entered the empty queue in this step. It is announced before all others.
+    first: Option<TaskId>,
 }
 
 /// What the queue reads of its manager.
@@ -68,8 +68,8 @@ pub(super) struct View<'a, R> {
 
 /// What the queue asks its manager to do.
 pub(super) enum Proposal {
-    /// Asks these contractors to bid, in ascending order. The `sponsor` is among them, and must get the full time for its bid.
-    Ask { task: TaskId, nodes: Vec<NodeId>, sponsor: Option<NodeId> },
+    /// Asks these contractors to bid, in ascending order.
+    Ask { task: TaskId, nodes: Vec<NodeId> },
     /// Starts the timer that ends this contractor's pause.
     Pause(NodeId),
 }
@@ -102,9 +102,9 @@ impl Queue {
         // Without a backlog, `propose` would only take the task out of its group again.
         let is_alone =
             self.tickets.is_empty() && known.terms.touches.is_empty() && self.team.count_silent() == 0;
-        let sponsor = if is_alone { self.find_sponsor(&audience, view) } else { None };
-        self.first = self.first.or(sponsor.map(|node| (task, node)));
-        self.file(Ticket { place, audience, spot: sponsor.map_or(Spot::Waiting, Spot::Held) });
+        let holder = if is_alone { self.find_free_slot(&audience, view) } else { None };
+        self.first = self.first.or(holder.map(|_| task));
+        self.file(Ticket { place, audience, spot: holder.map_or(Spot::Waiting, Spot::Held) });
     }
 
     /// Follows a change of the ledger.

@@ -74,11 +74,10 @@ fn run(tasks: &[TaskId], ledger: Ledger, any: &Any) -> Option<()> {
     let (tie, after) = if any.flag("restarts") {
         let tie = Tie::begin(task, life, ledger.clone(), None, recorder);
         (tie, Manager::restart(config, ledger, &mut out))
-    } else if any.flag("proposes") {
+    } else if any.flag("continues") {
         let mut manager = manager(config, ledger.clone(), tasks, any);
-        manager.queue.proposal = Some(proposal(subject, &ledger, any));
         let tie = Tie::begin(task, life, ledger, manager.lease(task), recorder);
-        manager.serve_queue(&mut out);
+        later_stage(&mut manager, subject, any, &mut out);
         (tie, manager)
     } else {
         let mut manager = manager(config, ledger.clone(), tasks, any);
@@ -101,6 +100,25 @@ fn run(tasks: &[TaskId], ledger: Ledger, any: &Any) -> Option<()> {
     tie.finish(out.drain(), &after);
     assert!(after.config().id == id && is_consistent(after.ledger()) && memory_fits_ledger(&after, task));
     Some(())
+}
+
+/// One of the calls with which a step can go on, where the copy's step ends: see `CUTS` in `build.rs`. `end_bidding` is
+/// covered by the event `Timer::Bids`.
+fn later_stage(
+    manager: &mut Manager<AnyWinners>,
+    task: TaskId,
+    any: &Any,
+    out: &mut Outbox<Manager<AnyWinners>>,
+) {
+    match any.choice("stage") {
+        0 => manager.award_or_wait(task, out),
+        1 => manager.wait_for_others(task, out),
+        2 => manager.wait_or_end_round(task, out),
+        _ => {
+            manager.queue.proposal = Some(proposal(task, manager.ledger(), any));
+            manager.serve_queue(out);
+        }
+    }
 }
 
 /// The invariant of the memory. [`manager`] can return every state that meets it.
@@ -205,13 +223,12 @@ fn count_silent<T>(invited: &[(T, Reply)]) -> u64 {
     invited.iter().map(|(_, reply)| u64::from(matches!(reply, Reply::Silent))).sum()
 }
 
-/// Any pause, or an announcement to any agents of the ledger, with any sponsor.
+/// Any pause, or an announcement to any agents of the ledger.
 fn proposal(task: TaskId, ledger: &Ledger, any: &Any) -> Proposal {
     let node = any.node("proposed");
-    let sponsor = any.flag("has-sponsor").then_some(node);
     let nodes = Vec::new();
     let mut proposal =
-        one_of!(any.choice("proposal"), [(Proposal::Ask { task, nodes, sponsor }), (Proposal::Pause(node))]);
+        one_of!(any.choice("proposal"), [(Proposal::Ask { task, nodes }), (Proposal::Pause(node))]);
 
     if let Proposal::Ask { nodes, .. } = &mut proposal {
         let asked = ledger.agents().zip(AGENTS).filter(|(_, prefix)| Part(any, prefix).flag("is-asked"));

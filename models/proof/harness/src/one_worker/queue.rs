@@ -36,7 +36,7 @@ pub(crate) struct View<'a, R> {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Proposal {
-    Ask { task: TaskId, nodes: Vec<NodeId>, sponsor: Option<NodeId> },
+    Ask { task: TaskId, nodes: Vec<NodeId> },
     Pause(NodeId),
 }
 

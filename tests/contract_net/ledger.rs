@@ -264,7 +264,11 @@ fn a_refusal_names_the_check_and_its_values() {
     let give_up =
         |round| Command::GiveUp { task, round: Round::new(round), why: NoAward::NoBid, lowest: None };
     for (ledger, command, text) in [
-        (&open, create(0, &[]), "task 0 already exists"),
+        (
+            &open,
+            create(0, &[]),
+            "task 0 already exists, or its number is not above that of every forgotten task",
+        ),
         (&open, create(9, &[8]), "task 9 depends on task 8, which does not exist"),
         (&open, create(9, &[9]), "task 9 depends on itself"),
         (&open, award(7, 1, 1, 0, 5), "task 7 does not exist"),

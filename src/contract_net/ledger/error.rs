@@ -9,7 +9,7 @@ use crate::contract_net::phase::Phase;
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum CommandError {
     /// A task with this number already exists, or perhaps did and was forgotten.
-    #[error("task {0} already exists")]
+    #[error("task {0} already exists, or its number is not above that of every forgotten task")]
     TaskExists(TaskId),
     /// No task has this number.
     #[error("task {0} does not exist")]
@@ -108,7 +108,7 @@ pub enum CommandError {
         by: TaskId,
     },
     /// The task has not ended, or others depend on it, so it cannot be forgotten.
-    #[error("task {0} is still needed, so it cannot be forgotten")]
+    #[error("task {0} cannot be forgotten, because it has not ended or another task depends on it")]
     StillNeeded(TaskId),
     /// The price is above the reserve.
     #[error("the price of task {task} is {price}, which is above its reserve of {reserve}")]

@@ -183,3 +183,13 @@ fn a_restart_does_not_count_an_award_in_force_as_a_failure() {
     scene.fail(1);
     assert_eq!(backoff(&scene), Some(0));
 }
+
+#[test]
+fn a_contractor_that_has_failed_is_asked_when_its_only_rival_leaves() {
+    let mut scene = with_a_full_rival();
+    scene.expire(Timer::Backoff(id(1), 0));
+    assert_eq!(scene.asked(), []);
+
+    scene.ask(Input::Leave(node(2)));
+    assert_eq!(scene.asked(), [(1, 1)]);
+}

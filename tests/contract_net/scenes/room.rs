@@ -1,12 +1,13 @@
 //! Tasks wait for room at no cost, and get it in the order of their age.
 
 use althing::Capabilities;
-use althing::contract_net::Phase;
+use althing::contract_net::invariants::timers_run;
 use althing::contract_net::ledger::UnallocatedReason;
 use althing::contract_net::manager::{Config, Input, Timer};
+use althing::contract_net::{Participant, Phase};
 
 use super::{Scene, id, plain, rising, skill};
-use crate::subject::{BOSS, node};
+use crate::subject::{BOSS, BossExt, node};
 
 #[test]
 fn a_task_with_one_round_survives_a_busy_contractor_and_restarts() {
@@ -335,4 +336,48 @@ fn an_idle_manager_equals_a_restarted_one() {
     let idle = scene.boss.machine.clone();
     scene.restart();
     assert_eq!(idle, scene.boss.machine);
+}
+
+#[test]
+fn an_award_repeats_no_announcement_of_a_task_that_still_has_its_slot() {
+    let mut scene = Scene::new([2, 1]);
+    scene.create_all([1, 2]);
+    scene.is_busy(2, 2);
+
+    scene.win(1, 1);
+    assert_eq!(scene.asked(), []);
+}
+
+#[test]
+fn a_bid_ends_the_extra_announcements_that_a_pass_has_earned() {
+    let mut scene = Scene::new([1]);
+    scene.create_all(1..=4);
+    scene.pass(1, 1);
+    assert_eq!(scene.asked(), [(2, 1), (3, 1)]);
+
+    // The slot is held for task 2, so task 3 goes back to the queue.
+    scene.bid(1, 3, 10);
+    assert_eq!(scene.asked(), []);
+}
+
+#[test]
+fn a_contractor_that_is_asked_late_gets_the_full_time_for_bids() {
+    let mut scene = Scene::new([1]);
+    scene.create_all([1]);
+
+    scene.join(2, Capabilities::NONE, 1);
+    assert_eq!(scene.asked(), [(1, 2)]);
+    assert!(scene.boss.armed(Timer::Bids(id(1))));
+}
+
+#[test]
+fn the_invariant_on_timers_demands_the_timer_of_each_pause() {
+    let mut scene = Scene::new([1, 1]);
+    scene.create_all([1]);
+    scene.is_busy(2, 1);
+    let manager = Participant::Manager(scene.boss.machine.clone());
+    let (bids, pause) = (Timer::Bids(id(1)), Timer::Pause(node(2)));
+
+    assert!(timers_run(&manager, &[bids.into(), pause.into()]));
+    assert!(!timers_run(&manager, &[bids.into()]));
 }

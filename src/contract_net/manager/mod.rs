@@ -19,13 +19,14 @@
 //!
 //! You can create any number of tasks at once. The manager announces them as contractors get room.
 //!
-//! - **Waiting for room is free.** It uses no round, write or timer, and neither does a restart. A round ends without an award only
+//! - **Waiting for room is free.** It uses no round, write or timer. A restart uses no round either. A round ends without an award only
 //!   when each member that can do the task has passed, bid above the reserve, or let [`Timer::Bids`] expire.
 //! - **The oldest task gets the next room.** A new round goes to the end of the queue. Tasks that a contractor cannot do, or has
 //!   passed on, don't keep it from younger ones. Tasks that are announced at the same time may start in any order. After a
 //!   restart, the tasks are in the order of their numbers.
 //! - **A contractor that has failed at a task loses it to any that has failed less often,** even if the task must wait for that one.
-//!   A declined or expired award counts as a failure too. A restart forgets all failures, except the latest at each open task.
+//!   It does not wait for one that has passed or is silent. A declined or expired award counts as a failure too. After a restart, the
+//!   manager knows only each open task's most recent failure.
 //! - **A task backs off** before a contractor that has failed at it may try again, and between rounds that nobody wants.
 //! - **A dead member delays the team once.** After it has let `Timer::Bids` expire, it is still asked, but no auction waits for it until
 //!   it has answered again.
@@ -37,7 +38,7 @@
 //! | timer | in leases | armed while |
 //! |---|---|---|
 //! | [`Timer::Bids`] | 1/4 | a task is announced, or nobody is left to announce it to |
-//! | [`Timer::Resend`] | 1/4 | an award is not claimed yet. After a late expiry, it runs until the next claim |
+//! | [`Timer::Resend`] | 1/4 | an award has not been claimed since it was last sent |
 //! | [`Timer::Lease`] | 1.5 | a task is awarded; starts again with each new claim |
 //! | [`Timer::Backoff`] | 1/4, doubling up to 8 | a round has begun after a failure, or after two rounds that nobody wanted |
 //! | [`Timer::Pause`] | 1/4 | a contractor that should have room was busy, or a silent one was asked again |
@@ -167,13 +168,13 @@ pub enum Input {
         node: NodeId,
         /// The contractor's capabilities.
         capabilities: Capabilities,
-        /// The number of tasks that it can work on at the same time.
+        /// The number of tasks that it can work on at the same time, as in its own [`Config`](super::contractor::Config).
         capacity: NonZeroU32,
     },
     /// Removes a contractor. It may still finish the tasks that it was awarded.
     Leave(NodeId),
     /// Removes a task that has ended from the ledger, and lets the contractors drop their promises for it. Read its result first.
-    /// From then on, a new task must have a higher number, and cannot depend on this one.
+    /// Once the task is gone, new tasks need higher numbers, and cannot depend on it. A task that has not ended is refused.
     ///
     /// The task stays until all tasks that depend on it are forgotten and, if it was cancelled, until its things are free.
     /// [`Event::Forgotten`] tells when it is gone. A restart drops such waiting requests, so repeat them for the ended tasks in the ledger.

@@ -26,7 +26,7 @@ pub enum Timer {
     /// The task's backoff, which has doubled this many times, is over. Until then, its round cannot end without an award, and
     /// contractors that have failed at it are not asked.
     Backoff(TaskId, u8),
-    /// The manager asks this contractor again, which was silent, or busy with work that the ledger no longer shows.
+    /// It is time to ask this contractor again. It was silent, or said that it was busy although the ledger shows a free slot.
     Pause(NodeId),
     /// The worker of this cancelled task must have stopped, so other tasks may touch its things.
     Stopping(TaskId),

@@ -110,16 +110,21 @@ fn an_award_without_a_valid_bid_is_declined() {
     }
 }
 
-/// Award: without a free slot, the contractor declines.
+/// Award: without a free slot, the contractor waits for the award to be sent again, until its bid expires.
 #[test]
-fn an_award_beyond_the_capacity_is_declined() {
+fn an_award_beyond_the_capacity_is_declined_once_its_bid_has_expired() {
     let (other, round) = (TaskId::new(8), Round::new(1));
     let mut worker = Worker::bidder(1);
     worker.hear(BOSS, Message::Announce { task: other, round, offer: offer(RESERVE) });
     worker.ask(Input::Bid { task: other, round, bid: bid(1, 30) });
     worker.hear(BOSS, award(1, 1, bid(1, 40)));
     let (epoch, bid) = (Epoch::new(1), bid(1, 30));
-    worker.hear(BOSS, Message::Award { task: other, epoch, round, bid: bid.id, price: bid.cost });
+    let second_award = Message::Award { task: other, epoch, round, bid: bid.id, price: bid.cost };
+    worker.hear(BOSS, second_award);
+    assert_eq!(worker.sent(), []);
+
+    worker.expire(Timer::Bid(other));
+    worker.hear(BOSS, second_award);
     assert_eq!(worker.sent(), [(BOSS, Message::Decline { task: other, epoch })]);
     assert_eq!(worker.works(), 1);
 }

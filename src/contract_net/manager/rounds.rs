@@ -53,7 +53,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         queue.propose(view)
     }
 
-    /// Asks these contractors to bid, unless they have just been asked. Each that is not silent gets the full time for bids.
+    /// Asks these contractors to bid, unless they have just been asked.
     pub(in crate::contract_net) fn announce(
         &mut self,
         task: TaskId,
@@ -70,9 +70,12 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             idempotent: known.terms.idempotent,
         };
 
-        // Two dead contractors could otherwise take turns at prolonging the auction.
+        // A contractor that is asked late gets the full time, or the round could end before its bid arrives. But neither silent
+        // contractors nor a stream of new ones may keep a willing bidder waiting.
         let is_new = |node: &NodeId| !self.queue.is_silent(*node) && !auction.has_just_asked(*node);
-        let needs_time = !auction.is_running() || nodes.iter().any(is_new);
+        let is_wanted =
+            || auction.bids().any(|(_, bid)| self.config.rules.is_affordable(bid.cost, known.reserve));
+        let needs_time = !auction.is_running() || !is_wanted() && nodes.iter().any(is_new);
 
         // These contractors may only be slow. The backoff keeps the round open for their bids, so it must not pass in the queue.
         if let Some(doublings) = backoff_of(known.round).filter(|_| self.config.rules.backs_off())

@@ -7,7 +7,7 @@ use althing::contract_net::manager::{Config, Input, Timer};
 use althing::contract_net::{Participant, Phase};
 
 use super::{Scene, id, plain, rising, skill};
-use crate::subject::{BOSS, BossExt, node};
+use crate::subject::{BOSS, node};
 
 #[test]
 fn a_task_with_one_round_survives_a_busy_contractor_and_restarts() {
@@ -123,7 +123,6 @@ fn a_newcomer_hears_of_the_announced_tasks_and_brings_room() {
     scene.create_all(1..=3);
     scene.join(2, Capabilities::NONE, 1);
     assert_eq!(scene.asked(), [(1, 2), (2, 1), (2, 2)]);
-    assert!(!scene.boss.armed(Timer::Bids(id(1))), "a stream of newcomers must not prolong the auction");
 }
 
 #[test]
@@ -361,13 +360,16 @@ fn a_bid_ends_the_extra_announcements_that_a_pass_has_earned() {
 }
 
 #[test]
-fn a_contractor_that_is_asked_late_gets_the_full_time_for_bids() {
-    let mut scene = Scene::new([1]);
-    scene.create_all([1]);
+fn a_newcomer_prolongs_the_time_for_bids_unless_a_bid_is_within_the_reserve() {
+    for (cost, is_prolonged) in [(100, false), (101, true)] {
+        let mut scene = Scene::new([1, 1]);
+        scene.create_all([1]);
+        scene.bid(2, 1, cost);
 
-    scene.join(2, Capabilities::NONE, 1);
-    assert_eq!(scene.asked(), [(1, 2)]);
-    assert!(scene.boss.armed(Timer::Bids(id(1))));
+        scene.join(3, Capabilities::NONE, 1);
+        assert_eq!(scene.asked(), [(1, 3)]);
+        assert_eq!(scene.boss.armed(Timer::Bids(id(1))), is_prolonged);
+    }
 }
 
 #[test]

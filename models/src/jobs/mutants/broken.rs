@@ -35,7 +35,7 @@ pub(in crate::jobs) enum Broken {
     IsBelowLimit,
     IsFailure,
     MayBeRestart,
-    IsBroken,
+    FailuresInARow,
     FewJobs,
     /// A contractor without a disk keeps its node.
     Identity,
@@ -126,7 +126,7 @@ impl Rules for Broken {
     }
 
     fn is_broken(&self, failures_in_a_row: u32) -> bool {
-        *self != Self::IsBroken && Published.is_broken(failures_in_a_row)
+        *self != Self::FailuresInARow && Published.is_broken(failures_in_a_row)
     }
 
     fn few_jobs(&self) -> usize {

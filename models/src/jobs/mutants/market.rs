@@ -21,7 +21,7 @@ pub(in crate::jobs) const MUTANTS: [Mutant; 4] = [
     Mutant::of_rules(
         "jobs-trust-the-broken",
         "a last attempt goes to a contractor that keeps failing at other jobs (is_broken)",
-        Broken::IsBroken,
+        Broken::FailuresInARow,
         "LastAttemptIsProtected",
         BROKEN_RIVAL,
     ),

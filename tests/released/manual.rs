@@ -3,9 +3,6 @@
 #[doc = include_str!("README.md")]
 pub struct Readme;
 
-#[doc = include_str!("crates/check/README.md")]
-pub struct Checker;
-
 #[doc = include_str!("docs/library/election.md")]
 pub struct Election;
 

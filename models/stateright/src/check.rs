@@ -7,11 +7,14 @@ use std::{error, fmt, panic};
 
 use stateright::{Checker, Expectation, HasDiscoveries, Model};
 
-use crate::odds;
-use crate::run::Run;
+pub use crate::mistakes::Mistake;
+use crate::run::{Bug, Run};
 use crate::system::{Scenario, System};
+use crate::{mistakes, odds};
 
 /// Lets stateright visit every reachable state, on one thread, and returns the number of states.
+///
+/// It first looks for a [`Mistake`] in the scenario. For wrong hashes and nondeterminism, that is a test on a few random runs.
 ///
 /// # Panics
 /// If a machine panics. The message names the step that caused it.
@@ -38,23 +41,34 @@ pub fn search_on_all_cores<S: Scenario + Clone + Send + Sync + 'static>(
 /// The bytes choose the first actions and seed the rest of the run, so a few bytes are enough. The same bytes give the same
 /// run on every platform and with every Rust release.
 ///
-/// One run need not reach the `sometimes` properties, so only [`search`] checks those.
+/// One run need not reach the `sometimes` properties, so only [`search`] checks those. A machine's panic is returned as a
+/// [`Failure`], with its run.
 pub fn fuzz<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
-    verdict(Run::follow_states(system, odds::sampler(system, bytes)))
+    verdict(system, Run::follow_states(system, odds::sampler(system, bytes)))
 }
 
 /// Like [`fuzz`], but each pair of bytes chooses the next action, and the run ends with the bytes. It finds fewer bugs per second.
 pub fn walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
-    verdict(random_run(system, bytes))
+    verdict(system, random_run(system, bytes))
 }
 
 /// Like [`walk`], but returns only the name of the violated invariant. That is faster, because nothing is shrunk.
+///
+/// # Panics
+/// If `walk` would return any other failure.
 pub fn violated_by_walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Option<&'static str> {
-    random_run(system, bytes).violated
+    let run = random_run(system, bytes);
+    if let Some(Bug::Violation(property)) = run.bug {
+        return Some(property);
+    }
+
+    verdict(system, run).unwrap_or_else(|failure| panic!("{failure}"));
+    None
 }
 
 /// Why a check has failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum Failure {
     /// A run violates an invariant.
     Violated {
@@ -68,6 +82,21 @@ pub enum Failure {
         /// The name of the property.
         property: &'static str,
     },
+    /// A machine or the scenario panics in a random run.
+    Panicked {
+        /// The location and the message of the panic.
+        panic: String,
+        /// The steps that lead to the panic, shrunk like those of a violation.
+        steps: Vec<String>,
+    },
+    /// The scenario cannot be checked as it is.
+    Mistaken(Mistake),
+}
+
+impl From<Mistake> for Failure {
+    fn from(mistake: Mistake) -> Self {
+        Self::Mistaken(mistake)
+    }
 }
 
 impl fmt::Display for Failure {
@@ -75,14 +104,24 @@ impl fmt::Display for Failure {
         match self {
             Self::Violated { property, steps } => {
                 write!(f, "This run violates \"{property}\":")?;
-                for (number, step) in (1..).zip(steps) {
-                    write!(f, "\n{number:>4}. {step}")?;
-                }
-                Ok(())
+                write_steps(f, steps)
             }
             Self::Unreached { property } => write!(f, "No run reaches \"{property}\"."),
+            Self::Panicked { panic, steps } => {
+                write!(f, "This run ends in a panic:")?;
+                write_steps(f, steps)?;
+                write!(f, "\nIt {panic}")
+            }
+            Self::Mistaken(mistake) => mistake.fmt(f),
         }
     }
+}
+
+fn write_steps(f: &mut fmt::Formatter<'_>, steps: &[String]) -> fmt::Result {
+    for (number, step) in (1..).zip(steps) {
+        write!(f, "\n{number:>4}. {step}")?;
+    }
+    Ok(())
 }
 
 impl error::Error for Failure {}
@@ -92,6 +131,10 @@ fn search_on_threads<S: Scenario + Send + Sync + 'static>(
     threads: usize,
     progress: &mut dyn FnMut(usize),
 ) -> Result<usize, Failure> {
+    mistakes::refuse_liveness(&system)?;
+    mistakes::refuse_standstill(&system)?;
+    mistakes::test_assumptions(&system)?;
+
     let mut checker = system.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
     join(checker.handles(), &mut || progress(checker.unique_state_count()));
     let system = checker.model();
@@ -100,11 +143,12 @@ fn search_on_threads<S: Scenario + Send + Sync + 'static>(
     for property in system.properties() {
         match (property.expectation, checker.discovery(property.name)) {
             (Expectation::Always, Some(path)) => {
-                return Err(violation(Run::replay(system, path.into_actions())));
+                return Err(counterexample(Run::replay(system, path.into_actions())));
             }
             (Expectation::Sometimes, None) => unreached = Some(property.name),
-            (Expectation::Always, None) | (Expectation::Sometimes, Some(_)) => {}
-            (Expectation::Eventually, _) => panic!("a system has no fairness, so it cannot check liveness"),
+            (Expectation::Always, None)
+            | (Expectation::Sometimes, Some(_))
+            | (Expectation::Eventually, _) => {}
         }
     }
 
@@ -131,18 +175,27 @@ fn join(threads: Vec<JoinHandle<()>>, each_second: &mut dyn FnMut()) {
     }
 }
 
-fn verdict<S: Scenario>(run: Run<'_, S>) -> Result<(), Failure> {
-    match run.violated {
-        Some(_) => Err(violation(run)),
-        None => Ok(()),
+fn verdict<S: Scenario>(system: &System<S>, run: Run<'_, S>) -> Result<(), Failure> {
+    mistakes::refuse_liveness(system)?;
+
+    if run.bug.is_some() {
+        return Err(counterexample(run));
     }
+    // A fuzzer calls this for each input, so the slower test runs only if it can fail.
+    if !run.has_event() {
+        mistakes::refuse_standstill(system)?;
+    }
+    Ok(())
 }
 
-fn violation<S: Scenario>(run: Run<'_, S>) -> Failure {
+fn counterexample<S: Scenario>(run: Run<'_, S>) -> Failure {
     let shrunk = run.shrink();
-    Failure::Violated {
-        property: shrunk.violated.expect("the run violates an invariant"),
-        steps: shrunk.steps_in_words(),
+    let steps = shrunk.steps_in_words();
+
+    match shrunk.bug {
+        Some(Bug::Violation(property)) => Failure::Violated { property, steps },
+        Some(Bug::Panic(panic)) => Failure::Panicked { panic, steps },
+        None => Mistake::Nondeterminism { step: format!("one of {steps:?}") }.into(),
     }
 }
 

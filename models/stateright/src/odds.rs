@@ -8,7 +8,7 @@ use crate::system::{Action, Kind, Scenario, StateOf, System};
 
 /// Timeouts and crashes are rare, or a run would seldom get as far as a leader or an award.
 const WEIGHTS: [(Kind, usize); 5] =
-    [(Kind::Delivery, 40), (Kind::Input, 30), (Kind::Sync, 20), (Kind::Timeout, 6), (Kind::Crash, 1)];
+    [(Kind::Delivery, 40), (Kind::Input, 30), (Kind::Continue, 20), (Kind::Timeout, 6), (Kind::Crash, 1)];
 
 /// A run of `fuzz` has this many draws, and one more for each byte of its input. About a quarter of them yield an action.
 const MIN_DRAWS: usize = 1_000;
@@ -38,8 +38,8 @@ pub(crate) fn sampler<S: Scenario>(
         }
 
         let kind = tickets[dice.below(tickets.len())];
-        let id = match state.syncing_node() {
-            // No other node can act now. This one is never paused, or a paused sync would always end in a crash.
+        let id = match state.paused_node() {
+            // No other node can act now. The pauses of this sampler don't apply, or the step would always end in a crash.
             Some(id) => id,
             None => {
                 let position = dice.below(state.ids().len());
@@ -92,7 +92,7 @@ fn kind_of<M: Machine>(action: &Action<M>) -> Kind {
         Action::Step(_, Event::Message { .. }) => Kind::Delivery,
         Action::Step(_, Event::Input(_)) => Kind::Input,
         Action::Step(_, Event::Timer(_)) => Kind::Timeout,
-        Action::Sync(_) => Kind::Sync,
+        Action::Continue(_) => Kind::Continue,
         Action::Crash { .. } => Kind::Crash,
     }
 }

@@ -5,18 +5,27 @@ use std::collections::VecDeque;
 use althing::Op;
 use stateright::{Expectation, Model};
 
+use crate::panics;
 use crate::system::{Action, Scenario, StateOf, System};
 
-/// A sequence of actions from the initial state. It ends at the first violation, if there is one.
+/// A sequence of actions from the initial state. It ends at the first bug, if there is one.
 pub(crate) struct Run<'a, S: Scenario> {
     system: &'a System<S>,
     actions: Vec<Action<S::Node>>,
-    /// The invariant that fails after the last action.
-    pub(crate) violated: Option<&'static str>,
+    /// What goes wrong in the last action, or after it.
+    pub(crate) bug: Option<Bug>,
+}
+
+/// What can go wrong in a run.
+pub(crate) enum Bug {
+    /// The invariant with this name is false.
+    Violation(&'static str),
+    /// A machine or the scenario panics. The text has the panic's location and message.
+    Panic(String),
 }
 
 impl<'a, S: Scenario> Run<'a, S> {
-    /// Lets `choose` pick one of the possible actions in each state, until it picks none or an invariant fails.
+    /// Lets `choose` pick one of the possible actions in each state, until it picks none or a bug appears.
     pub(crate) fn follow(
         system: &'a System<S>,
         mut choose: impl FnMut(Vec<Action<S::Node>>) -> Option<Action<S::Node>>,
@@ -38,42 +47,45 @@ impl<'a, S: Scenario> Run<'a, S> {
 
         let mut actions = Vec::new();
         let mut state = system.initial_state();
-        loop {
-            if let Some(invariant) =
-                invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
-            {
-                return Self { system, actions, violated: Some(invariant.name) };
+
+        let outcome = panics::catch(|| {
+            loop {
+                if let Some(invariant) =
+                    invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
+                {
+                    return Some(Bug::Violation(invariant.name));
+                }
+
+                // The action is recorded first, because it may panic.
+                let action = actions.push_mut(choose(&state)?);
+                system.apply(&mut state, action);
             }
+        });
 
-            let Some(action) = choose(&state) else {
-                return Self { system, actions, violated: None };
-            };
-
-            system.apply(&mut state, &action);
-            actions.push(action);
-        }
+        let bug = outcome.unwrap_or_else(|panic| Some(Bug::Panic(panic)));
+        Self { system, actions, bug }
     }
 
     /// Takes these actions in order. Shrinking leaves gaps among them, so the next action may be impossible. If a node
-    /// is waiting for its disk, this completes the sync first. Otherwise it skips the action.
+    /// has paused, this continues its step first. Otherwise it skips the action.
     pub(crate) fn replay(system: &'a System<S>, actions: Vec<Action<S::Node>>) -> Self {
         let mut script = VecDeque::from(actions);
         Self::follow(system, |possible| {
-            let sync = possible.iter().find(|action| matches!(action, Action::Sync(_)));
+            let continuation = possible.iter().find(|action| matches!(action, Action::Continue(_)));
             while let Some(next) = script.front() {
                 if possible.contains(next) {
                     return script.pop_front();
                 }
-                if sync.is_some() {
+                if continuation.is_some() {
                     break;
                 }
                 script.pop_front();
             }
-            sync.cloned()
+            continuation.cloned()
         })
     }
 
-    /// Removes one action after another, as long as the same invariant still fails.
+    /// Removes one action after another, as long as the run still has the same bug.
     ///
     /// proptest alone shrinks a walk badly, because without one action, all later bytes choose other actions.
     pub(crate) fn shrink(self) -> Self {
@@ -90,7 +102,7 @@ impl<'a, S: Scenario> Run<'a, S> {
                 actions.remove(index);
 
                 let candidate = Self::replay(best.system, actions);
-                if candidate.violated == best.violated && candidate.step_count() < best.step_count() {
+                if candidate.has_same_bug(&best) && candidate.step_count() < best.step_count() {
                     best = candidate;
                 }
             }
@@ -101,14 +113,14 @@ impl<'a, S: Scenario> Run<'a, S> {
         }
     }
 
-    /// Describes each event and crash, with its writes, its outputs and its change of the history. A sync counts as part of
-    /// its step. A sent message appears only in the step that receives it.
+    /// Describes each event and crash, with its writes, its outputs and its change of the history. A continuation counts as
+    /// part of its step. A sent message appears only in the step that receives it.
     pub(crate) fn steps_in_words(&self) -> Vec<String> {
         let mut steps: Vec<String> = Vec::new();
         let mut state = self.system.initial_state();
 
         for action in &self.actions {
-            if !matches!(action, Action::Sync(_)) {
+            if !matches!(action, Action::Continue(_)) {
                 let mut step = self.system.format_action(action);
                 if state.needs_forging(action) {
                     step.push_str(" (forged)");
@@ -117,19 +129,23 @@ impl<'a, S: Scenario> Run<'a, S> {
             }
 
             let mut details = Vec::new();
-            let before = S::describe(&state.history);
-            self.system.apply_and_observe(&mut state, action, &mut |op| match op {
+            let mut observe = |op: &Op<S::Node>| match op {
                 Op::Write(write) => details.push(format!("writes {write:?}")),
                 Op::Output(output) => details.push(format!("outputs {output:?}")),
                 Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => {}
-            });
+            };
 
+            let before = S::describe(&state.history);
+            let outcome = panics::catch(|| self.system.apply_and_observe(&mut state, action, &mut observe));
             let after = S::describe(&state.history);
             if after != before {
                 details.push(format!("=> {after}"));
             }
+            if outcome.is_err() {
+                details.push("panics".to_owned());
+            }
 
-            let step = steps.last_mut().expect("a sync follows a step or a crash");
+            let step = steps.last_mut().expect("a continuation follows a step or a crash");
             for detail in details {
                 step.push_str(&format!("\n      {detail}"));
             }
@@ -137,7 +153,21 @@ impl<'a, S: Scenario> Run<'a, S> {
         steps
     }
 
+    /// Whether any node handles a message, a timeout or an input.
+    pub(crate) fn has_event(&self) -> bool {
+        self.actions.iter().any(|action| matches!(action, Action::Step(..)))
+    }
+
+    /// Any two panics count as the same bug, because a message often contains values that shrinking changes.
+    fn has_same_bug(&self, other: &Self) -> bool {
+        match (&self.bug, &other.bug) {
+            (Some(Bug::Violation(own)), Some(Bug::Violation(other))) => own == other,
+            (Some(Bug::Panic(_)), Some(Bug::Panic(_))) => true,
+            _ => false,
+        }
+    }
+
     fn step_count(&self) -> usize {
-        self.actions.iter().filter(|action| !matches!(action, Action::Sync(_))).count()
+        self.actions.iter().filter(|action| !matches!(action, Action::Continue(_))).count()
     }
 }

@@ -84,7 +84,7 @@ fn every_node_can_crash_again_and_again() {
             let crash = Action::Crash { id, lost_writes: 0 };
             assert!(possible.contains(&crash), "{id} cannot crash in {state:?}");
 
-            for action in [crash, Action::Sync(id)] {
+            for action in [crash, Action::Continue(id)] {
                 state = system.next_state(&state, action).unwrap_or(state);
             }
         }

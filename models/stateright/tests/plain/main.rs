@@ -13,6 +13,7 @@
 //! | [`saved_inputs`] | do the same bytes still give the same run? |
 //! | [`stories`] | does a counterexample show what the nodes did? |
 //! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
+//! | [`false_passes`] | does a check fail, and name the cause, if it would otherwise pass without checking? |
 //! | [`votes`] | does the election's history record each kind of unsynced vote, and only real leaders? |
 //! | [`wrapped`] | does a scenario that wraps a `Market` get a false alarm? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
@@ -21,6 +22,7 @@
 
 mod broken_rules;
 mod bugs;
+mod false_passes;
 mod faults;
 mod forgetting;
 mod forging;

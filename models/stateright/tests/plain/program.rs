@@ -30,7 +30,7 @@ fn check_searches_the_given_sizes() {
     for (arguments, result) in [
         (
             &["check", "election-defaults", "3", "1"][..],
-            "3 servers and 1 term, with the default settings: 1,860 states",
+            "3 servers and 1 term, with the default settings: 3,396 states",
         ),
         (&["check", "election-defaults", "2"], "2 servers and 2 terms, with the default settings"),
         (&["check", "election", "2", "1"], "2 servers and 1 term, no pre-vote"),

@@ -13,7 +13,7 @@ use althing_stateright::system::System;
 #[test]
 fn fuzz_keeps_its_runs() {
     let servers = three_servers(ElectionMutant::SecondVote);
-    assert_eq!(catching(|number| fuzz(&servers, &[number]).is_err()), [14, 20, 29, 33, 38, 41, 42, 45]);
+    assert_eq!(catching(|number| fuzz(&servers, &[number]).is_err()), [1, 14, 29, 37, 41, 42, 49, 55]);
 
     let market = market();
     assert_eq!(catching(|number| fuzz(&market, &bytes(number)).is_err()), [1, 4, 5, 10, 12, 14, 16, 22]);
@@ -22,7 +22,7 @@ fn fuzz_keeps_its_runs() {
 #[test]
 fn walk_keeps_its_runs() {
     let servers = three_servers(ElectionMutant::SecondVote);
-    assert_eq!(catching(|number| walk(&servers, &bytes(number)).is_err()), [4, 9, 15, 16, 32, 35, 45, 46]);
+    assert_eq!(catching(|number| walk(&servers, &bytes(number)).is_err()), [25, 27, 32, 49, 56, 68, 69, 71]);
 
     let market = market();
     assert_eq!(

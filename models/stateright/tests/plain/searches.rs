@@ -2,7 +2,7 @@
 
 use althing::raft::election::{self, Election};
 use althing::{Event, Op, contract_net};
-use althing_stateright::check::{Failure, search, search_on_all_cores};
+use althing_stateright::check::{Failure, Mistake, search, search_on_all_cores};
 use althing_stateright::contract_net::{
     AWARDS_ARE_SYNCED, NO_DOUBLE_ASSIGNMENT, ONE_HOLDER_PER_EPOCH, two_contractors,
 };
@@ -69,7 +69,10 @@ fn a_crash_turns_a_late_or_missing_sync_into_a_broken_guarantee() {
 #[test]
 fn a_search_fails_if_too_little_happens() {
     let without_elections = System { max_timeouts: Some(0), ..three_servers(election::Published) };
-    assert_eq!(search(without_elections), Err(Failure::Unreached { property: "every term has a leader" }));
+    assert_eq!(search(without_elections), Err(Mistake::NothingHappens.into()));
+
+    let single_election = System { max_timeouts: Some(1), ..default_settings(election::Published) };
+    assert_eq!(search(single_election), Err(Failure::Unreached { property: "every term has a leader" }));
 
     let mut single_round = two_contractors(contract_net::Published);
     single_round.scenario.rounds = 1;

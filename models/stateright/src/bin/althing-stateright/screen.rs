@@ -76,6 +76,7 @@ fn run_search(out: &mut impl Write, search: &Search) -> io::Result<Option<String
             return Ok(Some(match failure {
                 Failure::Violated { property, .. } => format!("\"{property}\" is violated"),
                 Failure::Unreached { property } => format!("\"{property}\" is never reached"),
+                _ => "the model cannot be checked".to_owned(),
             }));
         }
     };

@@ -208,6 +208,13 @@ pub trait Machine: Value {
     /// It may copy everything, so call it only for checkpoints, checks and tests.
     fn durable(&self) -> Self::Durable;
 
+    /// Whether a node with this configuration stores anything. Unless a check says otherwise, only such nodes crash in it.
+    ///
+    /// The default is true unless `Durable` holds no data, like `()`. A machine with several [roles](crate::roles) asks the role.
+    fn has_disk(_config: &Self::Config) -> bool {
+        size_of::<Self::Durable>() > 0
+    }
+
     /// Handles one event. This function is the complete protocol.
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>);
 }

@@ -3,7 +3,8 @@
 //! `.ci/explore` fails on a note that is not acknowledged here, and on an entry that no note needs. A kind of timer that never
 //! expires, or an input that is never allowed, does not belong here: give it a profile.
 
-use althing_check::Model;
+use althing_check::bounds::{BoundsError, NamedBounds};
+use althing_check::{Model, Space};
 
 /// The models, the words of their note, and the reason.
 const OMISSIONS: &[(&[&str], &str, &str)] = &[
@@ -141,8 +142,13 @@ const ONLY_IF_RELIABLE: &str =
 const OTHER_INPUTS: &str = "inputs had an effect only with other numbers";
 const OTHER_TIMERS: &str = "timers expired only with other numbers";
 
-pub(crate) fn acknowledge(model: Model) -> Model {
-    let name = model.name;
+/// Like [`Model::new`], with the omissions of the model of this name.
+pub(crate) fn new_model<B: NamedBounds>(
+    name: &'static str,
+    about: &'static str,
+    space: fn(&B) -> Result<Space, BoundsError>,
+) -> Model {
+    let model = Model::new(name, about, space);
     let own = OMISSIONS.iter().filter(|(models, ..)| models.contains(&name));
     own.fold(model, |model, (_, quote, reason)| model.omits(quote, reason))
 }

@@ -91,6 +91,7 @@ impl Machine for Peer {
 
 fn cluster() -> Cluster<Peer> {
     Cluster::<Peer>::new(NodeSet::first(2).iter())
+        .crashes(0)
         .sometimes("done", |view| view.machines().any(|peer| peer.has_pong))
 }
 
@@ -135,7 +136,7 @@ fn the_reduced_search_skips_one_state_and_no_combination_of_cells() {
 
 #[test]
 fn a_delivery_empties_the_inbox_if_the_network_counts_messages() {
-    let world = cluster().network(Network::InFlight).world();
+    let world = cluster().network(Network::InFlight).copies(1).world();
     let states: Vec<_> = reachable(&world).iter().map(|state| describe(&world, state)).collect();
     assert_eq!(states[1..3], ["waiting | empty | Ping", "waiting | stored | Pong"]);
 }

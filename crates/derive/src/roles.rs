@@ -161,6 +161,12 @@ fn machine(DeriveInput { ident, .. }: &DeriveInput, roles: &[Role<'_>]) -> Token
                 }
             }
 
+            fn has_disk(config: &Self::Config) -> bool {
+                match config {
+                    #(#ident::#names(config) => <#machines as ::althing::Machine>::has_disk(config),)*
+                }
+            }
+
             fn step(&mut self, event: ::althing::Event<Self>, out: &mut ::althing::Outbox<Self>) {
                 match self {
                     #(Self::#names(inner) => {

@@ -110,20 +110,20 @@ fn one_cluster_is_checked_and_walked() {
 }
 
 #[test]
-fn a_check_of_several_models_prints_their_notes_and_unchecked_goals() {
+fn a_check_includes_the_goals_and_its_last_line_says_so() {
     let program = Outsider::with("hopeless");
-    let text = program.exits(0, &[]);
-    for model in ["one", "two"] {
-        assert!(
-            text.contains(&format!("{model}:\n  note: the liveness goals were not checked (it commits)")),
-            "{text}"
-        );
+    for command in ["", "check", "check --full-search", "check --spill states"] {
+        program.says(1, command, "FAILED: it commits is violated in one; it commits is violated in two");
     }
-    assert!(
-        text.contains("Not checked: the liveness goals of one, two.") && !text.contains("every property"),
-        "{text}"
-    );
-    program.says(1, "liveness", "it commits is violated");
+    Outsider::with("vacuous").says(1, "check", "it commits shows nothing");
+
+    let text = Outsider::with("all").exits(0, &[]);
+    assert!(text.contains("with every invariant true and every goal reached"), "{text}");
+    assert!(!text.contains("Not checked"), "{text}");
+
+    let text = Outsider::with("omissions").exits(0, &[]);
+    assert!(text.contains("Not checked: the liveness goals of commit."), "{text}");
+    assert!(text.contains("explored completely for safety"), "{text}");
 }
 
 #[test]
@@ -206,11 +206,6 @@ fn nothing_passes_vacuously() {
     program.says(2, "check --bounds full", "outsider: nothing to check: no model has full profiles");
     program.says(0, "walk --steps 0", "no walk took a step");
     Outsider::with("careless").says(0, "check", "the cluster declares no invariant");
-    Outsider::with("all").says(
-        0,
-        "check",
-        "goals were not checked (it commits); the command `liveness` does that",
-    );
     Outsider::with("none").says(2, "walk", "the program has no models");
     Outsider::with("vacuous").says(1, "liveness", "VACUOUS");
 }

@@ -112,7 +112,8 @@ pub fn cluster<R: Rules>(
         Limits { claims: u32::from(bounds.claims), expiry: bounds.expiry, failures: bounds.failures };
     let cluster = Cluster::new(configs(contractors, rules))
         .tamper(tamper)
-        .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
+        .crashes(bounds.crashes)
+        .faults(Faults { late_timers: bounds.late_timers, ..Faults::default() })
         .timed(move |_, timer| clocks.window(*timer))
         .inputs(inputs(bounds))
         .environment(move |agent, event| match agent {

@@ -14,7 +14,7 @@ use super::{Bounds, cluster, sentences, walks};
 #[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
     let about = "the leases of the contract net, with clocks that run at different rates";
-    Model::new("contract-net-timed", about, |bounds| {
+    crate::omissions::new_model("contract-net-timed", about, |bounds| {
         cluster(bounds, Published, Tamper::default()).map(Cluster::into_space)
     })
     .profiles(QUICK, FULL)

@@ -115,7 +115,7 @@ pub fn cluster<R: Rules>(
     if bounds.reduce {
         cluster = cluster.dead(is_dead);
     }
-    Ok(bounds.surroundings().around_alike(cluster).symmetry_tests(crate::SYMMETRY_TESTS))
+    Ok(bounds.surroundings().around_alike(cluster).copies(1).symmetry_tests(crate::SYMMETRY_TESTS))
 }
 
 fn configs<R: Rules>(bounds: &Bounds, rules: R) -> Vec<Config<u8, R>> {

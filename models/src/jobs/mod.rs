@@ -124,7 +124,7 @@ enum Node {
 /// The model, with its profiles and mutants.
 #[cfg_attr(fuzzing, inline)]
 pub fn model() -> Model {
-    Model::new(
+    crate::omissions::new_model(
         "jobs",
         "a contract net with payloads and a backlog, as `althing_host::jobs` runs it",
         |bounds| space(bounds, Broken::Nothing, Tamper::default()),
@@ -168,12 +168,8 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
             move |node| if bounds.goals { liveness::willing(bounds, node) } else { choices(bounds, node) },
         )
         .environment(move |node, event| allows(bounds, node, event))
-        .faults(Faults {
-            crashes: bounds.crashes,
-            late_timers: bounds.late_timers,
-            losses: bounds.losses,
-            ..Faults::default()
-        })
+        .crashes(bounds.crashes)
+        .faults(Faults { late_timers: bounds.late_timers, losses: bounds.losses, ..Faults::default() })
         .bound_messages("attempts", move |message| bounds.endless || !exceeds_attempts(bounds, message))
         .notes(|output| match output {
             Node::Manager(output) => !matches!(output, ManagerOutput::Ended(_) | ManagerOutput::Enrolled(_)),
@@ -198,7 +194,7 @@ fn space(&bounds: &Bounds, rules: Broken, tamper: Tamper<Node>) -> Result<Space,
             return Err(BoundsError::Contradiction("lingers needs clocks, and reliable has none"));
         }
         (true, false) if bounds.sessions > 0 => cluster.ordered_links(LINK_CAPACITY),
-        (true, false) => cluster.network(Network::InFlight),
+        (true, false) => cluster.network(Network::InFlight).copies(1),
         (false, _) => cluster.repeat_prologue().timed(move |_, timer| window(bounds, rules, *timer)),
     };
     Ok(properties::add(cluster, bounds, rules).into_space())

@@ -116,9 +116,11 @@ pub fn model() -> Model {
         ("fast-crash", Bounds { fast: 3, crashes: 1, ..NO_RENEWAL }),
         ("three-terms", Bounds { terms: 3, candidates: 3, heartbeats: 0, ..Bounds::DEFAULT }),
     ];
-    Model::new("leadership", "an election with leases, as `althing_host::election` runs it", |bounds| {
-        space(bounds, Published, Broken::Nothing, Tamper::default())
-    })
+    crate::omissions::new_model(
+        "leadership",
+        "an election with leases, as `althing_host::election` runs it",
+        |bounds| space(bounds, Published, Broken::Nothing, Tamper::default()),
+    )
     .profiles(&quick, &full)
     .walks(walks::draw)
     .guarantees("NoOverlap", "one leader at a time while clocks drift", &["nodes", "terms", "crashes"])
@@ -148,7 +150,8 @@ fn space<R: Rules>(
         .repeat_prologue()
         .environment(move |voter, event| allows(bounds, voter, event))
         .budgets([bounds.heartbeats], |event| (*event == Event::Timer(HEARTBEAT)).then_some(0))
-        .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
+        .crashes(bounds.crashes)
+        .faults(Faults { late_timers: bounds.late_timers, ..Faults::default() })
         .timed(move |_, timer| window(bounds, broken, *timer))
         .dead(move |message, from, voter| match message {
             _ if bounds.loses(from, voter.id(), message) => true,

@@ -99,9 +99,11 @@ pub(crate) fn model() -> Model {
         ("retired-returns-all-links", Bounds { cut: 0, ..RETIRED_RETURNS }),
         ("lost-leader-resigns", Bounds { resigns: true, crashes: 1, ..LOST_LEADER }),
     ];
-    Model::new("voter-replacement", "an election in which lost folders are replaced, and return", |bounds| {
-        space(bounds, Published, Tamper::default())
-    })
+    crate::omissions::new_model(
+        "voter-replacement",
+        "an election in which lost folders are replaced, and return",
+        |bounds| space(bounds, Published, Tamper::default()),
+    )
     .profiles(&quick, &full)
     .walks(walks::draw)
     .guarantees("OneWinner", "a replaced voter never votes twice", &["voters", "terms", "crashes"])

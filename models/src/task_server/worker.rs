@@ -96,6 +96,7 @@ pub(super) fn space<R: Rules>(
         .tamper(tamper)
         .inputs(inputs)
         .budgets([renewals], |event| may_renew(event).then_some(0))
+        .crashes(0)
         .faults(Faults { late_timers, ..Faults::default() })
         .transitions(OF_LONE_WORKER.into(), transition)
         .always("RunsWithinGrant", |view| !view.history().exceeds_grant)

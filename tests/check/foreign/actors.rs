@@ -43,7 +43,7 @@ impl Conditions {
         let count = |happens| if happens { Faults::ENDLESS } else { 0 };
         let faults =
             Faults { losses: count(self.is_lossy), crashes: count(self.crashes), ..Faults::default() };
-        Cluster::actors(actors, self.delivery).faults(faults)
+        Cluster::actors(actors, self.delivery).crashes(0).faults(faults)
     }
 
     /// The combinations, which must be the same for both checkers.

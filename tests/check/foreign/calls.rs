@@ -59,6 +59,7 @@ impl Adapter for Client {
 
 fn verify(client: Client) -> Findings {
     Cluster::<Replayed<Client>>::foreign([client])
+        .crashes(0)
         .network(Network::InFlight)
         .inputs([Some(7), None])
         .budgets([3, 3], |event| Some(usize::from(matches!(event, Event::Timer(())))))

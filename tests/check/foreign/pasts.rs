@@ -99,7 +99,7 @@ impl Adapter for Lock {
 fn cluster(locks: impl IntoIterator<Item = Lock>, sizes: &[u8]) -> Cluster<Node> {
     let budgets = (0..).zip(["a", "b", "c", "d", "e", "f", "g", "h"]).zip(sizes);
     budgets
-        .fold(Cluster::foreign(locks), |it, ((digit, name), size)| {
+        .fold(Cluster::foreign(locks).crashes(0), |it, ((digit, name), size)| {
             it.budget(name, *size, move |event| *event == Event::Input(digit))
         })
         .inputs(0..sizes.len() as u8)
@@ -234,11 +234,11 @@ fn the_flush_of_one_storage_does_not_count_for_another() {
 }
 
 #[test]
-fn a_storage_without_flush_is_pointed_out() {
+fn a_storage_without_flush_fails() {
     for forgets_to_flush in [false, true] {
         let lock = Lock { stores: true, forgets_to_flush, ..Lock::default() };
         let findings = cluster([lock], &[1]).network(Network::InFlight).crashes(1).verify(&quiet());
-        assert_eq!(findings.is_violated(), !forgets_to_flush, "{findings}");
+        assert!(findings.is_violated(), "{findings}");
         assert_eq!(findings.to_string().contains("without flush()"), forgets_to_flush, "{findings}");
     }
 }

@@ -57,14 +57,16 @@ impl Machine for Store {
 }
 
 fn store(gives_up: Option<Reply>, writes: u8) -> Cluster<Store> {
+    unspecified(gives_up, writes).linearizable(Register(0), Some, |reply| {
+        if let Reply::Value(value) = reply { Some(value) } else { None }
+    })
+}
+
+fn unspecified(gives_up: Option<Reply>, writes: u8) -> Cluster<Store> {
     Cluster::<Store>::new([(n(0), None), (n(1), gives_up)])
+        .crashes(0)
         .inputs([None, Some(1)])
         .budgets([writes], |event| (*event == Event::Input(Some(1))).then_some(0))
-        .linearizable(
-            Register(0),
-            Some,
-            |reply| if let Reply::Value(value) = reply { Some(value) } else { None },
-        )
 }
 
 #[test]
@@ -92,8 +94,11 @@ fn a_call_can_survive_a_restart() {
     let findings = cluster().resumes_call(|disk| disk.0 == 1).verify(&quiet());
     assert!(findings.is_ok(), "{findings}");
     // The answer to a resumed call is still judged.
-    let wrong =
-        cluster().resumes_call(|disk| disk.0 == 1).linearizable(Register(0), Some, |_| Some(0)).world();
+    let wrong = unspecified(None, 2)
+        .crashes(2)
+        .resumes_call(|disk| disk.0 == 1)
+        .linearizable(Register(0), Some, |_| Some(0))
+        .world();
     let take = |state: althing_check::State, node: u8, event: Option<Event<Store>>| {
         let mut actions = Vec::new();
         wrong.enabled(&state, &mut actions);
@@ -111,4 +116,10 @@ fn a_call_can_survive_a_restart() {
 #[test]
 fn outcomes_without_a_specification_fail() {
     fails(&verify(counters().failed_outcome(|()| true)), "Declaration", &["need linearizable()"]);
+}
+
+#[test]
+fn a_second_specification_fails() {
+    let cluster = store(None, 1).linearizable(Register(0), Some, |_| None);
+    fails(&cluster.verify(&quiet()), "Declaration", &["linearizable() was called twice"]);
 }

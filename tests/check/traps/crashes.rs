@@ -49,7 +49,7 @@ fn a_crash_comes_between_a_write_an_output_and_each_send() {
     for (law, network) in
         laws.into_iter().flat_map(|law| [(law, Network::Monotone), (law, Network::InFlight)])
     {
-        assert!(consumer(law).network(network).verify(&quiet()).is_ok());
+        assert!(consumer(law).network(network).crashes(0).verify(&quiet()).is_ok());
         assert_eq!(fails(&consumer(law).network(network).crashes(1).verify(&quiet()), "Atomic", &[]), 1);
     }
     let cluster = consumer(|_| true).crashes(1).each_step("NotOne", |step| step.sends().count() != 1);
@@ -66,7 +66,7 @@ fn a_step_without_a_lasting_effect_has_not_happened() {
 #[test]
 fn a_symmetric_cluster_says_that_it_interrupts_no_broadcast() {
     let findings = consumer(|it| it.sends != 1).crashes(1).symmetric().verify(&quiet());
-    assert!(findings.is_ok() && notes(&findings, "no crash interrupts a broadcast"), "{findings}");
+    fails(&findings, "Declaration", &["no crash interrupts a broadcast", "remove symmetric()"]);
     violation(&consumer(|it| it.outputs <= it.sends).crashes(1).symmetric().verify(&quiet()), "Atomic");
 }
 
@@ -175,7 +175,7 @@ fn a_step_with_too_many_crashes_to_name_says_so() {
     let chatty = toys(1, |_, event, out| (0..300).filter(|_| event.is_some()).for_each(|_| out.output(())));
     let findings =
         verify(chatty.inputs([()]).crashes(1).each_step("Not299", |step| step.performed.len() != 299));
-    assert!(findings.is_ok() && notes(&findings, "some crashes were left out"), "{findings}");
+    fails(&findings, "Declaration", &["some crashes were left out"]);
 
     let busy =
         toys(1, |toy, event, out| (0..300).filter(|_| event.is_some()).for_each(|_| toy.disk.record(1, out)));

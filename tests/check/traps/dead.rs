@@ -26,6 +26,7 @@ fn is_in(phases: u32, toy: &Toy) -> bool {
 /// Both arguments are sets of phases. The message is sent once, in the first phase.
 fn receiver(accepts: u32, dead: u32) -> Cluster<Toy> {
     Cluster::<Toy>::new(configs(2, RECEIVE).map(|toy| Toy { x: accepts * PHASES, ..toy }))
+        .crashes(0)
         .first([(n(0), ())])
         .inputs([()])
         .environment(|toy, _| toy.id == n(1))
@@ -34,14 +35,13 @@ fn receiver(accepts: u32, dead: u32) -> Cluster<Toy> {
 }
 
 #[test]
-fn a_wrong_declaration_never_hides_a_bug_without_a_note() {
+fn a_wrong_declaration_never_hides_a_bug() {
     let mut hidden = 0;
     for accepts in 0..1 << PHASES {
         for dead in 0..1 << PHASES {
             let findings = verify(receiver(accepts, dead));
-            let has_note = notes(&findings, "dead() may hide runs");
-            assert_eq!(findings.is_violated() || has_note, accepts != 0, "{accepts:b}, {dead:b}: {findings}");
-            hidden += usize::from(has_note);
+            assert_eq!(findings.is_ok(), accepts == 0, "{accepts:b}, {dead:b}: {findings}");
+            hidden += usize::from(hides_runs(&findings));
         }
     }
     assert!(hidden > 0);
@@ -64,6 +64,13 @@ fn a_walk_keeps_the_same_messages_as_the_search() {
         let walks = (0..100).filter_map(|seed| Walk::new(&space).wander(seed, 10, || false).err());
         let violated: Vec<_> = walks.map(|violation| violation.property).collect();
         assert!(!violated.contains(&"Contract"), "{accepts:b}, {dead:b}: the machine is deterministic");
-        assert_eq!(!violated.is_empty(), space.verify(&quiet()).is_violated(), "{accepts:b}, {dead:b}");
+
+        let findings = space.verify(&quiet());
+        let has_counterexample = findings.is_violated() && !hides_runs(&findings);
+        assert_eq!(!violated.is_empty(), has_counterexample, "{accepts:b}, {dead:b}");
     }
+}
+
+fn hides_runs(findings: &Findings) -> bool {
+    findings.to_string().contains("cause: dead() may hide runs")
 }

@@ -7,6 +7,7 @@ mod contract;
 mod crashes;
 mod dead;
 mod declaration;
+mod declared;
 mod deferral;
 mod fair_runs;
 mod liveness;
@@ -110,7 +111,7 @@ fn configs(nodes: u8, rule: Rule) -> impl Iterator<Item = Toy> {
 }
 
 fn toys(nodes: u8, rule: Rule) -> Cluster<Toy> {
-    Cluster::new(configs(nodes, rule))
+    Cluster::new(configs(nodes, rule)).crashes(0)
 }
 
 fn below(limit: u32, cluster: Cluster<Toy>) -> Cluster<Toy> {

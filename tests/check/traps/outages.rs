@@ -111,10 +111,10 @@ fn a_history_learns_of_a_crash_when_the_outage_begins() {
 }
 
 #[test]
-fn a_history_that_counts_restarts_gets_no_outage_but_a_note() {
+fn a_history_that_counts_restarts_fails_for_lack_of_outages() {
     let cluster = lease::<true, Holders<true>>().always("TwoRestarts", |view| view.history().restarts <= 2);
     let findings = cluster.verify(&quiet());
-    assert!(findings.is_ok() && notes(&findings, "some nodes restarted at once"), "{findings}");
+    fails(&findings, "Declaration", &["some nodes restarted at once"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A search on disk keeps its notes when it is resumed.
+//! A search on disk keeps its notes and its failures when it is resumed.
 
 use althing::NodeSet;
 use althing::observe::{Cause, History, Step};
@@ -8,12 +8,13 @@ use althing_check::{Network, Space, Spill};
 use super::*;
 
 #[track_caller]
-fn keeps_note(space: &Space, words: &str) {
+fn remembers(space: &Space, is_ok: bool, words: &str) {
     let folder = tempfile::tempdir().expect("a folder");
     let spill = Spill { folder: folder.path().into(), name: "notes".into(), buffer: Some(1 << 20) };
     for run in ["first", "resumed"] {
         let findings = space.verify_on_disk(&quiet(), &spill).expect("the folder can be used");
-        assert!(findings.is_ok() && notes(&findings, words), "the {run} search: {findings}");
+        assert!(findings.to_string().contains(words), "the {run} search: {findings}");
+        assert_eq!(findings.is_ok(), is_ok, "the {run} search: {findings}");
     }
 }
 
@@ -30,7 +31,7 @@ impl History<Toy> for Restarts {
 fn a_resumed_search_remembers_skipped_outages() {
     let cluster = Cluster::<Toy, Restarts>::new(configs(1, |_, _, out| out.arm(())));
     let cluster = cluster.timed(|_, ()| Window::between(1, 1)).crashes(1);
-    keeps_note(&cluster.into_space(), "some nodes restarted at once");
+    remembers(&cluster.into_space(), false, "some nodes restarted at once");
 }
 
 /// At an input, a node sends the same message to each of the others.
@@ -45,12 +46,16 @@ fn broadcasters(inputs: u8) -> Cluster<Toy> {
 
 #[test]
 fn a_resumed_search_remembers_merged_messages() {
-    keeps_note(&broadcasters(2).network(Network::InFlight).into_space(), "more equal messages were sent");
+    remembers(
+        &broadcasters(3).network(Network::InFlight).into_space(),
+        true,
+        "more equal messages were sent",
+    );
 }
 
 #[test]
 fn a_resumed_search_remembers_uninterrupted_broadcasts() {
     let cluster =
         broadcasters(1).crashes(1).symmetric().each_step("NotOne", |step| step.sends().count() != 1);
-    keeps_note(&cluster.into_space(), "no crash interrupts a broadcast");
+    remembers(&cluster.into_space(), false, "no crash interrupts a broadcast");
 }

@@ -29,6 +29,10 @@ fn a_walk_tries_the_restart_as_soon_as_an_outage_begins() {
 
 /// A toy with a timer that counts to `PERIOD` and begins again, or counts for ever. Its goal needs an input.
 fn waiter<const PERIOD: u32>() -> Cluster<Toy> {
+    waiter_without_input::<PERIOD>().inputs([()])
+}
+
+fn waiter_without_input<const PERIOD: u32>() -> Cluster<Toy> {
     let cluster = toys(1, |toy, event, out| {
         match event {
             Some(Event::Input(())) => toy.disk.record(1, out),
@@ -36,7 +40,7 @@ fn waiter<const PERIOD: u32>() -> Cluster<Toy> {
         }
         out.arm(());
     });
-    cluster.inputs([()]).budget("events", 2, |_| true).eventually("Stored", |toys| toys[0].disk.0 == 1)
+    cluster.budget("events", 2, |_| true).eventually("Stored", |toys| toys[0].disk.0 == 1)
 }
 
 #[test]
@@ -61,7 +65,7 @@ fn every_kind_of_random_run_fails_at_a_cycle_without_the_goal() {
 
 #[test]
 fn a_goal_whose_schedules_are_stopped_is_told_but_fails_nothing() {
-    let space = waiter::<{ u32::MAX }>().inputs([]).into_space();
+    let space = waiter_without_input::<{ u32::MAX }>().into_space();
     let mut walk = Walk::new(&space);
     // The first fair run asks some 3,000 times whether it should stop.
     let calls = AtomicUsize::new(0);

@@ -31,7 +31,7 @@ pub(crate) fn prepare() {
 }
 
 /// Only a panic hook learns the place. This one passes on every panic outside [`catch`], and all of them if the user
-/// asks for backtraces.
+/// asks for backtraces. Under cargo-fuzz it never passes on a caught panic, because libFuzzer's hook would abort the process.
 fn install_hook() {
     let earlier = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
@@ -39,7 +39,8 @@ fn install_hook() {
         if is_caught {
             let _ = PLACE.try_with(|place| place.replace(info.location().map(ToString::to_string)));
         }
-        if !is_caught || std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0") {
+        let wants_backtrace = || std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
+        if !is_caught || !cfg!(fuzzing) && wants_backtrace() {
             earlier(info);
         }
     }));

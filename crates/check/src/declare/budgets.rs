@@ -33,7 +33,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// Several [budgets](Self::budget) without names. `spends` returns the index of the one that an event uses up, or `None` if it
-    /// is free. A check fails if that budget does not exist. Named budgets get the indices after these.
+    /// is free. A check fails if that budget does not exist. The budgets of a second call follow those of the first, but its
+    /// `spends` still counts from 0. Named budgets get the indices after all of these.
     ///
     /// # Panics
     /// If there are more than eight budgets.
@@ -43,9 +44,13 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         budgets: impl IntoIterator<Item = u8>,
         spends: impl Fn(&Event<M>) -> Option<usize> + Send + Sync + 'static,
     ) -> Self {
-        self.options.set_budgets(&mut budgets.into_iter());
-        self.typed.spends = Some(Box::new(spends));
-        self.called("budgets")
+        let first_index = self.options.numbered_budgets.len();
+        self.options.add_budgets(&mut budgets.into_iter());
+        let indices = first_index..self.options.numbered_budgets.len();
+
+        self.typed.spends.push((indices, Box::new(spends)));
+        self.options.calls.add_up("budgets");
+        self
     }
 
     /// Which of the [budgets](Self::budgets) a crash of this node uses up, if any. It counts towards

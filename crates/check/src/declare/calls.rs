@@ -16,6 +16,21 @@ impl Calls {
         self.methods.push(method);
     }
 
+    /// Notes a call of a method that adds to what earlier calls have declared.
+    pub(crate) fn add_up(&mut self, method: &'static str) {
+        self.methods.push(method);
+    }
+
+    /// Notes a call of `live`, which adds goals but replaces their timing.
+    pub(crate) fn add_liveness(&mut self) {
+        if self.has("live") {
+            self.replaced.push(
+                "live() was called again, so all goals were checked with the timing of the last call".into(),
+            );
+        }
+        self.methods.push("live");
+    }
+
     /// Sets a limit. Raising it undoes nothing.
     pub(crate) fn set(&mut self, method: &str, name: &str, limit: &mut u8, new: u8) {
         if new < *limit {
@@ -26,6 +41,10 @@ impl Calls {
 
     pub(crate) fn has(&self, method: &str) -> bool {
         self.methods.contains(&method)
+    }
+
+    pub(crate) fn count(&self, method: &str) -> usize {
+        self.methods.iter().filter(|called| **called == method).count()
     }
 
     pub(crate) fn replaced(&self) -> &[String] {

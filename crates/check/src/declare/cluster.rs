@@ -58,10 +58,11 @@ use crate::faults::time::Window;
 /// | change what is reported | [`describe`](Self::describe), [`transitions`](Self::transitions), [`traceable`](Self::traceable) |
 /// | explore it | [`verify`](Self::verify), [`hunt`](Self::hunt), [`world`](Self::world), [`into_space`](Self::into_space) |
 ///
-/// Properties, budgets, bounds and the goals of [`eventually`](Self::eventually) add up, and [`faults`](Self::faults) keeps
-/// the limits that it does not set. A second call of any other method replaces the first. The
-/// [caveats](crate::Findings::caveats) of a check say if that may have left out runs or goals. Otherwise, the order of the
-/// calls matters only for [budgets](Self::budget) that accept the same event.
+/// Properties, goals, bounds and all lists add up: a second call of [`inputs`](Self::inputs), [`choices`](Self::choices),
+/// [`first`](Self::first), [`prologue`](Self::prologue), [`budgets`](Self::budgets) or [`transitions`](Self::transitions) keeps
+/// what the first has declared. [`faults`](Self::faults) keeps the limits that it does not set. A second call of
+/// [`linearizable`](Self::linearizable) fails the check. A second call of any other method replaces the setting of the first,
+/// and gets a [caveat](crate::Findings::caveats).
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
 /// of your own and use `Cluster::<YourMachine, YourHistory>::new`. The default remembers nothing.
@@ -98,8 +99,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     fn with(configs: Vec<M::Config>) -> Self {
-        let options =
+        let mut options =
             Options::new(configs.len(), TypeId::of::<H>() != TypeId::of::<()>(), size_of::<H>() > 0);
+        options.disks = configs.iter().filter(|config| M::has_disk(config)).count();
         Self { options, typed: Typed::new(configs) }.property("Contract", Condition::Contract)
     }
 
@@ -110,8 +112,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self
     }
 
-    /// How often each fault may happen in a run. The default is never. A 0 keeps what an earlier call of this method or of
-    /// [`crashes`](Self::crashes) has allowed.
+    /// How often each fault may happen in a run. A 0 keeps what an earlier call has allowed, or else the default. Only
+    /// [`crashes`](Self::crashes) has a default above 0.
     #[must_use]
     pub fn faults(mut self, faults: Faults) -> Self {
         self.options.add_faults(faults);
@@ -120,8 +122,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// With [`Network::InFlight`], how many equal messages can be in flight, so that a message that is sent twice can
-    /// arrive twice. The minimum is 1. So is the default, except that [foreign](crate::foreign) nodes without a
-    /// digest get 8. The [caveats](crate::Findings::caveats) of a check say if it has
+    /// arrive twice. The minimum is 1. The default is 2, or 8 for [foreign](crate::foreign) nodes without a
+    /// digest. The [caveats](crate::Findings::caveats) of a check say if it has
     /// met this limit. With the default network, every message can arrive any number of times anyway.
     #[must_use]
     pub fn copies(mut self, copies: u8) -> Self {
@@ -132,6 +134,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// How many crashes may happen in a run. A node can crash between any two operations of a step, of its first start or of
     /// a restart. It restarts from its disk. Interrupting a restart takes two crashes.
     ///
+    /// Without this call, a run has one crash, and only of a node that [has a disk](Machine::has_disk). With it, any node can
+    /// crash, and `crashes(0)` turns crashes off.
+    ///
     /// A [`History`] and the properties of steps see what was performed until then, with [`Step::crashed`] set. They may not
     /// see a step that has written, sent and output nothing.
     ///
@@ -139,10 +144,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// beginning of such an outage as a restart with [`Step::crashed`] and no effects, and later the real one.
     ///
     /// With [`Network::Monotone`], a crash before a send or an output is explored wherever they can tell it from a later
-    /// one. The exception is the middle of a broadcast in a [symmetric](Self::symmetric) cluster, which gets a caveat.
+    /// one. In a [symmetric](Self::symmetric) cluster, no crash interrupts a broadcast, so a check fails if they could tell.
     ///
-    /// A check fails if a step has more than 256 points where it can crash. With the default network, only those before a
-    /// write count; beyond about that many of the others, a caveat says that some were left out.
+    /// A check fails if a step has more than 256 points where it can crash. With the default network, those before a
+    /// write and the others are counted separately.
     #[must_use]
     pub fn crashes(mut self, crashes: u8) -> Self {
         self.options.set_crashes(crashes);
@@ -167,20 +172,20 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// must be reached with probability 1: a run that misses a goal only through endless bad luck does not count.
     #[must_use]
     pub fn choices(mut self, choices: impl Fn(&M) -> Vec<M::Input> + Send + Sync + 'static) -> Self {
-        self.typed.choices = Some(Box::new(choices));
-        self.called("choices")
+        self.typed.choices.push(Box::new(choices));
+        self.options.calls.add_up("choices");
+        self
     }
 
     /// The inputs that the application may give: any of them, to any node, at any time.
     /// [`environment`](Self::environment) can forbid some.
     #[must_use]
     pub fn inputs(mut self, inputs: impl IntoIterator<Item = M::Input>) -> Self {
-        self.typed.inputs.clear();
         for input in inputs {
             self.typed.inputs.push(Event::Input(input));
         }
         self.options.inputs = self.typed.inputs.len();
-        self.called("inputs")
+        self
     }
 
     /// Inputs that nodes receive before anything else can happen, one after another. Messages that they
@@ -191,11 +196,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// written, sent or output anything yet. For inputs without faults, use a [`prologue`](Self::prologue).
     #[must_use]
     pub fn first(mut self, inputs: impl IntoIterator<Item = (NodeId, M::Input)>) -> Self {
-        self.options.first.clear();
         for (node, input) in inputs {
             self.options.first.push(AnyStimulus::new::<M>(node, Event::Input(input)));
         }
-        self.called("first")
+        self
     }
 
     /// What has happened before the initial state: these timers and inputs, one after another, without any fault. All
@@ -207,11 +211,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// are judged, but invariants of states apply only from its end. A check fails if the messages never end.
     #[must_use]
     pub fn prologue(mut self, events: impl IntoIterator<Item = (NodeId, Event<M>)>) -> Self {
-        self.options.prologue.clear();
         for (node, event) in events {
             self.options.prologue.push(AnyStimulus::new(node, event));
         }
-        self.called("prologue")
+        self
     }
 
     /// Leaves a copy of each message of the [prologue](Self::prologue) in the network, so that it can arrive again. With
@@ -263,8 +266,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// message, its sender and the receiver. Return `true` if the message would change nothing now, and
     /// never will. The first half is checked: a message that would still change something stays in the network.
     /// It also violates `DeadIsDead` if it has just been sent, or if links are ordered.
-    /// The second half is your promise. A check also follows some of the receivers further, and adds a
-    /// [caveat](crate::Findings::caveats) if a dropped message seems to matter again.
+    /// The second half is your promise. A check also follows some of the receivers further, and fails if a dropped
+    /// message would matter again.
     #[must_use]
     pub fn dead(mut self, dead: impl Fn(&M::Message, NodeId, &M) -> bool + Send + Sync + 'static) -> Self {
         self.typed.dead = Some(Box::new(dead));
@@ -272,7 +275,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// Which outputs are only notes for the host's log, such as `Refused`. A step that changes nothing
-    /// and only emits notes is skipped. A [`History`] may not see it, so it must not depend on notes.
+    /// and only emits notes is skipped. A [`History`] may not see it, so a check fails if it depends on notes.
     #[must_use]
     pub fn notes(mut self, is_note: fn(&M::Output) -> bool) -> Self {
         self.typed.is_note = is_note;
@@ -290,9 +293,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         names: Vec<&'static str>,
         label: impl Fn(&Step<'_, M>) -> &'static str + Send + Sync + 'static,
     ) -> Self {
-        self.options.set_transitions(names);
-        self.typed.label = Some(Box::new(label));
-        self.called("transitions")
+        self.options.add_transitions(names);
+        self.typed.labels.push(Box::new(label));
+        self
     }
 
     /// How to print a machine in a report. The default is its `Debug` output.
@@ -391,16 +394,20 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.property(name, Condition::Recoverable(Box::new(recovery)))
     }
 
-    /// Goals that every fair run must reach once faults have ended. [`verify`](Self::verify) only says that it
-    /// has not checked them; use [`Space::verify_liveness`](crate::Space::verify_liveness).
+    /// Goals that every fair run must reach once faults have ended. [`verify`](Self::verify) checks them after the
+    /// invariants. A second call adds its goals, and replaces the other fields.
     #[must_use]
-    pub fn live(mut self, liveness: Liveness<M>) -> Self {
-        self.options.live_goals.clear();
+    pub fn live(mut self, mut liveness: Liveness<M>) -> Self {
         for goal in &liveness.goals {
             self.options.live_goals.push((goal.name, goal.how));
         }
+        if let Some(earlier) = self.typed.liveness.take() {
+            liveness.goals.splice(..0, earlier.goals);
+        }
+
         self.typed.liveness = Some(liveness);
-        self.called("live")
+        self.options.calls.add_liveness();
+        self
     }
 
     /// Treats states that differ only in the names of the nodes as one, so there are far fewer. This is

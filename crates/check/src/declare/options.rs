@@ -27,7 +27,11 @@ const SHORTEST_WITHIN: usize = 10_000_000;
 const FAIR_STEPS: usize = 100_000;
 const FAIR_STEPS_IF_FOREIGN: usize = 10_000;
 
-/// The default of [`Cluster::copies`](crate::Cluster::copies) for foreign nodes without a digest, whose runs end anyway.
+/// The default of [`Cluster::crashes`](crate::Cluster::crashes) for nodes with a disk.
+const CRASHES: u8 = 1;
+
+/// The defaults of [`Cluster::copies`](crate::Cluster::copies). The runs of foreign nodes without a digest end anyway.
+const COPIES: u8 = 2;
 const COPIES_WITH_PASTS: u8 = 8;
 
 /// What the methods of a [`Cluster`](crate::Cluster) have declared. The user's closures are in [`Typed`](super::typed::Typed).
@@ -37,6 +41,10 @@ pub(crate) struct Options {
     pub(super) calls: Calls,
     network: Network,
     pub(super) faults: Faults,
+    /// Whether `faults.crashes` is the user's choice. Otherwise, the nodes with a disk get the default.
+    pub(crate) states_crashes: bool,
+    /// How many nodes [have a disk](althing::Machine::has_disk).
+    pub(super) disks: usize,
     copies: Option<u8>,
     /// `None` unless links are ordered.
     pub(super) link_capacity: Option<u8>,
@@ -97,6 +105,8 @@ impl Options {
     }
 
     pub(super) fn add_faults(&mut self, mut faults: Faults) {
+        self.states_crashes |= faults.crashes > 0;
+
         for ((name, old), (_, new)) in self.faults.named().into_iter().zip(faults.named()) {
             if *new > 0 {
                 self.calls.set("faults", name, old, *new);
@@ -110,19 +120,25 @@ impl Options {
 
     pub(super) fn set_crashes(&mut self, crashes: u8) {
         self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);
+        self.states_crashes = true;
     }
 
     /// # Panics
     /// If there are too many budgets.
-    pub(super) fn set_budgets(&mut self, sizes: &mut dyn Iterator<Item = u8>) {
-        self.numbered_budgets = sizes.take(MOST_BUDGETS + 1).collect();
+    pub(super) fn add_budgets(&mut self, sizes: &mut dyn Iterator<Item = u8>) {
+        self.numbered_budgets.extend(sizes.take(MOST_BUDGETS + 1));
         Budgets::new(self.numbered_budgets.iter().copied());
     }
 
-    pub(super) fn set_transitions(&mut self, names: Vec<&'static str>) {
-        let count = names.len();
+    pub(super) fn add_transitions(&mut self, names: Vec<&'static str>) {
+        for name in names {
+            if !self.transitions.contains(&name) {
+                self.transitions.push(name);
+            }
+        }
+
+        let count = self.transitions.len();
         assert!(count <= MAX_TRANSITIONS, "a cluster has at most {MAX_TRANSITIONS} transitions, not {count}");
-        self.transitions = names;
     }
 
     pub(super) fn set_renamer(&mut self, renamer: Renamer) {
@@ -172,16 +188,20 @@ impl Options {
         let is_even = network == Network::Monotone && self.faults.cuts == 0;
         assert!(self.renamer.is_none() || is_even, "a symmetric cluster needs Network::Monotone and no cuts");
         let is_by_past = self.is_foreign && self.digests.is_none();
+        let has_default_crash = !self.states_crashes && self.disks > 0;
         Settings {
             nodes: self.nodes,
             network,
-            faults: Faults { losses: self.breaks.unwrap_or(self.faults.losses), ..self.faults },
+            faults: Faults {
+                crashes: if has_default_crash { CRASHES } else { self.faults.crashes },
+                losses: self.breaks.unwrap_or(self.faults.losses),
+                ..self.faults
+            },
             copies: match network {
-                Network::InFlight if is_by_past && self.link_capacity.is_none() => {
-                    self.copies.unwrap_or(COPIES_WITH_PASTS)
-                }
-                Network::InFlight => self.copies.unwrap_or(1),
                 Network::Monotone => 1,
+                Network::InFlight if self.link_capacity.is_some() => 1,
+                Network::InFlight if is_by_past => self.copies.unwrap_or(COPIES_WITH_PASTS),
+                Network::InFlight => self.copies.unwrap_or(COPIES),
             },
             link_capacity: self.link_capacity,
             has_breaks: self.breaks.is_some(),
@@ -189,7 +209,7 @@ impl Options {
             bounds: self.bounds.clone(),
             has_expires: self.calls.has("live"),
             conflict: self.conflict(),
-            spares_nodes: self.calls.has("can_crash"),
+            spares_nodes: self.calls.has("can_crash") || has_default_crash && self.disks < self.nodes,
             has_choices: self.calls.has("choices"),
             has_history: self.has_history || self.has_specification(),
             of_rest: self.bits_of(PropertyKind::DoneAtRest),
@@ -212,6 +232,7 @@ impl Options {
             only: None,
             breaks_ties: false,
             sentences: Default::default(),
+            omitted: Vec::new(),
             digests: self.digests.clone(),
             is_by_past,
             replaced: self.calls.replaced().to_vec(),
@@ -233,6 +254,11 @@ impl Options {
             self.copies > Some(1) || self.calls.has("network") && self.network == Network::Monotone;
         if self.link_capacity.is_some() && is_unordered {
             return Some("ordered_links() cannot be combined with copies() or Network::Monotone");
+        }
+        if self.calls.count("linearizable") > 1 {
+            return Some(
+                "linearizable() was called twice, but a cluster has one specification: combine the two",
+            );
         }
         let outcomes = ["unknown_outcome", "failed_outcome", "resumes_call"];
         if !self.has_specification() && outcomes.iter().any(|method| self.calls.has(method)) {

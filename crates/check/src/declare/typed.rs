@@ -1,5 +1,7 @@
 //! The part of a declaration that depends on the type of the machine.
 
+use std::ops::Range;
+
 use althing::machine::{Event, Machine};
 use althing::node::NodeId;
 use althing::observe::{History, Step};
@@ -21,15 +23,15 @@ pub(crate) struct Typed<M: Machine, H: History<M>> {
     /// Returns the input that a node gets when its connection to a peer breaks.
     pub(crate) reset: Option<fn(&M::Config, NodeId) -> M::Input>,
     pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
-    pub(crate) choices: Option<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
-    /// Which numbered budget an event spends.
-    pub(crate) spends: Option<Box<OfEvent<M, Option<usize>>>>,
+    pub(crate) choices: Vec<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
+    /// For each call of `budgets`, the indices of its budgets, and which of them an event spends.
+    pub(crate) spends: Vec<(Range<usize>, Box<OfEvent<M, Option<usize>>>)>,
     /// For each named budget, whether an event spends it.
     pub(crate) spends_named: Vec<Box<OfEvent<M, bool>>>,
     pub(crate) environment: Option<Box<dyn Fn(&M, &Event<M>) -> bool + Send + Sync>>,
     pub(crate) dead: Option<Box<Dead<M>>>,
     pub(crate) is_note: fn(&M::Output) -> bool,
-    pub(crate) label: Option<Box<dyn Fn(&Step<'_, M>) -> &'static str + Send + Sync>>,
+    pub(crate) labels: Vec<Box<dyn Fn(&Step<'_, M>) -> &'static str + Send + Sync>>,
     pub(crate) describe: Option<Box<dyn Fn(&M) -> String + Send + Sync>>,
     pub(crate) conditions: Vec<Condition<M, H>>,
     pub(crate) constraints: Vec<Box<Constraint<M>>>,
@@ -59,13 +61,13 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
             inputs: Vec::new(),
             reset: None,
             can_crash: None,
-            choices: None,
-            spends: None,
+            choices: Vec::new(),
+            spends: Vec::new(),
             spends_named: Vec::new(),
             environment: None,
             dead: None,
             is_note: |_| false,
-            label: None,
+            labels: Vec::new(),
             describe: None,
             conditions: Vec::new(),
             constraints: Vec::new(),

@@ -17,13 +17,12 @@ pub enum Network {
     #[default]
     Monotone,
     /// A message is in flight until it arrives or is lost. [`Faults`] limits how many messages are
-    /// lost or duplicated, and how often the network is cut. A message is not added if an equal one
-    /// is in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more. A crash can lose the message
+    /// lost or duplicated, and how often the network is cut. Two equal messages can be
+    /// in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more. A crash can lose the message
     /// that its node is handling, but no other.
     ///
     /// This has more states than `Monotone`, and fewer behaviours. Use it if your protocol relies on
-    /// messages that arrive only once, and add [`copies(2)`](crate::Cluster::copies). Otherwise the checker accuses a
-    /// correct protocol that counts equal messages, such as acknowledgements.
+    /// messages that arrive only once.
     InFlight,
 }
 

@@ -10,6 +10,7 @@ use crate::base::unflushed;
 use crate::interpreter::Interpreter;
 use crate::interpreter::machines::Ran;
 use crate::trace::describe_effects;
+use crate::verify::gaps;
 
 /// A step with two equally likely outcomes passes this many runs once in 5·10¹¹ checks.
 const MAX_RUNS: usize = 40;
@@ -42,10 +43,7 @@ impl Interpreter {
     /// Adds a caveat if a step has left writes in a storage since the last call of [`unflushed::take`].
     pub(super) fn note_unflushed(&self) {
         if unflushed::take() > 0 {
-            self.note(
-                "a step wrote to a storage without flush(), so those writes did not reach the disk, and no crash came \
-                 between them; call flush() in start and in step",
-            );
+            self.note(gaps::UNFLUSHED);
         }
     }
 

@@ -9,6 +9,7 @@ use crate::interpreter::Interpreter;
 use crate::interpreter::observe::Shown;
 use crate::interpreter::step::Performed;
 use crate::space::behaviour::{Behaviour, Causes, Life, Outcome, Restart};
+use crate::verify::gaps;
 
 impl Interpreter {
     pub(super) fn points<'a>(&self, deed: &'a Deed) -> &'a CrashPoints {
@@ -25,7 +26,10 @@ impl Interpreter {
 
     fn find_points(&self, deed: &Deed) -> CrashPoints {
         let cells = &self.values.cells;
-        let can_crash = |cell| self.machines.can_crash(cells.get(cell));
+        let can_crash = |cell| {
+            let cell = cells.get(cell);
+            self.machines.can_crash(cell) && (self.options.states_crashes || self.machines.has_disk(cell))
+        };
         let is_start = !cells.life(deed.before).is_running();
         let is_beyond = |cell| matches!(cells.life(cell), Life::Beyond(_));
         if is_beyond(deed.before)
@@ -93,10 +97,7 @@ impl Interpreter {
         let mut observable = Vec::new();
         for (index, point) in (required.len()..).zip(optional).filter(|(_, it)| it.violates || differs(it)) {
             if point.splits_broadcast && self.settings.is_symmetric {
-                self.note(
-                    "with symmetric(), no crash interrupts a broadcast, although the history or a property would see the \
-                     difference; check without it too",
-                );
+                self.note(gaps::BROADCASTS);
             } else {
                 observable.push(index);
             }

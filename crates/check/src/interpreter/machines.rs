@@ -56,6 +56,7 @@ pub(crate) trait Machines: Send + Sync {
     /// Whether two cells are equal, except that more timers may expire late in the second.
     fn recurs(&self, earlier: &AnyCell, later: AnyCell) -> bool;
     fn can_crash(&self, cell: &AnyCell) -> bool;
+    fn has_disk(&self, cell: &AnyCell) -> bool;
     /// [`Life::Up`], or the first bound that a cell has exceeded with these operations.
     fn life_after(&self, cell: &AnyCell, ops: Ops<'_>) -> Life;
     /// The armed timers of a cell, in order.
@@ -99,7 +100,7 @@ pub(crate) trait Machines: Send + Sync {
     fn observe_calls(&self, monitor: &mut Monitor, step: &AnyStep<'_>, note: &dyn Fn(&str));
     fn disk_after(&self, step: &AnyStep<'_>) -> Box<AnyDisk>;
     /// The name of the transition that a step takes.
-    fn label(&self, step: &AnyStep<'_>) -> &'static str;
+    fn transitions(&self, step: &AnyStep<'_>, bit: &dyn Fn(&str) -> u64) -> u64;
     /// Whether a property of steps is true.
     fn holds_of_step(&self, property: usize, step: &AnyStep<'_>) -> bool;
     /// Whether a property of single nodes is true.

@@ -442,6 +442,11 @@ impl Behaviour for Interpreter {
     }
 
     fn describe_history(&self, history: u32) -> String {
+        let history = &self.values.histories.get(history).history;
+        catch(|| debug(history)).unwrap_or_else(|panic| format!("(Debug {panic})"))
+    }
+
+    fn describe_observers(&self, history: u32) -> String {
         let Observers { history, monitor } = self.values.histories.get(history);
         match self.options.has_specification() {
             true => format!("{history:?} and, for linearizable(), {monitor:?}"),

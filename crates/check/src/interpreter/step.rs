@@ -120,7 +120,7 @@ impl Interpreter {
         self.show(&deed, &mut |shown, step| {
             self.judge_step(shown, step, &mut causes);
             if shown == Shown::Step {
-                transitions |= self.transition(self.machines.label(step));
+                transitions |= self.machines.transitions(step, &|name| self.transition(name));
             }
         });
         // A node that has not changed was judged when it became like this.

@@ -37,7 +37,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.into_space().hunt(limits)
     }
 
-    /// Reports which properties hold in every reachable state: see [`Space::verify`].
+    /// Reports which properties hold in every reachable state, and which goals are reached: see [`Space::verify`].
     pub fn verify(self, limits: &Limits) -> Findings {
         self.into_space().verify(limits)
     }

@@ -40,6 +40,7 @@ impl Space {
                 }
             };
             line.state = description + &line.state + &narrate::remarks(self, &state, *action, &mut windows);
+            line.state += &narrate::history_change(self, &state, &next);
             roles[line.node.index()].take_if(|role| type_name(&next, line.node).as_ref() != Some(role));
             lines.push(line);
             state = next;

@@ -7,8 +7,8 @@ use crate::space::Space;
 use crate::space::behaviour::{Life, Outcome};
 use crate::space::opening::REWIND;
 use crate::space::state::{Action, Fate, State};
-use crate::trace::annotation::{NOTE, REWOUND, WINDOW};
-use crate::trace::{Effect, describe_effects};
+use crate::trace::annotation::{HISTORY, NOTE, REWOUND, WINDOW};
+use crate::trace::{Effect, changed_fields, describe_effects};
 
 /// What tells an action from others with the same happening and effects. Stored traces contain these words, so they must
 /// not change.
@@ -83,6 +83,17 @@ pub(super) fn remarks(space: &Space, state: &State, action: Action, told: &mut B
         }
     }
     text
+}
+
+/// The fields of the history that differ between two states, or else its new value. Empty if it has not changed.
+pub(super) fn history_change(space: &Space, before: &State, after: &State) -> String {
+    let [before, after] = [before, after].map(|state| space.behaviour.describe_history(space.history(state)));
+    if before == after {
+        return String::new();
+    }
+
+    let change = changed_fields(&before, &after).map_or(after, |fields| fields.join("\n"));
+    format!("{HISTORY}{change}")
 }
 
 /// The operations that the crash of this action cuts off.

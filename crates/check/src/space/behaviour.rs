@@ -145,8 +145,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn describe_fully(&self, cell: u32) -> String;
     /// The `Debug` output of a cell.
     fn debug(&self, cell: u32) -> String;
-    /// What the observer remembers, in words.
+    /// What the user's history remembers, in words.
     fn describe_history(&self, history: u32) -> String;
+    /// The same, together with the calls that `linearizable` remembers.
+    fn describe_observers(&self, history: u32) -> String;
     /// The event of a stimulus, for a trace.
     fn event(&self, stimulus: u32) -> Event;
     /// The operations of a deed, for a trace.

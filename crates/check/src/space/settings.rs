@@ -85,6 +85,8 @@ pub(crate) struct Settings {
     /// Whether a search of the goals accepts a cycle only if random timeouts don't end it, as in a hunt.
     pub(crate) breaks_ties: bool,
     pub(crate) sentences: Sentences,
+    /// The quotes of [`Model::omits`](crate::Model::omits).
+    pub(crate) omitted: Vec<&'static str>,
 }
 
 /// What properties mean, by their names: see [`Model::explains`](crate::Model::explains).

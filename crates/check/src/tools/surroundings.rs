@@ -67,9 +67,11 @@ impl Surroundings {
         }))
     }
 
-    /// Adds these faults and this network to the cluster.
+    /// Adds these faults and this network to the cluster. Here, 0 crashes also turns the default crash off.
     #[must_use]
-    pub fn around<M: Machine, H: History<M>>(&self, cluster: Cluster<M, H>) -> Cluster<M, H> {
+    pub fn around<M: Machine, H: History<M>>(&self, mut cluster: Cluster<M, H>) -> Cluster<M, H> {
+        cluster.options.states_crashes = true;
+
         let network = if self.in_flight { Network::InFlight } else { Network::Monotone };
         cluster.faults(self.faults).network(network)
     }

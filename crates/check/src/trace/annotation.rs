@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `-- step: ` | the caption of a step that no [`Happening`](crate::trace::Happening) names. A replay compares it |
 //! | `-- note: ` | a remark for the reader |
+//! | `-- history: ` | how the step has changed the history |
 //! | `-- window: ` | how long a timer runs, where it first appears |
 //! | `-- role: ` | in a node's initial description, its role if the descriptions don't name it. Only the page shows it |
 //! | `-- preface: ` | in the first node's initial description, a labelled line that introduces the story. Files omit it |
@@ -13,6 +14,7 @@ use crate::trace::{Line, Trace};
 
 pub(crate) const CAPTION: &str = "\n-- step: ";
 pub(crate) const NOTE: &str = "\n-- note: ";
+pub(crate) const HISTORY: &str = "\n-- history: ";
 pub(crate) const WINDOW: &str = "\n-- window: ";
 pub(super) const ROLE: &str = "\n-- role: ";
 const PREFACE: &str = "\n-- preface: ";
@@ -107,7 +109,7 @@ impl Line {
 
 /// A text up to its first annotation.
 pub(crate) fn unannotated(text: &str) -> &str {
-    let end = [CAPTION, NOTE, WINDOW, ROLE, PREFACE, SEPARATOR]
+    let end = [CAPTION, NOTE, HISTORY, WINDOW, ROLE, PREFACE, SEPARATOR]
         .into_iter()
         .filter_map(|marker| text.find(marker))
         .min();

@@ -9,7 +9,7 @@ const SHORT: usize = 40;
 const MAX_DEPTH: usize = 16;
 
 /// A line such as `lease.token: None -> Some(1)` for each field that differs. `None` unless both texts are of the same struct.
-pub(super) fn changed_fields(before: &str, after: &str) -> Option<Vec<String>> {
+pub(crate) fn changed_fields(before: &str, after: &str) -> Option<Vec<String>> {
     let ((old_view, old_disk), (view, disk)) = (split_disk(before), split_disk(after));
     if old_disk.or(disk).is_none() {
         return compare("", before, after, 0);

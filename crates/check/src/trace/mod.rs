@@ -29,6 +29,7 @@ use althing::node::{NodeId, NodeSet};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use annotation::{DOWN, NOT_STARTED};
+pub(crate) use changes::changed_fields;
 pub use conformance::{Nonconformance, Replay, ReplayError};
 pub(crate) use datum::Codec;
 pub use datum::Datum;

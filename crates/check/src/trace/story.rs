@@ -5,13 +5,13 @@ use std::fmt::{self, Write as _};
 
 use althing::node::NodeId;
 
-use crate::trace::annotation::{DOWN, NOT_STARTED, NOTE, OF_GOAL, REWOUND, WINDOW, unannotated};
+use crate::trace::annotation::{DOWN, HISTORY, NOT_STARTED, NOTE, OF_GOAL, REWOUND, WINDOW, unannotated};
 use crate::trace::changes::changed_fields;
 use crate::trace::{Datum, Effect, Event, Happening, Line, Trace, printable};
 
 impl Trace {
     /// The trace as a numbered story. Each step says what happens to which node, what the node does,
-    /// and which of its fields change. Timers are shown if they have windows. Consecutive ticks of time are one step.
+    /// and how its fields and the history change. Timers are shown if they have windows. Consecutive ticks of time are one step.
     /// If the model [explains](crate::Model::explains) the property, the story begins with that sentence. The story of a
     /// liveness goal first says which nodes are down, and ends with the state of each node.
     /// Control characters are escaped, so that it is safe to print.
@@ -52,6 +52,9 @@ impl Trace {
             }
             if let Some((before, after)) = line.change(&mut words) {
                 text += &told_change(before, after);
+            }
+            for change in line.annotations(HISTORY) {
+                let _ = writeln!(text, "       history: {}", change.replace('\n', "\n                "));
             }
         }
         if let Some(first) = self.cycle.and_then(|cycle| self.lines.get(cycle)) {

@@ -232,7 +232,7 @@ fn history_commutes(space: &Space, history: u32, source: Source<'_>, r: u16) -> 
         return points_commute(space, history, source.1, other, r);
     }
     step_commutes(space, source, r)?;
-    let [expected, found] = [expected, found].map(|history| space.behaviour.describe_history(history));
+    let [expected, found] = [expected, found].map(|history| space.behaviour.describe_observers(history));
     let (renaming, step) = (told_renaming(space, r), space.told_step(source.1));
     Err(format!(
         "the history records a step differently after renaming {renaming}\n{step}\nexpected: {expected}\nfound:    {found}"

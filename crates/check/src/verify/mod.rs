@@ -7,6 +7,8 @@ pub(crate) mod coverage;
 pub(crate) mod declaration;
 pub(crate) mod digests;
 pub(crate) mod findings;
+pub(crate) mod gaps;
+pub(crate) mod goals;
 pub mod liveness;
 mod replay;
 pub(crate) mod report;
@@ -36,6 +38,7 @@ use crate::verify::caveats::common_caveats;
 use crate::verify::commutes::Tester;
 use crate::verify::digests::Audited;
 use crate::verify::findings::Findings;
+use crate::verify::goals::add_goals;
 use crate::verify::report::{PropertyReport, Report, Status};
 use crate::verify::revival::revival;
 use crate::verify::standstill::standstill;
@@ -55,8 +58,9 @@ pub(crate) enum Searched {
 }
 
 impl Space {
-    /// Reports which properties hold in every reachable state. Counterexamples are the same in every run, unless a limit
-    /// ends the search early. Each is replayed with the nodes' own names before it is reported.
+    /// Reports which properties hold in every reachable state. If all is well, it then checks the
+    /// [liveness goals](Self::verify_liveness), and lists them after the properties. Counterexamples are the same in every run,
+    /// unless a limit ends the search early. Each is replayed with the nodes' own names before it is reported.
     ///
     /// It uses a *reduced search*. With [`Network::Monotone`], that skips a state if another has the same nodes and more
     /// messages (*subsumption*). With other networks, it puts off the delivery of messages that would be ignored (*deferral*).
@@ -72,24 +76,19 @@ impl Space {
     ///
     /// | property | is violated if |
     /// |---|---|
-    /// | `Declaration` | no step is possible; time stops, or a step never fits into its link; [`only`](Self::only), a budget or a node does not exist; or a function such as the environment panics |
+    /// | `Declaration` | no step is possible; time stops, or a step never fits into its link; [`only`](Self::only), a budget or a node does not exist; a function such as the environment panics; or the search has [left out declared runs](Findings) |
     /// | `Symmetry` | a [symmetric](crate::Cluster::symmetric) cluster does not treat all nodes alike |
     /// | `Digest` | the digest of a [foreign](crate::foreign) node omits something that matters |
     ///
     /// A property that panics is violated. [`Trace::cause`] says what has happened.
     pub fn verify(&self, limits: &Limits) -> Findings {
-        match self.settings.network {
-            Network::InFlight if !self.can_defer() => self.verify_in_full(limits),
-            Network::Monotone | Network::InFlight => {
-                verify_with(self, limits, |verifier| verifier.explore_reduced())
-            }
-        }
+        add_goals(self, verify_safety(self, limits), limits)
     }
 
     /// Like [`verify`](Self::verify), but it visits every reachable state. So it counts as many as other model checkers do,
     /// and its counterexamples are always as short as possible.
     pub fn verify_in_full(&self, limits: &Limits) -> Findings {
-        verify_with(self, limits, |verifier| verifier.explore_in_full())
+        add_goals(self, verify_with(self, limits, |verifier| verifier.explore_in_full()), limits)
     }
 
     /// Like [`verify_in_full`](Self::verify_in_full), but keeps the states on disk. If a limit or a crash ends the search, call it again
@@ -99,7 +98,7 @@ impl Space {
     /// reads all of them from the disk. The time for this grows with the square of the number of states, and halves with twice
     /// the memory.
     ///
-    /// The distinct states of the nodes, and their combinations, stay in memory. If they outgrow [`Limits::memory`], the
+    /// The distinct states of the nodes, their combinations, and the search for liveness goals stay in memory. If they outgrow [`Limits::memory`], the
     /// search stops. Counterexamples are as short as possible, but may differ from run to run.
     ///
     /// # Errors
@@ -117,6 +116,19 @@ impl Space {
             }
             Ok(findings)
         })
+        .map(|findings| add_goals(self, findings, limits))
+    }
+}
+
+/// Like [`Space::verify`], without the goals.
+pub(crate) fn verify_safety(space: &Space, limits: &Limits) -> Findings {
+    match space.settings.network {
+        Network::InFlight if !space.can_defer() => {
+            verify_with(space, limits, |verifier| verifier.explore_in_full())
+        }
+        Network::Monotone | Network::InFlight => {
+            verify_with(space, limits, |verifier| verifier.explore_reduced())
+        }
     }
 }
 
@@ -182,6 +194,9 @@ impl<'a> Verifier<'a> {
         if trusted.is_ok() && report.is_complete() {
             caveats.extend(revival(space).into_iter().chain(space.ignored_resets()));
         }
+        if trusted.is_ok() && report.is_complete() && !report.is_violated() {
+            trusted = gaps::refuse(space, &mut caveats);
+        }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
             blame(&mut report, flaw.property, record::flaw(space, &flaw));
         } else if exploration.found[CONTRACT].is_some() {
@@ -216,7 +231,9 @@ impl<'a> Verifier<'a> {
 /// Like [`Space::verify_in_full`], but gives up if there are more than `max_states` states.
 #[cfg(feature = "cli")]
 pub(crate) fn verify_up_to(space: &Space, max_states: usize, limits: &Limits) -> Option<Findings> {
-    try_verify_with(space, limits, |verifier| verifier.explore_up_to(max_states).ok_or(())).ok()
+    let findings =
+        try_verify_with(space, limits, |verifier| verifier.explore_up_to(max_states).ok_or(())).ok()?;
+    Some(add_goals(space, findings, limits))
 }
 
 fn verify_with(space: &Space, limits: &Limits, explore: fn(Verifier<'_>) -> Findings) -> Findings {

@@ -60,7 +60,7 @@ pub struct Report {
     pub symmetry: bool,
     /// Bytes used to remember states. 0 if the search does not say, like stateright's.
     pub table_bytes: u64,
-    /// The properties, in the order in which they were declared. `Declaration` or `Symmetry` follows if it is
+    /// The properties, in the order in which they were declared, and then the liveness goals that were checked. `Declaration` or `Symmetry` follows if it is
     /// [violated](crate::Space::verify).
     pub properties: Vec<PropertyReport>,
     /// The [transitions](crate::Cluster::transitions) that no step took.

@@ -1,6 +1,6 @@
 //! Caveats for a complete search that has examined less than its declaration suggests.
 //!
-//! They change no verdict, because each can be intended. All of them follow from the tables of the space, so they cost the
+//! Apart from the [gaps], they change no verdict, because each can be intended. All of them follow from the tables of the space, so they cost the
 //! search nothing, and every kind of search gives them.
 
 use std::collections::BTreeSet;
@@ -16,6 +16,7 @@ use crate::space::behaviour::{Life, Offers, Outcome};
 use crate::space::messages::{Messages, numbers};
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, armed_timers};
+use crate::verify::gaps;
 
 /// How many inputs, timers or properties a caveat names.
 const MAX_NAMED: usize = 3;
@@ -162,9 +163,9 @@ fn hidden_steps(space: &Space) -> Option<String> {
     let quiet = space.tables.steps().filter(|step| step.is_quiet);
     let mut skipped =
         quiet.filter_map(|step| Some((*histories.get(&step.before)?, step.deed))).take(MAX_SKIPPED_STEPS);
-    skipped.any(|(history, deed)| catch(|| space.behaviour.observe(history, deed)) != Ok(history)).then(|| {
-        "the history depends on notes or on ignored events, but it does not see steps that change nothing and emit nothing else".into()
-    })
+    skipped
+        .any(|(history, deed)| catch(|| space.behaviour.observe(history, deed)) != Ok(history))
+        .then(|| gaps::SKIPPED_STEPS.into())
 }
 
 /// Caveats about the limits of the model that a search has met, complete or not.
@@ -175,13 +176,10 @@ pub(crate) fn limits_met(space: &Space) -> Vec<String> {
     let mut caveats =
         Vec::from_iter(naming("runs were not followed beyond these bounds", exceeded.collect()));
     if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {
-        caveats.push("some crashes were left out, because a step has more than 254 ways to crash".into());
+        caveats.push(gaps::UNNAMED_CRASHES.into());
     }
     if space.tables.has_skipped_outage.load(Ordering::Relaxed) {
-        caveats.push(
-            "some nodes restarted at once, so no property was checked with their outages; a history sees an outage \
-             begin as a restart that has crashed without effects, and this one counts that as a second restart".into(),
-        );
+        caveats.push(gaps::OUTAGES.into());
     }
     if settings.faults.crashes > 0 && !settings.prologue.is_empty() {
         caveats.push("no crash interrupts the prologue, or the first starts before it".into());

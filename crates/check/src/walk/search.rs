@@ -28,7 +28,7 @@ impl Space {
     ///
     /// Each walk has at most `steps` steps. Short walks find more if the [prologue](crate::Cluster::prologue) leads to
     /// an interesting moment. Walks don't use symmetry. They prove no invariant, but they can find witnesses. Each distinct
-    /// state takes about 16 bytes. Like [`verify`](Self::verify), it leaves out liveness goals; [`hunt`](Self::hunt) checks them too.
+    /// state takes about 16 bytes. It leaves out liveness goals; [`hunt`](Self::hunt) checks them too.
     pub fn verify_at_random(&self, walks: u64, steps: usize, limits: &Limits) -> Findings {
         if let Some(space) = self.by_pasts() {
             return space.verify_at_random(walks, steps, limits);

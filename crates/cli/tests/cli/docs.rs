@@ -349,10 +349,13 @@ fn a_report_names_each_assumption_of_the_fault_model() {
     for row in rows {
         let (helper, quote) = match row.split(" | ").nth(1).and_then(|cell| cell.split_once(": ")) {
             Some(("note", quote)) => ("notes(", quote),
+            Some(("fails", quote)) => ("fails(", quote),
             Some(("assumes", quote)) => ("assumes(", quote),
             Some(("hides no bug", _reason)) => continue,
             _ => {
-                panic!("expected `note: \"words\"`, `assumes: \"words\"` or `hides no bug: reason` in {row}")
+                panic!(
+                    "expected `note: \"words\"`, `fails: \"words\"`, `assumes: \"words\"` or `hides no bug: reason` in {row}"
+                )
             }
         };
         let (file, test) = linked_test(row);
@@ -360,9 +363,9 @@ fn a_report_names_each_assumption_of_the_fault_model() {
         let body = code.split_once(&format!("fn {test}(")).and_then(|(_, rest)| rest.split_once("\n}\n"));
         let (body, _) = body.unwrap_or_else(|| panic!("{file} has no test {test}"));
         assert!(
-            body.contains("is_ok()")
+            (helper == "fails(" || body.contains("is_ok()"))
                 && body.lines().any(|line| line.contains(helper) && line.contains(quote)),
-            "{test} needs a broken protocol that passes, and {helper}.., {quote})"
+            "{test} needs {helper}.., {quote}) and, unless the check fails, a broken protocol that passes"
         );
     }
 }

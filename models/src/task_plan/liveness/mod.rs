@@ -126,7 +126,8 @@ pub(super) fn space<R: Rules>(
         .inputs(faults(&bounds))
         .environment(move |team, event| is_possible(&bounds, team, event))
         .budgets([bounds.changes], |event| matches!(event, Event::Input(Input::Cancel(_))).then_some(0))
-        .faults(Faults { crashes: bounds.crashes, late_timers: bounds.late_timers, ..Faults::default() })
+        .crashes(bounds.crashes)
+        .faults(Faults { late_timers: bounds.late_timers, ..Faults::default() })
         .describe(|team| facts::describe(team.server.state(), &facts::askers(&team.server)))
         .live(liveness(&bounds));
     Ok(cluster.traceable().into_space())

@@ -101,7 +101,7 @@ pub(crate) fn ours_without_history(bounds: Bounds) -> Cluster<Server> {
 }
 
 fn nothing_checked<H: History<Server> + Relabel>(bounds: Bounds) -> Cluster<Server, H> {
-    Cluster::new(bounds.nodes().iter().map(|id| bounds.config(id))).environment(
+    Cluster::new(bounds.nodes().iter().map(|id| bounds.config(id))).crashes(0).environment(
         move |server: &Server, event| match event {
             Event::Timer(timer) => bounds.allows(server, *timer),
             Event::Message { .. } | Event::Input(_) => true,

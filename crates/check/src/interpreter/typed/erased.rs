@@ -115,6 +115,10 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
         }
     }
 
+    fn has_disk(&self, cell: &AnyCell) -> bool {
+        M::has_disk(&cell.typed::<M>().config)
+    }
+
     fn life_after(&self, cell: &AnyCell, ops: Ops<'_>) -> Life {
         self.life(cell.typed(), ops.typed())
     }
@@ -195,10 +199,12 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
 
     fn spends(&self, event: &AnyStimulus, numbered: usize) -> Option<usize> {
         let event = event.event();
-        if let Some(spends) = &self.spends
-            && let Some(budget) = spends(event)
-        {
-            return Some(budget);
+        for (call, (indices, spends)) in self.spends.iter().enumerate() {
+            if let Some(budget) = spends(event) {
+                // Only the last call can name a later budget. Any other would spend one of the next call by mistake.
+                let may_exist = budget < indices.len() || call + 1 == self.spends.len();
+                return Some(if may_exist { indices.start.saturating_add(budget) } else { usize::MAX });
+            }
         }
         self.spends_named.iter().position(|spends| spends(event)).map(|named| numbered + named)
     }
@@ -233,8 +239,8 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
         Box::new(step.typed::<M>().disk_after())
     }
 
-    fn label(&self, step: &AnyStep<'_>) -> &'static str {
-        self.label_of(&step.typed())
+    fn transitions(&self, step: &AnyStep<'_>, bit: &dyn Fn(&str) -> u64) -> u64 {
+        self.transitions_of(&step.typed(), bit)
     }
 
     fn holds_of_step(&self, property: usize, step: &AnyStep<'_>) -> bool {

@@ -179,7 +179,7 @@ impl<M: Machine, H: History<M>> LiveNodes for Live<M, H> {
         if compared.as_ref() == Some(&self.observers) {
             return None;
         }
-        let transition = interpreter.transition(self.typed.label_of(&step));
+        let transition = self.typed.transitions_of(&step, &|name| interpreter.transition(name));
         if self.attempt.changes_cell {
             std::mem::swap(cell, &mut self.attempt.after);
         }

@@ -102,11 +102,9 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         }
     }
 
-    fn label_of(&self, step: &Step<'_, M>) -> &'static str {
-        match &self.label {
-            Some(label) => label(step),
-            None => "",
-        }
+    /// The transitions that a step takes. `bit` gives the bit of a transition's name.
+    fn transitions_of(&self, step: &Step<'_, M>, bit: &dyn Fn(&str) -> u64) -> u64 {
+        self.labels.iter().fold(0, |bits, label| bits | bit(label(step)))
     }
 
     /// Whether a property of states is true. The result is not cached.

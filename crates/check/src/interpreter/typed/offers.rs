@@ -81,10 +81,7 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
     }
 
     pub(super) fn choices_of(&self, cell: &Cell<M>) -> Vec<M::Input> {
-        match &self.choices {
-            Some(choices) => choices(&cell.machine),
-            None => Vec::new(),
-        }
+        self.choices.iter().flat_map(|choices| choices(&cell.machine)).collect()
     }
 
     fn allows(&self, cell: &Cell<M>, event: &Event<M>) -> bool {

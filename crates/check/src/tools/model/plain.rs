@@ -78,6 +78,7 @@ impl Model {
             space: builder(cluster),
             is_plain: true,
             sentences,
+            omissions: self.omissions.clone(),
         });
         self
     }

@@ -55,6 +55,7 @@
 //! | messages in `init_network` | no equivalent: let an actor send them in `on_start` |
 //! | `LossyNetwork::Yes` | part of [`Delivery::Duplicating`]; otherwise [`Faults::losses`](crate::Faults::losses) |
 //! | `max_crashes(n)` with `n` above 0 | [`crashes`](Cluster::crashes) with [`Faults::ENDLESS`](crate::Faults::ENDLESS), or with a number of crashes in all |
+//! | no `max_crashes` | `crashes(0)`. Otherwise, actors with a `Storage` get one crash |
 //! | `record_msg_in`, `record_msg_out` | a [`History`] |
 //! | `within_boundary` | [`bound_states`](Cluster::bound_states) and [`bound_messages`](Cluster::bound_messages). The first state beyond them is still judged |
 //!
@@ -280,6 +281,10 @@ impl<A: Checkable> Machine for Running<A> {
         let mut running = Self { setup, state, open: BTreeMap::new(), disk: Persistent::restored(disk) };
         running.perform(commands, out);
         running
+    }
+
+    fn has_disk(_setup: &Setup<A>) -> bool {
+        size_of::<A::Storage>() > 0
     }
 
     fn durable(&self) -> Self::Durable {

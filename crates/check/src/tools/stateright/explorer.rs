@@ -60,7 +60,7 @@ impl Explored {
         for message in state.network.iter() {
             words += &format!("  to {}: {:?}\n", space.node_of(message), behaviour.event(message));
         }
-        let history = behaviour.describe_history(space.history(&state));
+        let history = behaviour.describe_observers(space.history(&state));
         words += &format!("faults left: {:?}\nhistory: {history}\n", state.left);
         if space.settings.has_budgets {
             words += &format!("budgets left: {:?}\n", state.budgets);

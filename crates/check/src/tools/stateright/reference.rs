@@ -13,6 +13,7 @@ use crate::search::watch::Watcher;
 use crate::space::Space;
 use crate::tools::stateright::Checked;
 use crate::verify::findings::Findings;
+use crate::verify::goals::add_goals;
 use crate::verify::{Searched, Verifier, guarded};
 
 impl Space {
@@ -20,7 +21,7 @@ impl Space {
     /// counterexamples are not always the shortest, but no step can be left out of them.
     pub fn verify_by_stateright(&self, limits: &Limits) -> Findings {
         let Ok(findings) = guarded(self, limits, || Ok::<_, Infallible>(search_by_stateright(self, limits)));
-        findings
+        add_goals(self, findings, limits)
     }
 }
 

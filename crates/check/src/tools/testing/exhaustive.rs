@@ -13,6 +13,7 @@ use crate::tools::testing::Failure;
 use crate::tools::testing::notes::show;
 use crate::verify::caveats::GOALS_UNCHECKED;
 use crate::verify::liveness::INVARIANTS_UNCHECKED;
+use crate::verify::verify_safety;
 
 /// A test gives up after this time, so that a search without an end cannot hang it.
 const TIME_LIMIT: Duration = Duration::from_secs(300);
@@ -66,7 +67,7 @@ impl Space {
         let has_goals = is_of_goal || only.is_none() && !self.settings.goals.is_empty();
         let mut caveats = BTreeSet::new();
         if !is_of_goal {
-            let mut findings = self.verify(limits);
+            let mut findings = verify_safety(self, limits);
             if !findings.is_ok() {
                 let trace = findings.properties.iter().find_map(|property| property.trace.clone());
                 return Err(Failure::new(findings.to_string(), trace));

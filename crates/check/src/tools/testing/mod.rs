@@ -42,8 +42,8 @@
 //! The other two options only save time. The bytes make choices, so the fuzzer learns nothing from comparisons.
 //!
 //! The fuzzer saves a failing input in a file. Add the file to that command to see the story again, or pass its bytes to
-//! [`try_fuzz`](crate::Space::try_fuzz) in a test. If your machine itself panics and `RUST_BACKTRACE` is set, libFuzzer stops
-//! there, and you get the backtrace instead of the story.
+//! [`try_fuzz`](crate::Space::try_fuzz) in a test. If your machine itself panics, the story ends with that step, and with the
+//! location of the panic.
 
 mod exhaustive;
 mod failure;

@@ -26,6 +26,7 @@ use crate::verify::liveness::sample::{asked_goals, watched_briefly};
 use crate::verify::liveness::verdict::Verdict;
 use crate::verify::liveness::{INVARIANTS_UNCHECKED, untold_miss};
 use crate::verify::report::Status;
+use crate::verify::verify_safety;
 use crate::verify::{blamed, declaration, flawed};
 use crate::walk::search::Sample;
 use crate::walk::violation::misnamed;
@@ -231,7 +232,7 @@ impl Hunter {
         let space = self.at(&rung);
         let limits = self.turn();
         let start = self.watcher.elapsed();
-        let findings = space.verify(&limits);
+        let findings = verify_safety(&space, &limits);
         let time = self.watcher.elapsed() - start;
         self.count(&findings.progress);
         self.occurred.add_search(&findings.coverage);

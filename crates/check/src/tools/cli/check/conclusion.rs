@@ -30,12 +30,20 @@ pub(super) fn of(all: &[Explored], planned: usize, time: Duration) -> Conclusion
 
     if complete.len() < planned {
         Conclusion::incomplete(format!("nothing was violated so far; {count}, in {seconds:.1} s"))
+    } else if all.iter().all(Explored::has_checked_goals) {
+        Conclusion::passed(format!(
+            "{count}, with every invariant true and every goal reached, in {seconds:.1} s"
+        ))
     } else {
-        Conclusion::passed(format!("{count}, with every invariant true, in {seconds:.1} s"))
+        Conclusion::passed(format!("{count} for safety, with every invariant true, in {seconds:.1} s"))
     }
 }
 
 impl Explored<'_> {
+    pub(super) fn has_checked_goals(&self) -> bool {
+        self.runs.iter().all(|(_, findings)| findings.has_goals)
+    }
+
     /// Why the verdict is bad, with the name of each property. Empty for any other verdict.
     pub(super) fn failures(&self) -> Vec<String> {
         let Selected { model, profile, .. } = self.selected;

@@ -44,7 +44,7 @@ pub(crate) const HELP: &str = "\
 The last line begins with PASSED (exit code 0), FAILED (1) or INCOMPLETE (3).
 
 Verdicts in the table:
-  COMPLETE     every state was explored and every invariant holds; `liveness` checks the goals
+  COMPLETE     every state was explored and every invariant holds; the last line says if goals were checked
                (PROBABLY COMPLETE if the chance that two states shared a fingerprint is over 0.1 %)
   VIOLATED     a property is violated; the output shows a run that leads there
   UNWITNESSED  something that should be possible never happened, so the check proves too little

@@ -127,7 +127,7 @@ pub(crate) fn report(all: &[Explored], planned: usize, args: &CheckArgs) -> Resu
     }
     let out = stdout();
     let with_goals = runs().filter(|(explored, (_, findings))| {
-        !explored.selected.model.liveness.is_empty()
+        !explored.selected.model.liveness.is_empty() && !findings.has_goals
             || findings.caveats().iter().any(|it| it.starts_with(GOALS_UNCHECKED))
     });
     let mut unchecked: Vec<_> = with_goals.map(|(explored, _)| explored.selected.model.name).collect();

@@ -8,6 +8,7 @@ use crate::tools::model::omission::Omission;
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, MISSED_INPUTS, MISSED_TIMERS};
 use crate::verify::findings::Findings;
+use crate::verify::gaps::contains_words;
 use crate::verify::vacuity::naming;
 
 /// For timers and for inputs: how a note begins if nothing like the event has happened, and how if it has happened for another
@@ -160,13 +161,6 @@ fn by_omission<'a>(model: &Model, statement: &str, names: impl IntoIterator<Item
 
 fn omission(model: &Model, text: &str) -> Option<Omission> {
     model.omissions.iter().copied().find(|omission| contains_words(text, omission.quote))
-}
-
-/// Whether `quote` occurs in `text` without beginning or ending inside a word.
-fn contains_words(text: &str, quote: &str) -> bool {
-    let is_word = |char: char| char.is_alphanumeric() || char == '_';
-    let splits_word = |at: usize| text[..at].ends_with(is_word) && text[at..].starts_with(is_word);
-    text.match_indices(quote).any(|(start, _)| !splits_word(start) && !splits_word(start + quote.len()))
 }
 
 fn without_numbers(name: &str) -> String {

@@ -91,7 +91,7 @@ def fork(copy: Path, enums: list[tuple[str, str]]) -> None:
 
 
 def insert_after(path: Path, pattern: str, lines: str) -> None:
-    text, count = re.subn(pattern, lambda found: f"{found[0]}{lines}\n", path.read_text())
+    text, count = re.subn(pattern, rf"\g<0>{lines}\n", path.read_text())
     if count != 1:
         sys.exit(f"{path} has `{pattern}` {count} times, not once")
     path.write_text(text)

@@ -193,6 +193,21 @@ fn a_healthy_newcomer_takes_a_job_from_contractors_that_keep_dying() {
     }
 }
 
+/// The manager's `Debug` output is the only view of what it keeps in memory.
+#[test]
+fn a_job_without_a_limit_forgets_the_failures_of_contractors_that_are_gone() {
+    let mut team = Team::new(Fault::Dies, 1, 0, 50, &mut ChaCha8Rng::seed_from_u64(0));
+    team.net.submit(1);
+    while team.net.starts.len() < 20 {
+        team.tick();
+    }
+
+    let manager = format!("{:?}", team.net.manager());
+    let (_, rest) = manager.split_once("by_contractor: {").expect("the job has failures");
+    let (failures, _) = rest.split_once('}').expect("the map ends");
+    assert!((1..=2).contains(&failures.matches(':').count()), "{failures}");
+}
+
 /// Contractor 2 fails at two other jobs while contractor 3 is busy. Then contractor 1 fails at the job with the limit.
 #[test]
 fn a_result_clears_a_contractor_that_seemed_broken() {

@@ -208,9 +208,10 @@ pub trait Machine: Value {
     /// It may copy everything, so call it only for checkpoints, checks and tests.
     fn durable(&self) -> Self::Durable;
 
-    /// Whether a node with this configuration stores anything. Unless a check says otherwise, only such nodes crash in it.
+    /// Whether a node with this configuration stores anything. Our checker crashes only such nodes, unless you call
+    /// `Cluster::crashes`.
     ///
-    /// The default is true unless `Durable` holds no data, like `()`. A machine with several [roles](crate::roles) asks the role.
+    /// The default is true unless `Durable` holds no data, like `()`. With [roles](crate::roles), each node's role decides.
     fn has_disk(_config: &Self::Config) -> bool {
         size_of::<Self::Durable>() > 0
     }

@@ -14,11 +14,11 @@ use core::num::NonZeroUsize;
 /// Remembers the latest command of each client, and the reply to it.
 ///
 /// A client first asks for a session, with a command in the log. Each server applies that command by calling
-/// [`register`](Self::register), and the reply tells the client its [`ClientId`]. A client that has lost its count, as in a
+/// [`register`](Self::register), and the reply tells the client its [`ClientId`]. A client that has forgotten its sequence number, as in a
 /// restart, registers again.
 ///
 /// **A client must send one command at a time,** and repeat it until it has the reply. Otherwise, a later command can
-/// overtake it, and it is never applied.
+/// overtake an earlier one, which is then never applied.
 ///
 /// If the same entries are applied to two tables, they are equal and hash alike.
 ///
@@ -46,7 +46,7 @@ use core::num::NonZeroUsize;
 /// assert_eq!(withdraw(&mut sessions, 2), Err(SessionError::Unknown { client }));
 /// ```
 ///
-/// A client cannot choose its own number:
+/// A client cannot choose its own id:
 ///
 /// ```compile_fail,E0308
 /// # use althing::raft::Sessions;
@@ -56,8 +56,8 @@ use core::num::NonZeroUsize;
 ///
 /// # Pipelining
 ///
-/// To have several commands in flight, register several times, and use each id for one command at a time. Each id counts
-/// towards the table's [limit](Self::new). These commands may be applied in any order. If their order matters, send them
+/// To have several commands in flight, register several times, and use each id for one command at a time. From its first
+/// command, each id counts towards the table's [limit](Self::new). These commands may be applied in any order. If their order matters, send them
 /// as one command.
 ///
 /// ```
@@ -154,7 +154,7 @@ pub enum SessionError {
 impl<R: Clone> Sessions<R> {
     /// A table that remembers at most `limit` clients. All servers of a cluster must use the same limit.
     ///
-    /// Beyond the limit, the table forgets the client whose latest command is the oldest in the log, and refuses that
+    /// Beyond the limit, the table forgets the least recently used session, and refuses that
     /// client's commands from then on. So the limit should be far above the number of clients that are active at the same time.
     pub const fn new(limit: NonZeroUsize) -> Self {
         Self { limit, uses: 0, clients: BTreeMap::new(), by_use: BTreeMap::new() }
@@ -162,7 +162,8 @@ impl<R: Clone> Sessions<R> {
 
     /// Begins a session, and returns its id. Call it when you apply a log entry, so that all servers issue the same id.
     ///
-    /// A session takes no room until its first command, so a client may repeat its request until it has a reply.
+    /// A session takes no room until its first command, so a client may repeat its registration until it has a reply.
+    /// An unused session ends like any other: when as many other clients as the limit allows have sent commands since.
     pub fn register(&mut self) -> ClientId {
         loop {
             self.uses += 1;

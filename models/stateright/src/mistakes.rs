@@ -1,4 +1,4 @@
-//! Finds the mistakes with which a scenario would pass although its runs were not checked.
+//! Finds mistakes that would let a scenario pass without being checked.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash, RandomState};

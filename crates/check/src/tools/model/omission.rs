@@ -15,8 +15,10 @@ impl Model {
     /// `quote` and print their number, so that a new note stands out.
     /// `--notes` and `--json` still list them, with your `reason`.
     ///
-    /// A check fails if it has [left out declared runs](crate::Findings). If you quote words of that cause, it becomes a note
-    /// instead. With the quote `the liveness goals were not checked`, `check` and [`verify`](crate::Space::verify) leave the
+    /// A check fails if it has [left out declared runs](crate::Findings). If `quote` matches that failure's message, the check
+    /// passes with a note. This also applies to the result of [`space`](Self::space).
+    ///
+    /// With the quote `the liveness goals were not checked`, `check` and [`verify`](crate::Space::verify) leave the
     /// goals to `liveness`.
     ///
     /// The quote must consist of whole words of the note. If a note lists timers, inputs or other names, each is matched

@@ -208,6 +208,26 @@ fn a_job_without_a_limit_forgets_the_failures_of_contractors_that_are_gone() {
     assert!((1..=2).contains(&failures.matches(':').count()), "{failures}");
 }
 
+/// A restart makes the contractor forget its bid, so it declines the award that is on its way.
+#[test]
+fn a_declined_award_is_no_failure() {
+    let mut net = Net::with_sessions(0, 1, |_, _| Some(60_000));
+    let contractor = net.add(Node::Contractor, 1);
+    net.run(10);
+
+    net.submit(1);
+    while net.manager().counts().running == 0 {
+        net.run(1);
+    }
+    assert!(net.starts.is_empty());
+    net.crash(contractor);
+    net.run(5_000);
+
+    let manager = format!("{:?}", net.manager());
+    assert_eq!(net.starts.len(), 1);
+    assert!(manager.contains("failures_in_a_row: 0"), "{manager}");
+}
+
 /// Contractor 2 fails at two other jobs while contractor 3 is busy. Then contractor 1 fails at the job with the limit.
 #[test]
 fn a_result_clears_a_contractor_that_seemed_broken() {

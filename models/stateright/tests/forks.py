@@ -27,22 +27,17 @@ EXPLORED = [
     ("src/contract_net/manager/timer.rs", "Timer"),
     (CONTRACTOR, "Timer"),
 ]
-# Each protocol panics only after all its new variants have occurred. These lines begin its `step`.
-STEPS = {
-    ELECTION: f"""match event {{
+# Each protocol panics only after all its new variants have occurred. These lines begin these functions.
+HANDLERS = {
+    (ELECTION, "step"): f"""match event {{
         Event::Message {{ message: Message::Added, .. }} => panic!("{REACHED}"),
         Event::Message {{ from, message: Message::RequestVote {{ .. }} }} => out.send(from, Message::Added),
         _ => {{}}
     }}""",
-    CONTRACTOR: """match event {
-        Event::Timer(Timer::Added) => return out.send(self.config.manager, Message::Added),
-        _ => out.arm(Timer::Added),
-    }""",
-    MANAGER: f"""match event {{
-        machine::Event::Message {{ message: Message::Added, .. }} => return out.arm(Timer::Added),
-        machine::Event::Timer(Timer::Added) => panic!("{REACHED}"),
-        _ => {{}}
-    }}""",
+    (CONTRACTOR, "receive"): "out.arm(Timer::Added);",
+    (CONTRACTOR, "expire"): "if timer == Timer::Added { return out.send(self.config.manager, Message::Added); }",
+    (MANAGER, "receive"): "if matches!(message, Message::Added) { return out.arm(Timer::Added); }",
+    (MANAGER, "expire"): f'assert!(timer != Timer::Added, "{REACHED}");',
 }
 # The fork fails within a few steps, so optimising would take longer than it saves.
 UNOPTIMISED = [f"--config=profile.dev.package.{package}.opt-level=0" for package in ("althing", "althing-stateright")]
@@ -60,8 +55,8 @@ def main() -> None:
     print("each new input, and a new timer of the election, stops the build")
 
     fork(copy, EXPLORED)
-    for file, lines in STEPS.items():
-        insert_after(copy / file, r"fn step\(&mut self, event: .*\{\n", lines)
+    for (file, function), lines in HANDLERS.items():
+        insert_after(copy / file, rf"fn {function}\(&mut self, .*\{{\n", lines)
 
     for model in ("election", "election-defaults", "contract-net"):
         must_fail(copy, ["run", "-q", *UNOPTIMISED, "-p", "althing-stateright", "--", "check", model], REACHED)
@@ -69,7 +64,8 @@ def main() -> None:
 
     for target in ("election", "contract_net"):
         command = ["fuzz", "run", target, "--dev", "--sanitizer=none", "--no-default-features", "--", "-runs=10000"]
-        must_fail(copy, [*command, "-seed=1"], rf"This run ends in a panic:\n +1\. .*Added\n +panics\n.*{REACHED}")
+        story = rf"This run ends in a panic:\n +1\. .*Added\)?\n +panics\n.*{REACHED}"
+        must_fail(copy, [*command, "-seed=1"], story)
     print("cargo-fuzz explores them too, and prints the run that leads to a panic")
 
 

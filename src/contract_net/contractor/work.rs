@@ -53,8 +53,8 @@ impl<R: Rules> Contractor<R> {
         let call = self.calls.get(task).copied();
         let bid_stands = rules.bid_stands(call.and_then(|call| call.bid_terms()), award);
         if bid_stands && !self.has_slot() && self.works.get(task).is_none() {
-            // The manager saw room, so it has ended another award, whose work will soon have stopped. The manager repeats
-            // this award meanwhile. A decline would cost the task a round.
+            // The manager counted a free slot, so it has ended another award, and that work will stop soon. Until then,
+            // the manager resends this award. Declining it would cost the task a round.
             return;
         }
 

@@ -143,8 +143,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The node is down for any time before it restarts, and state invariants are checked after the restart. A history sees the
     /// beginning of such an outage as a restart with [`Step::crashed`] and no effects, and later the real one.
     ///
-    /// With [`Network::Monotone`], a crash before a send or an output is explored wherever they can tell it from a later
-    /// one. In a [symmetric](Self::symmetric) cluster, no crash interrupts a broadcast, so a check fails if they could tell.
+    /// With [`Network::Monotone`], a crash before a send or an output is explored if the history or a property can
+    /// distinguish it from a later crash. In a [symmetric](Self::symmetric) cluster, no crash interrupts a broadcast. The
+    /// check fails if the history or a property could detect such a crash.
     ///
     /// A check fails if a step has more than 256 points where it can crash. With the default network, those before a
     /// write and the others are counted separately.

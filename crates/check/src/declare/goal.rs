@@ -10,7 +10,7 @@ use crate::declare::cluster::Cluster;
 /// Liveness goals in one line.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// A liveness goal: wherever faults end, every fair run makes `reached` true, and does so again whenever it has become
-    /// false. [`verify`](Self::verify) checks it after the invariants.
+    /// false. [`verify`](Self::verify) checks the goal after the invariants.
     ///
     /// In that search, timers expire anywhere within their [windows](Self::timed). Without windows, all run equally long, so
     /// a protocol that breaks ties with random timeouts needs [`live`](Self::live) there. [Random runs](crate::walk#the-goals)

@@ -147,7 +147,7 @@ pub(crate) trait Behaviour: Send + Sync {
     fn debug(&self, cell: u32) -> String;
     /// What the user's history remembers, in words.
     fn describe_history(&self, history: u32) -> String;
-    /// The same, together with the calls that `linearizable` remembers.
+    /// Describes the user's history and the calls that the linearizability monitor has recorded.
     fn describe_observers(&self, history: u32) -> String;
     /// The event of a stimulus, for a trace.
     fn event(&self, stimulus: u32) -> Event;

@@ -43,7 +43,7 @@ pub(crate) fn add_goals(space: &Space, mut findings: Findings, limits: &Limits) 
 
 fn add_goal(space: &Space, report: &mut Report, GoalReport { name, status, missing, trace }: GoalReport) {
     match (status, trace) {
-        // The check of liveness has found a flaw, so the invariants are in doubt too.
+        // The liveness check has found a flaw in the cluster, which also invalidates the verdicts on the invariants.
         (_, Some(trace)) if !space.is_goal(name) => blame(report, name, trace),
         (Status::Holds, _) if missing == 0 => {
             let cause =

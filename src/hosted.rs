@@ -1,5 +1,6 @@
 //! What a host wants to know about a machine that answers requests.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::machine::{Machine, Value};
@@ -46,6 +47,18 @@ pub trait Hosted: Machine {
     fn change(&self, change: Change, reachable: NodeSet) -> Result<Option<Self::Input>, Obstacle> {
         let _ = (change, reachable);
         Err(Obstacle::Alone)
+    }
+
+    /// Gives the machine the version of its data, if it sends its state to other nodes.
+    #[doc(hidden)]
+    fn with_state_version(config: Self::Config, _version: u32) -> Self::Config {
+        config
+    }
+
+    /// The error that this output reports, if only a change of the program can remove it.
+    #[doc(hidden)]
+    fn programming_error(_: &Self::Output) -> Option<String> {
+        None
     }
 
     /// Whether all of the user's data in this message is also in the sender's writes, so that the host need not test its

@@ -58,9 +58,8 @@ pub trait Durable: Value + Default {
     /// By default, the state travels in one part. If yours can be large, cut it into parts of about a
     /// megabyte. Finding the next part must take time for that part only, not for the complete state.
     ///
-    /// **If you override this method, also override [`add_part`](Self::add_part).** Otherwise, a replica that receives a
-    /// snapshot keeps only the last part, and so does a restore from a backup. Test that the parts add up, with a state of
-    /// several parts:
+    /// **If you override this method, also override [`add_part`](Self::add_part).** Otherwise, a leader refuses to send
+    /// a snapshot, and a restore refuses a backup. This table travels in three parts:
     ///
     /// ```
     /// use std::collections::BTreeMap;

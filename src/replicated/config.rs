@@ -19,7 +19,8 @@ pub struct Config<M: Machine, R = Published> {
     pub(super) raft: raft::Config,
     pub(super) machine: M::Config,
     pub(super) limits: Limits,
-    pub(super) version: u32,
+    /// `None` leaves the version to the host.
+    version: Option<u32>,
     #[cfg_attr(feature = "serde", serde(skip))]
     pub(super) rules: R,
 }
@@ -80,7 +81,7 @@ impl<M: Machine> Config<M> {
         let options = raft::Options { forward: false, write_behind: false, prompt_commit: false, ..options };
         let limits = raft::Limits { uncommitted_bytes: u64::MAX, ..raft.limits() };
         let raft = raft.with_options(options).with_limits(limits);
-        Self { raft, machine, limits: Limits::default(), version: 0, rules: Published }
+        Self { raft, machine, limits: Limits::default(), version: None, rules: Published }
     }
 }
 
@@ -92,13 +93,23 @@ impl<M: Machine, R: Rules> Config<M, R> {
     }
 
     /// Sets the version of the machine's durable state. Raise it when older code would misunderstand the state. A
-    /// replica refuses a state of another version that is sent to it.
+    /// replica refuses a state of another version that is sent to it. Without this call, a node of `althing-host` sets it from
+    /// the version of its data. In other hosts, it is 0.
     ///
     /// Newer code must still understand what its own disk contains, and replicas exchange writes whatever their versions.
     /// So first teach all replicas to read a new kind of write, and only then let the machine use it.
     #[must_use]
     pub fn with_version(self, version: u32) -> Self {
-        Self { version, ..self }
+        Self { version: Some(version), ..self }
+    }
+
+    /// Sets the version, unless the user has chosen one.
+    pub(super) fn with_default_version(self, version: u32) -> Self {
+        Self { version: self.version.or(Some(version)), ..self }
+    }
+
+    pub(super) fn version(&self) -> u32 {
+        self.version.unwrap_or(0)
     }
 
     /// Replaces the rules, so that tests can show what a rule is good for. Everyone else keeps [`Published`].

@@ -1,5 +1,6 @@
 //! How a host asks a replicated machine.
 
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use crate::hosted::{Change, Hosted, Obstacle, Report, Status};
@@ -7,6 +8,7 @@ use crate::machine::{Machine, Value};
 use crate::node::{NodeId, NodeSet};
 use crate::replicated::disk::Disk;
 use crate::replicated::message::{Input, Inputs, Message, Output};
+use crate::replicated::refusal::Refusal;
 use crate::replicated::replica::{Replicable, Replicated};
 use crate::replicated::rules::Rules;
 
@@ -48,6 +50,15 @@ where
 
     fn hand_over(&self) -> Option<Self::Input> {
         self.raft.successor(self.raft.membership().all()).map(Input::Transfer)
+    }
+
+    fn with_state_version(config: Self::Config, version: u32) -> Self::Config {
+        config.with_default_version(version)
+    }
+
+    fn programming_error(output: &Self::Output) -> Option<String> {
+        let Output::Refused(_, why @ Refusal::AddPartMissing) = output else { return None };
+        Some(why.to_string())
     }
 
     fn is_journalled(message: &Self::Message) -> bool {

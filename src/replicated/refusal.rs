@@ -5,6 +5,7 @@ use crate::raft;
 /// Why a request was refused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, thiserror::Error)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+#[non_exhaustive]
 pub enum Refusal {
     /// The server refuses it. If another one is the leader, this says which.
     #[error(transparent)]
@@ -25,4 +26,9 @@ pub enum Refusal {
         /// The version of the state that was sent.
         theirs: u32,
     },
+    /// The leader does not send its state to a follower, which would keep only the last part of it.
+    #[error(
+        "cannot send the state, because each of its parts replaces the earlier ones: implement `Durable::add_part`"
+    )]
+    AddPartMissing,
 }

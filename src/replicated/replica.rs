@@ -179,9 +179,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
             self.saved.install();
         }
         for (to, offer) in offers {
-            if let Some(part) = self.offer_state(to, offer) {
-                out.send(to, part);
-            }
+            self.offer_state(to, offer, out);
         }
     }
 }

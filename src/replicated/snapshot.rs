@@ -1,5 +1,7 @@
 //! Shortens the log, and sends the state to followers that need entries which are gone.
 
+use core::iter::successors;
+
 use crate::machine::{Durable, Event};
 use crate::node::NodeId;
 use crate::outbox::Writes;
@@ -53,13 +55,13 @@ impl<D> Sending<D> {
 
 /// The leader's part.
 impl<M: Replicable, R: Rules> Replicated<M, R> {
-    /// The server offers its snapshot to a follower, and repeats this with each heartbeat. Returns the current part of
+    /// The server offers its snapshot to a follower, and repeats this with each heartbeat. Sends the current part of
     /// the state, unless it is under way.
-    pub(super) fn offer_state(&mut self, to: NodeId, offer: Offer) -> Option<Message<M>> {
+    pub(super) fn offer_state(&mut self, to: NodeId, offer: Offer, out: &mut Out<M, R>) {
         match self.sending.get_mut(to) {
             Some(sending) if sending.offer.snapshot == offer.snapshot => sending.offer = offer,
             // The state is about to change. The server soon repeats its offer.
-            _ if self.shorten_to.is_some() => return None,
+            _ if self.shorten_to.is_some() => return,
             earlier => {
                 let silence = earlier.map_or(0, |sending| sending.silence);
                 let part = self.saved.state.state().part_after(None).unwrap_or_default();
@@ -68,7 +70,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
                 self.sending.insert(to, sending);
             }
         }
-        self.due_part(to)
+        self.send_due_part(to, out);
     }
 
     /// A follower has this many parts of a state, and gets the next one.
@@ -93,18 +95,23 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         }
         sending.gets_further();
         sending.is_due = true;
-        if let Some(part) = self.due_part(to) {
-            out.send(to, part);
-        }
+        self.send_due_part(to, out);
     }
 
-    /// The current part, if it must be sent.
-    fn due_part(&mut self, to: NodeId) -> Option<Message<M>> {
-        let sending = self.sending.get_mut(to).filter(|sending| sending.is_due)?;
+    /// Sends the current part, if it is due.
+    fn send_due_part(&mut self, to: NodeId, out: &mut Out<M, R>) {
+        let Some(sending) = self.sending.get_mut(to).filter(|sending| sending.is_due) else { return };
         sending.is_due = false;
-        let is_last = self.saved.state.state().part_after(Some(&sending.part)).is_none();
+
+        let state = self.saved.state.state();
+        let is_last = state.part_after(Some(&sending.part)).is_none();
+        // Only the sender has the whole state, so only it can tell that the parts don't add up.
+        if sending.number == 0 && !is_last && keeps_only_last_part(state) {
+            return self.refuse(Request::Message(to), Refusal::AddPartMissing, out);
+        }
+
         let Sending { offer, number, part, .. } = sending.clone();
-        Some(Message::Part { offer, version: self.config.version, number, part, is_last })
+        out.send(to, Message::Part { offer, version: self.config.version(), number, part, is_last });
     }
 
     /// A heartbeat is due. A follower that hasn't got further for a while gets the current part again.
@@ -201,6 +208,19 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
     }
 }
 
+/// Whether adding up the parts leaves only the last one, although the state has more. It stops as soon as two parts are
+/// merged, so it never builds a copy of a state that has many.
+fn keeps_only_last_part<D: Durable>(state: &D) -> bool {
+    let mut sum = D::default();
+    for part in successors(state.part_after(None), |part| state.part_after(Some(part))) {
+        sum.add_part(part.clone());
+        if sum != part {
+            return false;
+        }
+    }
+    sum != *state
+}
+
 /// The follower's part.
 impl<M: Replicable, R: Rules> Replicated<M, R> {
     /// Receives a part of the leader's state, with its number and whether it is the last one. The server hears of the
@@ -216,8 +236,8 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         let Offer { term, snapshot, round } = offer;
         let index = snapshot.last.index;
         let has_it = index <= self.raft.commit() || self.raft.log().contains(snapshot.last);
-        if !has_it && version != self.config.version {
-            let why = Refusal::OtherVersion { ours: self.config.version, theirs: version };
+        if !has_it && version != self.config.version() {
+            let why = Refusal::OtherVersion { ours: self.config.version(), theirs: version };
             return self.refuse(Request::Message(from), why, out);
         }
         if !has_it && term >= self.raft.term() {

@@ -7,7 +7,7 @@ use althing_test_support::cluster::node;
 use althing_test_support::is_large;
 
 use crate::replicas::Cluster;
-use crate::store::Ask;
+use crate::store::{Ask, REPLACING_KEY};
 use crate::told;
 
 /// The leader shortens its log when it has 4 entries, and waits 3 heartbeats for an answer.
@@ -76,6 +76,26 @@ fn a_state_of_another_version_is_refused() {
     let refused =
         Output::Refused(raft::Request::Message(node(0)), Refusal::OtherVersion { ours: 1, theirs: 0 });
     assert!(cluster.outputs.contains(&(2, refused)), "{:?}", cluster.outputs);
+}
+
+#[test]
+fn a_state_is_sent_unless_its_last_part_would_replace_the_others() {
+    for (keys, is_sent) in [([1, 2], true), ([REPLACING_KEY; 2], true), ([1, REPLACING_KEY], false)] {
+        let mut cluster = Cluster::new(3, |config| config.with_limits(SHORT));
+        cluster.lead(0);
+        cluster.down = NodeSet::only(node(2));
+        for key in keys.repeat(5) {
+            cluster.ask(0, [Ask::Put(key, 5)]);
+        }
+        cluster.down = NodeSet::EMPTY;
+        cluster.outputs.clear();
+        cluster.expire(0, raft::Timer::Heartbeat);
+        cluster.expire(0, raft::Timer::Heartbeat);
+
+        let refused = Output::Refused(raft::Request::Message(node(2)), Refusal::AddPartMissing);
+        assert_eq!(cluster.outputs.contains(&(0, refused)), !is_sent, "{keys:?}");
+        assert_eq!(cluster.parts > 0, is_sent, "{keys:?}");
+    }
 }
 
 #[test]

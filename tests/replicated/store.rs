@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use althing::raft::Command;
 use althing::{Durable, Event, Machine, Outbox, Persistent};
 
+/// A part with this key replaces the earlier parts, as if `add_part` were missing.
+pub(crate) const REPLACING_KEY: u8 = 255;
+
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Contents(BTreeMap<u8, u8>);
 
@@ -31,6 +34,9 @@ impl Durable for Contents {
     }
 
     fn add_part(&mut self, mut part: Self) {
+        if part.0.contains_key(&REPLACING_KEY) {
+            self.0.clear();
+        }
         self.0.append(&mut part.0);
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use althing::clock::Timing;
 use althing::contract_net::jobs::session::{self, Reply, SessionContractor};
 use althing::contract_net::jobs::{
-    JobContractor, JobManager, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer,
+    JobContractor, JobManager, JobState, ManagerConfig, ManagerInput, ManagerOutput, Message, Timer,
 };
 use althing::contract_net::{TaskId, contractor, manager};
 use althing::raft::Command;
@@ -88,6 +88,25 @@ fn the_size_of_a_write_includes_its_key_and_its_task() {
         manager.written()[0].bytes()
     };
     assert_eq!(size("key", "a task") - size("", ""), 9);
+}
+
+#[test]
+fn tokens_begin_at_the_first_one_and_never_fall() {
+    let mut net = Net::with_sessions(1, 1, |_, _| Some(1));
+    let mut tokens = Vec::new();
+    for (key, first_token) in [("a", 1_000), ("b", 0), ("c", 2_000)] {
+        net.reconfigure(|config| config.with_first_token(first_token));
+        net.submit_one(key, "task");
+        while net.manager().job(key).is_some_and(|job| job.result.is_none()) {
+            if let Some(JobState::Running { attempt, .. }) = net.manager().state(key) {
+                tokens.push(attempt.get());
+            }
+            net.run(1);
+        }
+    }
+
+    tokens.dedup();
+    assert_eq!(tokens, [1_000, 1_001, 2_000]);
 }
 
 #[test]

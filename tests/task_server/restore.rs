@@ -165,3 +165,20 @@ fn a_watcher_of_any_lost_list_hears_of_every_task() {
         }
     }
 }
+
+#[test]
+fn a_new_list_with_a_later_first_token_refuses_the_results_of_an_earlier_one() {
+    let mut earlier: Vec<Holding> = Vec::new();
+    for first_token in [0, NOW, NOW + 2] {
+        let mut server = Server::start(flags().with_first_token(first_token), State::default());
+        post(&mut server, Posting::new("", ""));
+        let holding = take(&mut server, "ada");
+        assert_eq!(holding.epoch.get(), first_token.max(1));
+
+        for old in &earlier {
+            let answer = server.request(Request::Deliver(old.clone(), "of other work".into())).into();
+            assert!(matches!(answer, Answer::Refused(Refusal::Over { .. })), "{answer:?}");
+        }
+        earlier.push(holding);
+    }
+}

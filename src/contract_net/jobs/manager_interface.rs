@@ -16,13 +16,22 @@ pub struct ManagerConfig<R = Published> {
     pub(super) timing: Timing,
     pub(super) reports_setbacks: bool,
     pub(super) broadcast_limit: usize,
+    pub(super) first_token: TaskId,
     pub(super) rules: R,
 }
 
 impl ManagerConfig {
     /// A manager on this node. Its timing also applies to its contractors.
     pub fn new(id: NodeId, timing: Timing) -> Self {
-        Self { id, timing, reports_setbacks: false, broadcast_limit: 16, rules: Published }
+        let first_token = TaskId::default();
+        Self { id, timing, reports_setbacks: false, broadcast_limit: 16, first_token, rules: Published }
+    }
+
+    /// Sets the lowest token for new attempts. Pass the time in microseconds at each start, as `althing_host::jobs` does.
+    /// Then tokens keep growing even if the disk is new or an old copy.
+    #[must_use]
+    pub fn with_first_token(self, token: u64) -> Self {
+        Self { first_token: TaskId::new(token), ..self }
     }
 
     /// Sets the size of the largest team in which every contractor with room is asked about each job. The default is 16. A
@@ -44,8 +53,8 @@ impl ManagerConfig {
 
     /// Replaces the rules, to check a mutant.
     pub fn with_rules<R: Rules>(self, rules: R) -> ManagerConfig<R> {
-        let Self { id, timing, reports_setbacks, broadcast_limit, rules: _ } = self;
-        ManagerConfig { id, timing, reports_setbacks, broadcast_limit, rules }
+        let Self { id, timing, reports_setbacks, broadcast_limit, first_token, rules: _ } = self;
+        ManagerConfig { id, timing, reports_setbacks, broadcast_limit, first_token, rules }
     }
 }
 

@@ -54,7 +54,7 @@ impl<R: Rules> JobManager<R> {
         timing: Timing,
         out: &mut Outbox<Self>,
     ) -> Option<TaskId> {
-        let attempt = self.jobs.latest_attempt.next()?;
+        let attempt = self.jobs.latest_attempt.next()?.max(self.first_token);
         let key = self.market.key(place)?.clone();
         self.jobs.record(ManagerWrite::Begin { attempt, key, timing }, out);
         Some(attempt)

@@ -65,6 +65,7 @@ type Inner<R> = Manager<LowestCost, R>;
 pub struct JobManager<R = Published> {
     timing: Timing,
     reports_setbacks: bool,
+    first_token: TaskId,
     inner: Inner<R>,
     jobs: Persistent<Jobs>,
     market: Market,
@@ -91,7 +92,7 @@ impl<R: Rules> Machine for JobManager<R> {
     type Output = ManagerOutput;
 
     fn restart(config: Self::Config, disk: ManagerDisk, out: &mut Outbox<Self>) -> Self {
-        let ManagerConfig { id, timing, reports_setbacks, broadcast_limit, rules } = config;
+        let ManagerConfig { id, timing, reports_setbacks, broadcast_limit, first_token, rules } = config;
         let mut ops = Outbox::new();
         // With windows, the inner manager leaves the choice of a winner to the market.
         let inner = Manager::restart(
@@ -102,6 +103,7 @@ impl<R: Rules> Machine for JobManager<R> {
         let mut manager = Self {
             timing,
             reports_setbacks,
+            first_token,
             inner,
             jobs: Persistent::restored(disk.jobs),
             market: Market::new(broadcast_limit, rules),

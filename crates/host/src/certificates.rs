@@ -14,7 +14,8 @@ use rcgen::{
 use time::{Duration, OffsetDateTime};
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::network::Tls;
+use crate::network::{self, Tls};
+use crate::private_files::ignore_in_git;
 
 /// How long an authority lasts, in days. The command `certificates` allows no more, but [`Certificates::days`] is not limited.
 pub const AUTHORITY_DAYS: u32 = 3_650;
@@ -22,7 +23,7 @@ pub const AUTHORITY_DAYS: u32 = 3_650;
 /// The certificates to create.
 #[derive(Clone, Debug)]
 pub struct Certificates {
-    /// Where to put them. If the folder has an authority already, it signs them. [`Tls::in_folder`] finds them there.
+    /// Where to put them. If this program has created an authority there, that signs them. [`Tls::in_folder`] finds them there.
     pub folder: PathBuf,
     /// The program. It is part of the authority's name.
     pub program: String,
@@ -52,6 +53,19 @@ pub enum Error {
         /// Where its key should be.
         key: PathBuf,
     },
+    /// The folder's `ca.pem` does not accept what this program signs with its `ca.key`. No certificate was created.
+    #[error(
+        "{} would not accept the new certificate ({cause}). Use the ca.key that belongs to it, and the program that has created \
+         both, or choose a new folder",
+        .authority.display()
+    )]
+    #[non_exhaustive]
+    OtherAuthority {
+        /// The certificate of the authority.
+        authority: PathBuf,
+        /// Why a node would not start with the new certificate.
+        cause: network::Error,
+    },
     /// The folder or one of its files cannot be used.
     #[error("cannot use {}: {error}", .file.display())]
     File {
@@ -73,7 +87,7 @@ impl std::fmt::Debug for Error {
 }
 
 impl Certificates {
-    /// Creates the files. Only the owner can read the keys.
+    /// Creates the files. Only the owner can read the keys, and git ignores them.
     ///
     /// # Errors
     /// See [`Error`]. It replaces nothing that exists.
@@ -86,9 +100,27 @@ impl Certificates {
         if let Some(host) = self.hosts.iter().find(|host| ServerName::try_from(host.as_str()).is_err()) {
             return Err(Error::Host(host.clone()));
         }
-        fs::create_dir_all(&self.folder).map_err(|error| Error::File { file: self.folder.clone(), error })?;
+        fs::create_dir_all(&self.folder)
+            .and_then(|()| ignore_in_git(&self.folder, &["ca.key", "node-*.key"]))
+            .map_err(|error| Error::File { file: self.folder.clone(), error })?;
+
         let authority = self.authority()?;
-        self.nodes.iter().try_for_each(|id| self.certify(id, &authority))
+        for id in self.nodes {
+            self.certify(id, &authority)?;
+            self.remove_unless_accepted(id)?;
+        }
+        Ok(())
+    }
+
+    /// The signature names the authority that this program would create. The folder may have another one, or the wrong key.
+    fn remove_unless_accepted(&self, id: NodeId) -> Result<(), Error> {
+        let files = Tls::in_folder(&self.folder, id);
+        let Err(cause) = files.check(id) else { return Ok(()) };
+
+        for file in [files.certificate, files.key] {
+            fs::remove_file(&file).map_err(|error| Error::File { file, error })?;
+        }
+        Err(Error::OtherAuthority { authority: files.authority, cause })
     }
 
     /// Reads the authority, or creates it.

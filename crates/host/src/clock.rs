@@ -66,3 +66,9 @@ fn boot_time() -> Duration {
         std::sync::LazyLock::new(std::time::Instant::now);
     ORIGIN.elapsed()
 }
+
+/// The time since 1970, or zero if the clock is set before that.
+#[cfg(any(feature = "jobs", feature = "operator"))]
+pub(crate) fn unix_time() -> Duration {
+    std::time::UNIX_EPOCH.elapsed().unwrap_or_default()
+}

@@ -1,5 +1,5 @@
-//! Checks that encoded data reads back as the same value. `postcard` stores no field names, so several attributes of serde
-//! write bytes that it cannot decode, or decodes as something else.
+//! Encoded data must read back as the same value. `postcard` stores no field names, so several attributes of serde write bytes
+//! that it cannot decode, or decodes as something else.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -12,7 +12,3 @@ impl<T: Serialize + DeserializeOwned> Portable for T {}
 /// The end of each error message about this.
 pub(crate) const LIKELY_CAUSE: &str = "The likely cause is an attribute of serde that the format `postcard` does not support: \
     `skip`, `skip_serializing_if`, `flatten`, `untagged` or `tag`. A `serde_json::Value` has the same effect";
-
-pub(crate) fn reads_back<T: DeserializeOwned + PartialEq>(bytes: &[u8], value: &T) -> bool {
-    postcard::take_from_bytes::<T>(bytes).is_ok_and(|(read, rest)| rest.is_empty() && read == *value)
-}

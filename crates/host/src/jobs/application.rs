@@ -129,12 +129,9 @@ impl Control {
             Self::Session(sender, _) => drop(sender.send(inputs)), // If it has ended, its requests end, too.
             Self::Journalled(runner) => {
                 for input in inputs {
-                    match input {
-                        Input::Answer(answer) => runner.input(answer).await?,
-                        Input::Stopped(attempt) => {
-                            runner.input(ContractorInput::Ended(attempt, None)).await?
-                        }
-                        _ => {} // It never leaves.
+                    // The other inputs are for a session, which can leave.
+                    if let Input::Answer(answer) = input {
+                        runner.input(answer).await?;
                     }
                 }
             }

@@ -62,11 +62,8 @@ impl Attempt {
             self.cancellation = Some(
                 "its lease has ended, because the job was removed or given back, or no renewal came in time",
             );
-            return if lingers {
-                Input::Answer(ContractorInput::Ended(attempt, None))
-            } else {
-                Input::Stopped(attempt)
-            };
+            // Work that was dropped had no chance to wait for its threads and writes, so the manager gives them time to stop.
+            return Input::Answer(ContractorInput::Ended(attempt, None));
         };
         self.cancellation = None;
         let json = match outcome {

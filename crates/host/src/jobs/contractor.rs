@@ -69,7 +69,7 @@ impl Contractor {
     }
 
     /// Limits how long a contractor that [leaves](Self::run_until) goes on with its work. Then it gives those jobs back. With
-    /// zero it does that at once, and by default never. The work's threads and child processes [need a clone of the lease](Self::run).
+    /// zero it does that at once, and by default never. The work's threads and child processes get a quarter of a lease to stop.
     pub fn drain_timeout(self, drain_timeout: Duration) -> Self {
         Self { drain_timeout, ..self }
     }
@@ -98,11 +98,8 @@ impl Contractor {
     /// If other work has started since a bid, `bid` is called once more before the job starts. If your bids depend on the
     /// load, count a job in `work` itself, before its `async` block, so that the next bid sees it.
     ///
-    /// The lease also ends when the work returns. A thread, spawned task or child process gets a quarter of a lease to stop
-    /// only if a clone of the lease outlives the work. Otherwise, the job's key is free at once, also when the job is given back.
-    /// So give each child to a thread or spawned task that has a clone. It must stop the child when the lease ends, and keep the
-    /// clone until the child has exited. A write with `tokio::fs` can outlive the work too, so use `std::fs` in
-    /// `spawn_blocking`, and move a clone into its closure.
+    /// If the work is dropped, its threads, spawned tasks and child processes get a quarter of a lease to stop. The lease also
+    /// ends when the work returns. The job's key is then free at once, unless a clone of the lease outlives the work.
     ///
     /// # Errors
     /// If a setting cannot be used, the runtime has no timers, the journal fails, or the manager [refuses](Error::Refused).

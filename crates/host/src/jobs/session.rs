@@ -159,7 +159,6 @@ impl Session {
 
     fn obey(&mut self, input: Input) {
         if let Input::Answer(ContractorInput::Ended(attempt, _) | ContractorInput::Stopping(attempt, _))
-        | Input::Stopped(attempt)
         | Input::Retry(attempt, _) = input
         {
             self.publisher.forget(attempt);

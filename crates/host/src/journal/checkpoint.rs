@@ -1,6 +1,7 @@
+use std::cell::RefCell;
 use std::io::ErrorKind;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 
 use althing::Durable;
 use postcard::ser_flavors::Flavor;
@@ -12,9 +13,11 @@ use crate::journal::files::{self, Files};
 use crate::journal::format::{Frame, Head};
 use crate::journal::output::Output;
 use crate::journal::recovery::join_parts;
+use crate::journal::schema_file::SchemaFile;
 use crate::journal::shared::Shared;
 use crate::journal::storage::{Folder, Storage, StoredFile};
-use crate::log;
+use crate::schema::{Root, Schema};
+use crate::{lock, log};
 
 /// The size of the parts that a state is written in. Larger ones would let groups wait longer for the disk.
 const PART: usize = 256 << 10;
@@ -39,7 +42,7 @@ pub struct Checkpoint<D, S: Storage = Folder> {
 /// Tests the encoding of a state. These are pointers because the journal's public methods lack the bounds for that.
 #[derive(Clone)]
 pub(super) struct ReadsBack<D> {
-    is_equal: fn(&[u8], &D) -> bool,
+    is_equal: fn(&mut Schema, Root, &[u8], &D) -> bool,
     all_parts_pass: fn(&D, &Test<'_, D>) -> bool,
 }
 
@@ -47,7 +50,7 @@ type Test<'a, D> = dyn Fn(&D) -> bool + 'a;
 
 impl<D: Durable + DeserializeOwned> ReadsBack<D> {
     pub(super) fn new() -> Self {
-        Self { is_equal: crate::round_trip::reads_back, all_parts_pass: D::all_parts_pass }
+        Self { is_equal: Schema::reads_back, all_parts_pass: D::all_parts_pass }
     }
 }
 
@@ -72,7 +75,7 @@ impl<D: Serialize, S: Storage> Checkpoint<D, S> {
         self.running.0.attempt(|| self.replace_older_files())
     }
 
-    /// Like [`Checkpoint::write`], but the journal goes on if the folder is deleted meanwhile, as it does at any other time.
+    /// Like [`Checkpoint::write`], but a deleted folder is no error here, so that a node can go on serving reads.
     pub(crate) fn write_unless_deleted(self) -> Result<(), Error> {
         self.running.0.attempt(|| match self.replace_older_files() {
             Err(Error::Io { file, source }) if source.kind() == ErrorKind::NotFound => {
@@ -87,18 +90,19 @@ impl<D: Serialize, S: Storage> Checkpoint<D, S> {
         let shared = &*self.running.0;
         let storage = &shared.storage;
         let head = Head::new(&self.identity, &files::checkpoint(self.segment), self.first);
-        let bytes = write_file(storage, &head, &self.state, &self.reads_back)?;
+        let bytes = write_file(storage, &head, &self.state, &self.reads_back, &shared.schema)?;
         shared.checkpoint_bytes.store(bytes, Ordering::Release);
         Files::list(storage)?.remove_before(storage, self.segment)
     }
 }
 
 /// Writes a checkpoint and returns its size. It gets its name only if it reads back as the same state.
-pub(super) fn write_file<D: Serialize>(
-    storage: &impl Storage,
+pub(super) fn write_file<D: Serialize, S: Storage>(
+    storage: &S,
     head: &Head,
     state: &D,
     reads_back: &ReadsBack<D>,
+    schema_file: &Mutex<SchemaFile<S::File>>,
 ) -> Result<u64, Error> {
     let mut parts = Parts { output: Output::create(storage, head, 0)?, frame: Frame::new(), error: None };
     let start = parts.output.next().offset as usize;
@@ -109,6 +113,8 @@ pub(super) fn write_file<D: Serialize>(
     encoded.map_err(Error::Encode)?;
     parts.end()?;
     let ReadsBack { is_equal, all_parts_pass } = reads_back;
+    let schema = RefCell::new(Schema::default());
+    let is_equal = |bytes: &[u8], state: &D| is_equal(&mut schema.borrow_mut(), Root::State, bytes, state);
     let is_reversible = if parts.output.next().offset <= MAX_READ_WHOLE {
         let mut bytes = parts.output.read()?;
         join_parts(&storage.describe(&head.name), &mut bytes, start, head.salt)?;
@@ -119,6 +125,7 @@ pub(super) fn write_file<D: Serialize>(
     if !is_reversible {
         return Err(Error::NotReversible);
     }
+    lock(schema_file).cover(&schema.borrow())?;
     Ok(parts.output.publish(storage, &head.name)?.next().offset)
 }
 
@@ -183,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_nodes_journal_goes_on_if_its_folder_is_deleted_during_a_checkpoint() {
+    fn a_folder_that_is_deleted_during_a_checkpoint_is_reported_by_the_next_commit() {
         let folder = tempfile::tempdir().unwrap();
         let mut journal = Journal::<Nothing>::open(&folder, "test").unwrap().journal;
         let checkpoint = journal.checkpoint(Nothing).unwrap();
@@ -192,7 +199,6 @@ mod tests {
 
         let mut group = Group::default();
         group.push(&1).unwrap();
-        journal.commit(&mut group).unwrap();
-        assert!(journal.check_folder().is_some());
+        assert!(matches!(journal.commit(&mut group), Err(Error::Deleted { .. })));
     }
 }

@@ -1,6 +1,7 @@
 use std::io;
 
 use crate::round_trip::LIKELY_CAUSE;
+use crate::schema::Unreadable;
 
 /// Why a journal cannot be opened, or cannot go on.
 #[derive(Debug, thiserror::Error)]
@@ -87,6 +88,25 @@ pub enum Error {
         /// What the decoder says.
         source: postcard::Error,
     },
+    /// The file was written with other types under the same version, so this program would misread it.
+    #[error(
+        "{file} was written with other types: {change}. Undo that change, or raise the version of the data and convert it with \
+         `Migrations`"
+    )]
+    #[non_exhaustive]
+    TypesChanged {
+        /// The file.
+        file: String,
+        /// The type, and how it has changed.
+        change: String,
+    },
+    /// The journal's file has no name any more, so a restart would not find what is written to it.
+    #[error("the journal in {folder} was deleted or replaced, so no write can be confirmed")]
+    #[non_exhaustive]
+    Deleted {
+        /// The folder.
+        folder: String,
+    },
     /// The value cannot be encoded, so nothing of it was stored.
     #[error("the value cannot be stored: {0}. {LIKELY_CAUSE}")]
     Encode(postcard::Error),
@@ -103,4 +123,14 @@ pub enum Error {
     /// There was an error before, so nobody knows what is on the disk. Open the journal again to find out.
     #[error("the journal has stopped after an earlier error")]
     Stopped,
+}
+
+impl Error {
+    pub(super) fn unreadable(file: &str, offset: usize, cause: Unreadable) -> Self {
+        let file = file.to_string();
+        match cause {
+            Unreadable::Changed(change) => Self::TypesChanged { file, change },
+            Unreadable::Invalid(source) => Self::Unreadable { file, offset: offset as u64, source },
+        }
+    }
 }

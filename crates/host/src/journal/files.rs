@@ -12,8 +12,24 @@ const CHECKPOINT: &str = ".checkpoint";
 pub(super) const DISK_IDS: &str = "disk-ids";
 /// The name of the file which says that a peer has refused this disk for good.
 pub(super) const REFUSED: &str = "refused";
+/// The name of the file that describes the types of the data.
+pub(super) const SCHEMA: &str = "schema";
 /// An empty file that is there for as long as a restore is incomplete.
 pub(super) const RESTORING: &str = "restoring";
+pub(super) const LOCK: &str = "lock";
+/// Patterns for git that match the files in the folder, also while they are unfinished.
+pub(super) const PATTERNS: [&str; 10] = [
+    "[0-9]*.journal*",
+    "[0-9]*.checkpoint*",
+    DISK_IDS,
+    "disk-ids.new",
+    REFUSED,
+    "refused.new",
+    SCHEMA,
+    "schema.new",
+    RESTORING,
+    LOCK,
+];
 
 /// The name of the segment with this number.
 pub(super) fn segment(number: u64) -> String {
@@ -44,8 +60,7 @@ impl Files {
         let is_unfinished = |name: &&String| {
             let name = name.strip_suffix(TEMPORARY);
             name.is_some_and(|name| {
-                name == DISK_IDS
-                    || name == REFUSED
+                [DISK_IDS, REFUSED, SCHEMA].contains(&name)
                     || number(name, SEGMENT).or(number(name, CHECKPOINT)).is_some()
             })
         };

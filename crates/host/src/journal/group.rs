@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 
 use crate::journal::error::Error;
 use crate::journal::format::Frame;
-use crate::round_trip::reads_back;
+use crate::schema::{Root, Schema};
 
 /// Writes that become durable together. It holds them as bytes, so it can be filled by one thread and committed by
 /// another.
@@ -15,12 +15,16 @@ use crate::round_trip::reads_back;
 pub struct Group<W> {
     pub(super) frame: Frame,
     pub(super) writes: u32,
+    /// The types of all writes that this group has ever had.
+    pub(super) schema: Schema,
+    /// The salt of the segment and the size of `schema` at the latest commit. While both stay, that journal has these types.
+    pub(super) covered: Option<(u64, usize)>,
     marker: PhantomData<fn(W)>,
 }
 
 impl<W> Default for Group<W> {
     fn default() -> Self {
-        Self { frame: Frame::new(), writes: 0, marker: PhantomData }
+        Self { frame: Frame::new(), writes: 0, schema: Schema::default(), covered: None, marker: PhantomData }
     }
 }
 
@@ -68,17 +72,16 @@ impl<W: Value + Serialize + DeserializeOwned> Group<W> {
         if self.writes == u32::MAX || u32::try_from(self.frame.len()).is_err() {
             return Err(Error::TooLarge);
         }
-        if !reads_back(&self.frame.content()[before..], write) {
+        if !self.schema.reads_back(Root::Write, &self.frame.content()[before..], write) {
             return Err(Error::NotReversible);
         }
         Ok(())
     }
 }
 
-/// Encodes a value as the journal would, and checks that it reads back.
-pub(crate) fn encode_checked<T: Serialize + DeserializeOwned + PartialEq>(
-    value: &T,
-) -> Result<Vec<u8>, Error> {
-    let bytes = postcard::to_stdvec(value).map_err(Error::Encode)?;
-    if reads_back(&bytes, value) { Ok(bytes) } else { Err(Error::NotReversible) }
+/// Checks that a state would read back from the journal, and returns its types.
+pub(crate) fn check_state<T: Serialize + DeserializeOwned + PartialEq>(state: &T) -> Result<Schema, Error> {
+    let bytes = postcard::to_stdvec(state).map_err(Error::Encode)?;
+    let mut schema = Schema::default();
+    if schema.reads_back(Root::State, &bytes, state) { Ok(schema) } else { Err(Error::NotReversible) }
 }

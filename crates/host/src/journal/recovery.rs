@@ -9,7 +9,11 @@ use crate::journal::files::{self, Files};
 use crate::journal::format::{Found, Frames, Head, Place, Tail};
 use crate::journal::migration::{self, Migrations, Owner};
 use crate::journal::output::Output;
+use crate::journal::schema_file;
 use crate::journal::storage::{Storage, StoredFile};
+use crate::schema::{Decoder, Schema, Unreadable};
+
+const TRAILING_BYTES: Unreadable = Unreadable::Invalid(postcard::Error::DeserializeBadEncoding);
 
 /// What was found in a folder.
 pub(super) struct Recovered<D, F> {
@@ -25,6 +29,8 @@ pub(super) struct Recovered<D, F> {
     pub versions: (u32, u32),
     /// Whether the state was converted from other types.
     pub is_converted: bool,
+    /// The types of all that was read. It is empty after a conversion, which replaces those files.
+    pub schema: Schema,
 }
 
 /// Reads the newest checkpoint and the segments after it, and removes all other files.
@@ -59,7 +65,11 @@ where
     let start = newest.unwrap_or(1);
     let first = File::read(storage, owner, &newest.map_or(files::segment(start), files::checkpoint))?;
     let oldest = first.version;
-    let mut reader = Reader { owner, data: migrations.reader(oldest, owner.current()), next: 0 };
+    let data = migrations.reader(oldest, owner.current());
+    // An interrupted conversion, or a release without schemas, can leave the schema of another version.
+    let stored = schema_file::read(storage)?.filter(|(version, _)| data.versions.contains(version));
+    let decoder = Decoder::new(stored.map(|(_, schema)| schema).unwrap_or_default());
+    let mut reader = Reader { owner, data, decoder, next: 0 };
     let (checkpoint_bytes, mut file) = match newest {
         Some(_) => (reader.checkpoint(first)?, File::read(storage, owner, &files::segment(start))?),
         None => (0, first),
@@ -77,7 +87,18 @@ where
     clean(storage, &files)?;
     files.remove_before(storage, start)?;
     let (state, is_converted) = (reader.data.replay.finish(), reader.data.converts);
-    Ok(Recovered { state, number, segment, dropped, checkpoint_bytes, earlier_bytes, versions, is_converted })
+    let schema = if is_converted { Schema::default() } else { reader.decoder.found };
+    Ok(Recovered {
+        state,
+        number,
+        segment,
+        dropped,
+        checkpoint_bytes,
+        earlier_bytes,
+        versions,
+        is_converted,
+        schema,
+    })
 }
 
 /// Removes unfinished files, and makes all names durable. An earlier process may have been killed before it could do
@@ -131,6 +152,7 @@ impl<F: StoredFile> File<F> {
 struct Reader<'a, D> {
     owner: &'a Owner<'a>,
     data: migration::Reader<D>,
+    decoder: Decoder,
     /// The number of the next group.
     next: u64,
 }
@@ -142,11 +164,11 @@ impl<D> Reader<'_, D> {
         self.check_version(&file, version)?;
         let end = bytes.len();
         join_parts(&file, &mut bytes, offset, head.salt)?;
-        let complete = self.data.replay.restore(&bytes).and_then(|rest| match rest {
+        let complete = self.data.replay.restore(&mut self.decoder, &bytes).and_then(|rest| match rest {
             [] => Ok(()),
-            _ => Err(postcard::Error::DeserializeBadEncoding),
+            _ => Err(TRAILING_BYTES),
         });
-        complete.map_err(|source| Error::Unreadable { file, offset: offset as u64, source })?;
+        complete.map_err(|cause| Error::unreadable(&file, offset, cause))?;
         self.next = head.first;
         Ok(end as u64)
     }
@@ -191,15 +213,12 @@ impl<D> Reader<'_, D> {
     }
 
     fn apply(&mut self, file: &str, bytes: &[u8], group: &Found) -> Result<(), Error> {
-        let unreadable = |source| {
-            let (file, offset) = (file.to_string(), group.offset as u64);
-            Error::Unreadable { file, offset, source }
-        };
+        let unreadable = |cause| Error::unreadable(file, group.offset, cause);
         let mut rest = &bytes[group.content.clone()];
         for _ in 0..group.writes {
-            rest = self.data.replay.apply(rest).map_err(unreadable)?;
+            rest = self.data.replay.apply(&mut self.decoder, rest).map_err(unreadable)?;
         }
-        if rest.is_empty() { Ok(()) } else { Err(unreadable(postcard::Error::DeserializeBadEncoding)) }
+        if rest.is_empty() { Ok(()) } else { Err(unreadable(TRAILING_BYTES)) }
     }
 
     fn check_version(&self, file: &str, version: u32) -> Result<(), Error> {

@@ -1,5 +1,7 @@
 //! Begins a journal with a given state, completely or not at all.
 
+use std::sync::Mutex;
+
 use althing::Durable;
 
 use super::checkpoint::{ReadsBack, write_file};
@@ -8,8 +10,10 @@ use super::files::{self, Files, RESTORING};
 use super::format::Head;
 use super::migration::Owner;
 use super::recovery::new_segment;
+use super::schema_file::SchemaFile;
 use super::storage::Storage;
 use crate::round_trip::Portable;
+use crate::schema::Schema;
 
 /// The first segment has no checkpoint, so a restored state begins with the second.
 const SEGMENT: u64 = 2;
@@ -43,7 +47,9 @@ pub(crate) fn restore<D: Durable + Portable>(
 
     let identity = Owner { name, version: Some(version), oldest: None }.identity(version);
     new_segment(storage, &identity, SEGMENT, 0)?;
-    write_file(storage, &Head::new(&identity, &files::checkpoint(SEGMENT), 0), state, &ReadsBack::new())?;
+    let schema = Mutex::new(SchemaFile::create(storage, version, Schema::default())?);
+    let head = Head::new(&identity, &files::checkpoint(SEGMENT), 0);
+    write_file(storage, &head, state, &ReadsBack::new(), &schema)?;
     storage.remove(RESTORING).and_then(|()| storage.sync()).map_err(io)?;
     Ok(true)
 }

@@ -1,11 +1,14 @@
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::journal::error::Error;
+use crate::journal::schema_file::SchemaFile;
 use crate::journal::storage::Storage;
 
 /// What a journal and its checkpoint share.
 pub(super) struct Shared<S: Storage> {
     pub storage: S,
+    pub schema: Mutex<SchemaFile<S::File>>,
     /// The size of the latest checkpoint.
     pub checkpoint_bytes: AtomicU64,
     pub is_checkpointing: AtomicBool,

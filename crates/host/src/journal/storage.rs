@@ -4,6 +4,9 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
+use super::files::{LOCK, PATTERNS};
+use crate::private_files;
+
 /// A folder for the files of one journal.
 ///
 /// What a call has done may be lost in a power cut, until [`StoredFile::sync`] returns for the content of a file,
@@ -44,7 +47,7 @@ pub trait StoredFile: Send + 'static {
     fn sync(&mut self) -> io::Result<()>;
 }
 
-/// A folder of the real file system.
+/// A folder of the real file system. Only their owner can read its files, and git ignores them.
 #[derive(Clone, Debug)]
 pub struct Folder {
     /// It is absolute, so that a change of the working directory does not move the journal.
@@ -76,7 +79,7 @@ fn create_durably(path: &Path) -> io::Result<()> {
     }
     create_durably(parent(path))?;
     // Another node may create the same parent at this moment, which is no error.
-    crate::create_folder(path)?;
+    private_files::create_folder(path)?;
     sync_parent(path)
 }
 
@@ -114,14 +117,24 @@ pub(super) fn holds<S: Storage>(storage: &S, name: &str, file: &S::File) -> io::
     Ok(storage.list()?.iter().any(|listed| listed == name))
 }
 
+/// Whether the open file has no name any more, so that it disappears with this process. Only a real file on Unix can tell.
+#[cfg_attr(not(unix), expect(unused_variables))]
+pub(super) fn is_unlinked(file: &impl StoredFile) -> bool {
+    #[cfg(unix)]
+    if let Some(file) = <dyn std::any::Any>::downcast_ref::<File>(file) {
+        return file.metadata().is_ok_and(|open| std::os::unix::fs::MetadataExt::nlink(&open) == 0);
+    }
+    false
+}
+
 impl Storage for Folder {
     type File = File;
     type Lock = File;
 
     fn lock(&self) -> io::Result<Option<File>> {
-        let file = File::options().create(true).write(true).truncate(false).open(self.path.join("lock"))?;
+        let file = private_files::options().create(true).truncate(false).open(self.path.join(LOCK))?;
         match file.try_lock() {
-            Ok(()) => Ok(Some(file)),
+            Ok(()) => private_files::ignore_in_git(&self.path, &PATTERNS).map(|()| Some(file)),
             Err(TryLockError::WouldBlock) => Ok(None),
             Err(TryLockError::Error(error)) => Err(error),
         }
@@ -134,11 +147,12 @@ impl Storage for Folder {
     }
 
     fn create(&self, name: &str) -> io::Result<File> {
-        File::options().read(true).write(true).create(true).truncate(true).open(self.path.join(name))
+        private_files::options().read(true).create(true).truncate(true).open(self.path.join(name))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        File::options().read(true).write(true).open(self.path.join(name))
+        // Earlier releases have created their files with the user's umask.
+        private_files::options().read(true).open(self.path.join(name)).inspect(private_files::restrict)
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {

@@ -70,6 +70,12 @@ impl Tls {
         format!("node-{}{DOMAIN}", node.get())
     }
 
+    /// Whether the node could start with these files.
+    #[cfg(feature = "certificates")]
+    pub(crate) fn check(&self, id: NodeId) -> Result<(), Error> {
+        self.load(Some(id)).map(drop)
+    }
+
     /// Reads the files. A certificate that the peers would refuse is an error. A guest has no `id`, and any name.
     pub(super) fn load(&self, id: Option<NodeId>) -> Result<Identity, Error> {
         let mut authorities = RootCertStore::empty();

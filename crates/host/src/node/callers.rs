@@ -289,6 +289,17 @@ impl<M: Runnable> Callers<M> {
         self.waiting.values().any(|waiting| waiting.place != Place::Here)
     }
 
+    /// Removes and returns this node's requests that no machine has yet.
+    pub(super) fn take_queued(&mut self) -> Vec<(M::Request, Reply<M>)> {
+        let mut queued = Vec::new();
+        for (number, request) in self.ready.drain(..).chain(self.refused.drain(..)) {
+            if let Some(Waiting { caller: Caller::Here(reply), .. }) = self.waiting.remove(&number) {
+                queued.push((request, reply));
+            }
+        }
+        queued
+    }
+
     /// The node stops.
     pub(super) fn stop(&mut self, network: &Network<PacketOf<M>>) {
         let all = self.waiting.iter().map(|(number, waiting)| (*number, waiting.place));

@@ -14,6 +14,12 @@ pub enum AskError {
     /// The leader is gone, or too slow. The request may have been carried out, or may still be.
     #[error("the answer was lost; the request may have been carried out or not")]
     Unknown,
+    /// The node's [folder was deleted](crate::node#deleted-folders), and the request needs a write or another node. Nothing has
+    /// happened.
+    #[error(
+        "this server's data folder was deleted, so nothing was done. Take a backup before you stop the server"
+    )]
+    Deleted,
 }
 
 impl AskError {
@@ -26,7 +32,7 @@ impl AskError {
     /// number is higher. A client that forgets its number in a restart needs a new id.
     pub fn may_have_happened(&self) -> bool {
         match self {
-            Self::NoLeader | Self::NotSent(_) | Self::Stopped => false,
+            Self::NoLeader | Self::NotSent(_) | Self::Stopped | Self::Deleted => false,
             Self::Unknown => true,
         }
     }

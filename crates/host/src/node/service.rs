@@ -2,16 +2,18 @@
 
 use std::time::Duration;
 
-use althing::hosted::{self, Report};
-use althing::{Event, NodeId};
+use althing::hosted::{self, Obstacle, Report};
+use althing::{Event, NodeId, NodeSet};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::callers::Callers;
 use super::error::AskError;
+use super::founding::Founding;
 use super::operations::{Operation, Operators, Outcome, Status};
 use super::order::Order;
 use super::packet::{Packet, PacketOf};
+use super::read_only::ReadOnly;
 use super::runnable::Runnable;
 use crate::log;
 use crate::network::Incoming;
@@ -26,6 +28,9 @@ const ECHO: Duration = Duration::from_millis(100);
 
 /// How long a node that stops during an election waits for the winner, counted from the election's start.
 const ELECTION_GRACE: Duration = Duration::from_millis(100);
+
+/// How long a founder's timers are put off at a time, while it awaits its peers.
+const FOUNDING_PAUSE: Duration = Duration::from_millis(50);
 
 type Core<M> = runner::Core<M, PacketOf<M>>;
 
@@ -49,6 +54,9 @@ pub(super) struct Service<M: Runnable> {
     /// Whether the latest batch has overrun the time slice.
     was_slow: bool,
     has_backlog: bool,
+    founding: Founding,
+    /// `Some` once the folder was deleted.
+    read_only: Option<ReadOnly<M>>,
     pub(super) backup_command: Option<String>,
 }
 
@@ -58,6 +66,7 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     /// Outputs are answers, and callers know that those can get lost.
     const IS_STRICT: bool = false;
+    const OUTLIVES_FOLDER: bool = true;
 
     fn packet(message: M::Message) -> PacketOf<M> {
         Packet::Message(message)
@@ -65,6 +74,12 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn backup_command(&self) -> Option<&str> {
         self.backup_command.as_deref()
+    }
+
+    fn recall_peers(&mut self, known: NodeSet) {
+        if let Founding::Undecided { met, .. } = &mut self.founding {
+            *met = known;
+        }
     }
 
     fn is_journalled(message: &M::Message) -> bool {
@@ -76,7 +91,9 @@ impl<M: Runnable> Layer<M> for Service<M> {
     }
 
     fn receive(&mut self, incoming: Incoming<PacketOf<M>>, core: &mut Core<M>) {
+        self.meet_peers(core);
         match incoming {
+            Incoming::Message { message: Packet::Message(_), .. } if self.founding.holds_back() => {}
             // The successor may stop, too. If it could hand back to this node, which is about to end, nobody would lead.
             Incoming::Message { message: Packet::Message(_), .. } if self.is_replaced => {}
             Incoming::Message { from, message: Packet::Message(message) } => {
@@ -102,7 +119,13 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn obey(&mut self, order: Option<Order<M>>, core: &mut Core<M>) {
         match order.unwrap_or(Order::Stop) {
-            Order::Ask(request, reply) => self.callers.ask(request, reply),
+            Order::Ask(request, reply) => match &mut self.read_only {
+                None => self.callers.ask(request, reply),
+                Some(read_only) => {
+                    let _ = reply.send(read_only.ask(&core.machine, request)); // The caller may have stopped waiting.
+                }
+            },
+            Order::Input(_) if self.read_only.is_some() => {}
             Order::Input(input) => core.step(Event::Input(input)),
             Order::Inspect(look) => look(&core.machine),
             Order::Operate(node, operation, operator) if node == core.network.id() => {
@@ -122,6 +145,10 @@ impl<M: Runnable> Layer<M> for Service<M> {
             }
             Order::Stop => {}
         }
+    }
+
+    fn postpone(&mut self, _: M::Timer, _: Duration, now: Duration) -> Option<Duration> {
+        self.founding.holds_back().then(|| now + FOUNDING_PAUSE)
     }
 
     fn close_batch(&mut self, core: &mut Core<M>) {
@@ -173,11 +200,15 @@ impl<M: Runnable> Layer<M> for Service<M> {
                     self.stop_by = self.stop_by.min(Some(Instant::now() + ECHO));
                 }
             }
-            Report::Other(output) => log::info!("{output:?}"),
+            Report::Other(output) => match M::programming_error(&output) {
+                Some(error) => log::error!(node = %core.network.id(), "{error}"),
+                None => log::info!("{output:?}"),
+            },
         }
     }
 
     fn settled(&mut self, core: &mut Core<M>) {
+        self.meet_peers(core);
         self.callers.end_batch(&core.network);
         self.callers.deliver();
         if let Some(leader) = self.reported.take() {
@@ -215,6 +246,15 @@ impl<M: Runnable> Layer<M> for Service<M> {
         }
     }
 
+    fn lose_folder(&mut self, core: &Core<M>) {
+        let read_only = self.read_only.insert(ReadOnly::new());
+        for (request, reply) in self.callers.take_queued() {
+            let _ = reply.send(read_only.ask(&core.machine, request)); // The caller may have stopped waiting.
+        }
+        self.callers.stop(&core.network);
+        self.leaders.send_replace(hosted::Status { leader: None, ..core.machine.status() });
+    }
+
     fn wake_at(&self) -> Option<Instant> {
         self.callers.next().into_iter().chain(self.stop_by.and(self.awaits_winner_until)).min()
     }
@@ -238,6 +278,7 @@ impl<M: Runnable> Service<M> {
         callers: Callers<M>,
         operators: Operators,
         leaders: watch::Sender<hosted::Status>,
+        peers: NodeSet,
     ) -> Self {
         Self {
             callers,
@@ -252,7 +293,15 @@ impl<M: Runnable> Service<M> {
             estimate: |_| Duration::ZERO,
             was_slow: false,
             has_backlog: false,
+            founding: Founding::Undecided { peers, met: NodeSet::EMPTY },
+            read_only: None,
             backup_command: None,
+        }
+    }
+
+    fn meet_peers(&mut self, core: &Core<M>) {
+        if self.founding.holds_back() {
+            self.founding.meet(core.network.id(), &*core.machine, core.network.connected());
         }
     }
 
@@ -266,6 +315,7 @@ impl<M: Runnable> Service<M> {
                 unsent: core.network.unsent(),
                 ..Status::default()
             })),
+            Operation::Change(_) if self.read_only.is_some() => Outcome::Change(Err(Obstacle::NoLeader)),
             Operation::Change(change) => {
                 Outcome::Change(core.machine.change(change, connected).map(|step| {
                     let is_complete = step.is_none();

@@ -2,7 +2,7 @@
 //!
 //! | part | bytes |
 //! |---|---|
-//! | header | a line of JSON that begins with `{"althing_backup":` and the version of the format |
+//! | header | a line of JSON that begins with `{"althing_backup":` and the version of the format. It also has the [`Schema`] of the state |
 //! | each [part](Durable::part_after) of the state | 8 length of the part plus 8, the part in `postcard`, 8 checksum |
 //! | end | 8 zeros, 8 checksum |
 //!
@@ -21,11 +21,12 @@ use tokio::sync::OwnedSemaphorePermit;
 use twox_hash::XxHash3_64;
 
 use super::error::Error;
-use crate::log;
 use crate::node::{Portable, Status};
+use crate::schema::{Decoder, Root, Schema, Unreadable};
+use crate::{journal, log};
 
 const VERSION: u32 = 1;
-const MAX_HEADER_BYTES: u64 = 16 << 10;
+const MAX_HEADER_BYTES: u64 = 4 << 20;
 /// The length field counts itself, so that an empty part differs from the end.
 const LENGTH_BYTES: u64 = 8;
 
@@ -41,6 +42,11 @@ pub(super) struct Header {
     /// When the backup was taken, in RFC 3339.
     pub taken: String,
     pub rescue: bool,
+    /// The cluster's term. Backups of release 0.10.0 lack this field and the next.
+    #[serde(default)]
+    pub term: u64,
+    #[serde(default)]
+    schema: Schema,
 }
 
 impl Header {
@@ -55,13 +61,13 @@ impl Header {
             taken: humantime::format_rfc3339_seconds(SystemTime::now().max(SystemTime::UNIX_EPOCH))
                 .to_string(),
             rescue,
+            term: status.machine.term,
+            schema: Schema::default(),
         }
     }
 }
 
 /// The bytes of a backup file, piece by piece.
-///
-/// It logs an error if [`Durable::add_part`] would keep only the state's last part. The file still has all parts.
 pub struct Backup<D> {
     header: Option<Header>,
     /// `None` after the end.
@@ -82,50 +88,53 @@ impl<D> Backup<D> {
     }
 }
 
+impl<D: Durable + Portable> Backup<D> {
+    /// Checks that all parts read back, which also describes their types for the header.
+    fn first_line(&mut self, mut header: Header, state: &D) -> io::Result<Vec<u8>> {
+        for part in parts(state) {
+            header.schema.extend(&journal::check_state(&part).map_err(io::Error::other)?);
+        }
+
+        let line = (serde_json::to_string(&header)? + "\n").into_bytes();
+        self.add_to_checksum(&line);
+        Ok(line)
+    }
+
+    /// The next part, or the end.
+    fn next_piece(&mut self, state: &D) -> io::Result<Vec<u8>> {
+        self.part = state.part_after(self.part.as_ref());
+        let content = self.part.as_ref().map(postcard::to_stdvec).transpose().map_err(io::Error::other)?;
+        let length = content.as_ref().map_or(0, |content| LENGTH_BYTES + content.len() as u64);
+
+        let content = content.unwrap_or_default();
+        Ok([&length.to_le_bytes()[..], &content, &self.add_to_checksum(&content)].concat())
+    }
+}
+
 impl<D: Durable + Portable> Iterator for Backup<D> {
     type Item = io::Result<Vec<u8>>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if let Some(header) = self.header.take() {
-            let line = serde_json::to_string(&header).map(|line| (line + "\n").into_bytes());
-            return Some(line.inspect(|line| _ = self.add_to_checksum(line)).map_err(io::Error::other));
-        }
         let state = self.state.take()?;
-        if self.part.is_none() && keeps_only_last_part(&state) {
-            log::error!(
-                "each part of the state replaces the earlier ones, so a snapshot or a restore loses data: \
-                 implement `Durable::add_part`, so that the parts of `part_after` add up to the state"
-            );
-        }
-
-        self.part = state.part_after(self.part.as_ref());
-        let (length, content) = match self.part.as_ref().map(crate::journal::encode_checked) {
-            None => (0, Vec::new()),
-            Some(Err(error)) => {
-                // The client only sees that the backup ends too early.
-                log::error!("cannot make a backup: {error}");
-                return Some(Err(io::Error::other(error)));
-            }
-            Some(Ok(content)) => {
-                self.state = Some(state);
-                (LENGTH_BYTES + content.len() as u64, content)
-            }
+        let header = self.header.take();
+        let is_first = header.is_some();
+        let piece = match header {
+            Some(header) => self.first_line(header, &state),
+            None => self.next_piece(&state),
         };
-        Some(Ok([&length.to_le_bytes()[..], &content, &self.add_to_checksum(&content)].concat()))
+
+        match &piece {
+            // The client only sees that the backup ends too early.
+            Err(error) => log::error!("cannot make a backup: {error}"),
+            Ok(_) if is_first || self.part.is_some() => self.state = Some(state),
+            Ok(_) => {}
+        }
+        Some(piece)
     }
 }
 
-/// Whether adding up the parts leaves only the last one, although the state has more. It stops as soon as two parts are
-/// merged, so it never builds a copy of a state that has many.
-fn keeps_only_last_part<D: Durable>(state: &D) -> bool {
-    let mut sum = D::default();
-    for part in successors(state.part_after(None), |part| state.part_after(Some(part))) {
-        sum.add_part(part.clone());
-        if sum != part {
-            return false;
-        }
-    }
-    sum != *state
+fn parts<D: Durable>(state: &D) -> impl Iterator<Item = D> {
+    successors(state.part_after(None), |part| state.part_after(Some(part)))
 }
 
 /// Reads a backup file.
@@ -167,14 +176,41 @@ impl<'a> Reader<'a> {
 
     /// Reads the state. A part is decoded only if its checksum is right.
     pub(super) fn state<D: Durable + Portable>(mut self) -> Result<D, Error> {
+        let mut decoder = Decoder::new(std::mem::take(&mut self.header.schema));
         let mut state = D::default();
+        let mut first = None;
+        let mut previous = D::default();
         while let Some(bytes) = self.next_part()? {
-            match postcard::take_from_bytes(&bytes) {
-                Ok((part, [])) => state.add_part(part),
-                _ => return Err(invalid(self.path, "has data that this version of the program cannot read")),
+            let part: D = self.decode(&mut decoder, &bytes)?;
+            state.add_part(part.clone());
+
+            // The state may rightly equal its latest part, as after one that has only a header. Then it still has the earlier ones.
+            let first = first.get_or_insert_with(|| part.clone());
+            let has_earlier_parts = || {
+                state.part_after(None).as_ref() == Some(first) && parts(&state).any(|kept| kept == previous)
+            };
+            if state == part && previous != D::default() && !has_earlier_parts() {
+                let problem =
+                    "has several parts, but each replaces the earlier ones: implement `Durable::add_part`";
+                return Err(invalid(self.path, problem));
             }
+            previous = part;
         }
         Ok(state)
+    }
+
+    fn decode<D: Portable>(&self, decoder: &mut Decoder, bytes: &[u8]) -> Result<D, Error> {
+        let problem = match decoder.decode(Root::State, bytes) {
+            Ok((part, [])) => return Ok(part),
+            Err(Unreadable::Changed(change)) => format!(
+                "was written with other types: {change}. Restore it with the program that has made it, and convert that folder \
+                 with `Migrations`"
+            ),
+            Ok(_) | Err(Unreadable::Invalid(_)) => {
+                "has data that this version of the program cannot read".into()
+            }
+        };
+        Err(invalid(self.path, problem))
     }
 
     fn next_part(&mut self) -> Result<Option<Vec<u8>>, Error> {
@@ -232,6 +268,6 @@ mod tests {
             backup.map(|piece| piece.is_ok()).collect::<Vec<_>>()
         };
         assert_eq!(pieces(Lossy(1, 0)), [true, true, true]);
-        assert_eq!(pieces(Lossy(1, 2)), [true, false]);
+        assert_eq!(pieces(Lossy(1, 2)), [false]);
     }
 }

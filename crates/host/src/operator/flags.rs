@@ -12,21 +12,22 @@ use althing::replicated::{self, Replicable, Replicated, Rules, Timer};
 use althing::{NodeId, NodeSet};
 use clap::Args;
 
+use super::default_folder::{self, default_folder};
 use super::error::Error;
+use super::own_user::PeerSockets;
 use super::program::{FOUNDERS, Program, full_name, quoted};
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, Migrations};
-use crate::network;
 use crate::node::{self, Node, Recordable, Recorder, Runnable};
+use crate::{log, network};
 
 /// The flags that make a server a member of a cluster. Without any, it is a cluster of one.
 #[derive(Args)]
 #[group(skip)]
 #[command(about = None, long_about = None, next_help_heading = "Data and cluster")]
 pub struct ClusterFlags<P: Program> {
-    /// Where to keep the data
-    #[arg(long, default_value = P::DATA, value_name = "DIR")]
-    data: PathBuf,
+    #[arg(long, help = default_folder::help::<P>("Where to keep the data"), value_name = "DIR")]
+    data: Option<PathBuf>,
     /// The number of this server
     #[arg(long, default_value = "0", value_parser = read_number, value_name = "NUMBER")]
     id: NodeId,
@@ -76,6 +77,11 @@ impl<P: Program> ClusterFlags<P> {
         self.id
     }
 
+    /// The folder of its data.
+    pub fn folder(&self) -> PathBuf {
+        self.data.clone().unwrap_or_else(default_folder::<P>)
+    }
+
     /// How to host a replica whose machine's timers run for `duration`. Set [`network::Config::tls`] in the result to
     /// let other machines connect.
     ///
@@ -106,14 +112,11 @@ impl<P: Program> ClusterFlags<P> {
             program: format!("{} {}", P::NAME, P::VERSION),
             version: P::DATA_VERSION,
             recorder: self.record.as_ref().map(Recorder::new),
-            ..node::Config::new(&self.data, network, timers)
+            ..node::Config::new(self.folder(), network, timers)
         })
     }
 
     /// The configuration of a replica of a machine. A server that is no founder waits until an operator adds it.
-    ///
-    /// Its snapshots have version 0, whatever [`Program::DATA_VERSION`] is. If your program [converts](Migrations::convert)
-    /// earlier data, call [`with_version(P::DATA_VERSION)`](replicated::Config::with_version) on the result.
     ///
     /// # Errors
     /// If it would have to join servers that it doesn't know.
@@ -140,6 +143,8 @@ impl<P: Program> ClusterFlags<P> {
     }
 
     /// Starts the node, like [`Node::start`]. If its folder belongs to another server, the error names the right flags.
+    ///
+    /// On Linux, it accepts only peers that this user or root runs, unless the network has certificates or `allow_remote`.
     ///
     /// # Errors
     /// If the data cannot be used, or the node cannot listen.
@@ -168,8 +173,16 @@ impl<P: Program> ClusterFlags<P> {
             open(folder).map_err(|source| journal::Error::Io { file, source })
         };
         let backup = Some(format!("{} backup", P::NAME));
-        let started = Node::start_with_backup_command(open, migrations, config, machine, backup).await;
-        started.map_err(|error| explain(&error, &owner).unwrap_or_else(|| error.into()))
+        let sockets =
+            PeerSockets { is_private: config.network.tls.is_none() && !config.network.allow_remote };
+        let folder = config.folder.clone();
+        let started = Node::start_as_server(open, sockets, migrations, config, machine, backup).await;
+        let node = started.map_err(|error| explain(&error, &owner).unwrap_or_else(|| error.into()))?;
+
+        if self.data.is_none() {
+            log::info!("the data is in {}", folder.display());
+        }
+        Ok(node)
     }
 }
 

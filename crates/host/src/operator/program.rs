@@ -11,12 +11,12 @@ pub trait Program: 'static {
     const NAME: &'static str;
     /// Its version, as `status` shows it.
     const VERSION: &'static str;
-    /// The default folder for its data.
+    /// The default folder for its data. In a git checkout, a new one is created below `.git/althing-servers` instead, where
+    /// `git clean` cannot delete it.
     const DATA: &'static str;
     /// The command that starts a server.
     const SERVE: &'static str = Self::NAME;
-    /// The [version](crate::node::Config::version) of the machine's types, in folders and backups. Snapshots have
-    /// [their own version](super::ClusterFlags::replica), which you must set when you convert the state.
+    /// The [version](crate::node::Config::version) of the machine's types, in folders, snapshots and backups.
     const DATA_VERSION: u32 = 1;
 }
 

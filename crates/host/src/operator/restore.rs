@@ -1,18 +1,20 @@
 //! Makes the data folder of a new cluster from a backup.
 
 use std::marker::PhantomData;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use althing::raft::Command;
-use althing::replicated::Disk;
+use althing::raft::{Ballot, Command, Term};
+use althing::replicated::{Disk, Write};
 use althing::{Durable, NodeId, NodeSet};
 use clap::Args;
 
 use super::backup_file::{Header, Reader, invalid};
 use super::commands::print;
+use super::default_folder::{self, default_folder};
 use super::error::Error;
 use super::flags::read_number;
 use super::program::{Program, full_name, quoted};
+use crate::clock::unix_time;
 use crate::journal::restore::restore;
 use crate::journal::storage::Folder;
 use crate::node::Portable;
@@ -25,9 +27,8 @@ pub struct Restore<P: Program> {
     /// The backup
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// The folder for the data. It must be new or empty
-    #[arg(long, default_value = P::DATA, value_name = "DIR")]
-    data: PathBuf,
+    #[arg(long, help = default_folder::help::<P>("A new or empty folder for the data"), value_name = "DIR")]
+    data: Option<PathBuf>,
     /// The number of the server that will use the folder
     #[arg(long, default_value = "0", value_parser = read_number, value_name = "NUMBER")]
     id: NodeId,
@@ -41,7 +42,8 @@ pub struct Restore<P: Program> {
 impl<P: Program> Restore<P> {
     /// Writes the folder, and prints how to go on. `prepare` may change the state, for example to invalidate fencing tokens.
     ///
-    /// The new cluster's [terms start over](crate::node::Node::leadership).
+    /// The new cluster's terms begin at the time in milliseconds, so they are above those of the old one, and of earlier
+    /// restores.
     ///
     /// A backup of another [`Program::DATA_VERSION`] is refused. Restore it with the program that has made it, and let the
     /// new program [migrate](crate::journal::Migrations) that folder.
@@ -57,15 +59,21 @@ impl<P: Program> Restore<P> {
         let header = reader.header.clone();
         self.check(&header, &cluster)?;
         let disk = Disk::restored(prepare(reader.state()?), self.id);
-        let disk = disk.ok_or_else(|| Error::Usage(format!("{} is not a server", self.id)))?;
-        let folder = Folder::open(&self.data).map_err(Error::of_file(&self.data))?;
+        let mut disk = disk.ok_or_else(|| Error::Usage(format!("{} is not a server", self.id)))?;
+
+        // No cluster holds an election in each millisecond. The backup's own term counts if the clock is far behind.
+        let term = Term::new(header.term.max(unix_time().as_millis() as u64).saturating_add(1));
+        disk.apply(&Write::Raft(Ballot { term, vote: None }.into()));
+
+        let data = self.data.clone().unwrap_or_else(default_folder::<P>);
+        let folder = Folder::open(&data).map_err(Error::of_file(&data))?;
         if !restore(&folder, &format!("{cluster}, {}", self.id), P::DATA_VERSION, &disk)? {
-            let folder = self.data.display();
+            let folder = data.display();
             return Err(Error::Usage(format!(
                 "{folder} is not empty: move it away, or choose another --data"
             )));
         }
-        self.explain(&header)
+        self.explain(&header, &data)
     }
 
     fn check(&self, header: &Header, cluster: &str) -> Result<(), Error> {
@@ -85,10 +93,9 @@ impl<P: Program> Restore<P> {
         Ok(())
     }
 
-    fn explain(&self, header: &Header) -> Result<(), Error> {
+    fn explain(&self, header: &Header, data: &Path) -> Result<(), Error> {
         let (id, cluster) = (self.id.get(), quoted(&self.cluster));
-        let (data, kind) =
-            (quoted(&self.data.to_string_lossy()), if header.rescue { "rescue" } else { "backup" });
+        let (data, kind) = (quoted(&data.to_string_lossy()), if header.rescue { "rescue" } else { "backup" });
         print(&format!(
             "Restored the {kind} of {} as a new cluster of one. Stop all old servers, and start it:
 

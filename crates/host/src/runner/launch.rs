@@ -21,7 +21,7 @@ use crate::clock::Clock;
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, DiskIdFile, Folders, Journal, Migrations};
 use crate::log;
-use crate::network::{Admission, Network, Sockets, Tcp, Trust};
+use crate::network::{Admission, Network, Sockets, Trust};
 
 /// An event loop that has not started yet.
 pub(crate) struct Launch<M: Serializable, L> {
@@ -43,15 +43,16 @@ pub(crate) struct Handle<O> {
 pub(crate) struct Ending(watch::Receiver<Option<Result<(), Arc<Error>>>>);
 
 impl<M: Serializable, L: Layer<M>> Launch<M, L> {
-    /// Runs the loop on a thread of its own, with real sockets.
+    /// Runs the loop on a thread of its own.
     pub(crate) async fn spawn<S: Storage>(
         self,
         open: impl FnOnce() -> Result<S, journal::Error> + Send + 'static,
+        sockets: impl Sockets,
     ) -> Result<Handle<L::Order>, Error> {
         let id = self.config.network.id;
         let prepare = async {
             let clock = if L::COUNTS_SUSPEND { Clock::Boot } else { Clock::Runtime(Instant::now()) };
-            self.prepare(open()?, Tcp, Background::Thread, clock, Trust::ANYBODY).await
+            self.prepare(open()?, sockets, Background::Thread, clock, Trust::ANYBODY).await
         };
         hand_over(prepare, |task| spawn_thread(id, task)).await
     }
@@ -74,9 +75,9 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         clock: Clock,
         trust: Trust,
     ) -> Result<(Handle<L::Order>, impl Future<Output = ()> + Send), Error> {
-        let Self { config, machine, migrations, layer } = self;
+        let Self { config, machine, migrations, mut layer } = self;
         let Config { network, timers, seed, version, recorder, program, .. } = config;
-        journal::encode_checked(&M::Durable::default())?;
+        journal::check_state(&M::Durable::default())?;
         let id = network.id;
         let extends = migrations.extends();
         let opened =
@@ -91,6 +92,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             return Err(Error::refused(id, refusal));
         }
         let machine = layer.configure(machine, known[&id].generation);
+        layer.recall_peers(known.keys().copied().collect());
         let guests = layer.guests().map(|guests| (guests, known[&id].id));
         let refusals = opened.journal.disk_id_file();
         let store_refusal = Box::new(move |refusal| refusals.write_refusal(refusal));

@@ -108,7 +108,7 @@ impl<M: Serializable> Runner<M> {
     ) -> Result<Self, Error> {
         let open = folder(&config.folder);
         let launch = Launch { config, machine, migrations: Migrations::new(), layer: Direct::new(on_output) };
-        launch.spawn(open).await.map(Self)
+        launch.spawn(open, crate::network::Tcp).await.map(Self)
     }
 
     /// Like [`Runner::start`], for simulations: with any disk and sockets, and without threads. The machine runs while you

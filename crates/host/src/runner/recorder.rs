@@ -11,7 +11,7 @@ use althing::recording::{Line, Start, VERSION};
 use althing::{NodeId, Op, Outbox};
 use serde::Serialize;
 
-use crate::log;
+use crate::{log, private_files};
 
 /// How much is collected before it is written, in bytes.
 const ENOUGH: usize = 1 << 20;
@@ -176,7 +176,8 @@ impl<M: Machine> Recording<M> {
     ) -> std::io::Result<Self> {
         let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let node = recorder.node;
-        crate::create_folder(&recorder.folder)?;
+        private_files::create_folder(&recorder.folder)?;
+        private_files::ignore_in_git(&recorder.folder, &["[0-9]*-[0-9]*.jsonl"])?;
         // Somebody may have set back the clock, but files must have the order in which they were written.
         let earlier = fs::read_dir(&recorder.folder)?.filter_map(|file| {
             let name = file.ok()?.file_name().into_string().ok()?;
@@ -184,7 +185,7 @@ impl<M: Machine> Recording<M> {
         });
         let at = earlier.map(|at| at + 1).fold(since_1970.as_micros() as u64, u64::max);
         let path = recorder.folder.join(format!("{}-{at}.jsonl", node.get()));
-        let file = File::options().write(true).create_new(true).open(path)?;
+        let file = private_files::options().create_new(true).open(path)?;
         let mut recording = Self {
             recorder,
             file,

@@ -140,8 +140,8 @@ impl<S: Storage> Process<S> {
     /// The bytes behind each name and each handle.
     fn contents(&mut self) -> io::Result<BTreeSet<(String, Vec<u8>)>> {
         let mut contents = BTreeSet::new();
-        // Each storage chooses how it locks, and only `Folder` needs a file for that.
-        for name in self.storage.list()?.into_iter().filter(|name| name != "lock") {
+        // Each storage chooses how it locks, and only `Folder` needs a file for that, and one for git.
+        for name in self.storage.list()?.into_iter().filter(|name| name != "lock" && name != ".gitignore") {
             let bytes = self.storage.open(&name)?.read()?;
             contents.insert((name, bytes));
         }

@@ -107,7 +107,7 @@ fn any_flipped_or_missing_byte_of_an_older_file_is_an_error() {
     journal.commit(&mut group(2..4, 20)).unwrap();
     drop(journal.checkpoint(History::of(4)).unwrap());
     journal.commit(&mut group(4..6, 20)).unwrap();
-    let names = ["00000002.checkpoint", "00000002.journal", "00000003.journal"];
+    let names = ["00000002.checkpoint", "00000002.journal", "00000003.journal", "schema"];
     assert!(disk.list().unwrap().iter().eq(names));
 
     for name in &names[..2] {
@@ -127,6 +127,23 @@ fn any_flipped_or_missing_byte_of_an_older_file_is_an_error() {
         assert_eq!(missing, format!("simulated disk/{name} is missing"));
     }
     opens_with(&disk.copy(), 6);
+}
+
+/// Damage to the schema's last frame looks like a power cut, so the frame before it counts.
+#[test]
+fn a_flipped_bit_in_the_schema_is_an_error_or_loses_nothing() {
+    let (disk, _) = journal(2, 20);
+    let mut refused = 0;
+    for bit in bits(0..length(&disk, "schema")) {
+        let disk = disk.copy();
+        disk.tamper("schema", |bytes| bytes[bit / 8] ^= 1 << (bit % 8));
+        match open(&disk) {
+            Ok(opened) => assert_eq!(opened.state, History::of(4)),
+            Err(Error::Damaged { .. }) => refused += 1,
+            Err(error) => panic!("bit {bit}: {error}"),
+        }
+    }
+    assert!(refused > 0);
 }
 
 /// After a power cut, any of the pages of the last group may be missing.

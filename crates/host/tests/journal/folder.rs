@@ -42,7 +42,7 @@ fn a_folder_keeps_groups_and_checkpoints() {
     writer.join().unwrap().unwrap();
     assert_eq!(folder.open().unwrap().state, History::of(5));
     let files = fs::read_dir(folder.0.join("data/1")).unwrap().count();
-    assert_eq!(files, 3, "a checkpoint, a segment and the lock");
+    assert_eq!(files, 5, "a checkpoint, a segment, the schema, the lock and .gitignore");
 }
 
 #[test]

@@ -83,10 +83,10 @@ fn interrupt(migrate: fn(&Disk) -> Result<(), Error>, check: fn(&Disk, bool)) {
     }
 }
 
-/// Whether only a checkpoint and its segment are left, which version 1 refuses.
+/// Whether only a checkpoint, its segment and the schema are left, which version 1 refuses.
 fn is_migrated(disk: &Disk) -> bool {
     let files = disk.list().expect("the disk works").len();
-    files == 2 && matches!(open_old(disk), Err(Error::Identity { found, .. }) if found.ends_with("version 2"))
+    files == 3 && matches!(open_old(disk), Err(Error::Identity { found, .. }) if found.ends_with("version 2"))
 }
 
 #[test]

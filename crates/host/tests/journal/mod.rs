@@ -11,6 +11,7 @@ mod machine;
 mod migration;
 mod power;
 mod segments;
+mod types;
 
 use althing::machine::Durable;
 use althing_host::journal::simulated::Disk;

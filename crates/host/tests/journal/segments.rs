@@ -18,14 +18,14 @@ fn a_long_journal_has_several_segments_until_a_checkpoint_replaces_them() {
     drop(journal);
     let mut opened = open(&disk).unwrap();
     assert_eq!(opened.state, History::of(4));
-    assert_eq!(disk.list().unwrap(), ["00000001.journal", "00000002.journal"]);
+    assert_eq!(disk.list().unwrap(), ["00000001.journal", "00000002.journal", "schema"]);
 
     assert!(opened.journal.is_checkpoint_due());
     let checkpoint = opened.journal.checkpoint(opened.state).unwrap();
     assert!(!opened.journal.is_checkpoint_due());
     checkpoint.write().unwrap();
     assert!(!opened.journal.is_checkpoint_due());
-    assert_eq!(disk.list().unwrap(), ["00000003.checkpoint", "00000003.journal"]);
+    assert_eq!(disk.list().unwrap(), ["00000003.checkpoint", "00000003.journal", "schema"]);
 }
 
 /// An unfinished checkpoint, and files that only look like ours.
@@ -37,6 +37,6 @@ fn only_files_of_the_journal_are_removed() {
         disk.create(name).unwrap();
     }
     assert_eq!(open(&disk).unwrap().state, History::of(1));
-    let left = ["00000001.journal", "1.journal", "backup.checkpoint.new", "backup.journal"];
+    let left = ["00000001.journal", "1.journal", "backup.checkpoint.new", "backup.journal", "schema"];
     assert_eq!(disk.list().unwrap(), left);
 }

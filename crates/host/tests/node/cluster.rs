@@ -155,6 +155,12 @@ async fn a_node_takes_the_place_of_the_only_one() {
     let cluster = Cluster::new();
     let alone = Membership::new(NodeSet::only(node(0)), NodeSet::EMPTY).expect("there is a voter");
     let old = cluster.start_among(0, LONG, alone).await;
+    // With an empty folder, even the only founder first meets the peers that it was told of.
+    for id in [1, 2] {
+        let peer = cluster.start_among(id, LONG, Membership::UNKNOWN).await;
+        assert!(timeout(Duration::from_secs(5), old.ask(0)).await.is_ok() == (id == 2));
+        peer.shutdown().await.expect("the disk is fine");
+    }
     assert_eq!(old.ask(1).await, Ok(1));
     let change =
         |add: Option<u8>, remove: Option<u8>| Change { add: add.map(node), remove: remove.map(node) };

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use althing::Durable;
+use althing::raft::Command;
 use althing::replicated::{self, Limits, Replicated};
 use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::Storage;
@@ -148,7 +149,6 @@ impl Cluster {
     }
 }
 
-/// The first release knows nothing of `with_version`.
 pub(super) async fn start_old(wires: &Wires, storage: impl Storage, flags: &str) -> Node<Bank<Euros>> {
     let cluster: ClusterFlags<Release<1>> = parse(flags.split_whitespace());
     let config = cluster.config(|()| Duration::ZERO).expect("the flags agree");
@@ -163,7 +163,7 @@ pub(super) async fn start_new(
 ) -> Node<Bank<Cents>> {
     let cluster: ClusterFlags<Release<2>> = parse(flags.split_whitespace());
     let config: Config<Bank<Cents>> = cluster.config(|()| Duration::ZERO).expect("the flags agree");
-    let replica = cluster.replica(()).expect("it is a founder").with_version(Release::<2>::DATA_VERSION);
+    let replica = cluster.replica(()).expect("it is a founder");
 
     let convert = |old: replicated::Disk<Euros>| old.convert(|Euros(euros)| Cents(euros * 100), |add| add);
     let migrations = Migrations::new().convert(1..=1, convert);
@@ -174,7 +174,7 @@ pub(super) async fn start_new(
     simulate(wires, storage, config, replica).await
 }
 
-async fn simulate<D: Readable<Write = Add> + Portable>(
+pub(super) async fn simulate<D: Readable<Write: Command + Portable> + Portable>(
     wires: &Wires,
     storage: impl Storage,
     config: Config<Bank<D>>,

@@ -48,7 +48,7 @@ async fn a_restart_keeps_everything_that_was_answered() {
 async fn whatever_operation_fails_an_answer_was_durable() {
     let (mut starts, mut answers) = (0, 0);
     for fault in [Fault::Crash, Fault::Failure(ErrorKind::StorageFull)] {
-        for operations in 0..40 {
+        for operations in 0..50 {
             let disk = Disk::default();
             disk.plan(operations, fault);
             let Ok(node) = start(&disk).await else { continue };

@@ -1,140 +1,115 @@
-//! A node whose folder disappears logs one error, and goes on with the only copy of its state.
+//! No write is confirmed unless its file still has a name.
 
-use std::convert::Infallible;
-use std::fs;
 use std::path::Path;
 use std::time::Duration;
+use std::{fs, io};
 
-use althing::{Durable, Event, Machine, Outbox, Persistent};
-use althing_host::Runner;
-use althing_host::journal::simulated::Disk;
-use althing_host::journal::storage::{Folder, Storage};
-use althing_host::network;
+use althing_host::journal::storage::Folder;
 use althing_host::network::simulated::Wires;
-use althing_host::node::{Config, Node};
-use serde::{Deserialize, Serialize};
-use serde_bytes::ByteBuf;
+use althing_host::node::{AskError, Config, Node};
+use althing_host::{Runner, network};
 use tokio::time::sleep;
 
+use super::data_versions::{Bank, Euros, deposit, start_old};
 use super::simulated::address;
-use super::{Counter, node};
+use super::{Add, Counter, node};
 use crate::support::Log;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-fn network() -> network::Config {
-    network::Config::new("test", node(0), address(0))
-}
+const DELETIONS: [fn(&Path) -> io::Result<()>; 4] = [
+    |path| fs::remove_dir_all(path),
+    |path| fs::remove_dir_all(path).and_then(|()| fs::create_dir(path)),
+    |path| fs::remove_dir_all(path).and_then(|()| fs::write(path, "")),
+    // `git stash --all` and `git stash pop` do this.
+    |path| {
+        let segment = path.join("00000001.journal");
+        fs::copy(&segment, path.join("copy"))?;
+        fs::rename(path.join("copy"), segment)
+    },
+];
 
 fn errors(log: &Log) -> Vec<String> {
     log.text().lines().filter(|line| line.contains("ERROR")).map(String::from).collect()
 }
 
-/// Runs a node on a real folder in simulated time, and disturbs the folder.
-async fn assert_one_error_after(disturb: fn(&Path) -> std::io::Result<()>) {
-    let (log, _guard) = Log::start();
-    let parent = tempfile::tempdir().expect("there is room");
-    let path = parent.path().join("data");
-    let folder = Folder::open(&path).expect("there is room");
-    let config = Config::new("", network(), |never| match never {});
-    let sockets = Wires::new(1).machine(address(0).ip());
-    let (counter, run) = Node::<Counter>::simulate(folder, sockets, config, ()).await.expect("it starts");
-    tokio::spawn(run);
-
-    assert_eq!(counter.ask(1).await, Ok(1));
-    sleep(MINUTE).await;
-    assert_eq!(errors(&log), [""; 0]);
-
-    // Nothing is written after this, because an idle node must notice it too.
-    disturb(&path).expect("the folder is ours");
-    sleep(MINUTE).await;
-    let [error] = &errors(&log)[..] else { panic!("{}", log.text()) };
-    assert!(error.contains(&path.display().to_string()), "{error}");
-
-    assert_eq!(counter.ask(1).await, Ok(2));
-    sleep(MINUTE).await;
-    assert_eq!(errors(&log).len(), 1, "{}", log.text());
-    counter.shutdown().await.expect("the node has gone on");
+async fn start(path: &Path) -> Node<Bank<Euros>> {
+    start_old(&Wires::new(1), Folder::open(path).expect("there is room"), "").await
 }
 
 #[tokio::test(start_paused = true)]
-#[cfg_attr(not(unix), ignore = "changes a folder that is in use")]
-async fn a_folder_that_is_deleted_moved_or_emptied_is_logged_once() {
-    assert_one_error_after(|path| fs::remove_dir_all(path)).await;
-    assert_one_error_after(|path| fs::rename(path, path.with_extension("old"))).await;
-    assert_one_error_after(|path| fs::remove_dir_all(path).and_then(|()| fs::create_dir(path))).await;
-    assert_one_error_after(|path| fs::remove_dir_all(path).and_then(|()| fs::write(path, ""))).await;
-}
+async fn after_a_deletion_a_single_server_refuses_writes_and_serves_reads() -> io::Result<()> {
+    for (delete, pause) in
+        DELETIONS.into_iter().flat_map(|delete| [(delete, Duration::ZERO), (delete, MINUTE)])
+    {
+        let (log, _guard) = Log::start();
+        let parent = tempfile::tempdir()?;
+        let path = parent.path().join("data");
+        let bank = start(&path).await;
+        deposit(&bank, 1).await;
 
-/// `git stash --all` and `git stash pop` do this. The node still writes to the deleted file.
-#[tokio::test(start_paused = true)]
-#[cfg_attr(not(unix), ignore = "changes a folder that is in use")]
-async fn a_journal_that_is_replaced_by_a_copy_is_logged_once() {
-    assert_one_error_after(|path| {
-        let segment = path.join("00000001.journal");
-        fs::copy(&segment, path.join("copy"))?;
-        fs::rename(path.join("copy"), segment)
-    })
-    .await;
-}
-
-/// How many bytes were written.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-struct Written(u64);
-
-impl Durable for Written {
-    type Write = ByteBuf;
-
-    fn apply(&mut self, bytes: &ByteBuf) {
-        self.0 += bytes.len() as u64;
-    }
-}
-
-/// Writes as many bytes as its input says.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Writer(Persistent<Written>);
-
-impl Machine for Writer {
-    type Config = ();
-    type Durable = Written;
-    type Input = usize;
-    type Message = ();
-    type Timer = Infallible;
-    type Output = ();
-
-    fn restart((): (), disk: Written, _: &mut Outbox<Self>) -> Self {
-        Self(Persistent::restored(disk))
-    }
-
-    fn durable(&self) -> Written {
-        (*self.0).clone()
-    }
-
-    fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
-        if let Event::Input(bytes) = event {
-            self.0.record(ByteBuf::from(vec![0; bytes]), out);
+        delete(&path)?;
+        if !pause.is_zero() {
+            sleep(pause).await;
+            assert_eq!(errors(&log).len(), 1, "an idle server notices it too");
         }
+        for _ in 0..2 {
+            assert_eq!(bank.ask(Some(Add(5))).await, Err(AskError::Deleted));
+            assert_eq!(bank.ask(None).await, Ok(10_000), "a refused write has changed nothing");
+            sleep(MINUTE).await;
+        }
+
+        let [error] = &errors(&log)[..] else { panic!("{}", log.text()) };
+        assert!(error.contains(&path.display().to_string()), "{error}");
+        bank.shutdown().await.expect("the node has gone on");
     }
+    Ok(())
 }
 
-/// A checkpoint or a new segment would fail without the folder, and stop the node.
 #[tokio::test(start_paused = true)]
-async fn a_journal_without_its_folder_creates_no_file_when_it_grows_long() {
-    let disk = Disk::default();
-    let config = Config::new("", network(), |never| match never {});
-    let sockets = Wires::new(1).machine(address(0).ip());
-    let (runner, run) =
-        Runner::<Writer>::simulate(disk.clone(), sockets, config, (), drop).await.expect("it starts");
-    tokio::spawn(run);
+async fn a_folder_that_is_moved_keeps_every_write() -> io::Result<()> {
+    let (log, _guard) = Log::start();
+    let parent = tempfile::tempdir()?;
+    let [before, after] = ["before", "after"].map(|name| parent.path().join(name));
+    let bank = start(&before).await;
+    assert_eq!(bank.ask(None).await, Ok(0));
 
-    for name in disk.list().expect("the disk is fine") {
-        disk.remove(&name).expect("it exists");
+    // The first deposit has types that the folder's schema lacks so far.
+    fs::rename(before, &after)?;
+    for _ in 0..2 {
+        deposit(&bank, 1).await;
+        sleep(MINUTE).await;
     }
+    bank.shutdown().await.expect("the node has gone on");
 
-    // No time passes, so no periodic check has noticed the loss.
-    for bytes in [64 << 20, 1] {
-        runner.input(bytes).await.expect("the runner goes on");
-        runner.inspect(|_| ()).await.expect("the runner goes on");
+    assert_eq!(errors(&log).len(), 1, "{}", log.text());
+    assert_eq!(start(&after).await.ask(None).await, Ok(20_000));
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_runner_ends_before_it_confirms_a_write_to_a_deleted_file() -> io::Result<()> {
+    for delete in DELETIONS {
+        let parent = tempfile::tempdir()?;
+        let path = parent.path().join("data");
+        let config =
+            Config::new("", network::Config::new("test", node(0), address(0)), |never| match never {});
+        let sockets = Wires::new(1).machine(address(0).ip());
+        let (outputs, confirmed) = std::sync::mpsc::channel();
+        let output = move |(_, sum)| outputs.send(sum).expect("the test listens");
+        let started = Runner::<Counter>::simulate(Folder::open(&path)?, sockets, config, (), output).await;
+        let (runner, run) = started.expect("it starts");
+        tokio::spawn(run);
+
+        runner.input((1, 1)).await.expect("it runs");
+        runner.inspect(|_| ()).await.expect("it runs");
+        delete(&path)?;
+        runner.input((2, 1)).await.expect("it runs");
+        sleep(MINUTE).await;
+
+        let error = runner.shutdown().await.expect_err("it has ended");
+        assert!(error.to_string().contains("was deleted or replaced"), "{error}");
+        assert_eq!(confirmed.try_iter().collect::<Vec<_>>(), [1]);
     }
-    assert_eq!(disk.list().expect("the disk is fine"), [""; 0]);
+    Ok(())
 }

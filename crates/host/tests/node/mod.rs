@@ -5,6 +5,8 @@ mod cluster;
 mod data_versions;
 mod disk;
 mod double_stop;
+mod founding;
+#[cfg(all(unix, feature = "operator"))]
 mod lost_folder;
 mod migration;
 #[cfg(feature = "operator")]

@@ -53,13 +53,22 @@ async fn a_server_that_cannot_catch_up_answers_clients_but_is_not_healthy() {
     fix_seeds();
     let wires = Wires::new(1);
     let ((first, healthy), _second) = (start(&wires, (0, 3), 1).await, start(&wires, (1, 3), 1).await);
-    for _ in 0..50 {
-        first.ask(1).await.expect("two founders are enough");
-    }
     let (behind, unhealthy) = start(&wires, (2, 3), 2).await;
+    behind.ask(0).await.expect("all founders have met");
+
+    let to_third = [1, 2].map(|from| ([127, 0, 0, from].into(), [127, 0, 0, 3].into()));
+    let links = to_third.into_iter().flat_map(|(from, to)| [(from, to), (to, from)]);
+    links.clone().for_each(|(from, to)| wires.cut(from, to));
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    for _ in 0..50 {
+        first.ask(1).await.expect("two servers are enough");
+    }
+    links.for_each(|(from, to)| wires.mend(from, to));
+    tokio::time::sleep(Duration::from_secs(10)).await;
+
     assert_eq!(behind.ask(1).await, Ok(51));
     let problem = unhealthy.health().await.expect_err("it has no data").to_string();
-    assert!(problem.starts_with("this server is behind: it has 0 of"), "{problem}");
+    assert!(problem.starts_with("this server is behind: it has "), "{problem}");
     assert!(unhealthy.copy(false).await.is_err(), "its backup would lack writes");
     healthy.health().await.expect("it has everything");
     assert_eq!(healthy.copy(false).await.expect("it has everything"), Sum(51));

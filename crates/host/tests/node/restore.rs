@@ -10,11 +10,11 @@ use althing_host::node::Node;
 use althing_host::operator::{Operator, Program, Restore};
 
 use super::data_versions::{Bank, Cents, Euros, Release, deposit, parse, start_new, start_old};
-use super::fix_seeds;
+use super::{Add, fix_seeds};
 use crate::support::process::is_alone;
 
 #[tokio::test(start_paused = true)]
-async fn a_number_for_each_restore_keeps_fencing_tokens_growing() -> io::Result<()> {
+async fn terms_keep_growing_however_often_a_backup_is_restored() -> io::Result<()> {
     if !is_alone() {
         return Ok(());
     }
@@ -27,20 +27,22 @@ async fn a_number_for_each_restore_keeps_fencing_tokens_growing() -> io::Result<
     let mut tokens = Vec::new();
     for _ in 0..7 {
         let server = start_old(&wires, disk.clone(), "").await;
-        tokens.push((0, term_as_leader(&server).await));
+        tokens.push(term_as_leader(&server).await);
         back_up_and_stop(server, &backup).await?;
     }
 
     for number in [1, 2] {
+        // This test's elections take no real time, unlike those of a real cluster.
+        std::thread::sleep(std::time::Duration::from_millis(5));
         let data = folder.path().join(number.to_string());
         restore::<Release<1>>(&backup, &data).run(|state: Euros| state).expect("the backup is intact");
 
         let server = start_old(&wires, Folder::open(data)?, "").await;
-        tokens.push((number, term_as_leader(&server).await));
+        tokens.push(term_as_leader(&server).await);
         server.shutdown().await.expect("the disk works");
     }
 
-    assert_eq!(tokens[6..], [(0, 7), (1, 2), (2, 2)], "the term alone falls, and repeats");
+    assert!(tokens.iter().all(|token| *token < 1 << 53), "JavaScript cannot hold {tokens:?}");
     assert!(tokens.is_sorted_by(|earlier, later| earlier < later), "{tokens:?}");
     Ok(())
 }
@@ -69,6 +71,30 @@ async fn the_earlier_program_restores_its_backup_and_the_new_one_migrates_it() -
     Ok(())
 }
 
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize, serde::Deserialize)]
+struct Signed(i64);
+
+impl althing::Durable for Signed {
+    type Write = Add;
+
+    fn apply(&mut self, _: &Add) {}
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_backup_with_other_types_is_refused() -> io::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let [backup, data] = ["backup", "data"].map(|name| folder.path().join(name));
+    let old = start_old(&Wires::new(1), Disk::default(), "").await;
+    deposit(&old, 3).await;
+    back_up_and_stop(old, &backup).await?;
+
+    let refusal =
+        restore::<Release<1>>(&backup, &data).run(|state: Signed| state).expect_err("it would misread it");
+    assert!(refusal.to_string().contains("Signed` was u64, and is now i64"), "{refusal}");
+    assert!(!data.exists());
+    Ok(())
+}
+
 async fn term_as_leader(server: &Node<Bank<Euros>>) -> u64 {
     let mut changes = server.leadership();
     loop {
@@ -85,6 +111,6 @@ async fn back_up_and_stop(server: Node<Bank<Euros>>, file: &Path) -> io::Result<
     fs::write(file, backup.collect::<io::Result<Vec<_>>>()?.concat())
 }
 
-fn restore<P: Program>(backup: &Path, data: &Path) -> Restore<P> {
+pub(super) fn restore<P: Program>(backup: &Path, data: &Path) -> Restore<P> {
     parse([&*backup.to_string_lossy(), "--data", &*data.to_string_lossy()])
 }

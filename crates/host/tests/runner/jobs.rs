@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use althing_host::jobs::{Contractor, Manager};
-use althing_host::{Error, Setup, Timing};
+use althing_host::{Error, Lease, Setup, Timing};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
@@ -21,6 +21,28 @@ async fn manager(folder: &Path) -> Result<Manager<String, f64>, Error> {
         Timing::new(Duration::from_millis(400)).expect("it is in range"),
     )
     .await
+}
+
+#[tokio::test]
+async fn tokens_keep_growing_when_the_manager_gets_a_new_folder() -> Result<(), Error> {
+    let mut tokens = Vec::new();
+    for _ in 0..3 {
+        let folder = tempfile::tempdir().expect("there is room");
+        let manager = manager(folder.path()).await?;
+        // A result is an `f64`, as in JavaScript.
+        let work = |_: String, lease: Lease| std::future::ready(lease.token() as f64);
+        let contractor = tokio::spawn(Contractor::join("test", manager.address()).run(|_| Some(1), work));
+
+        for key in ["a", "b"] {
+            manager.submit(key, &key.into()).await?;
+            tokens.push(timeout(LONG, manager.result(key)).await.expect("the contractor works")?);
+        }
+        contractor.abort();
+        manager.shutdown().await?;
+    }
+
+    assert!(tokens.is_sorted_by(|earlier, later| earlier < later), "{tokens:?}");
+    Ok(())
 }
 
 #[tokio::test]

@@ -12,9 +12,11 @@ type Fallible<T> = Result<T, Box<dyn std::error::Error>>;
 async fn elect(id: u8, orchestrate: impl AsyncFn(u64)) -> Fallible<()> {
     use althing_host::election::Election;
     use althing_host::{Setup, Timing, told_to_stop};
+    use tracing_subscriber::{filter::Targets, fmt, prelude::*};
 
     // The log shows who leads, and which peers cannot be reached.
-    tracing_subscriber::fmt().log_internal_errors(false).init();
+    let levels: Targets = std::env::var("RUST_LOG").unwrap_or("info".into()).parse()?;
+    tracing_subscriber::registry().with(levels).with(fmt::layer()).init();
     let peers = ["127.0.0.1:7300", "127.0.0.1:7301", "127.0.0.1:7302"];
     let setup = Setup::new("orchestrator", id, format!("data/{id}"));
     let mut election = Election::join(setup, peers, Timing::default()).await?;
@@ -60,8 +62,11 @@ async fn manage_large_team(setup: althing_host::Setup) -> Fallible<althing_host:
 }
 
 async fn contract() -> Fallible<()> {
+    use tracing_subscriber::{filter::Targets, fmt, prelude::*};
+
     // The log shows why the manager cannot be reached, and tasks of another type.
-    tracing_subscriber::fmt().log_internal_errors(false).init();
+    let levels: Targets = std::env::var("RUST_LOG").unwrap_or("info".into()).parse()?;
+    tracing_subscriber::registry().with(levels).with(fmt::layer()).init();
     let bid = |text: &Text| Some(text.body.len() as u64); // Return `None` to decline a task.
     let work = |text: Text, _lease| async move { count(text).await };
     let contractor = Contractor::join("word-count", "127.0.0.1:7500").capacity(4);

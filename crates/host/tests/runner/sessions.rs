@@ -165,7 +165,7 @@ async fn a_contractor_that_leaves_finishes_its_work_and_takes_no_more() -> Resul
     group.submit("first", "3000").await?;
     group.submit("second", "0").await?;
     sleep(SECOND).await;
-    assert!(matches!(group.manager.state("first").await?, State::Running { token: 1, contractor: 128, .. }));
+    assert!(matches!(group.manager.state("first").await?, State::Running { contractor: 128, .. }));
     leave.send(()).expect("it runs");
     left.await.expect("it does not panic")?;
     assert_eq!(
@@ -177,7 +177,7 @@ async fn a_contractor_that_leaves_finishes_its_work_and_takes_no_more() -> Resul
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_job_that_is_given_back_starts_again_at_once_and_keeps_its_attempts() -> Result<(), Error> {
+async fn a_job_that_is_given_back_gets_its_time_to_stop_and_keeps_its_attempts() -> Result<(), Error> {
     for drain_timeout in [Duration::ZERO, SECOND / 2] {
         let group = Group::new().await?;
         let (leave, left) = group.spawn(group.contractor(1).drain_timeout(drain_timeout));
@@ -187,7 +187,21 @@ async fn a_job_that_is_given_back_starts_again_at_once_and_keeps_its_attempts() 
         sleep(SECOND / 2).await;
         leave.send(()).expect("it runs");
         let time = group.time_to_result("job").await? - 3 * SECOND - drain_timeout;
-        assert!(time < 20 * MILLISECOND && left.is_finished(), "{time:?}");
+        // The work has no clone of its lease, but a thread or a write may outlive it.
+        assert!((SECOND / 4..SECOND / 3).contains(&time) && left.is_finished(), "{time:?}");
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn work_that_has_returned_frees_its_key_at_once() -> Result<(), Error> {
+    let group = Group::new().await?;
+    group.spawn(group.contractor(1));
+    sleep(SECOND).await;
+    for _ in 0..3 {
+        group.submit("job", "0").await?;
+        assert!(group.time_to_result("job").await? < 20 * MILLISECOND);
+        group.manager.remove("job").await?;
     }
     Ok(())
 }
@@ -276,7 +290,6 @@ async fn a_contractor_drops_its_work_when_the_manager_has_another_folder() -> Re
     sleep(SECOND / 4).await;
     group.manager.shutdown().await?;
     group.manager = manage(&Computer::new(&group.wires, 0)).await?;
-    // Both attempts have the token 1.
     group.submit("new", "1000 2").await?;
     assert_eq!(timeout(A_WHILE, group.manager.result("new")).await.expect("it joins again")?, "xx");
     Ok(())

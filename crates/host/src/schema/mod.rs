@@ -1,0 +1,229 @@
+//! Describes the types of stored data, so that a program with other types cannot misread it.
+//!
+//! `postcard` stores neither names nor types. But the host decodes all that it stores, to test the encoding, and `trace` notes
+//! each type that this decoder is asked for. So a [`Schema`] covers all that was written, and needs no sample values. A later
+//! program traces its own decoder while it reads the data, and `compare` finds the first difference.
+
+mod compare;
+mod trace;
+
+use std::borrow::Cow;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+/// The types that have occurred in some data, and which of them has occurred inside which.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Schema {
+    /// The first one has a member for each [`Root`].
+    types: Vec<Type>,
+    /// How many types the members have in all. It grows whenever the schema does.
+    #[serde(skip)]
+    size: usize,
+}
+
+/// The two kinds of values that a machine stores.
+#[derive(Clone, Copy)]
+pub(crate) enum Root {
+    State,
+    Write,
+}
+
+/// The position of a type in [`Schema::types`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+struct TypeIndex(usize);
+
+/// A type, or the fields of one variant. A type with a single field has no entry, because it is encoded like that field.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Type {
+    key: Key,
+    members: Vec<Member>,
+}
+
+/// What tells the types of one schema apart.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+struct Key {
+    shape: Shape,
+    variant: Option<usize>,
+    /// From `std::any::type_name`, so another compiler may choose another one.
+    name: Cow<'static, str>,
+}
+
+/// How `postcard` encodes a type. This enum is stored, so keep its order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+enum Shape {
+    Unit,
+    Bool,
+    U8,
+    I8,
+    /// `u16` and wider integers are all varints, so a field may change among them.
+    Unsigned,
+    Signed,
+    F32,
+    F64,
+    Char,
+    Text,
+    Option,
+    Sequence,
+    Map,
+    Enum,
+    /// With this many fields.
+    Tuple(usize),
+    Struct(usize),
+}
+
+/// A field, a variant, or the elements of a collection.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Member {
+    /// A field of a tuple is named after its type.
+    name: Cow<'static, str>,
+    /// The types that have occurred here. Only a handwritten `Deserialize` can have more than one.
+    types: Vec<TypeIndex>,
+}
+
+/// A member of a type.
+#[derive(Clone, Copy)]
+struct Place {
+    owner: TypeIndex,
+    member: usize,
+}
+
+/// Decodes stored values, unless their types have changed since they were written.
+#[derive(Default)]
+pub(crate) struct Decoder {
+    stored: Schema,
+    /// The current types of all that was decoded.
+    pub(crate) found: Schema,
+}
+
+/// Why stored bytes are not read.
+pub(crate) enum Unreadable {
+    /// The text names the type, and how it has changed.
+    Changed(String),
+    Invalid(postcard::Error),
+}
+
+impl Default for Schema {
+    fn default() -> Self {
+        let key = Key { shape: Shape::Struct(2), variant: None, name: "the stored data".into() };
+        Self { types: vec![Type { key, members: Vec::new() }], size: 0 }
+    }
+}
+
+impl Schema {
+    const ROOTS: TypeIndex = TypeIndex(0);
+
+    pub(crate) fn size(&self) -> usize {
+        self.size
+    }
+
+    /// Whether these bytes decode to exactly this value. Adds the value's types to the schema.
+    pub(crate) fn reads_back<T>(&mut self, root: Root, bytes: &[u8], value: &T) -> bool
+    where
+        T: DeserializeOwned + PartialEq,
+    {
+        trace::decode::<T>(self, root, bytes).is_ok_and(|(read, rest)| rest.is_empty() && read == *value)
+    }
+
+    /// Adds another schema that this program has traced.
+    pub(crate) fn extend(&mut self, other: &Self) {
+        let indices: Vec<_> = other.types.iter().map(|theirs| self.index_of(&theirs.key, &[])).collect();
+
+        for (theirs, &owner) in other.types.iter().zip(&indices) {
+            for (member, Member { name, types }) in theirs.members.iter().enumerate() {
+                let place = Place { owner, member };
+                self.name(place, name.clone());
+                for inner in types {
+                    self.link(place, indices[inner.0]);
+                }
+            }
+        }
+    }
+
+    /// Notes that a type has occurred in this place. `names` are those of its fields or variants.
+    #[inline]
+    fn note(&mut self, place: Place, key: &Key, names: &[&'static str]) -> TypeIndex {
+        // This runs for each value of each write, and nearly always finds its type at once.
+        let member = self.types[place.owner.0].members.get(place.member);
+        let seen = member.map_or(&[][..], |member| &member.types);
+        if let Some(index) = seen.iter().find(|index| self.types[index.0].key.is(key)) {
+            return *index;
+        }
+
+        let index = self.index_of(key, names);
+        self.link(place, index);
+        index
+    }
+
+    /// Finds a type, or adds it.
+    fn index_of(&mut self, key: &Key, names: &[&'static str]) -> TypeIndex {
+        if let Some(index) = self.types.iter().position(|known| known.key == *key) {
+            return TypeIndex(index);
+        }
+
+        let members = names.iter().map(|name| Member { name: (*name).into(), types: Vec::new() }).collect();
+        self.types.push(Type { key: key.clone(), members });
+        TypeIndex(self.types.len() - 1)
+    }
+
+    fn link(&mut self, place: Place, inner: TypeIndex) {
+        let types = &mut self.member(place).types;
+        if !types.contains(&inner) {
+            types.push(inner);
+            self.size += 1;
+        }
+    }
+
+    /// Names a member, unless it has a name.
+    #[inline]
+    fn name(&mut self, place: Place, name: Cow<'static, str>) {
+        let member = self.member(place);
+        if member.name.is_empty() {
+            member.name = name;
+        }
+    }
+
+    #[inline]
+    fn member(&mut self, place: Place) -> &mut Member {
+        let members = &mut self.types[place.owner.0].members;
+        if members.len() <= place.member {
+            members.resize_with(place.member + 1, Member::default);
+        }
+        &mut members[place.member]
+    }
+}
+
+impl Key {
+    /// Like `==`, but quick if both have the same static name.
+    #[inline]
+    fn is(&self, other: &Self) -> bool {
+        let is_same_name = std::ptr::eq(&*self.name, &*other.name) || self.name == other.name;
+        is_same_name && self.shape == other.shape && self.variant == other.variant
+    }
+}
+
+impl Decoder {
+    /// A decoder for data with this schema. The default one is for data without any, and accepts all types.
+    pub(crate) fn new(stored: Schema) -> Self {
+        Self { stored, found: Schema::default() }
+    }
+
+    /// Decodes the first value, and returns the bytes after it too.
+    pub(crate) fn decode<'a, T: DeserializeOwned>(
+        &mut self,
+        root: Root,
+        bytes: &'a [u8],
+    ) -> Result<(T, &'a [u8]), Unreadable> {
+        let size = self.found.size;
+        let decoded = trace::decode(&mut self.found, root, bytes);
+
+        // A changed type may also be why the decoder has failed, and it is the better explanation.
+        if self.found.size > size
+            && let Some(change) = compare::first_change(&self.stored, &self.found)
+        {
+            return Err(Unreadable::Changed(change));
+        }
+        decoded.map_err(Unreadable::Invalid)
+    }
+}

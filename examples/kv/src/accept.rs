@@ -22,8 +22,9 @@ use crate::socket::Socket;
 const MAX_CLIENTS: u64 = 900;
 /// How many files the server needs besides those clients: for its journal, its peers, and the clients that it refuses.
 const OTHER_FILES: u64 = 124;
-/// How many more may be connected while they are told so.
-const MAX_REFUSALS: usize = 50;
+/// How many more may be connected while they are told so. The host closes a connection without a word if it needs one of the
+/// last 64 files, so these and the server's own files must fit into the rest of [`OTHER_FILES`].
+const MAX_REFUSALS: usize = 16;
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(60);

@@ -66,10 +66,6 @@ impl Flow {
                     (expected, may_repeat) = (load.values.saturating_mul(MAX_STRING).min(MAX_BYTES), false);
                     continue;
                 }
-                // Each write is a log entry, and the next leader may have only the first ones.
-                Err(error @ AskError::Unknown) if is_transaction => {
-                    return Err(Reply::Error(format!("UNAVAILABLE {error}, or only in part")));
-                }
                 Err(error) => return Err(unavailable(&error)),
             };
             replies.drain(..if has_header { Header::LEN.min(replies.len()) } else { 0 });

@@ -14,7 +14,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// A replicated key-value server that speaks the protocol of Redis.
 ///
-/// Without options, it is a cluster of one, with its data in ./kv-data. Other machines can only reach it if it has
+/// Without options, it is a cluster of one, with its data in kv-data: see --data. Other machines can only reach it if it has
 /// certificates and a password: see `kv certificates --help`.
 #[derive(Parser)]
 #[command(version = kv::RELEASE, args_conflicts_with_subcommands = true)]

@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use althing::replicated::Rules;
+use althing::replicated::{Limits, Rules};
 use althing_host::journal::Migrations;
 use althing_host::journal::storage::Storage;
 use althing_host::monitoring::Measured;
@@ -15,6 +15,7 @@ use clap::Args;
 use tokio::net::TcpListener;
 
 use crate::accept::{accept, make_room};
+use crate::header::MAX_BYTES;
 use crate::http;
 use crate::program::{Kv, operator};
 use crate::security::Security;
@@ -60,14 +61,20 @@ pub async fn run<R: Rules, S: Storage>(
     let mut config = cluster.config::<Store, R>(|never| match never {})?;
     (config.network.tls, config.network.allow_remote) =
         (options.security.tls(cluster.id()), options.insecure);
-    let machine = cluster.replica(())?.with_rules(rules);
+    // A transaction is a single write.
+    let limits = Limits { write_bytes: MAX_BYTES as u64, ..Limits::default() };
+    let machine = cluster.replica(())?.with_limits(limits).with_rules(rules);
     let server = cluster.start_migrating(open, Migrations::new(), config, machine).await?;
     let operator = operator(&server);
-    if let Some((listener, measured)) = monitoring {
-        tokio::spawn(http::serve(listener, server.clone(), measured));
-    }
+    let monitoring = async {
+        match monitoring {
+            Some((listener, measured)) => http::serve(listener, server.clone(), measured).await,
+            None => std::future::pending().await,
+        }
+    };
     tokio::select! {
         () = accept(listener, max_clients, &server, &welcome) => {}
+        ended = monitoring => ended.context("cannot serve the monitoring any more")?,
         ended = operator.ended() => return Ok(ended?),
         signal = told_to_stop() => signal?,
     }

@@ -3,7 +3,7 @@
 use std::ops::Bound::{Excluded, Unbounded};
 
 use althing::raft;
-use althing::{Durable, Event, Machine, Outbox, Persistent};
+use althing::{Durable, Event, Machine, Op, Outbox, Persistent};
 use bytes::Bytes;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,8 @@ impl Table {
 pub enum Write {
     Set(#[serde(with = "text")] Bytes, #[serde(with = "text")] Bytes),
     Remove(#[serde(with = "text")] Vec<Bytes>),
+    /// The writes of a transaction. They are one log entry, so a new leader has all of them or none.
+    Transaction(Vec<Write>),
 }
 
 impl raft::Command for Write {
@@ -41,6 +43,7 @@ impl raft::Command for Write {
         match self {
             Self::Set(key, value) => (key.len() + value.len()) as u64,
             Self::Remove(keys) => keys.iter().map(|key| key.len() as u64).sum(),
+            Self::Transaction(writes) => writes.iter().map(Self::bytes).sum(),
         }
     }
 }
@@ -56,6 +59,7 @@ impl Durable for Table {
             Write::Remove(keys) => keys.iter().for_each(|key| {
                 self.0.remove(key);
             }),
+            Write::Transaction(writes) => writes.iter().for_each(|write| self.apply(write)),
         }
     }
 
@@ -109,7 +113,12 @@ impl Machine for Store {
         if let Event::Input((number, commands)) = event {
             if let Some(header) = Header::read(&commands) {
                 let mut replies = vec![Reply::Null; Header::LEN];
-                self.carry_out_within(header, &commands[Header::LEN..], &mut replies, out);
+                let commands = &commands[Header::LEN..];
+                if header.is_transaction {
+                    replies.extend(self.transact(header, commands, out));
+                } else {
+                    self.carry_out_within(header, commands, &mut replies, out);
+                }
                 return out.output((number, replies));
             }
             let mut bytes = 0;
@@ -128,6 +137,25 @@ impl Machine for Store {
 }
 
 impl Store {
+    /// Carries out all commands with a single write, or postpones all.
+    fn transact(&mut self, header: Header, commands: &[Command], out: &mut Outbox<Self>) -> Vec<Reply> {
+        let mut replies = Vec::new();
+        let mut trial = Outbox::new();
+        self.clone().carry_out_within(header, commands, &mut replies, &mut trial);
+        if replies.last().is_some_and(header::is_postponed) {
+            return vec![header::postponed()];
+        }
+
+        let writes =
+            trial.drain().filter_map(|op| if let Op::Write(write) = op { Some(write) } else { None });
+        let mut writes: Vec<_> = writes.collect();
+        let write = if writes.len() > 1 { Some(Write::Transaction(writes)) } else { writes.pop() };
+        if let Some(write) = write {
+            self.0.record(write, out);
+        }
+        replies
+    }
+
     /// Carries out commands as long as their replies fit. A single reply postpones all the others.
     fn carry_out_within(
         &mut self,
@@ -136,18 +164,6 @@ impl Store {
         replies: &mut Vec<Reply>,
         out: &mut Outbox<Self>,
     ) {
-        if header.is_transaction {
-            let (mut copy, mut trial) = (self.clone(), Vec::new());
-            copy.carry_out_within(
-                Header { is_transaction: false, ..header },
-                commands,
-                &mut trial,
-                &mut Outbox::new(),
-            );
-            if trial.last().is_some_and(header::is_postponed) {
-                return replies.push(header::postponed());
-            }
-        }
         let mut bytes = 0;
         for command in commands {
             let values = match command {
@@ -298,6 +314,23 @@ mod tests {
         assert!(matches!(run(store, &["GET a"; 9]), Reply::Error(_)));
         run(store, &[["GET a"; 8].as_slice(), &["SET b 1"]].concat());
         assert_eq!(run(store, &["GET b"]), Reply::Null);
+    }
+
+    /// Each write is a log entry, and a new leader may have only the first ones.
+    #[test]
+    fn a_transaction_is_a_single_write() {
+        for length in 1..=40_u8 {
+            let header = Header { is_transaction: true, answer_bytes: header::MAX_BYTES };
+            let additions = (0..length).map(|key| Command::Add(vec![key].into(), 1));
+            let mut out = Outbox::new();
+            store().step(Event::Input((1, header.write().into_iter().chain(additions).collect())), &mut out);
+
+            let writes: Vec<_> = out.drain().filter(|op| matches!(op, Op::Write(_))).collect();
+            let [Op::Write(write)] = &writes[..] else { panic!("{writes:?}") };
+            let mut table = Table::default();
+            table.apply(write);
+            assert_eq!(table.entries().count(), usize::from(length));
+        }
     }
 
     #[test]

@@ -20,6 +20,7 @@ fn recorded(folder: &Path) -> Cluster {
 fn files(folder: &Path) -> Vec<PathBuf> {
     let files = fs::read_dir(folder).expect("the servers have made it");
     let mut files: Vec<_> = files.map(|file| file.expect("it can be read").path()).collect();
+    files.retain(|file| !file.ends_with(".gitignore"));
     files.sort();
     files
 }
@@ -100,7 +101,8 @@ async fn a_server_with_a_bug_is_named() {
 async fn a_server_that_cannot_be_recorded_goes_on() {
     let no_folder = tempfile::NamedTempFile::new().expect("there is room");
     let mut cluster = recorded(no_folder.path());
-    cluster.start(0).await;
-    cluster.start(1).await;
+    for id in 0..3 {
+        cluster.start(id).await;
+    }
     write_and_read(&cluster, 1, 1).await;
 }

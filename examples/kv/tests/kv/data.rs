@@ -36,14 +36,27 @@ impl Server {
     }
 }
 
-/// The first five keys are in a checkpoint, and the others in the journal after it.
-#[test]
-fn data_of_version_1_opens() {
+fn copy_of(fixture: &str) -> tempfile::TempDir {
     let data = tempfile::tempdir().expect("there is room");
-    for file in fs::read_dir("tests/data/version-1").expect("it is there") {
+    for file in fs::read_dir(fixture).expect("it is there") {
         let file = file.expect("it can be read");
         fs::copy(file.path(), data.path().join(file.file_name())).expect("there is room");
     }
+    data
+}
+
+/// The transaction has set `a` to 1, incremented `b`, and deleted `c`.
+#[test]
+fn data_of_version_1_opens_with_a_transaction() {
+    let data = copy_of("tests/data/version-1-transaction");
+    let server = Server::start(data.path());
+    assert_eq!(server.ask("INCR a\nINCR b\nEXISTS c\n"), [":2", ":2", ":0"]);
+}
+
+/// The first five keys are in a checkpoint, and the others in the journal after it.
+#[test]
+fn data_of_version_1_opens() {
+    let data = copy_of("tests/data/version-1");
     let server = Server::start(data.path());
     assert_eq!(server.ask("EXISTS a b c d e f g\nINCR a\nINCR g\n"), [":7", ":2", ":8"]);
 }

@@ -32,9 +32,9 @@ fn crowd(cluster: &Cluster) -> Vec<Client> {
     served
 }
 
-/// To meet a new peer, server 0 needs two connections and a new file in its folder. Without it, server 1 has no majority.
+/// To meet a new peer, server 0 needs two connections and a new file in its folder. Without it, the cluster does not begin.
 fn assert_meets_a_peer(cluster: &mut Cluster, client: &mut Client) {
-    cluster.start(1);
+    cluster.start_all(1..3);
     eventually(|| match client.ask("SET key value").expect("it answers") {
         reply if reply == "+OK" => Ok(()),
         reply => Err(reply),
@@ -58,6 +58,21 @@ fn under_a_hard_limit_clients_leave_files_for_the_journal_and_the_peers() {
 
     let log = fs::read_to_string(cluster.folder.log(0)).expect("it is text");
     assert!(log.contains("only 256 files, so it serves at most 132 clients"), "{log}");
+}
+
+#[test]
+fn each_of_many_surplus_clients_gets_the_error() -> io::Result<()> {
+    let mut cluster = start_after("ulimit -n 256");
+    let mut clients = crowd(&cluster);
+    assert_meets_a_peer(&mut cluster, &mut clients[0]);
+
+    // None hangs up before all have connected, so the server refuses as many at once as it can.
+    let surplus = (0..100).map(|_| TcpStream::connect(cluster.address(0)));
+    for mut connection in surplus.collect::<io::Result<Vec<_>>>()? {
+        connection.set_read_timeout(Some(LIMIT))?;
+        assert_eq!(io::read_to_string(&mut connection)?, "-ERR max number of clients reached\r\n");
+    }
+    Ok(())
 }
 
 #[test]

@@ -111,6 +111,7 @@ async fn a_client_that_never_gives_the_password_has_to_leave() {
     assert_eq!((closed.ok(), connected.elapsed().as_secs()), (Some(0), 10));
 
     cluster.start(1).await;
+    cluster.start(2).await;
     known.write_all(b"GET a\r\n").await.expect("it may stay");
     known.read_exact(&mut reply).await.expect("it may stay");
     assert_eq!(&reply, b"$-1\r\n");

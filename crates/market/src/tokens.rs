@@ -14,6 +14,9 @@ use aws_lc_rs::digest::{SHA256, digest};
 
 use crate::service::Caller;
 
+/// Each token that this program creates begins like this.
+pub(crate) const PREFIX: &str = "althing_";
+
 /// A file with tokens.
 #[derive(Debug)]
 pub struct Tokens {
@@ -116,7 +119,7 @@ impl Tokens {
         crate::service::check("name", name)?;
         let mut random = [0; 32];
         aws_lc_rs::rand::fill(&mut random).map_err(|_| anyhow!("the system has no random numbers"))?;
-        let token = format!("althing_{}", hex::encode(random));
+        let token = format!("{PREFIX}{}", hex::encode(random));
         let text = format!("{} {} {name}", hash(&token), if is_manager { "manager" } else { "agent" });
         self.change(|lines| {
             ensure!(

@@ -40,6 +40,7 @@ impl Proposal {
         let agent = format!("Althing-Agent: {}", escaped(task.agent.as_deref().unwrap_or_default()));
         let work_message = format!("Task {subject}\n\n{summary}{agent}");
         let commit = repository.work(worktree, snapshot, &work_message).await?;
+        worktree.refuse_soft_resets(&commit).await?;
         let changes = repository.review(worktree, &commit).await?;
 
         let prefix = repository.prefix();
@@ -53,7 +54,6 @@ impl Proposal {
         let is_forced = |change: &&Change| change.is_addition() && forced.contains(&change.path);
         let remarks = [
             changes.is_empty().then(|| "it changed nothing".into()),
-            worktree.remark_on_resets(&commit).await?,
             remark("it changed files that the check uses", changes.iter().filter(is_mentioned)),
             remark("it changed files outside its touches", outside),
             remark("it added files that git ignores", changes.iter().filter(is_forced)),

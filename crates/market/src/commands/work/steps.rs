@@ -22,7 +22,7 @@ use super::lease::{self, Lease, Permit, Stopped};
 use super::link::{Link, is_refused};
 use super::merge::Integration;
 use super::streams::Output;
-use super::{INTERRUPTED, bids, stop_on_signal, warn};
+use super::{INTERRUPTED, bids, own_tokens, stop_on_signal, warn};
 use crate::client::Client;
 use crate::commands::print;
 
@@ -136,7 +136,7 @@ impl Finish {
                 let mut worktree =
                     worktree.context("this attempt has no worktree: run `althing-market worktree` first, with the same --branch")?;
                 let mut output = Output::default();
-                output.push(self.result.as_bytes());
+                output.push(own_tokens::masked(&self.result).as_bytes());
                 let deliver = async {
                     let snapshot = attempt
                         .lease
@@ -183,10 +183,11 @@ impl Holding {
             "`work --worktree` has started you in the worktree of task {task}, and merges it when you exit. Change the files there, and print your result"
         );
         ensure!(
-            name.is_some() || client.has_token(),
+            name.is_some() || client.token().is_some(),
             "--name is missing: use the name under which you got the task"
         );
         let holder = Holder { task, token, agent: name.clone() };
+        own_tokens::remember(&client);
         let link = Link { client, name, stopping: stop.subscribe() };
         let commands = Commands { setup, check, time_limit };
         let integration = Integration::new(Repository::open(&branch).await?, commands, &link).await?;

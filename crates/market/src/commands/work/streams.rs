@@ -11,6 +11,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::{ChildStderr, ChildStdout};
 use tokio::sync::watch;
 
+use super::own_tokens::Masking;
+
 /// The longest output that can be a result.
 pub(super) const MAX_RESULT_BYTES: usize = 256 << 10;
 /// How much of a longer output is saved, so that a runaway program doesn't fill the disk.
@@ -51,6 +53,8 @@ struct Pipe<R> {
     tail: Vec<u8>,
     /// How much was read since the program's death.
     drained: usize,
+    /// `None` after the end.
+    masking: Option<Masking>,
 }
 
 /// Collects standard output, and passes standard error on.
@@ -63,7 +67,7 @@ pub(super) async fn read(
     let (mut stdout, mut stderr) = (Pipe::new(stdout, is_alive.clone()), Pipe::new(stderr, is_alive));
     let collect = async {
         while let Some(chunk) = stdout.next().await {
-            output.push(chunk);
+            output.push(&chunk);
         }
     };
     tokio::join!(collect, log(&mut stderr));
@@ -74,7 +78,7 @@ pub(super) async fn read(
 async fn log(errors: &mut Pipe<ChildStderr>) {
     let (mut log, mut unwritten) = (tokio::io::stderr(), Vec::new());
     while let Some(chunk) = errors.next().await {
-        unwritten.extend_from_slice(chunk);
+        unwritten.extend(chunk);
         // The next chunk may complete the last character.
         let cut = unwritten.utf8_chunks().last().map_or(0, |chunk| chunk.invalid().len());
         let text =
@@ -87,11 +91,26 @@ async fn log(errors: &mut Pipe<ChildStderr>) {
 
 impl<R: AsyncRead + AsFd + Unpin> Pipe<R> {
     fn new(reader: R, is_alive: watch::Receiver<()>) -> Self {
-        Self { reader, is_alive, chunk: vec![0; CHUNK_BYTES], tail: Vec::new(), drained: 0 }
+        let masking = Some(Masking::default());
+        Self { reader, is_alive, chunk: vec![0; CHUNK_BYTES], tail: Vec::new(), drained: 0, masking }
     }
 
-    /// A process that is out of reach can keep the pipe open. So once the program is dead, an empty pipe is the end.
-    async fn next(&mut self) -> Option<&[u8]> {
+    /// The next bytes, without this worker's tokens.
+    async fn next(&mut self) -> Option<Vec<u8>> {
+        self.masking.as_ref()?;
+        let bytes = match self.read().await {
+            Some(length) => self.masking.as_mut()?.pass(&self.chunk[..length], false),
+            None => self.masking.take()?.pass(&[], true),
+        };
+
+        self.tail.extend_from_slice(&bytes);
+        self.tail.drain(..self.tail.len().saturating_sub(2 * TAIL_BYTES));
+        Some(bytes)
+    }
+
+    /// Fills the chunk, and returns its length. A process that is out of reach can keep the pipe open. So once the program is
+    /// dead, an empty pipe is the end.
+    async fn read(&mut self) -> Option<usize> {
         let length = tokio::select! {
             biased;
             _ = self.is_alive.changed() => {
@@ -101,10 +120,7 @@ impl<R: AsyncRead + AsFd + Unpin> Pipe<R> {
             }
             length = self.reader.read(&mut self.chunk) => length.ok()?,
         };
-        let chunk = &self.chunk[..length];
-        self.tail.extend_from_slice(chunk);
-        self.tail.drain(..self.tail.len().saturating_sub(2 * TAIL_BYTES));
-        (length > 0 && self.drained <= MAX_BUFFERED_BYTES).then_some(chunk)
+        (length > 0 && self.drained <= MAX_BUFFERED_BYTES).then_some(length)
     }
 }
 

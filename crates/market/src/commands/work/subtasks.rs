@@ -8,6 +8,7 @@ use serde_json::Deserializer;
 use serde_json::value::{RawValue, to_raw_value};
 use tempfile::{NamedTempFile, TempPath};
 
+use super::own_tokens;
 use crate::commands::plan;
 use crate::http::BODY;
 use crate::wire::NewTask;
@@ -36,6 +37,7 @@ pub(super) fn read(file: &Path) -> Result<Vec<Box<RawValue>>, String> {
         }
         Ok(_) | Err(_) => fs::read_to_string(file).map_err(|error| error.to_string())?,
     };
+    let text = own_tokens::masked(&text);
     let mut tasks = Vec::new();
     for value in Deserializer::from_str(text.trim_start_matches('\u{feff}')).into_iter::<Box<RawValue>>() {
         let value = value.map_err(|error| format!("it is not JSON: {error}"))?;

@@ -4,15 +4,18 @@
 //! difference also undoes accepted work. Only the reflog tells `git rm F; git commit --amend` from `git switch main`.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs;
+use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail, ensure};
 
-use super::command::Git;
+use super::command::{Git, items};
 use super::private::FIRST_REFS;
 use super::{Repository, Snapshot, Worktree, listed};
 use crate::commands::work::attempt::Failed;
+use crate::commands::work::own_tokens;
 
 /// The reflog's reasons for commands that add a commit, as opposed to moving `HEAD` to an existing one.
 const COMMITS: [&str; 6] =
@@ -20,6 +23,8 @@ const COMMITS: [&str; 6] =
 
 /// An entry of a reflog.
 struct Move {
+    /// The number of its line, from 1.
+    line: usize,
     from: String,
     to: String,
     reason: String,
@@ -41,10 +46,12 @@ impl Repository {
         let log =
             ["log", "--format=", "--no-show-signature", "--no-abbrev", "--root", "--diff-merges=separate"];
         let history = self.git.changes(&[&log[..], &[&work, "--not", start]].concat()).await?;
-        if self.only_local(worktree, history).await?.is_empty() {
+        let messages = ["log", "--format=%B", "--no-show-signature", &work, "--not", start, "--"];
+        let has_token = own_tokens::exist() && own_tokens::occur_in(&self.git.pipe(&messages, &[]).await?);
+        if !has_token && self.only_local(worktree, history).await?.is_empty() {
             return Ok(work);
         }
-        // The snapshot has no local file, but one of the agent's commits has. So the work becomes one commit.
+        // The snapshot has no secret, but one of the agent's commits has. So the work becomes one commit.
         self.commit(&format!("{work}^{{tree}}"), &[start], message).await
     }
 
@@ -151,19 +158,39 @@ impl Worktree {
     }
 
     /// `git reset --soft main` takes the commits of `main` without their changes, so the next commit undoes them.
-    /// A hard reset and a deliberate edit leave the same reflog and the same files, so this is a remark and not a refusal.
-    pub(crate) async fn remark_on_resets(&self, work: &str) -> Result<Option<String>> {
+    /// An agent that has had those changes in its files, as after a hard reset, may undo them on purpose.
+    pub(crate) async fn refuse_soft_resets(&self, work: &str) -> Result<()> {
         if work == self.record.start {
-            return Ok(None);
+            return Ok(());
         }
+
         let mut undone = BTreeSet::new();
         for reset in self.reflog("HEAD").into_iter().filter(Move::is_reset) {
             if self.git.is_ancestor(&reset.to, work).await? {
-                undone.extend(reset.undone_files(&self.git, work).await?);
+                let untouched = self.untouched_by(&reset);
+                let is_accident =
+                    |file: &PathBuf| untouched.as_ref().is_none_or(|files| files.contains(file));
+                undone.extend(reset.undone_files(&self.git, work).await?.into_iter().filter(is_accident));
             }
         }
-        let remark = "it took commits with `git reset`, and may have undone their changes to these files";
-        Ok((!undone.is_empty()).then(|| format!("{remark}: {}", listed(undone))))
+
+        ensure!(
+            undone.is_empty(),
+            Failed(format!(
+                "it took commits with `git reset` but kept its own files, which would undo their changes to these files: {}. \
+                 Take commits with `git merge` or `git rebase`, and undo one with `git revert`",
+                listed(undone)
+            ))
+        );
+        Ok(())
+    }
+
+    /// The files that differed from `HEAD` right after a reset. `None` if the hook `note_resets.sh` has not seen it.
+    fn untouched_by(&self, reset: &Move) -> Option<BTreeSet<PathBuf>> {
+        let status = fs::read(self.git.directory.join(format!("althing-reset-{}", reset.line))).ok()?;
+        // Each path follows two letters and a space.
+        let path = |entry: PathBuf| Some(OsStr::from_bytes(entry.as_os_str().as_bytes().get(3..)?).into());
+        items(&status).map(path).collect()
     }
 
     fn first_commits(&self) -> Result<BTreeSet<String>> {
@@ -173,12 +200,12 @@ impl Worktree {
 
     /// Oldest first. No command of git prints an entry's old commit, so this reads the file.
     fn reflog(&self, name: &str) -> Vec<Move> {
-        let parse = |line: &str| {
-            let mut fields = line.split(' ').map(String::from);
-            let reason = line.split_once('\t').unwrap_or_default().1.into();
-            Some(Move { from: fields.next()?, to: fields.next()?, reason })
+        let parse = |(text, line): (&str, usize)| {
+            let mut fields = text.split(' ').map(String::from);
+            let reason = text.split_once('\t').unwrap_or_default().1.into();
+            Some(Move { line, from: fields.next()?, to: fields.next()?, reason })
         };
         let file = fs::read(self.git.directory.join("logs").join(name)).unwrap_or_default();
-        String::from_utf8_lossy(&file).lines().filter_map(parse).collect()
+        String::from_utf8_lossy(&file).lines().zip(1..).filter_map(parse).collect()
     }
 }

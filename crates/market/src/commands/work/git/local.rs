@@ -46,7 +46,8 @@ impl Repository {
                 || self.checkout().is_some_and(|checkout| checkout.join(file).exists())
                 || content(&top.join(file)).is_some_and(|content| originals.contains(&content))
         });
-        fs::write(git.directory.join(LOCAL_FILES), terminated(ignored.iter().chain(private)))?;
+        let local: BTreeSet<_> = ignored.iter().chain(private).collect();
+        fs::write(git.directory.join(LOCAL_FILES), terminated(local.iter().copied()))?;
 
         let all: BTreeSet<_> = ignored.iter().chain(others).cloned().collect();
         let mut secrets = BTreeSet::new();
@@ -68,12 +69,16 @@ impl Repository {
         let links = secrets.iter().copied().filter(|file| top.join(file).is_symlink());
         let linked = hash_contents(git, links).await?;
         let indexed = index.entries().await?.into_iter().map(|entry| (entry.path, entry.object));
+        let mut local_secrets = Vec::new();
         for (path, object) in indexed.chain(linked) {
             if secrets.contains(&path) && !tracked.contains(&object) {
                 record.copies.entry(object).or_insert(path.display().to_string());
+                if local.contains(&path) {
+                    local_secrets.push(path);
+                }
             }
         }
-        Ok(())
+        worktree.remember_originals(&local_secrets)
     }
 
     /// Undoes the changes to local files in an index, so that not even a snapshot has them. Returns those changes.
@@ -101,7 +106,7 @@ impl Repository {
             files => paths.extend(items(&files?)),
         }
         let Record { copies, path: top, .. } = &worktree.record;
-        // A changed copy is known only by its name: if that is hidden, or if the original has left with tracked files.
+        // A copy whose lines have changed is known only by its name: if that is hidden, or if the original has left with tracked files.
         let is_named = |file: &&Path| {
             let name = file.file_name().unwrap_or_default().as_bytes();
             let folder = file.parent().filter(|folder| *folder != Path::new("") && !top.join(file).exists());
@@ -114,10 +119,12 @@ impl Repository {
         let names: BTreeSet<_> =
             copies.values().map(Path::new).filter(is_named).map(Path::file_name).collect();
         let exposed = worktree.exposed_setup().await?;
+        let changed_copies = worktree.changed_copies(&changes).await?;
         changes.retain(|change| {
             !change.is_deletion() && paths.contains(&change.path)
                 || exposed.get(&change.path) == Some(&change.object)
                 || copies.get(&change.object).is_some_and(|name| Path::new(name) != change.path)
+                || changed_copies.contains(&change.object)
                 || change.is_addition() && names.contains(&change.path.file_name())
         });
         Ok(changes)

@@ -6,7 +6,7 @@
 //! | `base`, `squash` | choose what new work builds on, after the user has merged, squashed or removed commits |
 //! | `worktree`, `private`, `settings`, `record` | create a worktree and its repository, and find them after a crash |
 //! | `snapshot`, `index`, `submodules` | save all that an agent has left |
-//! | `local` | keeps the setup's files and the user's ignored ones off the branch |
+//! | `local`, `changed_copies` | keep the setup's files, the user's ignored ones and the worker's tokens off the branch |
 //! | `history`, `changes` | turn a snapshot into a commit to merge, and inspect it |
 //! | `merge`, `queue` | merge commits, one worker at a time |
 //! | `tidy` | removes worktrees, after saving them |
@@ -29,6 +29,7 @@
 
 mod base;
 mod branch;
+mod changed_copies;
 mod changes;
 mod checkout;
 mod command;

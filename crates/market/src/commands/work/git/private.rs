@@ -1,7 +1,8 @@
 //! A repository for one worktree, laid out as in gitrepository-layout(5). It reads the shared repository's objects and
 //! settings, and has a copy of its refs. So whatever git writes stays in it: commits, branches, stashes and settings.
 
-use std::fs;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
 
 use anyhow::Result;
 
@@ -13,6 +14,8 @@ pub(super) const FOLDER: &str = "repositories";
 pub(super) const FIRST_REFS: &str = "althing-refs";
 /// The file that takes the writes of `git config --global`.
 pub(super) const GLOBAL_CONFIG: &str = "althing-global-config";
+/// Git runs this hook whenever a ref changes.
+const RESET_HOOK: &str = "hooks/reference-transaction";
 /// Tools read the default branch from this symbolic ref, which a packed ref cannot be.
 const ORIGIN_HEAD: &str = "refs/remotes/origin/HEAD";
 
@@ -52,9 +55,14 @@ impl Repository {
                 "logs/HEAD",
                 format!("{no_commit} {commit} althing-market <> {} +0000\tstart\n", super::worktree::date()),
             ),
+            (RESET_HOOK, include_str!("note_resets.sh").into()),
             ("HEAD", format!("{commit}\n")),
         ];
-        Ok(files.iter().try_for_each(|(file, content)| fs::write(directory.join(file), content))?)
+        files.iter().try_for_each(|(file, content)| fs::write(directory.join(file), content))?;
+
+        // If the file system has no permissions, git may skip the hook. Then each reset counts as a soft one.
+        let _ = fs::set_permissions(directory.join(RESET_HOOK), Permissions::from_mode(0o700));
+        Ok(())
     }
 
     /// Fast-forwards the private copy of the user's branch to the start of an attempt. Agents discard their edits with
